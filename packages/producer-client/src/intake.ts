@@ -8,9 +8,10 @@ import type { BufferPool, TimerId } from '@millrace/base'
 import { BrokerError, ConfigError, MillraceError, TimeoutError } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
-import type { CompressionType, RecordData } from '@millrace/record'
+import type { CompressionType, RecordData, RecordHeaderInput } from '@millrace/record'
 import { Accumulator } from './accumulator/accumulator.ts'
 import type { DeliverySink } from './accumulator/delivery-sink.ts'
+import type { ProducerBatch } from './accumulator/producer-batch.ts'
 import { Admission } from './admission.ts'
 import type { PendingRecord } from './admission.ts'
 import { createPartitioner } from './partitioner/partitioner.ts'
@@ -72,6 +73,7 @@ export class Intake {
       pool,
       compression,
       onBatchDone,
+      onChanged: (queue) => this.#sender.onChanged(queue),
     })
     this.#sender = new Sender({
       cluster,
@@ -85,6 +87,24 @@ export class Intake {
 
   get bufferedBytes(): number {
     return this.#accumulator.bufferedBytes
+  }
+
+  /**
+   * The way of most records: straight into a batch, whose sink the caller names.
+   *
+   * @returns null when the record has to wait or is refused: nothing has happened then, and `accept` takes it
+   * @throws what the partitioner throws
+   */
+  tryAppend(
+    topic: string,
+    partition: number,
+    timestamp: number,
+    key: RecordData,
+    value: RecordData,
+    headers: readonly RecordHeaderInput[] | undefined,
+  ): ProducerBatch | null {
+    if (this.#fatalError !== null || this.#admission.hasLine(topic)) return null
+    return this.#append(topic, partition, timestamp, key, value, headers)
   }
 
   /**
@@ -147,35 +167,60 @@ export class Intake {
    */
   #enter(topic: string, record: PendingRecord, isCurrent = false): boolean | Error {
     if (record.check !== null && record.check.verdict !== true) return record.check.verdict
-    const partitions = this.#cluster.metadata.topic(topic)?.partitions.length
-    if (partitions === undefined) {
-      this.#lookUp(topic)
-      return false
-    }
-    const { key, value, headers, timestamp, sink } = record
-    const bytes = Accumulator.estimateBytes(key, value, headers)
-    if (bytes > this.#options.requestBytesMax) return tooLarge(topic, bytes, this.#options.requestBytesMax)
-    if (this.#isFull || !this.#accumulator.hasRoom(bytes)) {
-      this.#isFull = true
-      return false
-    }
-    const partitioner = this.#partitioners.get(topic) ?? this.#newPartitioner(topic)
-    let { partition } = record
+    const { partition, timestamp, key, value, headers } = record
+    let batch: ProducerBatch | null
     try {
-      if (partition < 0) partition = partitioner.partition(key, value, partitions)
+      batch = this.#append(topic, partition, timestamp, key, value, headers)
     } catch (error) {
       return error as Error
     }
-    if (partition >= partitions) {
-      if (isCurrent) return noPartition(topic, partition, partitions)
-      // It may have been added: nothing else would tell a producer that sends to no other one.
-      this.#lookUp(topic)
-      return false
-    }
-    const changed = this.#accumulator.append(topic, partition, timestamp, key, value, headers, sink)
-    if (record.partition < 0) partitioner.onAppended(partition, bytes)
-    if (changed !== null) this.#sender.onChanged(changed)
+    if (batch === null) return this.#obstacle(topic, record, isCurrent)
+    batch.setSink(record.sink)
     return true
+  }
+
+  /** @returns null when `#obstacle` finds one @throws what the partitioner throws */
+  #append(
+    topic: string,
+    partition: number,
+    timestamp: number,
+    key: RecordData,
+    value: RecordData,
+    headers: readonly RecordHeaderInput[] | undefined,
+  ): ProducerBatch | null {
+    const partitions = this.#cluster.metadata.topic(topic)?.partitions.length
+    if (partitions === undefined || partition >= partitions) return null
+    const bytes = Accumulator.estimateBytes(key, value, headers)
+    if (bytes > this.#options.requestBytesMax || !this.#hasRoom(bytes)) return null
+    const partitioner = this.#partitioners.get(topic) ?? this.#newPartitioner(topic)
+    const chosen = partition < 0 ? partitioner.partition(key, value, partitions) : partition
+    if (partition < 0) partitioner.onAppended(chosen, bytes)
+    return this.#accumulator.append(topic, chosen, timestamp, key, value, headers)
+  }
+
+  #hasRoom(bytes: number): boolean {
+    return !this.#isFull && this.#accumulator.hasRoom(bytes)
+  }
+
+  /** Finds out why a record can't enter, and sees to it. @returns false: not now; an error: never */
+  #obstacle(
+    topic: string,
+    { partition, key, value, headers }: PendingRecord,
+    isCurrent: boolean,
+  ): false | Error {
+    const partitions = this.#cluster.metadata.topic(topic)?.partitions.length
+    if (partitions !== undefined) {
+      const bytes = Accumulator.estimateBytes(key, value, headers)
+      if (bytes > this.#options.requestBytesMax) return tooLarge(topic, bytes, this.#options.requestBytesMax)
+      if (!this.#hasRoom(bytes)) {
+        this.#isFull = true
+        return false
+      }
+      if (isCurrent) return noPartition(topic, partition, partitions)
+    }
+    // The partition may have been added: nothing else would tell a producer that sends to no other one.
+    this.#lookUp(topic)
+    return false
   }
 
   #wait(topic: string, record: PendingRecord): boolean {

@@ -21,8 +21,8 @@ interface RecordFields<Value> {
   /** Overrules the partitioner. */
   readonly partition?: number | undefined
   /**
-   * Milliseconds since 1970 or a `Date`. Default: now; where `sendMany` takes records quickly from a synchronous iterable, it reads
-   * the clock once for a run of 17 at most. Topics may store the broker's time instead.
+   * Milliseconds since 1970 or a `Date`. Default: now. Up to 17 records share a reading of the clock where `sendMany` takes them
+   * quickly from a synchronous iterable, or `send` gets more than 128 in a millisecond with no `await` between them. Topics may store the broker's time instead.
    */
   readonly timestamp?: number | Date | undefined
 }

@@ -18,19 +18,24 @@ import {
 import type { CallOptions, RawInput, Topic } from '@millrace/client'
 import { compressionProblem, CompressionType } from '@millrace/record'
 import type { DeliverySink } from './accumulator/delivery-sink.ts'
+import { ProducerBatch } from './accumulator/producer-batch.ts'
 import type { PendingRecord } from './admission.ts'
 import { BulkDelivery } from './delivery/bulk-delivery.ts'
 import { RecordDelivery } from './delivery/record-delivery.ts'
+import { SendRun } from './delivery/send-run.ts'
 import { encodeField, encodeHeaders } from './encode-record.ts'
 import { Intake } from './intake.ts'
 import { resolveProducerOptions } from './producer-options.ts'
 import type { ProducerOptions, ResolvedProducerOptions } from './producer-options.ts'
 import type { BulkRecords, ProducerRecord, RecordResult, SendManyResult } from './producer-record.ts'
 import { tracedSend, tracedSendMany } from './send-spans.ts'
+import { RecordClock } from './record-clock.ts'
 import { checkRecord } from './record-check.ts'
 
 /** A topic to send to: what its serdes yield for consumers does not matter here. */
 type ProducedTopic<Key, Value> = Topic<unknown, unknown, Key, Value>
+
+type WaitingRecord = Omit<PendingRecord, 'sink' | 'onLeft'>
 
 /** Keeps the accumulator's buffers for reuse; half of what may be in use at a time. */
 const POOLED_SHARE = 0.5
@@ -51,6 +56,7 @@ export class Producer {
   readonly #cluster: Cluster
   readonly #options: ResolvedProducerOptions
   readonly #intake: Intake
+  readonly #clock: RecordClock
   readonly #tracer: MessagingTracer | null
   /** Each `sendMany` that still takes records. */
   readonly #taking = new Set<BulkDelivery>()
@@ -63,6 +69,7 @@ export class Producer {
     const problem = compressionProblem(compression)
     if (problem !== null) throw new ConfigError(`compression ${this.#options.compression}: ${problem}`)
     this.#cluster = new Cluster({ ...options, kind: 'producer', allowAutoTopicCreation: true })
+    this.#clock = new RecordClock(this.#cluster.env.clock)
     this.#tracer = MessagingTracer.of(options, this.#cluster.options.clientId)
     const pool = new BufferPool({ maxPooledBytes: this.#options.bufferBytes * POOLED_SHARE })
     this.#intake = new Intake({ cluster: this.#cluster, options: this.#options, compression, pool })
@@ -130,13 +137,28 @@ export class Producer {
     const signal = options?.signal
     if (signal?.aborted === true) return Promise.reject(signal.reason as Error)
     const typed = topicOf(topic)
-    let delivery: RecordDelivery
-    const promise = new Promise<RecordResult>((resolve, reject) => {
-      const timestamp = this.#timestampOf(record)
-      delivery = new RecordDelivery(timestamp, resolve, reject)
-      this.#accept(typed, record, timestamp, delivery, null)
-    })
-    return options === undefined ? promise : this.#limited(promise, typed.name, delivery!, options)
+    try {
+      const timestamp = givenTimestamp(record) ?? this.#clock.nowMs()
+      const taken = this.#take(typed, record, timestamp)
+      if (taken instanceof ProducerBatch && record.timestamp === undefined && options === undefined)
+        return runOf(taken, timestamp).add()
+      return this.#sendAlone(typed.name, taken, timestamp, options)
+    } catch (error) {
+      return Promise.reject(error as Error)
+    }
+  }
+
+  /** For a record that shares nothing with its neighbours. */
+  #sendAlone(
+    topic: string,
+    taken: ProducerBatch | WaitingRecord,
+    timestamp: number,
+    options: CallOptions | undefined,
+  ): Promise<RecordResult> {
+    const delivery = new RecordDelivery(timestamp)
+    if (taken instanceof ProducerBatch) taken.setSink(delivery)
+    else this.#intake.accept(topic, { ...taken, sink: delivery, onLeft: null })
+    return options === undefined ? delivery.result : this.#limited(delivery.result, topic, delivery, options)
   }
 
   /**
@@ -238,30 +260,24 @@ export class Producer {
     if (this.#closing !== null) throw new ClosedError('producer')
   }
 
-  /** @returns false when the record has to wait: `onLeft` will be called */
-  #accept<Key, Value>(
+  /** @returns the batch that has the record now, or the encoded record where it can't enter at once */
+  #take<Key, Value>(
     topic: ProducedTopic<Key, Value>,
     record: ProducerRecord<Key, Value>,
     timestamp: number,
-    sink: DeliverySink,
-    onLeft: (() => void) | null,
-  ): boolean {
+  ): ProducerBatch | WaitingRecord {
     this.#requireOpen()
-    const { headers, partition = -1 } = record
-    if (record.partition !== undefined) requirePartition(record.partition)
+    const { name } = topic
+    const partition = record.partition === undefined ? -1 : validPartition(record.partition)
     // A missing key is null, which the type of the record allows only where the topic's key does.
-    const key = (record.key ?? null) as Key
-    const pending: PendingRecord = {
-      check: checkRecord(topic, key, record.value),
-      key: encodeField(topic.key, key, 'key', topic.name),
-      value: encodeField(topic.value, record.value, 'value', topic.name),
-      headers: headers === undefined ? undefined : encodeHeaders(headers, topic.name),
-      partition,
-      timestamp,
-      sink,
-      onLeft,
-    }
-    return this.#intake.accept(topic.name, pending)
+    const givenKey = (record.key ?? null) as Key
+    const check = checkRecord(topic, givenKey, record.value)
+    const key = encodeField(topic.key, givenKey, 'key', name)
+    const value = encodeField(topic.value, record.value, 'value', name)
+    const headers = record.headers === undefined ? undefined : encodeHeaders(record.headers, name)
+    const batch =
+      check === null ? this.#intake.tryAppend(name, partition, timestamp, key, value, headers) : null
+    return batch ?? { check, key, value, headers, partition, timestamp }
   }
 
   async #acceptAll<Key, Value>(
@@ -288,9 +304,11 @@ export class Producer {
     const leaving = (): Promise<void> => new Promise((resolve) => (resume = resolve))
     const acceptOne = (record: ProducerRecord<Key, Value>, nowMs?: number): Promise<void> | null => {
       if (bulk.error !== null) throw bulk.error
-      const isIn = this.#accept(topic, record, this.#timestampOf(record, nowMs), bulk, onLeft)
+      const taken = this.#take(topic, record, givenTimestamp(record) ?? nowMs ?? clock.wallMs())
       bulk.onAccepted()
-      if (!isIn) return abortable(leaving().then(nextTurn), signal)
+      if (taken instanceof ProducerBatch) taken.setSink(bulk)
+      else if (!this.#intake.accept(topic.name, { ...taken, sink: bulk, onLeft }))
+        return abortable(leaving().then(nextTurn), signal)
       return turn.isOverAfterItem() || this.bufferedBytes > turnEndBytes
         ? abortable(nextTurn(), signal)
         : null
@@ -342,15 +360,15 @@ export class Producer {
       throw reason
     }
   }
+}
 
-  #timestampOf({ timestamp }: { readonly timestamp?: number | Date | undefined }, nowMs?: number): number {
-    if (timestamp === undefined) return nowMs ?? this.#cluster.env.clock.wallMs()
-    const time = Number(timestamp)
-    if (Number.isSafeInteger(time)) return time
-    throw new ConfigError(
-      `the timestamp must be milliseconds since 1970 or a valid Date, not ${String(timestamp)}`,
-    )
-  }
+function givenTimestamp({ timestamp }: { readonly timestamp?: number | Date | undefined }): number | null {
+  if (timestamp === undefined) return null
+  const time = Number(timestamp)
+  if (Number.isSafeInteger(time)) return time
+  throw new ConfigError(
+    `the timestamp must be milliseconds since 1970 or a valid Date, not ${String(timestamp)}`,
+  )
 }
 
 function topicOf<Key, Value>(topic: string | ProducedTopic<Key, Value>): ProducedTopic<Key, Value> {
@@ -358,8 +376,17 @@ function topicOf<Key, Value>(topic: string | ProducedTopic<Key, Value>): Produce
   return typeof topic === 'string' ? (rawTopic(topic) as unknown as ProducedTopic<Key, Value>) : topic
 }
 
-function requirePartition(partition: number): void {
-  if (Number.isInteger(partition) && partition >= 0) return
+/** The run of `send` calls that the batch's last record joins. */
+function runOf(batch: ProducerBatch, timestamp: number): SendRun {
+  const { sink } = batch
+  if (sink instanceof SendRun && sink.timestamp === timestamp) return sink
+  const run = new SendRun(timestamp)
+  batch.setSink(run)
+  return run
+}
+
+function validPartition(partition: number): number {
+  if (Number.isInteger(partition) && partition >= 0) return partition
   throw new ConfigError(`the partition must be 0 or greater, not ${String(partition)}`)
 }
 

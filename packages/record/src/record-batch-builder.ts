@@ -64,6 +64,8 @@ const INITIAL_BYTES = 16 * 1024
 const RECORD_OVERHEAD_MAX = 36
 /** The most that the two lengths of a header take. */
 const FIELD_OVERHEAD_MAX = 10
+/** A UTF-16 unit takes up to three bytes. */
+const BYTES_PER_UNIT_MAX = 3
 /** What it usually is: only a guess. */
 const USUAL_OVERHEAD = 9
 /** Up to this length a loop copies text faster than a call into Node does. */
@@ -107,27 +109,31 @@ export class RecordBatchBuilder {
    * @returns false, with nothing changed, when the batch would become larger than `maxBytes`: build it and start another
    */
   tryAppend(timestamp: number, key: RecordData, value: RecordData, headers = NO_HEADERS): boolean {
-    const isFirst = this.#recordCount === 0
-    const room = RECORD_OVERHEAD_MAX + dataBytesMax(key) + dataBytesMax(value) + headersBytesMax(headers)
-    if (this.#end + room > this.#buffer.length && !this.#makeRoom(key, value, headers)) return false
+    const index = this.#recordCount
+    const dataLength = (key === null ? 0 : key.length) + (value === null ? 0 : value.length)
+    const hasHeaders = headers.length > 0
+    const room =
+      RECORD_OVERHEAD_MAX + BYTES_PER_UNIT_MAX * dataLength + (hasHeaders ? headersBytesMax(headers) : 0)
+    if (room > this.#buffer.length - this.#end && !this.#makeRoom(key, value, headers)) return false
+    if (index === 0) this.#baseTimestamp = this.#maxTimestamp = timestamp
 
     // The length in front is known only behind the fields; its width can be guessed nearly always.
     const bytes = this.#buffer
     const start = this.#end
-    const bodyStart = start + varintSize(USUAL_OVERHEAD + (key?.length ?? 0) + (value?.length ?? 0))
+    const bodyStart = start + varintSize(USUAL_OVERHEAD + dataLength)
     bytes[bodyStart] = 0
-    let at = writeVarlong(bytes, isFirst ? 0 : timestamp - this.#baseTimestamp, bodyStart + 1)
-    at = writeVarint(bytes, this.#recordCount, at)
+    let at = writeVarlong(bytes, timestamp - this.#baseTimestamp, bodyStart + 1)
+    at = writeVarint(bytes, index, at)
     at = writeField(bytes, key, at)
     at = writeField(bytes, value, at)
-    at = headers.length === 0 ? writeVarint(bytes, 0, at) : writeHeaders(bytes, headers, at)
+    if (hasHeaders) at = writeHeaders(bytes, headers, at)
+    else bytes[at++] = 0
     const end = writeLengthBefore(bytes, start, bodyStart, at)
-    if (!isFirst && end > this.#maxBytes) return false
+    if (end > this.#maxBytes && index > 0) return false
 
     this.#end = end
-    this.#recordCount++
-    if (isFirst) this.#baseTimestamp = timestamp
-    if (isFirst || timestamp > this.#maxTimestamp) this.#maxTimestamp = timestamp
+    this.#recordCount = index + 1
+    if (timestamp > this.#maxTimestamp) this.#maxTimestamp = timestamp
     return true
   }
 
@@ -211,9 +217,9 @@ function attributesOf(options: BuildOptions): number {
   )
 }
 
-/** Without a look at the data: a UTF-16 unit takes up to three bytes. */
+/** Without a look at the data. */
 function dataBytesMax(data: RecordData): number {
-  return data === null ? 0 : 3 * data.length
+  return data === null ? 0 : BYTES_PER_UNIT_MAX * data.length
 }
 
 function headersBytesMax(headers: readonly RecordHeaderInput[]): number {
@@ -233,22 +239,29 @@ function byteLength(data: RecordData): number {
 /** Length and content; there is room. @returns the position behind them */
 function writeField(bytes: EncodingBuffer, data: RecordData, position: number): number {
   if (data === null) return writeVarint(bytes, -1, position)
-  const at = writeVarint(bytes, data.length, position)
-  if (data.length === 0) return at
-  if (typeof data !== 'string') {
-    bytes.set(data, at)
-    return at + data.length
-  }
-  if (data.length <= SHORT_TEXT_MAX && tryWriteAscii(bytes, data, at)) return at + data.length
-  // Text is written as if it were ASCII: then the length in front of it was right, and nobody had to measure it.
-  const written = bytes.utf8Write(data, at, bytes.length - at)
-  return written === data.length ? at + written : writeLengthBefore(bytes, position, at, at + written)
+  return typeof data === 'string' ? writeText(bytes, data, position) : writeBytes(bytes, data, position)
+}
+
+function writeBytes(bytes: Buffer, data: Uint8Array, position: number): number {
+  const { length } = data
+  const at = writeVarint(bytes, length, position)
+  if (length > 0) bytes.set(data, at)
+  return at + length
+}
+
+/** Text is written as if it were ASCII: then the length in front of it was right, and it need not be measured. */
+function writeText(bytes: EncodingBuffer, text: string, position: number): number {
+  const { length } = text
+  const at = writeVarint(bytes, length, position)
+  if (length <= SHORT_TEXT_MAX && tryWriteAscii(bytes, text, length, at)) return at + length
+  const written = bytes.utf8Write(text, at, bytes.length - at)
+  return written === length ? at + length : writeLengthBefore(bytes, position, at, at + written)
 }
 
 /** @returns false when the text is not ASCII: what was written is garbage then */
-function tryWriteAscii(bytes: Buffer, text: string, position: number): boolean {
+function tryWriteAscii(bytes: Buffer, text: string, length: number, position: number): boolean {
   let allBits = 0
-  for (let index = 0; index < text.length; index++) {
+  for (let index = 0; index < length; index++) {
     const code = text.charCodeAt(index)
     allBits |= code
     bytes[position + index] = code

@@ -2,7 +2,7 @@
  * Records that were accepted and are not acknowledged yet, in batches by partition, within a bound of memory. Decides
  * which batches may go; sending them is the sender's. Reads the clock once per batch and arms no timers.
  *
- * Invariants: records of a partition leave in the order of `tryAppend`; `bufferedBytes` is the sum over all batches
+ * Invariants: records of a partition leave in the order of `append`; `bufferedBytes` is the sum over all batches
  * that are not done, before compression.
  */
 import { TopicMap } from '@millrace/base'
@@ -10,7 +10,7 @@ import type { BufferPool, Clock } from '@millrace/base'
 import { addToSequence } from '@millrace/record'
 import type { CompressionType, RecordData, RecordHeaderInput } from '@millrace/record'
 import type { ProducerIdentity } from '../idempotence/producer-ids.ts'
-import type { Delivered, DeliverySink } from './delivery-sink.ts'
+import type { Delivered } from './delivery-sink.ts'
 import { PartitionQueue } from './partition-queue.ts'
 import { ProducerBatch } from './producer-batch.ts'
 import type { BatchListener } from './producer-batch.ts'
@@ -26,6 +26,8 @@ export interface AccumulatorOptions {
   readonly deliveryTimeoutMs: number
   readonly compression: CompressionType
   readonly onBatchDone?: BatchListener
+  /** A batch of the queue began or became complete, so that a sender must look at it. */
+  readonly onChanged: (queue: PartitionQueue) => void
 }
 
 /** Varints, attributes and deltas around key and value, at most; headers are counted by themselves. */
@@ -58,12 +60,7 @@ export class Accumulator {
     return this.#bufferedBytes === 0 || this.#bufferedBytes + bytes <= this.#options.bufferBytes
   }
 
-  /**
-   * Encodes a record into its partition's open batch, or into a new one.
-   *
-   * @returns the queue when something about it changed that a sender must look at (its first batch began, or a batch
-   * became complete), else null
-   */
+  /** Encodes a record into its partition's open batch, or into a new one. @returns that batch */
   append(
     topic: string,
     partition: number,
@@ -71,26 +68,26 @@ export class Accumulator {
     key: RecordData,
     value: RecordData,
     headers: readonly RecordHeaderInput[] | undefined,
-    sink: DeliverySink,
-  ): PartitionQueue | null {
+  ): ProducerBatch {
     const queue = this.#queue(topic, partition)
-    const open = queue.open
+    const { open } = queue
     if (open !== null) {
       const before = open.sizeInBytes
-      if (open.tryAppend(timestamp, key, value, headers, sink)) {
+      if (open.tryAppend(timestamp, key, value, headers)) {
         const size = open.sizeInBytes
         this.#bufferedBytes += size - before
         const { batchBytes } = this.#options
-        return before < batchBytes && size >= batchBytes ? queue : null
+        if (before < batchBytes && size >= batchBytes) this.#options.onChanged(queue)
+        return open
       }
     }
-    // A batch that follows a full one will probably be filled, too.
-    const batch = this.#newBatch(topic, partition, this.#options.clock.monoMs(), open?.sizeInBytes)
-    batch.tryAppend(timestamp, key, value, headers, sink)
+    const batch = this.#newBatch(topic, partition, this.#options.clock.monoMs(), queue.lastBatchBytes)
+    batch.tryAppend(timestamp, key, value, headers)
     queue.push(batch)
     this.#active.add(queue)
     this.#bufferedBytes += batch.sizeInBytes
-    return queue
+    this.#options.onChanged(queue)
+    return batch
   }
 
   /** The queue's next batch goes on its way, and the queue behind the others: as long as it is busy, it never gets empty. */
@@ -122,10 +119,9 @@ export class Accumulator {
     this.#learnedBatchBytesMax.set(topic, Math.min(maxBytes, this.#batchBytesMax(topic)))
     const parts = [this.#newBatch(topic, partition, createdMs)]
     batch.forEachRecord(({ timestamp, key, value, headers }, sink) => {
-      if (parts.at(-1)!.tryAppend(timestamp, key, value, headers, sink)) return
-      const part = this.#newBatch(topic, partition, createdMs)
-      part.tryAppend(timestamp, key, value, headers, sink)
-      parts.push(part)
+      while (!parts.at(-1)!.tryAppend(timestamp, key, value, headers))
+        parts.push(this.#newBatch(topic, partition, createdMs))
+      parts.at(-1)!.setSink(sink.onSplit?.() ?? sink)
     })
     this.#bufferedBytes -= batch.sizeInBytes
     for (const { sizeInBytes } of parts) this.#bufferedBytes += sizeInBytes

@@ -1,4 +1,4 @@
-/** Who is told what became of records: one sink per `send`, one for all records of a `sendMany`. */
+/** A sink is told what became of records: of one `send`, of neighbouring ones, or of a whole `sendMany`. */
 import type { Offset, TimestampMs } from '@millrace/base'
 
 /** A batch that was stored. */
@@ -15,4 +15,6 @@ export interface Delivered {
 export interface DeliverySink {
   onDelivered(delivered: Delivered, firstIndex: number, count: number): void
   onFailed(error: Error, count: number): void
+  /** Called for each of its records in order when their batch is split. @returns the sink that takes the record over */
+  onSplit?(): DeliverySink
 }

@@ -51,6 +51,7 @@ export class ProducerBatch {
   /** Runs of neighbours with the same sink: `#sinks[i]` has the records from `#starts[i]` to the next run's start. */
   readonly #sinks: DeliverySink[] = []
   readonly #starts: number[] = []
+  #sink: DeliverySink | null = null
   #encoded: Buffer | null = null
   #sequence: BatchSequence | null = null
   #finished: PromiseWithResolvers<void> | null = null
@@ -92,23 +93,28 @@ export class ProducerBatch {
     new RecordBatchView(this.#encoded).stampProducer(producerId, producerEpoch, baseSequence)
   }
 
-  /** @returns false when the record does not fit any more */
+  /** The caller names the record's sink next, unless it stays the same. @returns false when the record does not fit any more */
   tryAppend(
     timestamp: number,
     key: RecordData,
     value: RecordData,
     headers: readonly RecordHeaderInput[] | undefined,
-    sink: DeliverySink,
   ): boolean {
     assert(this.#encoded === null, 'a batch that was sent takes no more records')
-    const index = this.#builder.recordCount
-    if (!this.#builder.tryAppend(timestamp, key, value, headers)) return false
-    const sinks = this.#sinks
-    if (sinks.length === 0 || sinks[sinks.length - 1] !== sink) {
-      sinks.push(sink)
-      this.#starts.push(index)
-    }
-    return true
+    return this.#builder.tryAppend(timestamp, key, value, headers)
+  }
+
+  /** The sink that hears of the last record; null before `setSink`. */
+  get sink(): DeliverySink | null {
+    return this.#sink
+  }
+
+  /** The record that was appended last, and those that follow it, belong to this sink. */
+  setSink(sink: DeliverySink): void {
+    if (sink === this.#sink) return
+    this.#sink = sink
+    this.#sinks.push(sink)
+    this.#starts.push(this.recordCount - 1)
   }
 
   /** The bytes to send: compressed once, the same at every try with the same sequence. */
@@ -175,6 +181,7 @@ export class ProducerBatch {
     }
     // A batch in the old generation would keep its young sinks alive, and have them copied, until the next full collection.
     this.#sinks.length = 0
+    this.#sink = null
     this.#finished?.resolve()
   }
 }

@@ -7,15 +7,28 @@ const WIRE_BYTES_MAX = 1_040_000
 /** The fields around a batch, without the topic's name, and a codec's frame around records that don't shrink. */
 const BATCH_OVERHEAD_BYTES = 64
 
+/**
+ * A request to a leader that has no other one takes no more batches beyond this. The rest follows in a second request at once, so the
+ * leader works on that while the application reacts to the first answer. With a single request they would take turns.
+ */
+const FIRST_REQUEST_BYTES = 128 * 1024
+
 export class RequestRoom {
   #batchBytes: number
   #wireBytes: number
-  #isEmpty = true
+  #takenBytes = 0
+  readonly #enoughBytes: number
 
-  constructor({
-    requestBytesMax,
-    batchBytesMax,
-  }: Pick<ResolvedProducerOptions, 'requestBytesMax' | 'batchBytesMax'>) {
+  /** @param inFlight requests on their way to the same leader */
+  constructor(
+    {
+      requestBytesMax,
+      batchBytesMax,
+      inFlightMax,
+    }: Pick<ResolvedProducerOptions, 'requestBytesMax' | 'batchBytesMax' | 'inFlightMax'>,
+    inFlight: number,
+  ) {
+    this.#enoughBytes = inFlight === 0 && inFlightMax > 1 ? FIRST_REQUEST_BYTES : Infinity
     this.#batchBytes = requestBytesMax
     this.#wireBytes = Math.max(WIRE_BYTES_MAX, 2 * batchBytesMax)
   }
@@ -23,8 +36,9 @@ export class RequestRoom {
   /** @returns false when the batch has to go with another request; the first one always fits */
   tryAdd({ topic, sizeInBytes }: ProducerBatch): boolean {
     const wireBytes = sizeInBytes + topic.length + BATCH_OVERHEAD_BYTES
-    if (!this.#isEmpty && (sizeInBytes > this.#batchBytes || wireBytes > this.#wireBytes)) return false
-    this.#isEmpty = false
+    const fits = sizeInBytes <= this.#batchBytes && wireBytes <= this.#wireBytes
+    if (this.#takenBytes >= this.#enoughBytes || (this.#takenBytes > 0 && !fits)) return false
+    this.#takenBytes += sizeInBytes
     this.#batchBytes -= sizeInBytes
     this.#wireBytes -= wireBytes
     return true

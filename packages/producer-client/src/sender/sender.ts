@@ -240,7 +240,7 @@ export class Sender {
     while (next < ready.length && (this.#inFlight.get(key) ?? 0) < this.#options.inFlightMax) {
       const taken: InFlightBatch[] = []
       const again: PartitionQueue[] = []
-      const room = new RequestRoom(this.#options)
+      const room = new RequestRoom(this.#options, this.#inFlight.get(key) ?? 0)
       const take = (queue: PartitionQueue): boolean => {
         if (!room.tryAdd(queue.next!)) return false
         taken.push({ queue, batch: this.#accumulator.take(queue, identity) })

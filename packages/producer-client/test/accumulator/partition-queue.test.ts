@@ -15,7 +15,8 @@ function batch(createdMs: number, valueBytes = 10): ProducerBatch {
     createdMs,
     deadlineMs: createdMs + 1000,
   })
-  made.tryAppend(0, null, Buffer.alloc(valueBytes), undefined, { onDelivered: () => {}, onFailed: () => {} })
+  made.tryAppend(0, null, Buffer.alloc(valueBytes), undefined)
+  made.setSink({ onDelivered: () => {}, onFailed: () => {} })
   return made
 }
 

@@ -9,14 +9,17 @@ it('sends a record that is too large to share a request by itself', async () => 
   expect(cluster.requests('Produce')).toHaveLength(2)
 })
 
-it('lets two full batches share a request', async () => {
-  const { cluster, producer } = await producerRig({}, { partitions: 2 })
-  const records = Array.from({ length: 2000 }, (_, index) => ({
+it.each([
+  ['an idle leader gets a large batch by itself, and the next ones together', {}, [1, 2]],
+  ['two full batches share the only request that may be in flight', { inFlightMax: 1 }, [2, 1]],
+])('%s', async (_, options, batchesOfRequests) => {
+  const { cluster, producer } = await producerRig(options, { partitions: 3 })
+  const records = Array.from({ length: 1500 }, (_, index) => ({
     value: Buffer.alloc(1000),
-    partition: index % 2,
+    partition: index % 3,
   }))
   await cluster.until(Promise.all(records.map((record) => producer.send('flights', record))))
-  expect(cluster.requests('Produce').map(({ topicData }) => topicData[0]!.partitionData.length)).toEqual([
-    2, 2,
-  ])
+  expect(cluster.requests('Produce').map(({ topicData }) => topicData[0]!.partitionData.length)).toEqual(
+    batchesOfRequests,
+  )
 })
