@@ -7,10 +7,12 @@ import { nodeHost, openFilesMax, tidyUpWhenCalm } from '@millrace/base/node'
 import { onStopSignal, STOP_EXIT_CODES } from '@millrace/base/node/stop-signals'
 import { DEFAULT_HTTP_LISTENERS } from './config/http-listeners.ts'
 import { type ConfigSources, type LoadedConfig, loadConfig } from './config/load-config.ts'
+import { nodeConfig } from './config/node-config.ts'
 import { watchDataFolder } from './data-folder-watch.ts'
 import { createLog } from './logging/log.ts'
 import type { RunningNode } from './node.ts'
 import { type ProcessOptions, startConfigured } from './server.ts'
+import { prepareShardWorkers } from './shard-workers.ts'
 import { StartupError } from './startup-error.ts'
 
 export { DEFAULT_HTTP_LISTENERS, StartupError }
@@ -27,6 +29,7 @@ export async function runNode(
   { onHttp }: Pick<ProcessOptions, 'onHttp'> = {},
 ): Promise<void> {
   const loaded = await loadConfig(sources)
+  prepareShardWorkers(nodeConfig(loaded).broker?.shards ?? 0)
   const { 'logging.level': level, 'logging.format': format } = loaded.values
   const log = createLog({ level, format })
   const stop = stopSignal(log)

@@ -3,7 +3,7 @@
  * binds and listens in one step, except by a function that it does not document; should a Node version hide that, the port is
  * listened on for a moment.
  */
-import net, { isIPv6, type AddressInfo } from 'node:net'
+import net, { type AddressInfo } from 'node:net'
 import { getSystemErrorName } from 'node:util'
 
 interface Handle {
@@ -27,7 +27,8 @@ export async function bindPort(
   createHandle: CreateHandle | null = nodeCreateHandle ?? null,
 ): Promise<BoundPort> {
   if (createHandle === null) return { port: await listenOnce(address, port), release() {} }
-  const handle = createHandle(address, port, isIPv6(address) ? 6 : 4)
+  // Not `isIPv6`: its pattern takes 5 ms to compile.
+  const handle = createHandle(address, port, address.includes(':') ? 6 : 4)
   if (typeof handle === 'number') throw errnoError(handle)
   // Only here a port that somebody listens on shows.
   const bound: Partial<AddressInfo> = {}

@@ -4,9 +4,9 @@
  * Owns: the thread. Must not know: what a shard does. Invariant: `onDeath` runs once, when the thread has really ended,
  * unless `close` was called before: its files are closed then and its partitions may be opened elsewhere.
  */
-import { MessageChannel, Worker } from 'node:worker_threads'
-import type { MessagePort } from 'node:worker_threads'
-import { moduleBeside, NetError } from '@millrace/base'
+import { MessageChannel } from 'node:worker_threads'
+import type { MessagePort, Worker } from 'node:worker_threads'
+import { NetError } from '@millrace/base'
 import type { Log, Timers } from '@millrace/base'
 import type {
   ShardListen,
@@ -22,17 +22,9 @@ import type { ShardMetrics } from '../shard/shard-metrics.ts'
 import { Calls, PortClosedError, RemoteError } from '../thread/calls.ts'
 import type { LaunchedShard } from '../supervisor/shard-launcher.ts'
 import type { PooledJobs } from './pooled-jobs.ts'
+import { takeShardWorker } from './shard-workers.ts'
 import type { LogLine, ShardWorkerData, SupervisorThreadCalls, WorkerCalls } from './thread-calls.ts'
 import { threadPort } from './thread-port.ts'
-
-/** Beyond it the thread ends, and is started again, instead of taking the process with it. */
-const OLD_GENERATION_MB_MAX = 512
-/**
- * Small, because a shard's garbage dies young: a large young generation is only touched memory. V8 grows it when much
- * survives, which is when thousands of partitions are opened; that took a hundred collections, each with all of the stack
- * and half of the young generation to look at, when it was not allowed to.
- */
-const YOUNG_GENERATION_MB_MAX = 12
 
 export interface ShardThreadOptions {
   readonly start: ShardStart
@@ -53,16 +45,8 @@ export class ShardThread implements LaunchedShard {
   constructor({ start, supervisor, jobs, timers, log, onDeath }: ShardThreadOptions) {
     this.#shard = start.shard
     const { port1, port2 } = new MessageChannel()
-    const workerData: ShardWorkerData = { start, supervisor: port2 }
-    this.#worker = new Worker(new URL(moduleBeside('shard.worker', import.meta.url)), {
-      name: `shard ${start.shard}`,
-      workerData,
-      transferList: [port2],
-      resourceLimits: {
-        maxOldGenerationSizeMb: OLD_GENERATION_MB_MAX,
-        maxYoungGenerationSizeMb: YOUNG_GENERATION_MB_MAX,
-      },
-    })
+    this.#worker = takeShardWorker(start.shard)
+    this.#worker.postMessage({ start, supervisor: port2 } satisfies ShardWorkerData, [port2])
     this.#worker.on('error', (error: Error) => (this.#reason ??= error))
     this.#worker.once('exit', (code) => {
       this.#calls.close()

@@ -1,5 +1,6 @@
 /** Entry of a shard's worker thread: the real world, except that logging and jobs are the supervisor's. */
-import { workerData } from 'node:worker_threads'
+import { once } from 'node:events'
+import { parentPort } from 'node:worker_threads'
 import { AssertionError } from '@millrace/base'
 import type { Env, Job, JobRunner, Log } from '@millrace/base'
 import { nodeEnv, nodeTimers, tidyUpWhenCalm } from '@millrace/base/node'
@@ -10,7 +11,7 @@ import { threadPort } from './thread-port.ts'
 
 type SupervisorChannel = Calls<SupervisorThreadCalls, WorkerCalls>
 
-const { start, supervisor } = workerData as ShardWorkerData
+const [{ start, supervisor }] = (await once(parentPort!, 'message')) as [ShardWorkerData]
 
 // The channel is there before the shard that serves its calls: the first of them comes with a later message.
 let shard: Shard | null = null

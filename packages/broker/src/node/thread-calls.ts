@@ -1,8 +1,9 @@
-/** What passes between the supervisor's thread and a shard's worker thread, beside the data in `workerData`. */
+/** What passes between the supervisor's thread and a shard's worker thread. */
 import type { Job, Log } from '@millrace/base'
 import type { MessagePort } from 'node:worker_threads'
 import type { ShardControl, ShardStart, SupervisorCalls } from '../shard/shard-control.ts'
 
+/** The first message, and the only one that is posted to the thread itself. */
 export interface ShardWorkerData {
   readonly start: ShardStart
   readonly supervisor: MessagePort
