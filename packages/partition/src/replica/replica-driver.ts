@@ -35,6 +35,7 @@ import { summaryOf } from './log-summary.ts'
 import type { FetchingReplica, ReplicaFetchWaiter, ReplicaRead, ServingReplica } from './replica-fetch.ts'
 import { ReplicaFlusher } from './replica-flusher.ts'
 import type { ReplicaCheckpoint, ReplicaEvents, ReplicaSurroundings } from './replica-surroundings.ts'
+import { type ReadRange, SharedReads } from './shared-reads.ts'
 import { WaitingFetches } from './waiting-fetches.ts'
 
 /** What the core acts on, and who of the replicas is new. */
@@ -72,6 +73,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   readonly #traffic: TopicTraffic | null
   readonly #flusher: ReplicaFlusher
   readonly #cuts: LogCuts
+  readonly #reads: SharedReads
   #core: PartitionReplica
   #image: ReplicaImage
   #settings: TopicSettings
@@ -102,6 +104,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     this.#checkpoint = options.checkpoint
     this.#flusher = this.#newFlusher()
     this.#cuts = this.#newCuts()
+    this.#reads = new SharedReads(options.log)
     this.#core = this.#newCore(options.resumesEpochs)
   }
 
@@ -252,16 +255,12 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
       this.#step({ kind: 'fetch-dropped', replicaId, fetchId })
   }
 
-  readForReplica(
-    leaderEpoch: LeaderEpoch,
-    range: { readonly offset: Offset; readonly endOffset: Offset; readonly maxBytes: number },
-    pool: BufferPool,
-  ): ReplicaRead {
+  readForReplica(leaderEpoch: LeaderEpoch, range: ReadRange, pool: BufferPool): ReplicaRead {
     if (!this.isLeader || leaderEpoch !== this.leaderEpoch)
       return { kind: 'failed', errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER }
     const { corruption: known } = this.log
     try {
-      const read = this.log.read({ ...range, atLeastOneBatch: true, pool })
+      const read = this.#reads.read(leaderEpoch, range, pool)
       if (read.kind === 'ok') {
         if (this.#traffic !== null) this.#traffic.replicationBytesOut += read.records.length
         const { droppedTombstonesEnd } = this.log

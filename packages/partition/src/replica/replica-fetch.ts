@@ -2,6 +2,7 @@
 import type { BufferPool, LeaderEpoch, NodeId, Offset, Uuid } from '@millrace/base'
 import type { FetchAnswer, FetchReply, FollowerFetch } from '@millrace/replication'
 import type { MetadataImage } from '@millrace/metadata'
+import type { ReadRange } from './shared-reads.ts'
 
 /** A follower, as whoever carries its fetches sees it. */
 export interface FetchingReplica {
@@ -51,11 +52,7 @@ export interface ServingReplica {
    * Whole batches in [offset, endOffset), the first whatever its size.
    * @param leaderEpoch in which the reply was given: nothing is read for a leader that has gone since
    */
-  readForReplica(
-    leaderEpoch: LeaderEpoch,
-    range: { readonly offset: Offset; readonly endOffset: Offset; readonly maxBytes: number },
-    pool: BufferPool,
-  ): ReplicaRead
+  readForReplica(leaderEpoch: LeaderEpoch, range: ReadRange, pool: BufferPool): ReplicaRead
 }
 
 export interface ReplicaFetchWaiter {

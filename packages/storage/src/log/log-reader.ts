@@ -182,11 +182,19 @@ export class LogReader {
     return this.#hints.find(offset, segment)
   }
 
+  /** @returns where the batch that holds `endOffset` starts; Infinity when that is not known, or it is the log's end */
+  #endPosition(segment: Segment, endOffset: Offset): number {
+    if (segment !== this.#segments.active || endOffset >= segment.writtenEndOffset) return Infinity
+    const position = this.recentBatches.find(endOffset)
+    return position < 0 ? Infinity : position
+  }
+
   #readFrom(segment: Segment, start: ReadStart, options: ReadOptions): LogRead | BadBatch | null {
     const { pool, maxBytes } = options
     const { gapsAllowed } = start
     let { position } = start
-    let windowBytes = Math.max(maxBytes, READ_BYTES_MIN)
+    const usefulBytes = Math.min(maxBytes, this.#endPosition(segment, options.endOffset) - position)
+    let windowBytes = Math.max(usefulBytes, READ_BYTES_MIN)
     let expected = position === 0 ? segment.baseOffset : NO_OFFSET
     for (;;) {
       const available = segment.writtenBytes - position

@@ -586,3 +586,13 @@ describe('the end', () => {
     expect(diskErrorOf(() => log.writeStaged()).path).toBe(`${DIRECTORY}/00000000000000000000.log`)
   })
 })
+
+test('a read up to an offset near the end takes nothing behind it from the disk', () => {
+  const disk = simDisk()
+  const log = openLog(disk, { config: { segmentBytes: 2 ** 30 } })
+  const batchBytes = batch({ valueBytes: 50_000 }).length
+  for (let left = 10; left > 0; left--) write(log, batch({ valueBytes: 50_000 }))
+  const pread = vi.spyOn(disk, 'pread')
+  expect(baseOffsets(readBatches(log, 2, { endOffset: 5 }))).toEqual([2, 3, 4])
+  expect(pread.mock.calls.map(([, into]) => into.length)).toEqual([3 * batchBytes])
+})

@@ -1,0 +1,68 @@
+/**
+ * A leader's reads for its followers. An append wakes all of them at the same offset, so they share one read.
+ *
+ * Owns: the last read, for as long as some answer holds it. Must not know: followers, connections.
+ * Invariants: a read is shared only within one leader epoch, in which the log is never cut; its memory goes back to the pool with the
+ * last release.
+ */
+import type { BufferPool, LeaderEpoch, Offset } from '@millrace/base'
+import type { Log, LogRead } from '@millrace/storage'
+
+export interface ReadRange {
+  readonly offset: Offset
+  readonly endOffset: Offset
+  readonly maxBytes: number
+}
+
+type GoodRead = Extract<LogRead, { kind: 'ok' }>
+type SharedLog = Pick<Log, 'read' | 'logStartOffset' | 'droppedTombstonesEnd'>
+
+interface HeldRead {
+  readonly leaderEpoch: LeaderEpoch
+  readonly offset: Offset
+  readonly droppedTombstonesEnd: Offset
+  readonly read: GoodRead
+  holders: number
+}
+
+export class SharedReads {
+  readonly #log: SharedLog
+  #last: HeldRead | null = null
+
+  constructor(log: SharedLog) {
+    this.#log = log
+  }
+
+  /** Whole batches of the range, the first whatever its size; perhaps fewer than would fit. @throws DiskError */
+  read(leaderEpoch: LeaderEpoch, range: ReadRange, pool: BufferPool): LogRead {
+    const last = this.#last
+    if (last !== null && this.#serves(last, leaderEpoch, range)) return this.#hold(last)
+    const { offset, endOffset, maxBytes } = range
+    const read = this.#log.read({ offset, endOffset, maxBytes, atLeastOneBatch: true, pool })
+    if (read.kind !== 'ok' || read.records.length === 0) return read
+    const { droppedTombstonesEnd } = this.#log
+    this.#last = { leaderEpoch, offset, droppedTombstonesEnd, read, holders: 0 }
+    return this.#hold(this.#last)
+  }
+
+  #serves(held: HeldRead, leaderEpoch: LeaderEpoch, { offset, endOffset, maxBytes }: ReadRange): boolean {
+    const { nextOffset, records } = held.read
+    const fits = held.offset === offset && nextOffset <= endOffset && records.length <= maxBytes
+    // A slow follower may hold a read while retention and compaction go on.
+    const isCurrent =
+      offset >= this.#log.logStartOffset && held.droppedTombstonesEnd === this.#log.droppedTombstonesEnd
+    return fits && isCurrent && held.leaderEpoch === leaderEpoch
+  }
+
+  #hold(held: HeldRead): GoodRead {
+    held.holders++
+    const { records, nextOffset } = held.read
+    return { kind: 'ok', records, nextOffset, release: () => this.#release(held) }
+  }
+
+  #release(held: HeldRead): void {
+    if (--held.holders > 0) return
+    if (this.#last === held) this.#last = null
+    held.read.release()
+  }
+}
