@@ -36,7 +36,7 @@ export class BufferPool {
     assert(minBytes >= 0 && minBytes <= 2 ** 30, `buffer size out of range: ${minBytes}`)
     const exponent = sizeClass(minBytes)
     const buffer = this.#free[exponent]?.pop()
-    if (buffer === undefined) return Buffer.allocUnsafeSlow(2 ** exponent)
+    if (buffer === undefined) return Buffer.allocUnsafeSlow(1 << exponent)
     this.#pooledBytes -= buffer.length
     return buffer
   }
@@ -45,7 +45,7 @@ export class BufferPool {
   give(buffer: Buffer): void {
     const exponent = sizeClass(buffer.length)
     assert(
-      buffer.length === 2 ** exponent && buffer.buffer.byteLength === buffer.length,
+      buffer.length === 1 << exponent && buffer.buffer.byteLength === buffer.length,
       'not a pooled buffer',
     )
     if (this.#pooledBytes + buffer.length > this.#maxPooledBytes) return

@@ -221,6 +221,8 @@ export interface Conn {
   destroy(): void
 }
 
+export const RECEIVE_AHEAD_BYTES = 1024 * 1024
+
 export interface ConnEvents {
   onOpen?(): void
   onData(chunk: Buffer): void
@@ -229,6 +231,8 @@ export interface ConnEvents {
    * connection's own receive buffer. What was filled is handed to `onData` as a view of this memory.
    */
   receiveBuffer?(): Buffer | undefined
+  /** True: the next read may bring up to `RECEIVE_AHEAD_BYTES`, in memory of the connection. `receiveBuffer` is not asked then. */
+  receivesAhead?(): boolean
   onDrain?(): void
   /**
    * Called exactly once, whatever happened; nothing follows it.

@@ -10,7 +10,7 @@
  * Invariant: no memory is taken because of a declared length alone. The buffer of a frame that is arriving has at most
  * four times the size of what has arrived, 64 KiB, or room for the largest frame that this peer has sent in full.
  */
-import type { BufferPool } from '@millrace/base'
+import { type BufferPool, RECEIVE_AHEAD_BYTES } from '@millrace/base'
 import { UNLIMITED_MEMORY, type MemoryBudget } from './memory-budget.ts'
 
 const LENGTH_BYTES = 4
@@ -18,6 +18,12 @@ const LENGTH_BYTES = 4
 const FIRST_BUFFER_BYTES = 64 * 1024
 /** Missing bytes from which receiving them in place is worth a read of its own. */
 const RECEIVE_IN_PLACE_BYTES = 32 * 1024
+/**
+ * Frames of these sizes are cheapest to read several at a time: they share the system calls of a round. Smaller ones do that in the
+ * usual buffer, and of larger ones too much would have to be copied out of the shared one.
+ */
+const AHEAD_FRAME_BYTES_MIN = 16 * 1024
+const AHEAD_FRAME_BYTES_MAX = 256 * 1024
 
 export interface FrameReaderOptions {
   readonly pool: BufferPool
@@ -44,6 +50,8 @@ export class FrameReader {
   /** What a frame with its length may take in advance: the most that this peer has sent in one. */
   #trustedBytes = FIRST_BUFFER_BYTES
   #badLength: number | null = null
+  /** The last length field that was read. */
+  #lastLength = 0
 
   constructor(options: FrameReaderOptions) {
     this.#pool = options.pool
@@ -59,6 +67,16 @@ export class FrameReader {
   /** Whether bytes of a frame that is not complete, or was not asked for yet, are kept. */
   get holdsBytes(): boolean {
     return this.#held !== null
+  }
+
+  /** Between rounds: whether a read of several frames is better than `receiveBuffer`, and all of it could be kept. */
+  get receivesAhead(): boolean {
+    const length = this.#lastLength
+    return (
+      length >= AHEAD_FRAME_BYTES_MIN &&
+      length <= AHEAD_FRAME_BYTES_MAX &&
+      this.#memory.mayTake(RECEIVE_AHEAD_BYTES)
+    )
   }
 
   /** Steps over the length that was too large. @returns the bytes behind it, valid until `settle` */
@@ -163,6 +181,7 @@ export class FrameReader {
   }
 
   #accepts(length: number): boolean {
+    this.#lastLength = length
     if (length >= 0 && length <= this.frameBytesMax) return true
     this.#badLength = length
     return false

@@ -205,6 +205,10 @@ export class ServerConnection implements Connection, ConnEvents {
     return this.#reader.receiveBuffer()
   }
 
+  receivesAhead(): boolean {
+    return this.#reader.receivesAhead
+  }
+
   onDrain(): void {
     this.#process()
   }

@@ -5,7 +5,7 @@
  * Invariants: `onClose` runs exactly once and last; no `onData` after this side ended; every `onWritten` runs once.
  */
 import type { OnReadOpts, Socket } from 'node:net'
-import type { CloseReason, Conn, ConnEvents, Endpoint } from '../env.ts'
+import { type CloseReason, type Conn, type ConnEvents, type Endpoint, RECEIVE_AHEAD_BYTES } from '../env.ts'
 import { queueMicrotask } from '../microtask.ts'
 import { isNoTls, tlsTrouble } from './tls-trouble.ts'
 import { unsentBytes } from './unsent-bytes.ts'
@@ -17,6 +17,9 @@ const MERGE_BYTES_MAX = 16 * 1024
 
 /** Of this thread: where such a write is put together. Given away to a socket that could not send it at once. */
 let scratch: Buffer | null = null
+
+/** Shared by the connections of this thread that receive ahead, as their small buffer is. Made for the first. */
+let aheadBuffer: Buffer | null = null
 
 const NO_ENDPOINT: Endpoint = { host: '', port: 0 }
 
@@ -132,7 +135,10 @@ export class NodeConn implements Conn {
   }
 
   #nextBuffer(): Buffer {
-    return (this.#reason === null ? this.events?.receiveBuffer?.() : undefined) ?? this.#ownBuffer
+    const events: ConnEvents | undefined = this.#reason === null ? this.events : undefined
+    if (events?.receivesAhead?.() === true)
+      return (aheadBuffer ??= Buffer.allocUnsafeSlow(RECEIVE_AHEAD_BYTES))
+    return events?.receiveBuffer?.() ?? this.#ownBuffer
   }
 
   #received(bytes: number, buffer: Uint8Array): boolean {

@@ -209,6 +209,29 @@ describe('TCP', () => {
     expect(target.subarray(direct).equals(sent.subarray(direct))).toBe(true)
   })
 
+  it('gives a connection that receives ahead every byte, in a larger buffer', async () => {
+    const sent = pattern(5_000_000)
+    const received: Buffer[] = []
+    const bufferBytes = new Set<number>()
+    let bytes = 0
+    const done = Promise.withResolvers<void>()
+    const endpoint = await listen(() => ({
+      receivesAhead: () => true,
+      onData(chunk) {
+        bufferBytes.add(chunk.buffer.byteLength)
+        received.push(Buffer.from(chunk))
+        if ((bytes += chunk.length) === sent.length) done.resolve()
+      },
+      onClose() {},
+    }))
+    const probe = dial(endpoint)
+    await probe.opened
+    probe.conn.write([sent])
+    await done.promise
+    expect(Buffer.concat(received).equals(sent)).toBe(true)
+    expect(bufferBytes).toContain(1024 * 1024)
+  })
+
   it('runs onWritten exactly once, after the call, in order', async () => {
     const endpoint = await listen(sink)
     const probe = dial(endpoint)
