@@ -2,7 +2,7 @@
  * What reading costs a client that reads for long: time, CPU and peak memory of its process for a million records and for
  * ten, through `for await`. Ends with an error where memory grows with the work.
  *
- *   node test/bench/consumer-memory.ts [--bytes 100] [--megabytes-max 150]
+ *   node --conditions=source test/bench/consumer-memory.ts [--bytes 100] [--megabytes-max 150]
  */
 import { execFileSync } from 'node:child_process'
 import { Consumer } from '@millrace/consumer-client'

@@ -3,7 +3,7 @@
  * acknowledged CreateTopics, asked at once and retried by the same client, on Millrace (3 controllers + 3 brokers as
  * processes) and on Apache Kafka (3 combined nodes).
  *
- *   node test/bench/controller-failover.ts [--kills 50] [--systems millrace,kafka] [--kafka-kills 5] [--trace-ms 400]
+ *   node --conditions=source test/bench/controller-failover.ts [--kills 50] [--systems millrace,kafka] [--kafka-kills 5] [--trace-ms 400]
  *
  * `--trace-ms` prints what all nodes logged in rounds that took longer.
  */

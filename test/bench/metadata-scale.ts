@@ -4,7 +4,7 @@
  * and until all are in sync, and what the idle cluster costs. Beside each time stands the CPU time that the nodes took for
  * it: divided by the processors it is what the time can't fall below, however loaded the machine is.
  *
- *   node test/bench/metadata-scale.ts [--topics 1000] [--partitions 3] [--replication-factor 1] [--idle-seconds 10]
+ *   node --conditions=source test/bench/metadata-scale.ts [--topics 1000] [--partitions 3] [--replication-factor 1] [--idle-seconds 10]
  *     [--settle-seconds 5] [--batch 100] [--set key=value …]
  *
  * A cluster is idle from `--settle-seconds` after its last change on. In the first minute V8 still compiles and collects, which
@@ -106,7 +106,7 @@ class Costs {
 }
 
 /** A restarted process begins at nothing. */
-const NOTHING: Usage = { userSeconds: 0, systemSeconds: 0, rssMb: 0, peakMb: 0 }
+const NOTHING: Usage = { userSeconds: 0, systemSeconds: 0, rssMb: 0, privateMb: 0, peakMb: 0 }
 
 async function idle(cluster: Cluster): Promise<void> {
   await delay(settleSeconds * 1000)

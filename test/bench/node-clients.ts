@@ -1,10 +1,11 @@
 /**
  * Node's Kafka clients and librdkafka against the same broker, one after the other, each in a process of its own.
  *
- *   node test/bench/node-clients.ts [--rounds 3] [--broker millrace|kafka] [--flush os] [--scale 1] [--baseline COMMIT] [--only REGEXP]
+ *   node --conditions=source test/bench/node-clients.ts [--rounds 3] [--broker millrace|kafka] [--flush os] [--scale 1] [--baseline COMMIT] [--only REGEXP]
  *
  * 2 partitions, acks=1, no compression; broker and client share the machine's cores. `--baseline` runs our clients of an older commit
- * as well. kafkajs and @platformatic/kafka get a quarter of the records, which takes them longer than all of them take the others.
+ * as well, and exits with 1 where today's clearly take more CPU.
+ * kafkajs and @platformatic/kafka get a quarter of the records, which takes them longer than all of them take the others.
  * What each client does: client-loads.ts, load.c.
  */
 import { constants, PerformanceObserver, type NodeGCPerformanceDetail } from 'node:perf_hooks'
@@ -12,7 +13,7 @@ import { Admin } from '@millrace/client'
 import { root } from '../rig/broker-process.ts'
 import { compiledCheckout } from '../rig/installed-main.ts'
 import { scriptArguments } from '../rig/script-arguments.ts'
-import { compiled, jsonOf, millrace, requireLinux, systemsNamed } from '../rig/system.ts'
+import { compiled, jsonOf, millrace, requireLinux, systemsNamed, touchFreeMemory } from '../rig/system.ts'
 import { CLIENTS, PARTITIONS, type Load } from './client-loads.ts'
 import { Samples, short } from './samples.ts'
 
@@ -110,6 +111,7 @@ async function measure(all: readonly Contender[], load: Load, samples: Samples):
       const topic = isProducer ? `${load.topic}-${round}-${index}` : load.topic
       const configs = { 'file.delete.delay.ms': '0' }
       if (isProducer) await admin.createTopics([{ name: topic, partitions: PARTITIONS, configs }])
+      await touchFreeMemory(load.records * load.bytes)
       const { records, seconds, clientCpuSeconds, majorCollections } = await contender.run({ ...load, topic })
       if (isProducer) await admin.deleteTopics([topic])
       samples.add(`${contender.name}, ${load.bytes} B`, {
@@ -135,6 +137,7 @@ function printRatios(names: readonly string[], samples: Samples): void {
             `÷ ${other.split(/[ @]/).at(-1)} ${ratio(other, 'records/s')}×, ${ratio(other, 'CPU s/GB')}×`,
         )
       console.log(`  ${`${name}, ${bytes} B`.padEnd(36)}${ratios.join('   ')}`)
+      samples.judgeCost(`${name}, ${bytes} B`, `${name}@${flags.baseline}, ${bytes} B`, 'CPU s/GB')
     }
   }
 }

@@ -1,7 +1,7 @@
 /**
  * What one request costs a broker: recorded requests replayed from one core, the broker pinned to the other.
  *
- *   node test/bench/replay.ts [--rounds 3] [--systems kafka,millrace]
+ *   node --conditions=source test/bench/replay.ts [--rounds 3] [--systems kafka,millrace]
  *
  * Requests: Produce v7 with one batch of 100-byte records, Fetch v4 from offset 0; acks=1, RF 1, no flush to disk.
  * Prints µs of the broker's CPU per request, user and system apart: on a machine with dear page faults only the user

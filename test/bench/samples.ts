@@ -1,5 +1,7 @@
 /** Figures of several rounds, by row and column; printed as medians with their range, so that noise shows. */
 
+const MARGIN = 1.1
+
 export class Samples {
   readonly #cells = new Map<string, Map<string, number[]>>()
 
@@ -11,10 +13,27 @@ export class Samples {
   }
 
   median(row: string, column: string): number {
-    const sorted = (this.#cells.get(row)?.get(column) ?? []).toSorted((a, b) => a - b)
+    const sorted = this.#values(row, column).toSorted((a, b) => a - b)
     if (sorted.length === 0) return Number.NaN
     const middle = sorted.length >> 1
     return sorted.length % 2 === 1 ? sorted[middle]! : (sorted[middle - 1]! + sorted[middle]!) / 2
+  }
+
+  /** Whether every round of a row lies above every round of another by more than noise explains. */
+  isClearlyAbove(row: string, other: string, column: string): boolean {
+    const [values, others] = [this.#values(row, column), this.#values(other, column)]
+    return values.length > 0 && others.length > 0 && Math.min(...values) > MARGIN * Math.max(...others)
+  }
+
+  /** Says so, and makes the process exit with 1, where a row clearly costs more than its baseline. */
+  judgeCost(row: string, baseline: string, column: string): void {
+    if (!this.isClearlyAbove(row, baseline, column)) return
+    console.log(`  COSTS MORE: ${row} takes more ${column} than ${baseline} in every round`)
+    process.exitCode = 1
+  }
+
+  #values(row: string, column: string): readonly number[] {
+    return this.#cells.get(row)?.get(column) ?? []
   }
 
   /** One line a row: median [min..max] of each figure. */

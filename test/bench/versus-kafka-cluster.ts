@@ -2,7 +2,7 @@
  * A replicated cluster of Millrace (3 controllers + 3 brokers) and one of Apache Kafka (3 combined nodes) under the same
  * load, interleaved in one run on this machine.
  *
- *   node test/bench/versus-kafka-cluster.ts [--rounds 3] [--systems kafka,millrace,millrace-commit] [--scale 1] [--seconds 20]
+ *   node --conditions=source test/bench/versus-kafka-cluster.ts [--rounds 3] [--systems kafka,millrace,millrace-commit] [--scale 1] [--seconds 20]
  *     [--warm-up-seconds 60]
  *
  * RF 3, min.insync.replicas 2, acks=all, 3 partitions. Unpaced by librdkafka with linger 5 ms (test/bench/load.c) and by a client
@@ -20,7 +20,7 @@ import { Admin, type ClientOptions } from '@millrace/client'
 import { root } from '../rig/broker-process.ts'
 import { Cluster } from '../rig/cluster.ts'
 import { installedMain } from '../rig/installed-main.ts'
-import { compiled, jsonOf, requireLinux, usageOf, used, type Usage } from '../rig/system.ts'
+import { compiled, jsonOf, requireLinux, touchFreeMemory, usageOf, used, type Usage } from '../rig/system.ts'
 import { scriptArguments } from '../rig/script-arguments.ts'
 import { Samples, short } from './samples.ts'
 
@@ -144,6 +144,7 @@ async function measureUnpaced(
   // The light client tries nothing twice: all replicas have to be at work before it begins.
   await jsonOf([compiled('load'), 'produce', target.client.bootstrap, topic, '3', '1', '3', 'acks', 'all'])
   const program = compiled(CLIENTS[client])
+  await touchFreeMemory(3 * records * bytes)
   const before = target.pids.map(usageOf)
   const args = [target.client.bootstrap, topic, String(records), String(bytes), String(PARTITIONS)]
   const result = await jsonOf<LoadResult>([program, 'produce', ...args, 'acks', 'all'])

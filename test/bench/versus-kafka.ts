@@ -1,10 +1,10 @@
 /**
  * Millrace and Apache Kafka under the same load, interleaved in one run on this machine.
  *
- *   node test/bench/versus-kafka.ts [--rounds 3] [--systems kafka,millrace] [--scale 1] [--client librdkafka|light]
+ *   node --conditions=source test/bench/versus-kafka.ts [--rounds 3] [--systems kafka,millrace] [--scale 1] [--client librdkafka|light]
  *
- * `--systems millrace@COMMIT,millrace` compares this checkout with an older one: a baseline measured on the same machine, in the
- * same minutes. Load: librdkafka (test/bench/load.c), or a client that costs next to nothing, so that the rates are the broker's
+ * `--systems millrace@COMMIT,millrace` compares this checkout with an older one, and exits with 1 where it clearly takes more CPU
+ * (test/bench/baseline.ts). Load: librdkafka (test/bench/load.c), or a client that costs next to nothing, so that the rates are the broker's
  * (test/bench/light.c); acks=1, linger 5 ms, 2 partitions, RF 1, no flush to disk on either side
  * (`--flush os`), every process free to use every core. Prints medians with their range, then the ratios that matter.
  */
@@ -16,6 +16,7 @@ import {
   jsonOf,
   requireLinux,
   systemsNamed,
+  touchFreeMemory,
   usageOf,
   used,
   type RunningSystem,
@@ -62,6 +63,7 @@ async function measure(
   await system.createTopic(topic, partitions)
   const args = [system.bootstrap, topic, String(workload.records), String(workload.bytes), String(partitions)]
   const gigabytes = (workload.records * workload.bytes) / 1e9
+  await touchFreeMemory(workload.records * workload.bytes)
   for (const direction of ['produce', 'consume'] as const) {
     const before = usageOf(system.pid)
     const result = await jsonOf<LoadResult>([load, direction, ...args])
@@ -71,7 +73,7 @@ async function measure(
       'records/s': result.records / result.seconds,
       'MB/s': (result.records * workload.bytes) / 1e6 / result.seconds,
       'broker user s/GB': userSeconds / gigabytes,
-      'system s/GB': systemSeconds / gigabytes,
+      'with system': (userSeconds + systemSeconds) / gigabytes,
       'client s/GB': result.clientCpuSeconds / gigabytes,
       'peak MB': after.peakMb,
     })
@@ -104,6 +106,7 @@ async function measureIdle(system: System, load: string, samples: Samples): Prom
       'listening ms': running.startMs,
       'first ack ms': firstMs,
       'RSS MB': after.rssMb,
+      'of it private': after.privateMb,
       'CPU % of a core': ((cpu.userSeconds + cpu.systemSeconds) / idleSeconds) * 100,
     })
   } finally {
@@ -127,8 +130,10 @@ function printRatios(
       for (const direction of ['produce', 'consume']) {
         const row = `${direction} ${size} B`
         console.log(
-          `  ${row.padEnd(15)} records/s ${ratio(row, 'records/s')}×   broker user CPU ${ratio(row, 'broker user s/GB')}×`,
+          `  ${row.padEnd(15)} records/s ${ratio(row, 'records/s')}×   broker user CPU ${ratio(row, 'broker user s/GB')}×   with system ${ratio(row, 'with system')}×`,
         )
+        if (first!.name.startsWith('millrace@'))
+          samples.judgeCost(`${row}, ${other.name}`, `${row}, ${first!.name}`, 'broker user s/GB')
       }
     }
     console.log(

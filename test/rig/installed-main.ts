@@ -2,7 +2,7 @@
  * The command line as users have it, bundled, for programs that measure: what is compiled for tests is the same code in
  * hundreds of modules, whose loading would be measured with it.
  */
-import { execFileSync, type ExecFileSyncOptions } from 'node:child_process'
+import { execFileSync, type ExecFileSyncOptions, spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from './broker-process.ts'
@@ -42,10 +42,17 @@ function install(checkout: string): string {
   return join(installed, 'packages/cli/dist/main.js')
 }
 
+/** @throws where this clone lacks the commit */
+export function hashOf(commit: string): string {
+  const args = ['rev-parse', '--verify', '--quiet', `${commit}^{commit}`]
+  const { status, stdout } = spawnSync('git', args, { cwd: root, encoding: 'utf8' })
+  if (status !== 0)
+    throw new Error(`there is no commit ${commit} here; a shallow clone needs git fetch --unshallow`)
+  return stdout.trim()
+}
+
 function cloneOf(commit: string): string {
-  const hash = execFileSync('git', ['rev-parse', '--verify', `${commit}^{commit}`], { cwd: root })
-    .toString()
-    .trim()
+  const hash = hashOf(commit)
   const clone = join(root, '.cache/baseline', hash)
   if (existsSync(join(clone, 'node_modules'))) return clone
   rmSync(clone, { recursive: true, force: true })

@@ -42,6 +42,8 @@ export interface Usage {
   readonly userSeconds: number
   readonly systemSeconds: number
   readonly rssMb: number
+  /** The part of `rssMb` that is not pages of files, such as the program's, which processes share. */
+  readonly privateMb: number
   readonly peakMb: number
 }
 
@@ -55,6 +57,7 @@ export function usageOf(pid: number): Usage {
     userSeconds: Number(fields[11]) / 100,
     systemSeconds: Number(fields[12]) / 100,
     rssMb: mb('VmRSS'),
+    privateMb: mb('RssAnon'),
     peakMb: mb('VmHWM'),
   }
 }
@@ -195,6 +198,15 @@ export async function jsonOf<T>(command: readonly string[], pin?: string): Promi
   const [program, ...args] = pin === undefined ? command : ['taskset', '-c', pin, ...command]
   const { stdout } = await run(program!, args)
   return JSON.parse(stdout) as T
+}
+
+/**
+ * Touches so much free memory and gives it back. A virtual machine may hand free pages to its host, and then pays for the first touch
+ * of each: up to ten times what writing a file costs otherwise, at random, and whichever broker writes.
+ */
+export async function touchFreeMemory(bytes: number): Promise<void> {
+  const gibibytes = Math.ceil(bytes / 2 ** 30)
+  await run(process.execPath, ['-e', `Array.from({ length: ${gibibytes} }, () => Buffer.alloc(2 ** 30, 1))`])
 }
 
 export function requireLinux(): void {

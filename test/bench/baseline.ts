@@ -1,0 +1,45 @@
+/**
+ * Whether this checkout takes more CPU for a GB than the baseline does: the broker under the light client, then our clients.
+ *
+ *   node --conditions=source test/bench/baseline.ts [--rounds 5] [--commit COMMIT] [--keep]
+ *
+ * The baseline is the commit in test/bench/baseline.txt, not a set of figures: it is built and measured beside this checkout, in the
+ * same minutes, because a machine's speed swings more than the code's. Exits with 1 where a load costs more in every round than the
+ * baseline's worst round and a tenth. `--keep` measures nothing, and makes HEAD the baseline.
+ */
+import { spawnSync } from 'node:child_process'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { hashOf } from '../rig/installed-main.ts'
+import { scriptArguments } from '../rig/script-arguments.ts'
+
+const file = join(import.meta.dirname, 'baseline.txt')
+const { values: flags } = scriptArguments(import.meta.filename, {
+  options: {
+    rounds: { type: 'string', default: '5' },
+    commit: { type: 'string' },
+    keep: { type: 'boolean', default: false },
+  },
+})
+
+if (flags.keep) {
+  writeFileSync(file, `${hashOf('HEAD')}\n`)
+  console.log(`The baseline is HEAD now: commit ${file}`)
+} else {
+  const commit = hashOf(flags.commit ?? readFileSync(file, 'utf8').trim()).slice(0, 10)
+  const runs = [
+    ['versus-kafka.ts', '--client', 'light', '--scale', '2', '--systems', `millrace@${commit},millrace`],
+    ['node-clients.ts', '--only', 'millrace (send|messages)', '--baseline', commit],
+  ]
+  for (const [script, ...args] of runs) {
+    const command = [
+      ...process.execArgv,
+      join(import.meta.dirname, script!),
+      ...args,
+      '--rounds',
+      flags.rounds,
+    ]
+    const { status } = spawnSync(process.execPath, command, { stdio: 'inherit' })
+    if (status !== 0) process.exitCode = status ?? 1
+  }
+}
