@@ -2,7 +2,7 @@
  * The time of records that `send` gets without one. Reading the clock is a tenth of what a record costs, so the records of a burst
  * share readings.
  *
- * Invariant: a reading is never used again after the application's code has returned or awaited something.
+ * Invariant: a burst ends with a microtask that its start queues, so no reading outlives an `await` of the code that sends.
  */
 import { type Clock, queueMicrotask } from '@millrace/base'
 

@@ -69,7 +69,7 @@ const BYTES_PER_UNIT_MAX = 3
 /** What it usually is: only a guess. */
 const USUAL_OVERHEAD = 9
 /** Up to this length a loop copies text faster than a call into Node does. */
-const SHORT_TEXT_MAX = 16
+const SHORT_TEXT_MAX = 10
 const NO_HEADERS: readonly RecordHeaderInput[] = []
 
 export class RecordBatchBuilder {
