@@ -271,13 +271,19 @@ export class Producer {
     const partition = record.partition === undefined ? -1 : validPartition(record.partition)
     // A missing key is null, which the type of the record allows only where the topic's key does.
     const givenKey = (record.key ?? null) as Key
-    const check = checkRecord(topic, givenKey, record.value)
+    let check = checkRecord(topic, givenKey, record.value)
     const key = encodeField(topic.key, givenKey, 'key', name)
     const value = encodeField(topic.value, record.value, 'value', name)
     const headers = record.headers === undefined ? undefined : encodeHeaders(record.headers, name)
-    const batch =
-      check === null ? this.#intake.tryAppend(name, partition, timestamp, key, value, headers) : null
-    return batch ?? { check, key, value, headers, partition, timestamp }
+    try {
+      const batch =
+        check === null ? this.#intake.tryAppend(name, partition, timestamp, key, value, headers) : null
+      if (batch !== null) return batch
+    } catch (error) {
+      // The partitioner has refused it. That fails the record, as it does for one that had to wait.
+      check = { verdict: error as Error, settled: Promise.resolve() }
+    }
+    return { check, key, value, headers, partition, timestamp }
   }
 
   async #acceptAll<Key, Value>(

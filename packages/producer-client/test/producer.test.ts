@@ -956,6 +956,15 @@ describe('sendMany', () => {
     expect(await cluster.until(producer.sendMany('flights', records()))).toMatchObject({ recordCount: 10 })
   })
 
+  it('counts a record that the partitioner refuses as failed, whether or not it had to wait', async () => {
+    const partitioner = ({ value }: { value: unknown }): number => (value === 'bad' ? -5 : 0)
+    const { cluster, producer } = await producerRig({ partitioner })
+    for (let round = 0; round < 2; round++) {
+      const sending = producer.sendMany('flights', [{ value: 'bad' }]).catch((error: unknown) => error)
+      expect(await cluster.until(sending)).toMatchObject({ failedCount: 1, stored: { recordCount: 0 } })
+    }
+  })
+
   it('stops at the first bad record and says what was stored', async () => {
     const { cluster, producer } = await producerRig()
     const values = topic('flights', { value: string() })
