@@ -10,7 +10,7 @@
  * Invariant: no memory is taken because of a declared length alone. The buffer of a frame that is arriving has at most
  * four times the size of what has arrived, 64 KiB, or room for the largest frame that this peer has sent in full.
  */
-import { type BufferPool, RECEIVE_AHEAD_BYTES } from '@millrace/base'
+import type { BufferPool } from '@millrace/base'
 import { UNLIMITED_MEMORY, type MemoryBudget } from './memory-budget.ts'
 
 const LENGTH_BYTES = 4
@@ -69,14 +69,9 @@ export class FrameReader {
     return this.#held !== null
   }
 
-  /** Between rounds: whether a read of several frames is better than `receiveBuffer`, and all of it could be kept. */
-  get receivesAhead(): boolean {
-    const length = this.#lastLength
-    return (
-      length >= AHEAD_FRAME_BYTES_MIN &&
-      length <= AHEAD_FRAME_BYTES_MAX &&
-      this.#memory.mayTake(RECEIVE_AHEAD_BYTES)
-    )
+  /** Between rounds: whether a read of several frames is better than `receiveBuffer`. */
+  get wantsToReceiveAhead(): boolean {
+    return this.#lastLength >= AHEAD_FRAME_BYTES_MIN && this.#lastLength <= AHEAD_FRAME_BYTES_MAX
   }
 
   /** Steps over the length that was too large. @returns the bytes behind it, valid until `settle` */

@@ -5,6 +5,13 @@
  * Invariant: at most one owner at a time may go beyond `maxBytes`. Without that one, connections that each hold a
  * part of a large frame could use the budget up and wait for each other for ever.
  */
+import { RECEIVE_AHEAD_BYTES } from '@millrace/base'
+
+/**
+ * So many connections may have a large read waiting. It is granted before its bytes come, perhaps long before, so each can take
+ * the budget that much over its limit.
+ */
+const AHEAD_ACCOUNTS_MAX = 64
 
 /** What a frame reader asks before it takes memory in advance. */
 export interface MemoryBudget {
@@ -23,6 +30,7 @@ export class RequestMemory {
   readonly #maxBytes: number
   readonly #onRoom: () => void
   readonly #waiting = new Set<MemoryAccount>()
+  readonly #ahead = new Set<MemoryAccount>()
   #usedBytes = 0
   #exceeding: MemoryAccount | null = null
 
@@ -63,7 +71,10 @@ export class RequestMemory {
 
   /** The account holds no part of a frame any more, or its connection is gone. */
   finish(account: MemoryAccount, gone: boolean): void {
-    if (gone) this.#waiting.delete(account)
+    if (gone) {
+      this.#waiting.delete(account)
+      this.#ahead.delete(account)
+    }
     if (this.#exceeding === account) this.#exceeding = null
     else if (this.#usedBytes >= this.#maxBytes) return
     if (this.#waiting.size > 0) this.#onRoom()
@@ -71,6 +82,15 @@ export class RequestMemory {
 
   mayTake(account: MemoryAccount, bytes: number): boolean {
     return this.#usedBytes + bytes <= this.#maxBytes || this.#exceeding === account
+  }
+
+  /** Grants or ends an account's right to a large read, until it asks again. */
+  receivesAhead(account: MemoryAccount, isWanted: boolean): boolean {
+    if (this.#ahead.size > 0) this.#ahead.delete(account)
+    if (!isWanted || this.#ahead.size >= AHEAD_ACCOUNTS_MAX) return false
+    if (this.#usedBytes + RECEIVE_AHEAD_BYTES > this.#maxBytes) return false
+    this.#ahead.add(account)
+    return true
   }
 
   add(bytes: number): void {
@@ -97,6 +117,10 @@ export class MemoryAccount implements MemoryBudget {
 
   give(bytes: number): void {
     this.#memory.add(-bytes)
+  }
+
+  receivesAhead(isWanted: boolean): boolean {
+    return this.#memory.receivesAhead(this, isWanted)
   }
 
   /** @returns false: stop reading, `resume` will be called */

@@ -206,7 +206,7 @@ export class ServerConnection implements Connection, ConnEvents {
   }
 
   receivesAhead(): boolean {
-    return this.#reader.receivesAhead
+    return this.#memory.receivesAhead(!this.#closing && this.#reader.wantsToReceiveAhead)
   }
 
   onDrain(): void {

@@ -216,16 +216,13 @@ describe('memory of a frame that is arriving', () => {
     expect(frames.receiveBuffer()!.length).toBe(large.length - 10)
   })
 
-  it('is asked for in advance for frames of medium size, while the budget has room', () => {
-    const memory = new CountedMemory()
-    const frames = reader({ memory })
+  it('is asked for in advance for frames of medium size', () => {
+    const frames = reader()
     const aheadAfter = (bytes: number): boolean => {
       feed(frames, framed(body(bytes, 7)))
-      return frames.receivesAhead
+      return frames.wantsToReceiveAhead
     }
     expect([100, 100_000, 1_000_000, 20_000].map(aheadAfter)).toEqual([false, true, false, true])
-    memory.limitBytes = 500_000
-    expect(frames.receivesAhead).toBe(false)
   })
 
   it('is limited to what has arrived when the budget is used up', () => {

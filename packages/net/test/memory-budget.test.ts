@@ -59,3 +59,23 @@ describe('memory for requests that are arriving', () => {
     expect(resumed).toEqual(['b', 'c'])
   })
 })
+
+describe('large reads', () => {
+  it('are granted to 64 connections at a time', () => {
+    const memory = new RequestMemory(2 ** 30, () => {})
+    const accounts = Array.from({ length: 66 }, () => memory.account(() => {}))
+    expect(accounts.filter((account) => account.receivesAhead(true))).toHaveLength(64)
+    expect(accounts[0]!.receivesAhead(true)).toBe(true)
+    expect(accounts[0]!.receivesAhead(false)).toBe(false)
+    accounts[1]!.finish(true)
+    expect([64, 65, 0].map((index) => accounts[index]!.receivesAhead(true))).toEqual([true, true, false])
+  })
+
+  it('are not granted when the budget could not keep one', () => {
+    const account = new RequestMemory(2 ** 21, () => {}).account(() => {})
+    account.take(2 ** 20)
+    expect(account.receivesAhead(true)).toBe(true)
+    account.take(1)
+    expect(account.receivesAhead(true)).toBe(false)
+  })
+})
