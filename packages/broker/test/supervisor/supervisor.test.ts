@@ -315,10 +315,11 @@ describe('a broker that is fenced for a while', () => {
     }
     expect(produced.errorCode).toBe(0)
     let [zero, one] = await fetchFrom(client, 'flights', [0, 0])
-    // Another shard's partition may be led again a little later.
-    while (zero!.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER) {
+    // Each shard hears of the fence and of its end in its own time, perhaps only after it has taken the record.
+    while ([zero, one].some((partition) => partition!.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER)) {
       ;[zero, one] = await fetchFrom(client, 'flights', [0, 0])
     }
+    expect([zero!.errorCode, one!.errorCode]).toEqual([0, 0])
     expect(values(zero!.records)).toEqual(['kept 0'])
     // What the leadership before had taken, and could not acknowledge any more, may be there, too.
     expect(values(one!.records).slice(0, 1)).toEqual(['kept 1'])
