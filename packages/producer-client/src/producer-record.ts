@@ -21,8 +21,9 @@ interface RecordFields<Value> {
   /** Overrules the partitioner. */
   readonly partition?: number | undefined
   /**
-   * Milliseconds since 1970 or a `Date`. Default: now. Up to 17 records share a reading of the clock where `sendMany` takes them
-   * quickly from a synchronous iterable, or `send` gets more than 128 in a millisecond with no `await` between them. Topics may store the broker's time instead.
+   * Milliseconds since 1970 or a `Date`. Topics may store the broker's time instead. Default: now, but records that come quickly
+   * share a reading of the clock: 17 at most from a synchronous iterable of `sendMany`, 16 at most after more than 128 calls of `send`
+   * in a millisecond. Where slow synchronous work follows, they have the time from before it. No reading outlives an `await`.
    */
   readonly timestamp?: number | Date | undefined
 }

@@ -21,7 +21,6 @@ import type { DeliverySink } from './accumulator/delivery-sink.ts'
 import { ProducerBatch } from './accumulator/producer-batch.ts'
 import type { PendingRecord } from './admission.ts'
 import { BulkDelivery } from './delivery/bulk-delivery.ts'
-import { RecordDelivery } from './delivery/record-delivery.ts'
 import { SendRun } from './delivery/send-run.ts'
 import { encodeField, encodeHeaders } from './encode-record.ts'
 import { Intake } from './intake.ts'
@@ -87,7 +86,7 @@ export class Producer {
 
   /**
    * Sends one record. Calls need not be awaited one by one: awaiting many at once is what fills batches. Key and value are
-   * copied before it returns.
+   * copied before it returns. Calls without `options` for one partition resolve in the order of their offsets.
    *
    * @returns where it was stored, once as many replicas have it as `acks` says
    * @throws SerdeError; BrokerError when it was refused; TimeoutError after `deliveryTimeoutMs`, or after `maxBlockMs`
@@ -140,25 +139,18 @@ export class Producer {
     try {
       const timestamp = givenTimestamp(record) ?? this.#clock.nowMs()
       const taken = this.#take(typed, record, timestamp)
-      if (taken instanceof ProducerBatch && record.timestamp === undefined && options === undefined)
-        return runOf(taken, timestamp).add()
-      return this.#sendAlone(typed.name, taken, timestamp, options)
+      if (!(taken instanceof ProducerBatch)) return this.#sendLater(typed.name, taken, options)
+      const result = joinRun(taken, timestamp)
+      return options === undefined ? result : this.#limited(result, typed.name, null, options)
     } catch (error) {
       return Promise.reject(error as Error)
     }
   }
 
-  /** For a record that shares nothing with its neighbours. */
-  #sendAlone(
-    topic: string,
-    taken: ProducerBatch | WaitingRecord,
-    timestamp: number,
-    options: CallOptions | undefined,
-  ): Promise<RecordResult> {
-    const delivery = new RecordDelivery(timestamp)
-    if (taken instanceof ProducerBatch) taken.setSink(delivery)
-    else this.#intake.accept(topic, { ...taken, sink: delivery, onLeft: null })
-    return options === undefined ? delivery.result : this.#limited(delivery.result, topic, delivery, options)
+  #sendLater(topic: string, record: WaitingRecord, options: CallOptions | undefined): Promise<RecordResult> {
+    const run = new SendRun(record.timestamp)
+    this.#intake.accept(topic, { ...record, sink: run, onLeft: null })
+    return options === undefined ? run.first : this.#limited(run.first, topic, run, options)
   }
 
   /**
@@ -232,7 +224,8 @@ export class Producer {
   }
 
   /**
-   * Flushes, then closes the connections. Records that are not delivered by then fail with a `ClosedError`.
+   * Flushes, then closes the connections. Records that are not delivered by then fail with a `ClosedError`, and so does
+   * a `sendMany` that has not taken all of its input: await it first.
    *
    * @throws TimeoutError when the flush did not succeed in time; the producer is closed all the same
    */
@@ -274,7 +267,8 @@ export class Producer {
     let check = checkRecord(topic, givenKey, record.value)
     const key = encodeField(topic.key, givenKey, 'key', name)
     const value = encodeField(topic.value, record.value, 'value', name)
-    const headers = record.headers === undefined ? undefined : encodeHeaders(record.headers, name)
+    const givenHeaders = record.headers ?? null
+    const headers = givenHeaders === null ? undefined : encodeHeaders(givenHeaders, name)
     try {
       const batch =
         check === null ? this.#intake.tryAppend(name, partition, timestamp, key, value, headers) : null
@@ -350,7 +344,7 @@ export class Producer {
   async #limited(
     promise: Promise<RecordResult>,
     topic: string,
-    delivery: DeliverySink,
+    waiting: DeliverySink | null,
     options: CallOptions,
   ): Promise<RecordResult> {
     const { deliveryTimeoutMs, maxBlockMs } = this.#options
@@ -362,14 +356,14 @@ export class Producer {
       return await withinScope(this.#cluster.env, scope, error, () => promise)
     } catch (reason) {
       // Only now may it still stand in line, and looking for it takes the longer the more do.
-      this.#intake.withdraw(topic, delivery)
+      if (waiting !== null) this.#intake.withdraw(topic, waiting)
       throw reason
     }
   }
 }
 
 function givenTimestamp({ timestamp }: { readonly timestamp?: number | Date | undefined }): number | null {
-  if (timestamp === undefined) return null
+  if (timestamp === undefined || timestamp === null) return null
   const time = Number(timestamp)
   if (Number.isSafeInteger(time)) return time
   throw new ConfigError(
@@ -382,13 +376,13 @@ function topicOf<Key, Value>(topic: string | ProducedTopic<Key, Value>): Produce
   return typeof topic === 'string' ? (rawTopic(topic) as unknown as ProducedTopic<Key, Value>) : topic
 }
 
-/** The run of `send` calls that the batch's last record joins. */
-function runOf(batch: ProducerBatch, timestamp: number): SendRun {
+/** @returns the promise of the batch's last record */
+function joinRun(batch: ProducerBatch, timestamp: number): Promise<RecordResult> {
   const { sink } = batch
-  if (sink instanceof SendRun && sink.timestamp === timestamp) return sink
+  if (sink instanceof SendRun) return sink.add(timestamp)
   const run = new SendRun(timestamp)
   batch.setSink(run)
-  return run
+  return run.first
 }
 
 function validPartition(partition: number): number {

@@ -15,6 +15,8 @@ export class RecordClock {
   #readMs = 0
   /** Readings in a row that gave `#readMs`. */
   #equalReadings = 0
+  /** The clock has moved on by itself in the middle of a burst. One that a test sets doesn't, and is read for every record. */
+  #isTicking = false
   #isBurst = false
   #usesLeft = 0
 
@@ -31,6 +33,7 @@ export class RecordClock {
   #read(): void {
     const nowMs = this.#clock.wallMs()
     const isSame = nowMs === this.#readMs
+    if (this.#isBurst && nowMs === this.#readMs + 1) this.#isTicking = true
     this.#readMs = nowMs
     this.#equalReadings = isSame ? this.#equalReadings + 1 : 1
     if (!this.#isBurst && this.#equalReadings >= BURST_RECORDS) {
@@ -38,7 +41,7 @@ export class RecordClock {
       queueMicrotask(this.#endBurst)
     }
     // A burst that slows down reads the clock for every record again.
-    if (this.#isBurst && isSame) this.#usesLeft = RECORDS_PER_READING - 1
+    if (this.#isBurst && this.#isTicking && isSame) this.#usesLeft = RECORDS_PER_READING - 1
   }
 
   readonly #endBurst = (): void => {

@@ -81,7 +81,7 @@ export class Accumulator {
         return open
       }
     }
-    const batch = this.#newBatch(topic, partition, this.#options.clock.monoMs(), queue.lastBatchBytes)
+    const batch = this.#newBatch(topic, partition, this.#options.clock.monoMs(), this.#expectedBytes(queue))
     batch.tryAppend(timestamp, key, value, headers)
     queue.push(batch)
     this.#active.add(queue)
@@ -200,6 +200,13 @@ export class Accumulator {
       createdMs,
       deadlineMs: createdMs + deliveryTimeoutMs,
     })
+  }
+
+  /** A batch will probably be as large as the last. Such guesses may take half of `bufferBytes`; a full batch is more than a guess. */
+  #expectedBytes({ open, lastTakenBytes }: PartitionQueue): number {
+    if (open !== null) return open.sizeInBytes
+    const { batchBytesMax, bufferBytes } = this.#options
+    return 2 * this.#active.size * batchBytesMax < bufferBytes ? lastTakenBytes : 0
   }
 
   #batchBytesMax(topic: string): number {

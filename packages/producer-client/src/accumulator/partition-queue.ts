@@ -31,6 +31,8 @@ export class PartitionQueue {
   readonly sequence = new PartitionSequence()
   /** Since when brokers say that there is no such partition; Infinity: they do not. */
   missingSinceMs = Infinity
+  /** Size of the batch that went on its way last. */
+  lastTakenBytes = 0
   readonly #limits: QueueLimits
   readonly #batches: ProducerBatch[] = []
   readonly #inFlight = new Set<ProducerBatch>()
@@ -38,7 +40,6 @@ export class PartitionQueue {
   #sentCount = 0
   /** Whether the last of `#batches` may take more records. */
   #isOpen = false
-  #lastTakenBytes = 0
   /** Not before this, after a failed try. */
   #retryAtMs = 0
   /** Of the leader that batches go to now. */
@@ -61,11 +62,6 @@ export class PartitionQueue {
   /** The batch that takes the next record, if there is one. */
   get open(): ProducerBatch | null {
     return this.#isOpen ? this.#batches[this.#batches.length - 1]! : null
-  }
-
-  /** Size of the newest batch, whether or not it is still here: the next one will probably be as large. */
-  get lastBatchBytes(): number {
-    return this.open?.sizeInBytes ?? this.#lastTakenBytes
   }
 
   /** The batch that `take` would give, whatever the time; null: none may be sent now. */
@@ -132,7 +128,7 @@ export class PartitionQueue {
     if (index === this.#batches.length - 1) this.#isOpen = false
     if (identity !== null) this.#prepare(batch, identity)
     this.#inFlight.add(batch)
-    this.#lastTakenBytes = batch.sizeInBytes
+    this.lastTakenBytes = batch.sizeInBytes
     batch.wasFirst = index === 0
     batch.leaderEpoch = this.#leaderEpoch
     if (batch.turn === 0) batch.turn = ++this.#sentCount

@@ -1,30 +1,44 @@
 /**
- * The promises of `send` calls whose records are neighbours in one batch and have the same time. They all derive from one promise with one handler, which
- * takes a third of the memory that promises with functions of their own do.
+ * The promises of `send` calls whose records are neighbours in one batch, or of one whose record waits in line. They all derive from
+ * one promise with one handler, which takes a third of the memory that promises with functions of their own do.
  *
- * Invariant: reactions run in the order of `add`, so the n-th call of the handler belongs to the n-th record.
+ * Invariants: reactions run in the order of `add`, so the n-th call of the handler belongs to the n-th record. Every promise settles
+ * one microtask after its sink was told, so those of a partition resolve in the order of their offsets.
  */
+import type { Offset, TimestampMs } from '@millrace/base'
 import type { Delivered, DeliverySink } from '../accumulator/delivery-sink.ts'
 import type { RecordResult } from '../producer-record.ts'
-import { RecordDelivery, recordResult } from './record-delivery.ts'
+
+/** Gives a record's result, or throws its error. */
+type Outcome = () => Promise<RecordResult>
 
 export class SendRun implements DeliverySink {
-  readonly timestamp: number
   readonly #settled = Promise.withResolvers<void>()
-  #recordCount = 0
+  readonly #timestamps: number[]
   #delivered: Delivered | null = null
   #firstIndex = 0
-  /** One for each record, where the run was not stored as a whole: gives its result or throws its error. */
-  readonly #outcomes: (() => Promise<RecordResult>)[] = []
+  /** One for each record, where the run was not stored as a whole. */
+  #outcomes: Outcome[] | null = null
   #toldCount = 0
+  readonly #nextResult = (): RecordResult | Promise<RecordResult> => {
+    const index = this.#toldCount++
+    const delivered = this.#delivered
+    return delivered === null
+      ? this.#outcomes![index]!()
+      : recordResult(delivered, this.#firstIndex + index, this.#timestamps[index]!)
+  }
+
+  /** The promise of the record that the run begins with. */
+  readonly first: Promise<RecordResult>
 
   constructor(timestamp: number) {
-    this.timestamp = timestamp
+    this.#timestamps = [timestamp]
+    this.first = this.#settled.promise.then(this.#nextResult)
   }
 
   /** @returns the promise of the record that the batch has just taken */
-  add(): Promise<RecordResult> {
-    this.#recordCount++
+  add(timestamp: number): Promise<RecordResult> {
+    this.#timestamps.push(timestamp)
     return this.#settled.promise.then(this.#nextResult)
   }
 
@@ -41,22 +55,33 @@ export class SendRun implements DeliverySink {
     for (let left = count; left > 0; left--) this.#addOutcome(fail)
   }
 
-  /** The parts of a batch may end in any order, so each record gets a promise of its own. */
+  /** The parts of a batch may end in any order, so each record gets a promise of its own, which the run's promise for it follows. */
   onSplit(): DeliverySink {
-    const delivery = new RecordDelivery(this.timestamp)
-    this.#addOutcome(() => delivery.result)
-    return delivery
+    const timestamp = this.#timestamps[this.#outcomes?.length ?? 0]!
+    const { promise, resolve, reject } = Promise.withResolvers<RecordResult>()
+    this.#addOutcome(() => promise)
+    return {
+      onDelivered: (delivered, index) => resolve(recordResult(delivered, index, timestamp)),
+      onFailed: reject,
+    }
   }
 
-  #addOutcome(outcome: () => Promise<RecordResult>): void {
-    if (this.#outcomes.push(outcome) === this.#recordCount) this.#settled.resolve()
+  #addOutcome(outcome: Outcome): void {
+    if ((this.#outcomes ??= []).push(outcome) === this.#timestamps.length) this.#settled.resolve()
   }
+}
 
-  readonly #nextResult = (): RecordResult | Promise<RecordResult> => {
-    const index = this.#toldCount++
-    const delivered = this.#delivered
-    return delivered === null
-      ? this.#outcomes[index]!()
-      : recordResult(delivered, this.#firstIndex + index, this.timestamp)
-  }
+/** @param index of the record in its batch */
+function recordResult(
+  { topic, partition, baseOffset, logAppendTime }: Delivered,
+  index: number,
+  timestamp: number,
+): RecordResult {
+  // Not a literal: V8 sees thousands of these survive a collection, and would put all later ones into the old generation.
+  const result = {} as { -readonly [Field in keyof RecordResult]: RecordResult[Field] }
+  result.topic = topic
+  result.partition = partition
+  result.offset = (baseOffset < 0 ? baseOffset : baseOffset + index) as Offset
+  result.timestamp = (logAppendTime < 0 ? timestamp : logAppendTime) as TimestampMs
+  return result
 }

@@ -35,6 +35,33 @@ it('tells each send its own offset and time, whatever stands between them in the
   expect((await bulk).ranges).toEqual([{ partition: 0, baseOffset: 3, recordCount: 1 }])
 })
 
+it.each([
+  ['that entered at once or had to wait', Infinity],
+  ['of batches that were split', 1000],
+])('resolves in the order of the offsets: sends %s, with and without a time', async (_, batchBytesMax) => {
+  const { cluster, producer } = await producerRig()
+  cluster.intercept('Produce', ({ topicData }) =>
+    topicData[0]!.partitionData[0]!.records!.length > batchBytesMax
+      ? refusal(ErrorCode.MESSAGE_TOO_LARGE)
+      : undefined,
+  )
+  const offsets: number[] = []
+  const send = (index: number) =>
+    producer
+      .send('flights', { value: 'x', timestamp: index % 3 === 0 ? index : undefined })
+      .then(({ offset }) => offsets.push(offset))
+  for (let round = 0; round < 2; round++)
+    await cluster.until(Promise.all(Array.from({ length: 300 }, (_, index) => send(index))))
+  expect(offsets).toEqual(Array.from({ length: 600 }, (_, index) => index))
+})
+
+it('takes null for no time and no headers', async () => {
+  const { cluster, producer } = await warmRig()
+  const nowMs = cluster.env.clock.wallMs()
+  const record = { value: 'x', timestamp: null as never, headers: null as never }
+  expect(await cluster.until(producer.send('flights', record))).toMatchObject({ timestamp: nowMs })
+})
+
 it('tells each send of a refused batch its own reason', async () => {
   const { cluster, producer } = await warmRig()
   cluster.intercept('Produce', () =>
