@@ -110,6 +110,8 @@ for (const write of writes) write()
 
 /** Native code is found beside the modules that ask for it: see `native-crc32c.ts` of base. */
 const native = join(import.meta.dirname, '../packages/base/native')
-for (const folder of only === '--program' ? [folderOf('cli')] : ['cli', 'base', ...CLIENTS].map(folderOf))
+for (const folder of only === '--program'
+  ? [folderOf('cli')]
+  : ['cli', 'base', 'testkit', ...CLIENTS].map(folderOf))
   for (const file of globSync('*.node', { cwd: native }))
     cpSync(join(native, file), join(folder, 'dist', file))
