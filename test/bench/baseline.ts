@@ -11,7 +11,8 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { hashOf } from '../rig/installed-main.ts'
-import { scriptArguments } from '../rig/script-arguments.ts'
+import { refuseArguments, scriptArguments } from '../rig/script-arguments.ts'
+import { JUDGED_ROUNDS_MIN } from './samples.ts'
 
 const file = join(import.meta.dirname, 'baseline.txt')
 const { values: flags } = scriptArguments(import.meta.filename, {
@@ -26,6 +27,8 @@ if (flags.keep) {
   writeFileSync(file, `${hashOf('HEAD')}\n`)
   console.log(`The baseline is HEAD now: commit ${file}`)
 } else {
+  if (Number(flags.rounds) < JUDGED_ROUNDS_MIN)
+    refuseArguments(import.meta.filename, `a verdict needs ${JUDGED_ROUNDS_MIN} rounds or more`)
   const commit = hashOf(flags.commit ?? readFileSync(file, 'utf8').trim()).slice(0, 10)
   const runs = [
     ['versus-kafka.ts', '--client', 'light', '--scale', '2', '--systems', `millrace@${commit},millrace`],

@@ -1,6 +1,8 @@
 /** Figures of several rounds, by row and column; printed as medians with their range, so that noise shows. */
 
 const MARGIN = 1.1
+/** Fewer rounds don't show how large the noise is. */
+export const JUDGED_ROUNDS_MIN = 3
 
 export class Samples {
   readonly #cells = new Map<string, Map<string, number[]>>()
@@ -22,7 +24,10 @@ export class Samples {
   /** Whether every round of a row lies above every round of another by more than noise explains. */
   isClearlyAbove(row: string, other: string, column: string): boolean {
     const [values, others] = [this.#values(row, column), this.#values(other, column)]
-    return values.length > 0 && others.length > 0 && Math.min(...values) > MARGIN * Math.max(...others)
+    return (
+      Math.min(values.length, others.length) >= JUDGED_ROUNDS_MIN &&
+      Math.min(...values) > MARGIN * Math.max(...others)
+    )
   }
 
   /** Says so, and makes the process exit with 1, where a row clearly costs more than its baseline. */

@@ -22,7 +22,7 @@ import {
   type RunningSystem,
   type System,
 } from '../rig/system.ts'
-import { scriptArguments } from '../rig/script-arguments.ts'
+import { refuseArguments, scriptArguments } from '../rig/script-arguments.ts'
 
 interface LoadResult {
   readonly records: number
@@ -145,7 +145,7 @@ function printRatios(
 async function main(): Promise<void> {
   requireLinux()
   if (flags.client !== 'librdkafka' && flags.client !== 'light')
-    throw new Error(`--client takes librdkafka or light, not ${flags.client}`)
+    refuseArguments(import.meta.filename, `--client takes librdkafka or light, not ${flags.client}`)
   const load = compiled('load')
   const client = flags.client === 'light' ? compiled('light') : load
   const systems = systemsNamed(flags.systems)

@@ -6,6 +6,7 @@ import { execFileSync, type ExecFileSyncOptions, spawnSync } from 'node:child_pr
 import { existsSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from './broker-process.ts'
+import { refuseArguments } from './script-arguments.ts'
 
 const mains = new Map<string, string>()
 
@@ -42,13 +43,15 @@ function install(checkout: string): string {
   return join(installed, 'packages/cli/dist/main.js')
 }
 
-/** @throws where this clone lacks the commit */
+/** Ends the script where this clone lacks the commit. */
 export function hashOf(commit: string): string {
   const args = ['rev-parse', '--verify', '--quiet', `${commit}^{commit}`]
   const { status, stdout } = spawnSync('git', args, { cwd: root, encoding: 'utf8' })
-  if (status !== 0)
-    throw new Error(`there is no commit ${commit} here; a shallow clone needs git fetch --unshallow`)
-  return stdout.trim()
+  if (status === 0) return stdout.trim()
+  return refuseArguments(
+    process.argv[1]!,
+    `there is no commit ${commit} here; a shallow clone needs git fetch --unshallow`,
+  )
 }
 
 function cloneOf(commit: string): string {

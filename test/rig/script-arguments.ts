@@ -18,14 +18,24 @@ export function scriptArguments<T extends ParseArgsConfig>(
     console.log([headerOf(script), '', ...optionLines(config.options)].join('\n'))
     process.exit(0)
   }
+  let parsed: ReturnType<typeof parseArgs<T>>
   try {
-    return parseArgs(config)
+    parsed = parseArgs(config)
   } catch (error) {
     // parseArgs throws nothing but errors that say what is wrong with an argument, and how they are written.
-    const [problem] = (error as Error).message.split('. ')
-    console.error(`${basename(script)}: ${problem}. See --help`)
-    process.exit(WRONG_ARGUMENTS)
+    return refuseArguments(script, (error as Error).message.split('. ')[0]!)
   }
+  // No round at all would measure nothing, and look like a pass.
+  const { rounds } = parsed.values as { rounds?: string }
+  if (rounds !== undefined && !/^[1-9]\d*$/.test(rounds))
+    refuseArguments(script, `--rounds takes a whole number from 1 on, not '${rounds}'`)
+  return parsed
+}
+
+/** Says in one line what is wrong, and ends the process. */
+export function refuseArguments(script: string, problem: string): never {
+  console.error(`${basename(script)}: ${problem}. See --help`)
+  process.exit(WRONG_ARGUMENTS)
 }
 
 export function asksForHelp(args: readonly string[]): boolean {

@@ -5,6 +5,7 @@ test.each([
   ['every round costs clearly more', [1.4, 1.5, 2], true],
   ['one round is within a tenth of the worst of the baseline', [1.3, 2, 2], false],
   ['it costs less', [0.5, 0.5, 0.5], false],
+  ['it has too few rounds to show its noise', [2, 2], false],
   ['it was not measured', [], false],
 ])('a load is judged beside its baseline when %s', (_, costs, isAbove) => {
   const samples = new Samples()

@@ -39,3 +39,14 @@ test('a script says what its options are, and in one line that there is no such 
     error: "sim-mutants.ts: Unknown option '--nonsense'. See --help\n",
   })
 })
+
+test.each([
+  ['--rounds', 'abc', /whole number/],
+  ['--rounds', '0', /whole number/],
+  ['--rounds', '2', /needs 3 rounds/],
+  ['--commit', 'nope', /no commit nope/],
+])('the baseline refuses %s %s with another exit code than a verdict', (flag, value, problem) => {
+  const { status, error } = run('test/bench/baseline.ts', flag, value)
+  expect(status).toBe(2)
+  expect(error).toMatch(problem)
+})
