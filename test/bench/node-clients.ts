@@ -100,6 +100,11 @@ function contenders(): Contender[] {
   return [librdkafka('produce'), librdkafka('consume'), ...ofNode].filter(({ name }) => wanted.test(name))
 }
 
+/** Brings the topic into the page cache: the first consumer behind the producers would read it from the disk. */
+async function readThrough({ bootstrap, topic, records, bytes }: Load): Promise<void> {
+  await jsonOf([compiled('light'), 'consume', bootstrap, topic, ...[records, bytes, PARTITIONS].map(String)])
+}
+
 /** Consumers read what librdkafka wrote; each producer writes a new topic, so that none finds more on the disk than another. */
 async function measure(all: readonly Contender[], load: Load, samples: Samples): Promise<void> {
   await using admin = new Admin({ bootstrap: load.bootstrap })
@@ -111,7 +116,7 @@ async function measure(all: readonly Contender[], load: Load, samples: Samples):
       const topic = isProducer ? `${load.topic}-${round}-${index}` : load.topic
       const configs = { 'file.delete.delay.ms': '0' }
       if (isProducer) await admin.createTopics([{ name: topic, partitions: PARTITIONS, configs }])
-      await touchFreeMemory(load.records * load.bytes)
+      await (isProducer ? touchFreeMemory(3 * load.records * load.bytes) : readThrough(load))
       const { records, seconds, clientCpuSeconds, majorCollections } = await contender.run({ ...load, topic })
       if (isProducer) await admin.deleteTopics([topic])
       samples.add(`${contender.name}, ${load.bytes} B`, {

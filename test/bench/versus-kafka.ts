@@ -63,7 +63,7 @@ async function measure(
   await system.createTopic(topic, partitions)
   const args = [system.bootstrap, topic, String(workload.records), String(workload.bytes), String(partitions)]
   const gigabytes = (workload.records * workload.bytes) / 1e9
-  await touchFreeMemory(workload.records * workload.bytes)
+  await touchFreeMemory(3 * workload.records * workload.bytes)
   for (const direction of ['produce', 'consume'] as const) {
     const before = usageOf(system.pid)
     const result = await jsonOf<LoadResult>([load, direction, ...args])

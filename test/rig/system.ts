@@ -202,7 +202,8 @@ export async function jsonOf<T>(command: readonly string[], pin?: string): Promi
 
 /**
  * Touches so much free memory and gives it back. A virtual machine may hand free pages to its host, and then pays for the first touch
- * of each: up to ten times what writing a file costs otherwise, at random, and whichever broker writes.
+ * of each: three times what writing a file costs otherwise, at random, and whichever broker writes. The host takes part of it again
+ * at once, so touch more than will be written.
  */
 export async function touchFreeMemory(bytes: number): Promise<void> {
   const gibibytes = Math.ceil(bytes / 2 ** 30)
