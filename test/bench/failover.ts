@@ -77,7 +77,8 @@ async function kafka(): Promise<Target> {
     pidOf,
     async stop(id) {
       const pid = pidOf(id)
-      process.kill(pid, 'SIGTERM')
+      // After SIGKILL it is gone already.
+      if (isAlive(pid)) process.kill(pid, 'SIGTERM')
       while (isAlive(pid)) await delay(20)
     },
     async revive(id) {
