@@ -165,6 +165,20 @@ export interface TlsOptions {
   readonly ciphers?: string | undefined
 }
 
+export const TLS_OPTION_NAMES: readonly string[] = Object.keys({
+  ca: true,
+  cert: true,
+  key: true,
+  pfx: true,
+  passphrase: true,
+  servername: true,
+  checkHostname: true,
+  rejectUnauthorized: true,
+  minVersion: true,
+  maxVersion: true,
+  ciphers: true,
+} satisfies Record<keyof TlsOptions, true>)
+
 /** A TLS option can't be used. The message names it, and never has a key or a passphrase in it. */
 export class TlsOptionsError extends Error {
   static readonly [KIND] = 'TlsOptionsError'

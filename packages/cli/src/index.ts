@@ -50,7 +50,6 @@ export type {
   ReplicaDescription,
   ReplicaDescriptions,
   SchemaInput,
-  SchemaIssue,
   SchemaOutput,
   SchemaResult,
   TopicDescription,

@@ -3,6 +3,7 @@ import { assert } from '@millrace/base'
 import type { ClientEnv, TlsOptions } from '@millrace/base'
 import type { Dial, Wire } from './cluster/link.ts'
 import { ConfigError } from './errors.ts'
+import type { Logger } from './observe/logger.ts'
 import type { SaslOptions } from './security/sasl-options.ts'
 
 /** Options that producer, consumer and admin client share. Only `bootstrap` is required. */
@@ -14,6 +15,8 @@ export interface ClientOptions {
    * `bootstrap` begins with `SSL://` or `SASL_SSL://`.
    */
   readonly tls?: boolean | TlsOptions | undefined
+  /** kafkajs's name for `tls`, with the shapes that it takes there. */
+  readonly ssl?: boolean | object | undefined
   /**
    * The login: `{ mechanism, username, password }` for `plain`, `scram-sha-256` and `scram-sha-512`, or
    * `{ mechanism: 'oauthbearer', token }` with a function that gives a token. Default: none.
@@ -51,6 +54,8 @@ export interface ClientOptions {
   readonly reconnectBackoffMaxMs?: number | undefined
   /** Metadata is fetched anew after this long even when nothing failed. Default 300,000. */
   readonly metadataMaxAgeMs?: number | undefined
+  /** A logger with pino's methods. Default: warnings go to `process.emitWarning`, once for each cause, and the rest nowhere. */
+  readonly log?: Logger | undefined
   /** Clock, timers, randomness, network and log; default: the real ones, with a silent log. */
   readonly env?: ClientEnv | undefined
   /** How connections are opened; default: over `env.net`. For tests and tunnels. */
@@ -60,7 +65,7 @@ export interface ClientOptions {
 /** `ClientOptions` with the defaults filled in, and without secrets: clients can be printed. */
 export type ResolvedClientOptions = {
   readonly [
-    Key in Exclude<keyof ClientOptions, 'bootstrap' | 'env' | 'dial' | 'tls' | 'sasl'>
+    Key in Exclude<keyof ClientOptions, 'bootstrap' | 'env' | 'dial' | 'tls' | 'ssl' | 'sasl' | 'log'>
   ]-?: NonNullable<ClientOptions[Key]>
 }
 
@@ -82,8 +87,19 @@ const DEFAULTS: ResolvedClientOptions = {
   metadataMaxAgeMs: 300_000,
 }
 
+export const CLIENT_OPTION_NAMES: readonly string[] = Object.keys({
+  bootstrap: true,
+  tls: true,
+  ssl: true,
+  sasl: true,
+  log: true,
+  env: true,
+  dial: true,
+  ...DEFAULTS,
+} satisfies Record<keyof ClientOptions, unknown>)
+
 /**
- * Of a request's time, for the broker to finish what was asked for: its word comes before this side gives up, which would end
+ * The share of a request's time that the broker gets: its answer comes before this side gives up, which would end
  * the connection with everything else that is on its way there.
  */
 const BROKER_SHARE = 0.9

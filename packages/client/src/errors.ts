@@ -5,6 +5,7 @@
  */
 import { isOfKind, KIND, messageOf } from '@millrace/base'
 import { errorInfo } from '@millrace/protocol'
+import type { SchemaIssue } from './serde/standard-schema.ts'
 
 /** The common class: `catch (error) { if (error instanceof MillraceError && error.retriable) … }`. */
 export class MillraceError extends Error {
@@ -94,6 +95,9 @@ export class ConfigError extends MillraceError {
 export class SerdeError extends MillraceError {
   static override readonly [KIND] = 'SerdeError'
   override readonly name = 'SerdeError'
+  /** What the validator found, each with its `message` and `path`. Empty when no validator refused, as for bytes that are no JSON. */
+  readonly issues: readonly SchemaIssue[]
+
   /** @param place what was being converted, such as `value of flights-3 at offset 42` */
   constructor(direction: 'encode' | 'decode', place: string, cause: unknown) {
     const reason = messageOf(cause)
@@ -103,6 +107,8 @@ export class SerdeError extends MillraceError {
       false,
       cause,
     )
+    const issues = (cause as { readonly issues?: unknown } | null | undefined)?.issues
+    this.issues = Array.isArray(issues) ? (issues as SchemaIssue[]) : []
   }
 }
 

@@ -1,5 +1,5 @@
 /** How a producer batches, compresses and retries. */
-import { ConfigError, requireBetween, withDefaults } from '@millrace/client'
+import { CLIENT_OPTION_NAMES, ConfigError, requireBetween, withDefaults } from '@millrace/client'
 import type { ClientOptions, TracingOptions } from '@millrace/client'
 import type { PartitionerOption } from './partitioner/partitioner.ts'
 
@@ -81,6 +81,14 @@ const DEFAULTS: ResolvedProducerOptions = {
   compression: 'none',
   partitioner: 'default',
 }
+
+export const PRODUCER_OPTION_NAMES: readonly string[] = [
+  ...CLIENT_OPTION_NAMES,
+  ...Object.keys({ tracing: true, ...DEFAULTS } satisfies Record<
+    Exclude<keyof ProducerOptions, keyof ClientOptions>,
+    unknown
+  >),
+]
 
 const INT32_MAX = 2 ** 31 - 1
 

@@ -13,6 +13,7 @@ import {
   MessagingTracer,
   rawTopic,
   TimeoutError,
+  warnOfUnknownOptions,
   withinScope,
 } from '@millrace/client'
 import type { CallOptions, RawInput, Topic } from '@millrace/client'
@@ -24,7 +25,7 @@ import { BulkDelivery } from './delivery/bulk-delivery.ts'
 import { SendRun } from './delivery/send-run.ts'
 import { encodeField, encodeHeaders } from './encode-record.ts'
 import { Intake } from './intake.ts'
-import { resolveProducerOptions } from './producer-options.ts'
+import { PRODUCER_OPTION_NAMES, resolveProducerOptions } from './producer-options.ts'
 import type { ProducerOptions, ResolvedProducerOptions } from './producer-options.ts'
 import type { BulkRecords, ProducerRecord, RecordResult, SendManyResult } from './producer-record.ts'
 import { tracedSend, tracedSendMany } from './send-spans.ts'
@@ -68,6 +69,7 @@ export class Producer {
     const problem = compressionProblem(compression)
     if (problem !== null) throw new ConfigError(`compression ${this.#options.compression}: ${problem}`)
     this.#cluster = new Cluster({ ...options, kind: 'producer', allowAutoTopicCreation: true })
+    warnOfUnknownOptions(this.#cluster.warnings, 'Producer', options, PRODUCER_OPTION_NAMES)
     this.#clock = new RecordClock(this.#cluster.env.clock)
     this.#tracer = MessagingTracer.of(options, this.#cluster.options.clientId)
     const pool = new BufferPool({ maxPooledBytes: this.#options.bufferBytes * POOLED_SHARE })

@@ -5,22 +5,8 @@
 import type { SecureContext, SecureContextOptions } from 'node:tls'
 import { isDeepStrictEqual } from 'node:util'
 import { nearestName } from '../nearest-name.ts'
-import { TlsOptionsError, type TlsMaterial, type TlsOptions } from '../env.ts'
+import { TLS_OPTION_NAMES, TlsOptionsError, type TlsMaterial, type TlsOptions } from '../env.ts'
 import { pemOf, readMaterial } from './tls-material.ts'
-
-const NAMES: { readonly [Name in keyof Required<TlsOptions>]: true } = {
-  ca: true,
-  cert: true,
-  key: true,
-  pfx: true,
-  passphrase: true,
-  servername: true,
-  checkHostname: true,
-  rejectUnauthorized: true,
-  minVersion: true,
-  maxVersion: true,
-  ciphers: true,
-}
 
 /** The options that were given, with the contents of their files. */
 type Material = SecureContextOptions & TlsOptions
@@ -33,7 +19,7 @@ export class TlsCredentials {
 
   /** @throws TlsOptionsError */
   constructor(options: TlsOptions, create: (options: SecureContextOptions) => SecureContext) {
-    for (const name of Object.keys(options)) if (!(name in NAMES)) throw unknownOption(name)
+    for (const name of Object.keys(options)) if (!TLS_OPTION_NAMES.includes(name)) throw unknownOption(name)
     this.#options = options
     this.#create = create
     this.#material = materialOf(options)
@@ -75,8 +61,8 @@ export class TlsCredentials {
 }
 
 function unknownOption(name: string): TlsOptionsError {
-  const nearest = nearestName(name, Object.keys(NAMES))
-  const hint = nearest === null ? `there are ${Object.keys(NAMES).join(', ')}` : `did you mean ${nearest}?`
+  const nearest = nearestName(name, TLS_OPTION_NAMES)
+  const hint = nearest === null ? `there are ${TLS_OPTION_NAMES.join(', ')}` : `did you mean ${nearest}?`
   return new TlsOptionsError(`tls has no option ${name}: ${hint}`)
 }
 

@@ -1,9 +1,11 @@
 /** The admin client: topics, configs, offsets and the cluster itself. Each method is one operation with its retries. */
+import { CLIENT_OPTION_NAMES } from '../client-options.ts'
 import type { ClientOptions } from '../client-options.ts'
 import { Cluster } from '../cluster/cluster.ts'
 import { listOffsets } from '../cluster/list-offsets.ts'
 import type { FoundOffset, IsolationLevel, OffsetQuery } from '../cluster/list-offsets.ts'
 import type { TopicPartition } from '../cluster/by-leader.ts'
+import { warnOfUnknownOptions } from '../observe/warnings.ts'
 import type { CallOptions } from '../retry/call-scope.ts'
 import { describeCluster, unregisterBroker } from './cluster-operations.ts'
 import type { BrokerDescription, ClusterDescription, DescribeClusterOptions } from './cluster-operations.ts'
@@ -60,6 +62,7 @@ export class Admin {
 
   constructor(options: ClientOptions) {
     this.#cluster = new Cluster({ ...options, allowAutoTopicCreation: false })
+    warnOfUnknownOptions(this.#cluster.warnings, 'Admin', options, CLIENT_OPTION_NAMES)
   }
 
   /** Reaches the cluster now instead of at the first call. */

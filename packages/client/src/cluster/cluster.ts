@@ -4,7 +4,7 @@
  */
 import { messageOf } from '@millrace/base'
 import type { ClientEnv, Endpoint } from '@millrace/base'
-import { nodeClientEnv } from '@millrace/base/node'
+import { nodeClientEnv, silentLog } from '@millrace/base/node'
 import { ErrorCode } from '@millrace/protocol'
 import type { ApiName, RequestInputOf, ResponseOf } from '@millrace/protocol'
 import { formatEndpoint, parseBootstrap } from '../bootstrap.ts'
@@ -13,6 +13,8 @@ import type { ClientOptions, ResolvedClientOptions } from '../client-options.ts'
 import { BrokerError, ClosedError, ConfigError, ConnectionError } from '../errors.ts'
 import type { ClientIdentity } from '../observe/client-event.ts'
 import { ClientEvents } from '../observe/client-events.ts'
+import { isLogger, logOf } from '../observe/logger.ts'
+import { Warnings } from '../observe/warnings.ts'
 import { abortable, callScope, delay } from '../retry/call-scope.ts'
 import type { CallOptions, CallScope } from '../retry/call-scope.ts'
 import { retrying } from '../retry/retrying.ts'
@@ -64,6 +66,7 @@ export class Cluster {
   readonly options: ResolvedClientOptions
   readonly metadata = new MetadataCache()
   readonly events: ClientEvents
+  readonly warnings: Warnings
   readonly #pool: ConnectionPool
   readonly #candidates: BrokerCandidates
   readonly #refresher: MetadataRefresher
@@ -76,7 +79,13 @@ export class Cluster {
   constructor(options: ClusterOptions) {
     const bootstrap = parseBootstrap(options.bootstrap)
     this.options = resolveClientOptions(options)
-    this.#security = new Security(options.env ?? nodeClientEnv(), options, this.options)
+    const given = options.env ?? nodeClientEnv()
+    const env = isLogger(options.log) ? { ...given, log: logOf(options.log) } : given
+    // A simulated env has a log of its own, so that nothing real happens there.
+    this.warnings = new Warnings(env.log === silentLog ? null : env.log)
+    if (options.log !== undefined && env === given)
+      this.warnings.warn('option:log', 'log is ignored: it needs the methods debug, info, warn and error')
+    this.#security = new Security(env, options, this.options, this.warnings)
     this.env = this.#security.securedEnv()
     const { clientId, wire, connectTimeoutMs } = this.options
     this.events = new ClientEvents({ kind: options.kind ?? 'admin', clientId })

@@ -14,10 +14,12 @@ import type { ClientOptions, ResolvedClientOptions } from '../client-options.ts'
 import type { Dial, DialOptions, Link, RequestOptions } from '../cluster/link.ts'
 import { netDial } from '../cluster/net-dial.ts'
 import { AuthenticationError, ConfigError, ConnectionError } from '../errors.ts'
+import type { Warnings } from '../observe/warnings.ts'
 import { isRetriable } from '../retry/retry-policy.ts'
 import { type Credential, Credentials } from './credentials.ts'
 import { logIn } from './log-in.ts'
 import { SessionLink } from './session-link.ts'
+import { tlsOption } from './ssl-option.ts'
 
 type Timeouts = Pick<ResolvedClientOptions, 'connectTimeoutMs' | 'requestTimeoutMs'>
 
@@ -36,18 +38,14 @@ export class Security {
   #hasBegunLogin = false
 
   /** @throws ConfigError */
-  constructor(env: ClientEnv, options: ClientOptions, timeouts: Timeouts) {
+  constructor(env: ClientEnv, options: ClientOptions, timeouts: Timeouts, warnings: Warnings) {
     const { sasl } = options
     const protocol = bootstrapProtocol(options.bootstrap) ?? ''
-    const tls = options.tls ?? protocol.endsWith('SSL')
+    const tls = tlsOption(options, warnings) ?? protocol.endsWith('SSL')
     if (protocol.endsWith('SSL') && tls === false)
       throw new ConfigError(`bootstrap begins with ${protocol}://, but tls is false: leave out one of them`)
     if (protocol.startsWith('SASL') && sasl === undefined)
       throw new ConfigError(`bootstrap begins with ${protocol}://, which needs a login: add the option sasl`)
-    // kafkajs has this name for it.
-    const wantsSsl = 'ssl' in options && Boolean(options.ssl)
-    if (wantsSsl && tls === false && sasl !== undefined)
-      throw new ConfigError('the option ssl is called tls: rename it, so that the login is encrypted')
     this.#env = env
     this.#timeouts = timeouts
     this.hasTls = tls !== false

@@ -97,7 +97,9 @@ class JsonValidation implements SerdeValidation<unknown> {
 }
 
 function outputOf(result: SchemaResult<unknown>): unknown {
-  if (result.issues !== undefined) throw new TypeError(describeIssues(result.issues))
+  const { issues } = result
+  // A `SerdeError` takes its issues from its cause.
+  if (issues !== undefined) throw Object.assign(new TypeError(describeIssues(issues)), { issues })
   return result.value
 }
 

@@ -6,9 +6,9 @@ import { TopicMap } from '@millrace/base'
 import { raw } from './serde.ts'
 import type { RawInput, Serde } from './serde.ts'
 
-/** `Key` and `Value` are what consumers get; `KeyInput` and `ValueInput` what producers pass. */
-export interface Topic<Key, Value, KeyInput = Key, ValueInput = Value> {
-  readonly name: string
+/** `Key` and `Value` are what consumers get; `KeyInput` and `ValueInput` what producers pass. `Name` tells topics apart. */
+export interface Topic<Key, Value, KeyInput = Key, ValueInput = Value, Name extends string = string> {
+  readonly name: Name
   readonly key: Serde<Key, KeyInput>
   readonly value: Serde<Value, ValueInput>
 }
@@ -33,10 +33,16 @@ export interface TopicSerdes<Key, Value, KeyInput, ValueInput> {
  * for await (const { value } of consumer.read(flights, { from: 'beginning' })) console.log(value.delay)
  * ```
  */
-export function topic<Key = Buffer | null, Value = Buffer | null, KeyInput = RawInput, ValueInput = RawInput>(
-  name: string,
+export function topic<
+  Key = Buffer | null,
+  Value = Buffer | null,
+  KeyInput = RawInput,
+  ValueInput = RawInput,
+  Name extends string = string,
+>(
+  name: Name,
   serdes: TopicSerdes<Key, Value, KeyInput, ValueInput> = {},
-): Topic<Key, Value, KeyInput, ValueInput> {
+): Topic<Key, Value, KeyInput, ValueInput, Name> {
   // A left-out serde leaves its type parameters at their defaults, which are exactly those of raw().
   const key = serdes.key ?? (raw() as unknown as Serde<Key, KeyInput>)
   const value = serdes.value ?? (raw() as unknown as Serde<Value, ValueInput>)

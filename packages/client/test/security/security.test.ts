@@ -151,7 +151,11 @@ test.each([
   [{ sasl: { mechanism: 'plain', username: 'ann', password: 1234 } }, /sasl.password must be a string$/],
   [{ sasl: { mechanism: 'plain', username: 'a\0b', password: 'x' } }, /zero byte/],
   [{ sasl: { mechanism: 'oauthbearer', token: 'text' } }, /must be a function/],
-  [{ ssl: true, sasl: { mechanism: 'plain', username: 'ann', password: 'x' } }, /ssl is called tls/],
+  [
+    { ssl: true, tls: false, sasl: { mechanism: 'plain', username: 'ann', password: 'x' } },
+    /ssl asks for TLS/,
+  ],
+  [{ ssl: { cert: ['a', 'b'] } }, /ssl.cert has 2 entries/],
   [{ tls: 'false' }, /tls must be true, false or an object/],
   [{ bootstrap: 'SASL_SSL://localhost' }, /needs a login/],
   [{ bootstrap: 'SSL://localhost', tls: false }, /but tls is false/],

@@ -1,0 +1,35 @@
+/** The application's logger, as the `log` of a client's env. */
+import { isError } from '@millrace/base'
+import type { Log } from '@millrace/base'
+
+/** Any logger with pino's methods. An error is in the field `err`, where pino prints its message and stack. */
+export interface Logger {
+  debug(fields: object, message: string): void
+  info(fields: object, message: string): void
+  warn(fields: object, message: string): void
+  error(fields: object, message: string): void
+}
+
+const LEVELS = ['debug', 'info', 'warn', 'error'] as const
+
+export function isLogger(value: unknown): value is Logger {
+  return LEVELS.every((level) => typeof (value as Partial<Logger> | null)?.[level] === 'function')
+}
+
+/** @param context is added to every line */
+export function logOf(logger: Logger, context: object = {}): Log {
+  const at = (level: keyof Logger) => (fields: object, message: string) =>
+    logger[level](withErr({ ...context, ...fields }), message)
+  return {
+    debug: at('debug'),
+    info: at('info'),
+    warn: at('warn'),
+    error: at('error'),
+    child: (fields) => logOf(logger, { ...context, ...fields }),
+  }
+}
+
+function withErr(fields: { readonly error?: unknown }): object {
+  const { error, ...others } = fields
+  return isError(error) ? { ...others, err: error } : fields
+}

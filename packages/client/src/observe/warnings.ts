@@ -1,0 +1,77 @@
+/** What a client has to tell the people who run it, although no call fails: said once for each cause. */
+import { nearestName } from '@millrace/base'
+import type { Log } from '@millrace/base'
+
+const CAUSES_MAX = 1000
+
+/** A set that forgets its oldest entry when it is full. */
+class RecentCauses {
+  readonly #causes = new Set<string>()
+
+  /** @returns false when it was there already */
+  add(cause: string): boolean {
+    if (this.#causes.has(cause)) return false
+    if (this.#causes.size >= CAUSES_MAX) this.#causes.delete(this.#causes.values().next().value!)
+    this.#causes.add(cause)
+    return true
+  }
+
+  delete(cause: string): void {
+    this.#causes.delete(cause)
+  }
+}
+
+/** Shared by all clients: a program that creates one for each request would otherwise repeat the same words without end. */
+const emitted = new RecentCauses()
+
+export class Warnings {
+  readonly #log: Log | null
+  readonly #said = new RecentCauses()
+
+  /** @param log null: warnings go to `process.emitWarning` */
+  constructor(log: Log | null) {
+    this.#log = log
+  }
+
+  /**
+   * Does nothing for a cause that has been warned of.
+   * @param cause tells warnings apart, such as `schema:orders`; never shown
+   * @param message must make sense without `fields`, which only a logger gets
+   */
+  warn(cause: string, message: string, fields: object = {}): void {
+    if (!this.#said.add(cause)) return
+    if (this.#log !== null) this.#log.warn(fields, message)
+    else if (emitted.add(`${cause}\n${message}`)) process.emitWarning(message, { type: 'MillraceWarning' })
+  }
+
+  /** The trouble is over: a logger hears of it again when it comes back. `process.emitWarning` does not. */
+  clear(cause: string): void {
+    if (this.#log !== null) this.#said.delete(cause)
+  }
+}
+
+/**
+ * Warns of each option that is not `known`, and never shows its value, which may be a secret.
+ * @param what takes the options, such as `Producer` or `subscribe`
+ */
+export function warnOfUnknownOptions(
+  warnings: Pick<Warnings, 'warn'>,
+  what: string,
+  options: object,
+  known: readonly string[],
+): void {
+  // Callers without types may pass null.
+  for (const option of Object.keys(Object(options) as object)) {
+    if (known.includes(option)) continue
+    const nearest = nearestName(option, known) ?? longerName(option, known)
+    const hint = nearest === undefined ? '' : `: did you mean ${nearest}?`
+    const message = `${what} has no option ${option}, and ignores it${hint}`
+    warnings.warn(`option:${what}:${option}`, message, { option, nearest })
+  }
+}
+
+/** Other clients leave out a prefix or the unit: `linger` for `lingerMs`. */
+function longerName(option: string, known: readonly string[]): string | undefined {
+  const part = option.toLowerCase()
+  return part.length < 4 ? undefined : known.find((name) => name.toLowerCase().includes(part))
+}

@@ -1,0 +1,73 @@
+import { Admin, Cluster, type ClientOptions, type Logger, warnOfUnknownOptions } from '@millrace/client'
+import { afterEach, describe, expect, it, vi } from 'vitest'
+
+const bootstrap = '127.0.0.1:9092'
+
+function open(options: Partial<ClientOptions> = {}): Cluster {
+  return new Cluster({ bootstrap, allowAutoTopicCreation: false, ...options })
+}
+
+function logger(): Logger & { readonly lines: unknown[][] } {
+  const lines: unknown[][] = []
+  const at = (level: string) => (fields: object, message: string) => void lines.push([level, fields, message])
+  return { lines, debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') }
+}
+
+afterEach(() => void vi.restoreAllMocks())
+
+describe('warnings', () => {
+  it('reach a logger once for each cause, and again after clear', () => {
+    const log = logger()
+    const { warnings } = open({ log })
+    for (const cause of ['a', 'a', 'b']) warnings.warn(cause, `about ${cause}`, { cause })
+    warnings.clear('a')
+    for (const cause of ['a', 'b']) warnings.warn(cause, `about ${cause}`, { cause })
+    expect(log.lines).toEqual(['a', 'b', 'a'].map((cause) => ['warn', { cause }, `about ${cause}`]))
+  })
+
+  it('reach the process once without a logger, whatever is cleared and however many clients there are', () => {
+    const emit = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    for (const { warnings } of [open(), open()]) {
+      warnings.warn('outage', 'no broker')
+      warnings.clear('outage')
+      warnings.warn('outage', 'no broker')
+    }
+    expect(emit.mock.calls).toEqual([['no broker', { type: 'MillraceWarning' }]])
+  })
+
+  it('forget the oldest cause instead of growing', () => {
+    const log = logger()
+    const { warnings } = open({ log })
+    for (let cause = 0; cause <= 1000; cause++) warnings.warn(String(cause), 'again')
+    for (const cause of ['1000', '0']) warnings.warn(cause, cause)
+    expect(log.lines.slice(1001)).toEqual([['warn', {}, '0']])
+  })
+
+  it('name an unknown option and the nearest one, and never its value', () => {
+    const log = logger()
+    const options = { bootstrap, log, clientID: 'x', requestTimeout: 1, password: 'secret' }
+    const admin = new Admin(options)
+    expect(log.lines.map(([, , message]) => message)).toEqual([
+      'Admin has no option clientID, and ignores it: did you mean clientId?',
+      'Admin has no option requestTimeout, and ignores it: did you mean requestTimeoutMs?',
+      'Admin has no option password, and ignores it',
+    ])
+    expect(JSON.stringify([log.lines, admin])).not.toContain('secret')
+    expect(() => warnOfUnknownOptions(open().warnings, 'read', null as never, [])).not.toThrow()
+  })
+})
+
+describe('log', () => {
+  it('is what the env writes to, with errors where pino looks for them', () => {
+    const log = logger()
+    const error = new Error('gone')
+    open({ log }).env.log.child({ group: 'g' }).debug({ error }, 'failed')
+    expect(log.lines).toEqual([['debug', { group: 'g', err: error }, 'failed']])
+  })
+
+  it('is ignored with a warning when it is no logger', () => {
+    const emit = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    open({ log: true as never })
+    expect(emit.mock.calls[0]![0]).toContain('log is ignored')
+  })
+})
