@@ -212,6 +212,8 @@ interface ConnEvents {
    * connection's own receive buffer. What was filled is handed to `onData` as a view of this memory.
    */
   receiveBuffer?(): Buffer | undefined;
+  /** True: the next read may bring up to `RECEIVE_AHEAD_BYTES`, in memory of the connection. `receiveBuffer` is not asked then. */
+  receivesAhead?(): boolean;
   onDrain?(): void;
   /**
    * Called exactly once, whatever happened; nothing follows it.
@@ -2472,6 +2474,13 @@ interface DialOptions {
 }
 /** Opens a connection and negotiates versions. Rejects with a `ConnectionError` that names the address. */
 type Dial = (endpoint: Endpoint, options: DialOptions) => Promise<Link>;
+/** Any logger with pino's methods. An error is in the field `err`, where pino prints its message and stack. */
+interface Logger {
+  debug(fields: object, message: string): void;
+  info(fields: object, message: string): void;
+  warn(fields: object, message: string): void;
+  error(fields: object, message: string): void;
+}
 /** A login with name and password. */
 interface PasswordLogin {
   /** `plain` sends the password itself, so use it with `tls`. */
@@ -2500,6 +2509,8 @@ interface ClientOptions {
    * `bootstrap` begins with `SSL://` or `SASL_SSL://`.
    */
   readonly tls?: boolean | TlsOptions | undefined;
+  /** kafkajs's name for `tls`, with the shapes that it takes there. */
+  readonly ssl?: boolean | object | undefined;
   /**
    * The login: `{ mechanism, username, password }` for `plain`, `scram-sha-256` and `scram-sha-512`, or
    * `{ mechanism: 'oauthbearer', token }` with a function that gives a token. Default: none.
@@ -2537,13 +2548,15 @@ interface ClientOptions {
   readonly reconnectBackoffMaxMs?: number | undefined;
   /** Metadata is fetched anew after this long even when nothing failed. Default 300,000. */
   readonly metadataMaxAgeMs?: number | undefined;
+  /** A logger with pino's methods. Default: warnings go to `process.emitWarning`, once for each cause, and the rest nowhere. */
+  readonly log?: Logger | undefined;
   /** Clock, timers, randomness, network and log; default: the real ones, with a silent log. */
   readonly env?: ClientEnv | undefined;
   /** How connections are opened; default: over `env.net`. For tests and tunnels. */
   readonly dial?: Dial | undefined;
 }
 /** `ClientOptions` with the defaults filled in, and without secrets: clients can be printed. */
-type ResolvedClientOptions = { readonly [Key in Exclude<keyof ClientOptions, 'bootstrap' | 'env' | 'dial' | 'tls' | 'sasl'>]-?: NonNullable<ClientOptions[Key]>; };
+type ResolvedClientOptions = { readonly [Key in Exclude<keyof ClientOptions, 'bootstrap' | 'env' | 'dial' | 'tls' | 'ssl' | 'sasl' | 'log'>]-?: NonNullable<ClientOptions[Key]>; };
 /** What every asynchronous call of the clients accepts. */
 interface CallOptions {
   /** For the whole call with its retries; default `apiTimeoutMs` of the client. */
@@ -2693,6 +2706,19 @@ declare class ClientEvents {
  * @example `onClientEvent('retry', ({ operation, error }) => console.warn(operation, error.message))`
  */
 export declare function onClientEvent<Name extends ClientEventName = ClientEventName>(name: Name | '*', listener: (event: ClientEvent<NoInfer<Name>>) => void): () => void;
+declare class Warnings {
+  #private;
+  /** @param log null: warnings go to `process.emitWarning` */
+  constructor(log: Log | null);
+  /**
+   * Does nothing for a cause that has been warned of.
+   * @param cause tells warnings apart, such as `schema:orders`; never shown
+   * @param message must make sense without `fields`, which only a logger gets
+   */
+  warn(cause: string, message: string, fields?: object): void;
+  /** The trouble is over: a logger hears of it again when it comes back. `process.emitWarning` does not. */
+  clear(cause: string): void;
+}
 type MetadataResponse = ResponseOf<'Metadata'>;
 interface TopicMetadata {
   readonly name: string;
@@ -2770,6 +2796,7 @@ declare class Cluster {
   readonly options: ResolvedClientOptions;
   readonly metadata: MetadataCache;
   readonly events: ClientEvents;
+  readonly warnings: Warnings;
   /** Nothing is connected before the first request. */
   constructor(options: ClusterOptions$1);
   get isClosed(): boolean;
@@ -2814,6 +2841,38 @@ declare class Cluster {
   /** Closes all connections; requests in flight reject. */
   close(): void;
 }
+/**
+ * The Standard Schema interface, version 1 (https://standardschema.dev): what zod, valibot, arktype and others
+ * implement, so that `json(schema)` takes any of them without depending on one.
+ */
+interface StandardSchema<Input = unknown, Output = Input> {
+  readonly '~standard': {
+    readonly version: 1;
+    readonly vendor: string;
+    readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>;
+    /** Exists only for the compiler. */
+    readonly types?: {
+      readonly input: Input;
+      readonly output: Output;
+    } | undefined;
+  };
+}
+type SchemaResult<Output> = {
+  readonly value: Output;
+  readonly issues?: undefined;
+} | {
+  readonly issues: readonly SchemaIssue[];
+};
+interface SchemaIssue {
+  readonly message: string;
+  readonly path?: readonly (PropertyKey | {
+    readonly key: PropertyKey;
+  })[] | undefined;
+}
+/** What a caller has to pass for this schema: the type before transformations and defaults. */
+type SchemaInput<Schema extends StandardSchema> = NonNullable<Schema['~standard']['types']>['input'];
+/** What validation gives back: the type after transformations and defaults. */
+type SchemaOutput<Schema extends StandardSchema> = NonNullable<Schema['~standard']['types']>['output'];
 /** The common class: `catch (error) { if (error instanceof MillraceError && error.retriable) … }`. */
 export declare class MillraceError extends Error {
   static readonly [KIND]: string;
@@ -2872,6 +2931,8 @@ export declare class ConfigError extends MillraceError {
 export declare class SerdeError extends MillraceError {
   static readonly [KIND] = "SerdeError";
   readonly name = "SerdeError";
+  /** What the validator found, each with its `message` and `path`. Empty when no validator refused, as for bytes that are no JSON. */
+  readonly issues: readonly SchemaIssue[];
   /** @param place what was being converted, such as `value of flights-3 at offset 42` */
   constructor(direction: 'encode' | 'decode', place: string, cause: unknown);
 }
@@ -3153,6 +3214,10 @@ interface ValidateOptions extends CallOptions {
   /** Checks the request without carrying it out. */
   readonly validateOnly?: boolean | undefined;
 }
+interface CreateTopicsOptions extends ValidateOptions {
+  /** A topic that exists is no error. It stays as it is, and is left out of the result. Default false. */
+  readonly ifNotExists?: boolean | undefined;
+}
 interface DescribeConfigsOptions extends CallOptions {
   /** Only these configs; all when left out. */
   readonly names?: readonly string[] | undefined;
@@ -3178,7 +3243,7 @@ export declare class Admin {
    * Resolves when the brokers know the topics.
    * @throws BrokerError TOPIC_ALREADY_EXISTS, INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR, INVALID_CONFIG, …
    */
-  createTopics(topics: readonly NewTopic[], options?: ValidateOptions): Promise<CreatedTopic[]>;
+  createTopics(topics: readonly NewTopic[], options?: CreateTopicsOptions): Promise<CreatedTopic[]>;
   /** @throws BrokerError UNKNOWN_TOPIC_OR_PARTITION */
   deleteTopics(names: readonly string[], options?: CallOptions): Promise<void>;
   /** All topics, by name. */
@@ -3402,38 +3467,6 @@ export declare function uuid(): Serde<string>;
  * ```
  */
 export declare function nullable<Out, In>(inner: Serde<Out, In>): Serde<Out | null, In | null>;
-/**
- * The Standard Schema interface, version 1 (https://standardschema.dev): what zod, valibot, arktype and others
- * implement, so that `json(schema)` takes any of them without depending on one.
- */
-interface StandardSchema<Input = unknown, Output = Input> {
-  readonly '~standard': {
-    readonly version: 1;
-    readonly vendor: string;
-    readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>;
-    /** Exists only for the compiler. */
-    readonly types?: {
-      readonly input: Input;
-      readonly output: Output;
-    } | undefined;
-  };
-}
-type SchemaResult<Output> = {
-  readonly value: Output;
-  readonly issues?: undefined;
-} | {
-  readonly issues: readonly SchemaIssue[];
-};
-interface SchemaIssue {
-  readonly message: string;
-  readonly path?: readonly (PropertyKey | {
-    readonly key: PropertyKey;
-  })[] | undefined;
-}
-/** What a caller has to pass for this schema: the type before transformations and defaults. */
-type SchemaInput<Schema extends StandardSchema> = NonNullable<Schema['~standard']['types']>['input'];
-/** What validation gives back: the type after transformations and defaults. */
-type SchemaOutput<Schema extends StandardSchema> = NonNullable<Schema['~standard']['types']>['output'];
 interface JsonOptions {
   /**
    * Consumers always wait for the validator. Set it for a schema that is asynchronous for some values only. Default: consumers
@@ -3455,9 +3488,9 @@ export declare function json(): Serde<unknown>;
 export declare function json<Schema extends StandardSchema>(schema: Schema, options?: JsonOptions): Serde<SchemaOutput<Schema>, SchemaInput<Schema>>;
 /** JSON of type `T` without a check at run time: for trusted topics and the last microsecond. */
 export declare function json<T>(): Serde<T>;
-/** `Key` and `Value` are what consumers get; `KeyInput` and `ValueInput` what producers pass. */
-interface Topic<Key, Value, KeyInput = Key, ValueInput = Value> {
-  readonly name: string;
+/** `Key` and `Value` are what consumers get; `KeyInput` and `ValueInput` what producers pass. `Name` tells topics apart. */
+interface Topic<Key, Value, KeyInput = Key, ValueInput = Value, Name extends string = string> {
+  readonly name: Name;
   readonly key: Serde<Key, KeyInput>;
   readonly value: Serde<Value, ValueInput>;
 }
@@ -3479,7 +3512,7 @@ interface TopicSerdes<Key, Value, KeyInput, ValueInput> {
  * for await (const { value } of consumer.read(flights, { from: 'beginning' })) console.log(value.delay)
  * ```
  */
-export declare function topic<Key = Buffer | null, Value = Buffer | null, KeyInput = RawInput, ValueInput = RawInput>(name: string, serdes?: TopicSerdes<Key, Value, KeyInput, ValueInput>): Topic<Key, Value, KeyInput, ValueInput>;
+export declare function topic<Key = Buffer | null, Value = Buffer | null, KeyInput = RawInput, ValueInput = RawInput, Name extends string = string>(name: Name, serdes?: TopicSerdes<Key, Value, KeyInput, ValueInput>): Topic<Key, Value, KeyInput, ValueInput, Name>;
 /** The raw topic of a name; the same object for the same name, as long as there are not absurdly many. */
 export declare function rawTopic(name: string): RawTopic;
 /**
@@ -3744,6 +3777,9 @@ interface RecordHeader {
 /** What all records of a batch share. */
 interface BatchContext {
   readonly bytes: Buffer;
+  /** `bytes.buffer` and `bytes.byteOffset`: asking a buffer for its memory is a call into the engine. */
+  readonly memory: ArrayBufferLike;
+  readonly byteOffset: number;
   readonly baseOffset: number;
   readonly baseTimestamp: number;
   /** The time of all records, where the broker gave it; null: each has its own. */
@@ -3775,6 +3811,10 @@ declare class RecordView {
   get timestamp(): TimestampMs;
   get key(): Uint8Array | null;
   get value(): Uint8Array | null;
+  /** The key as a `Buffer`, without making a plain view of it first. */
+  keyBuffer(): Buffer | null;
+  /** The value as a `Buffer`, without making a plain view of it first. */
+  valueBuffer(): Buffer | null;
   /** The key as UTF-8, without making a view of it first. */
   keyText(): string | null;
   /** The value as UTF-8, without making a view of it first. */
@@ -4458,7 +4498,11 @@ interface RecordFields<Value> {
   readonly headers?: HeadersInput | undefined;
   /** Overrules the partitioner. */
   readonly partition?: number | undefined;
-  /** Milliseconds since 1970 or a `Date`; default: now. Topics may store the broker's time instead. */
+  /**
+   * Milliseconds since 1970 or a `Date`. Topics may store the broker's time instead. Default: now, but records that come quickly
+   * share a reading of the clock: 17 at most from a synchronous iterable of `sendMany`, 16 at most after more than 128 calls of `send`
+   * in a millisecond. Where slow synchronous work follows, they have the time from before it. No reading outlives an `await`.
+   */
   readonly timestamp?: number | Date | undefined;
 }
 /** One record to send. The key may be left out where null is a key that the topic accepts. */
@@ -4594,7 +4638,7 @@ export declare class Producer {
   connect(options?: CallOptions): Promise<void>;
   /**
    * Sends one record. Calls need not be awaited one by one: awaiting many at once is what fills batches. Key and value are
-   * copied before it returns.
+   * copied before it returns. Calls without `options` for one partition resolve in the order of their offsets.
    *
    * @returns where it was stored, once as many replicas have it as `acks` says
    * @throws SerdeError; BrokerError when it was refused; TimeoutError after `deliveryTimeoutMs`, or after `maxBlockMs`
@@ -4622,7 +4666,8 @@ export declare class Producer {
    */
   flush({ timeoutMs, signal }?: CallOptions): Promise<void>;
   /**
-   * Flushes, then closes the connections. Records that are not delivered by then fail with a `ClosedError`.
+   * Flushes, then closes the connections. Records that are not delivered by then fail with a `ClosedError`, and so does
+   * a `sendMany` that has not taken all of its input: await it first.
    *
    * @throws TimeoutError when the flush did not succeed in time; the producer is closed all the same
    */
@@ -4877,6 +4922,46 @@ declare class MetadataDelta {
   /** The image after the records replayed so far. */
   apply(position: ImagePosition): MetadataImage;
 }
+type WireName = 'kafka' | 'native';
+/** Who asks, and how: a plain value, which goes to other threads and to the controller unchanged. */
+interface Requester {
+  /** As the request says; null when it does not. */
+  readonly clientId: string | null;
+  readonly apiVersion: number;
+  /** Name of the listener that accepted the connection. */
+  readonly listener: string;
+  readonly wire: WireName;
+  readonly local: Endpoint;
+  readonly remote: Endpoint;
+  /** As in Kafka's ACLs. */
+  readonly principal: string;
+}
+interface RequestContext {
+  readonly requester: Requester;
+  /** Null where another thread has it, or there is none. */
+  readonly connection: Connection | null;
+  /** Monotonic time at which the request was complete. */
+  readonly receivedAtMs: number;
+  /**
+   * Runs `callback` once the memory under the answer may be reused: the answer has left, or never will. To be called
+   * before the answer is returned or resolved.
+   */
+  afterWritten(callback: () => void): void;
+  /** Runs `callback` if the connection closes before the answer is there: nobody waits for it any more. */
+  onClosed(callback: () => void): void;
+}
+/** The connection that a request came by. */
+interface Connection {
+  readonly id: number;
+  /** Of answers, those that the operating system has not taken yet. */
+  readonly unsentBytes: number;
+  /** Whether the peer may send frames of full length. */
+  authenticated: boolean;
+  /** Runs `callback` when the connection is gone, whoever closed it. */
+  whenClosed(callback: () => void): void;
+  /** Drops the connection, as Kafka does after an error of a request that gets no response (acks 0). */
+  close(reason: string): void;
+}
 interface ReplicaKey {
   readonly id: NodeId;
   /** Drawn when the data folder was made, so that a node whose disk was replaced is another replica. */
@@ -4961,46 +5046,6 @@ interface QuorumLeader {
   readonly id: NodeId;
   readonly epoch: number;
   readonly endpoint: Endpoint | null;
-}
-type WireName = 'kafka' | 'native';
-/** Who asks, and how: a plain value, which goes to other threads and to the controller unchanged. */
-interface Requester {
-  /** As the request says; null when it does not. */
-  readonly clientId: string | null;
-  readonly apiVersion: number;
-  /** Name of the listener that accepted the connection. */
-  readonly listener: string;
-  readonly wire: WireName;
-  readonly local: Endpoint;
-  readonly remote: Endpoint;
-  /** As in Kafka's ACLs. */
-  readonly principal: string;
-}
-interface RequestContext {
-  readonly requester: Requester;
-  /** Null where another thread has it, or there is none. */
-  readonly connection: Connection | null;
-  /** Monotonic time at which the request was complete. */
-  readonly receivedAtMs: number;
-  /**
-   * Runs `callback` once the memory under the answer may be reused: the answer has left, or never will. To be called
-   * before the answer is returned or resolved.
-   */
-  afterWritten(callback: () => void): void;
-  /** Runs `callback` if the connection closes before the answer is there: nobody waits for it any more. */
-  onClosed(callback: () => void): void;
-}
-/** The connection that a request came by. */
-interface Connection {
-  readonly id: number;
-  /** Of answers, those that the operating system has not taken yet. */
-  readonly unsentBytes: number;
-  /** Whether the peer may send frames of full length. */
-  authenticated: boolean;
-  /** Runs `callback` when the connection is gone, whoever closed it. */
-  whenClosed(callback: () => void): void;
-  /** Drops the connection, as Kafka does after an error of a request that gets no response (acks 0). */
-  close(reason: string): void;
 }
 /** The API of each request of the core. */
 declare const raftApis: {
@@ -5187,4 +5232,4 @@ export declare function startServer(options: ServerOptions): Promise<RunningServ
  * ```
  */
 export declare function startEmbeddedServer(options?: ServerOptions): Promise<RunningServer>;
-export type { Acks, Assignment, AssignorName, BearerToken, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CreatedTopic, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, ElectionOutcome, ElectionType, EncodedField, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOptions, HeaderEntry, HeaderValue, HeadersInput, IsolationLevel, MessageHeader, MissingTopic, NewPartitions, NewTopic, NewVoter, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, Position, ProducerOptions, ProducerRecord, QuorumDescription, QuorumEndpoint, QuorumReplica, RawInput, RawTopic, ReadOptions, RecordResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StoredRange, SubscribeOptions, TableChange, TableOptions, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, ValidateOptions, VoterKey };
+export type { Acks, Assignment, AssignorName, BearerToken, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CreateTopicsOptions, CreatedTopic, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, ElectionOutcome, ElectionType, EncodedField, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOptions, HeaderEntry, HeaderValue, HeadersInput, IsolationLevel, Logger, MessageHeader, MissingTopic, NewPartitions, NewTopic, NewVoter, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, Position, ProducerOptions, ProducerRecord, QuorumDescription, QuorumEndpoint, QuorumReplica, RawInput, RawTopic, ReadOptions, RecordResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StoredRange, SubscribeOptions, TableChange, TableOptions, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, ValidateOptions, VoterKey };

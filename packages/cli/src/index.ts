@@ -25,6 +25,7 @@ export type {
   ConfigSource,
   ConfigType,
   CreatedTopic,
+  CreateTopicsOptions,
   DeletedRecords,
   DeleteRecordsTarget,
   DescribeClusterOptions,

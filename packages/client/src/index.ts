@@ -1,5 +1,5 @@
 export { Admin } from './admin/admin.ts'
-export type { DescribeConfigsOptions, ValidateOptions } from './admin/admin.ts'
+export type { CreateTopicsOptions, DescribeConfigsOptions, ValidateOptions } from './admin/admin.ts'
 export type {
   BrokerDescription,
   ClusterDescription,

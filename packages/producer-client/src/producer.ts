@@ -29,6 +29,7 @@ import { PRODUCER_OPTION_NAMES, resolveProducerOptions } from './producer-option
 import type { ProducerOptions, ResolvedProducerOptions } from './producer-options.ts'
 import type { BulkRecords, ProducerRecord, RecordResult, SendManyResult } from './producer-record.ts'
 import { tracedSend, tracedSendMany } from './send-spans.ts'
+import { ReadBackCheck } from './read-back-check.ts'
 import { RecordClock } from './record-clock.ts'
 import { checkRecord } from './record-check.ts'
 
@@ -57,6 +58,7 @@ export class Producer {
   readonly #options: ResolvedProducerOptions
   readonly #intake: Intake
   readonly #clock: RecordClock
+  readonly #readBack: ReadBackCheck
   readonly #tracer: MessagingTracer | null
   /** Each `sendMany` that still takes records. */
   readonly #taking = new Set<BulkDelivery>()
@@ -71,6 +73,7 @@ export class Producer {
     this.#cluster = new Cluster({ ...options, kind: 'producer', allowAutoTopicCreation: true })
     warnOfUnknownOptions(this.#cluster.warnings, 'Producer', options, PRODUCER_OPTION_NAMES)
     this.#clock = new RecordClock(this.#cluster.env.clock)
+    this.#readBack = new ReadBackCheck(this.#cluster.warnings)
     this.#tracer = MessagingTracer.of(options, this.#cluster.options.clientId)
     const pool = new BufferPool({ maxPooledBytes: this.#options.bufferBytes * POOLED_SHARE })
     this.#intake = new Intake({ cluster: this.#cluster, options: this.#options, compression, pool })
@@ -269,6 +272,7 @@ export class Producer {
     let check = checkRecord(topic, givenKey, record.value)
     const key = encodeField(topic.key, givenKey, 'key', name)
     const value = encodeField(topic.value, record.value, 'value', name)
+    this.#readBack.onRecord(topic, key, value, check)
     const givenHeaders = record.headers ?? null
     const headers = givenHeaders === null ? undefined : encodeHeaders(givenHeaders, name)
     try {

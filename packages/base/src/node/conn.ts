@@ -119,8 +119,10 @@ export class NodeConn implements Conn {
   }
 
   #failed(error: NodeJS.ErrnoException): void {
+    // After the handshake Node reports a TLS error and leaves the socket open, although nothing more can be read from it.
+    this.#socket.destroy()
     if (this.#reason !== null) return
-    const trouble = tlsTrouble(error)
+    const trouble = tlsTrouble(error, this.#open)
     this.#reason = trouble === null ? reasonOf(error, this.#open) : 'untrusted'
     if (trouble !== null) this.#detail = trouble
   }

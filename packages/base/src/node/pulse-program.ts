@@ -2,6 +2,7 @@
  * What the thread of `pulse.ts` runs. It is a string, because bundlers and Jest would lose a file of its own: plain CommonJS that
  * can import nothing of ours. That is why it has a short login of its own, beside the clients' in `client/src/security`.
  */
+import { SERVER_NAME } from './server-name.ts'
 
 /** SaslHandshake v1, then SaslAuthenticate v0. Any refusal throws: the busy thread finds the reason when it is back. */
 const LOGIN = `
@@ -86,7 +87,7 @@ function open(pulse, { endpoint, tls, login, frame }) {
   pulse.socket = socket
   pulse.isReady = false
   // The busy thread finds out what is answered. The next beat replaces a connection that broke, or whose session ended.
-  socket.on('data', () => {}).on('error', () => {})
+  socket.on('data', () => {}).on('error', () => socket.destroy())
   socket.on('close', () => { if (pulse.socket === socket) pulse.socket = null })
   socket.once(tls === undefined ? 'connect' : 'secureConnect', async () => {
     try {
@@ -108,7 +109,7 @@ function dial({ host, port }, options) {
     rejectUnauthorized: true,
     ...options,
     ...address,
-    servername: net.isIP(name) === 0 ? name : undefined,
+    servername: ${String(SERVER_NAME)}.test(name) ? name : undefined,
     checkServerIdentity: (_host, certificate) => (options.checkHostname === false ? undefined : tls.checkServerIdentity(name, certificate)),
   })
 }

@@ -29,15 +29,19 @@ const OF_CERTIFICATE: ReadonlyMap<string, string> = new Map([
 const OF_CLIENT =
   /ALERT_(BAD_CERTIFICATE|CERTIFICATE_(REQUIRED|UNKNOWN|EXPIRED|REVOKED)|UNSUPPORTED_CERTIFICATE|UNKNOWN_CA|ACCESS_DENIED|HANDSHAKE_FAILURE|NO_CERTIFICATE)/
 
-/** @returns null for an error that has nothing to do with TLS */
-export function tlsTrouble(error: TlsError): string | null {
+/** Bytes were changed on their way. */
+const DAMAGED = /BAD_RECORD_MAC|DECRYPTION_FAILED/
+
+/** @param isOpen the handshake is over @returns null for an error that a new connection may not have */
+export function tlsTrouble(error: TlsError, isOpen: boolean): string | null {
   const { code = '', message } = error
   const ofCertificate = OF_CERTIFICATE.get(code)
   if (ofCertificate !== undefined) return ofCertificate
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return otherName(error)
   if (!code.startsWith('ERR_SSL_') && !code.startsWith('ERR_TLS_')) return null
+  // In TLS 1.3 a server refuses the client's certificate after the client's handshake is over.
   if (OF_CLIENT.test(code)) return NO_CLIENT_CERTIFICATE
-  if (isNoTls(error)) return null
+  if (isOpen || isNoTls(error) || DAMAGED.test(code)) return null
   if (/PROTOCOL_VERSION|UNSUPPORTED_PROTOCOL|NO_PROTOCOLS|NO_SHARED_CIPHER/.test(code))
     return 'it has no TLS version or cipher in common with this client: see tls.minVersion and tls.ciphers'
   return `TLS fails: ${message}`

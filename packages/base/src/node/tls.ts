@@ -1,9 +1,10 @@
 /**
  * Dials with TLS. Node's TLS is loaded with the first client that wants it: the others would pay for it at their start.
  */
-import { isIP, type TcpNetConnectOpts } from 'node:net'
+import type { TcpNetConnectOpts } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import type { Endpoint, TlsOptions } from '../env.ts'
+import { SERVER_NAME } from './server-name.ts'
 import { TlsCredentials } from './tls-credentials.ts'
 
 interface TlsConnector {
@@ -22,8 +23,8 @@ export function tlsConnector(options: TlsOptions): TlsConnector {
       ...socketOptions,
       secureContext: credentials.context(),
       rejectUnauthorized,
-      // Addresses are checked as well, but servers are not asked for them (RFC 6066).
-      ...(isIP(name) === 0 && { servername: name }),
+      // The certificate is checked against every name, also one that must not be sent.
+      ...(SERVER_NAME.test(name) && { servername: name }),
       checkServerIdentity: (_host, certificate) =>
         options.checkHostname === false ? undefined : tls.checkServerIdentity(name, certificate),
     })

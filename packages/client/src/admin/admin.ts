@@ -40,6 +40,11 @@ export interface ValidateOptions extends CallOptions {
   readonly validateOnly?: boolean | undefined
 }
 
+export interface CreateTopicsOptions extends ValidateOptions {
+  /** A topic that exists is no error. It stays as it is, and is left out of the result. Default false. */
+  readonly ifNotExists?: boolean | undefined
+}
+
 export interface DescribeConfigsOptions extends CallOptions {
   /** Only these configs; all when left out. */
   readonly names?: readonly string[] | undefined
@@ -74,8 +79,8 @@ export class Admin {
    * Resolves when the brokers know the topics.
    * @throws BrokerError TOPIC_ALREADY_EXISTS, INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR, INVALID_CONFIG, …
    */
-  createTopics(topics: readonly NewTopic[], options: ValidateOptions = {}): Promise<CreatedTopic[]> {
-    return createTopics(this.#cluster, topics, options.validateOnly ?? false, this.#cluster.scope(options))
+  createTopics(topics: readonly NewTopic[], options: CreateTopicsOptions = {}): Promise<CreatedTopic[]> {
+    return createTopics(this.#cluster, topics, options, this.#cluster.scope(options))
   }
 
   /** @throws BrokerError UNKNOWN_TOPIC_OR_PARTITION */

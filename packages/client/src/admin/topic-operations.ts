@@ -105,10 +105,15 @@ class Unanswered {
   }
 }
 
+interface CreateTopicsFlags {
+  readonly validateOnly?: boolean | undefined
+  readonly ifNotExists?: boolean | undefined
+}
+
 export async function createTopics(
   cluster: Cluster,
   topics: readonly NewTopic[],
-  validateOnly: boolean,
+  { validateOnly = false, ifNotExists = false }: CreateTopicsFlags,
   scope: CallScope,
 ): Promise<CreatedTopic[]> {
   requireList('createTopics', topics, { name: 'orders' })
@@ -116,7 +121,7 @@ export async function createTopics(
   const names = topics.map((topic) => topic.name)
   const unanswered = new Unanswered()
   const batch = { what: 'create topics', keys: names }
-  const results = await settle(cluster, batch, scope, async (pending, signal) => {
+  const results = await settle<CreatedTopic | null>(cluster, batch, scope, async (pending, signal) => {
     const unsure = unanswered.add(validateOnly ? [] : pending)
     const request = {
       topics: pending.map((name) => createRequest(byName.get(name)!)),
@@ -129,15 +134,17 @@ export async function createTopics(
     return new Map(
       answers.map((answer) => {
         const { name, topicId, errorCode, numPartitions, replicationFactor } = answer
+        if (ifNotExists && errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) return [name, null]
         const message = explained(answer, unsure, created)
         const value = { name, topicId, partitions: numPartitions, replicationFactor }
         return [name, outcomeOf(errorCode, `create topic ${name}`, message, () => value)]
       }),
     )
   })
-  const counts = new Map(results.map(({ name, partitions }) => [name, Math.max(1, partitions)]))
+  // A topic that exists may have been created a moment ago, so it is waited for, too.
+  const counts = new Map(names.map((name, at) => [name, Math.max(1, results[at]?.partitions ?? 1)]))
   if (!validateOnly) await topicPropagation(cluster, counts, scope)
-  return results
+  return results.filter((result) => result !== null)
 }
 
 /** Nothing says which request has changed a topic, so a retry that finds its change made can't be called a success. */

@@ -29,6 +29,7 @@ export class Security {
   readonly hasTls: boolean
   readonly hasLogin: boolean
   readonly #env: ClientEnv
+  readonly #warnings: Warnings
   readonly #timeouts: Timeouts
   /** Undefined without TLS, and where the application dials by itself. */
   readonly #tls: TlsDialler | undefined
@@ -47,6 +48,7 @@ export class Security {
     if (protocol.startsWith('SASL') && sasl === undefined)
       throw new ConfigError(`bootstrap begins with ${protocol}://, which needs a login: add the option sasl`)
     this.#env = env
+    this.#warnings = warnings
     this.#timeouts = timeouts
     this.hasTls = tls !== false
     this.hasLogin = sasl !== undefined
@@ -92,6 +94,7 @@ export class Security {
       if (lifetimeMs === Infinity) return link
       return new SessionLink(link, {
         env: this.#env,
+        warnings: this.#warnings,
         lifetimeMs,
         nextCredential: (closing) => credentials.next(closing),
         // A renewal waits behind the requests that are in flight.

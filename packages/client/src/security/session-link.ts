@@ -11,6 +11,7 @@ import { versionOf } from '../cluster/link.ts'
 import type { Link, RequestOptions, SendOptions, Wire } from '../cluster/link.ts'
 import { ConnectionError } from '../errors.ts'
 import { abortable, delay } from '../retry/call-scope.ts'
+import type { Warnings } from '../observe/warnings.ts'
 import type { Credential } from './credentials.ts'
 
 /** A session is renewed at a random point within these percentages of its time, so that a fleet doesn't ask for tokens at once. */
@@ -20,7 +21,8 @@ const RENEW_SPREAD_PERCENT = 10
 const RENEWAL_INTERVAL_MS_MIN = 1010
 
 interface SessionOptions {
-  readonly env: Pick<ClientEnv, 'clock' | 'timers' | 'rng' | 'log'>
+  readonly env: Pick<ClientEnv, 'clock' | 'timers' | 'rng'>
+  readonly warnings: Warnings
   /** Length of the session that has just begun. */
   readonly lifetimeMs: number
   readonly nextCredential: (signal: AbortSignal) => Promise<Credential>
@@ -105,7 +107,7 @@ export class SessionLink implements Link {
   }
 
   async #renew(): Promise<void> {
-    const { env, nextCredential, logIn } = this.#options
+    const { env, warnings, nextCredential, logIn } = this.#options
     const { signal } = this.#closing
     const waitMs = this.#renewedAtMs + RENEWAL_INTERVAL_MS_MIN - env.clock.monoMs()
     if (waitMs > 0) await delay(env.timers, waitMs, signal)
@@ -115,9 +117,13 @@ export class SessionLink implements Link {
     } catch (error) {
       const remainingMs = this.#endMs - env.clock.monoMs()
       if (signal.aborted || remainingMs < RENEWAL_INTERVAL_MS_MIN) throw error
-      env.log.warn({ error, remainingMs }, 'no new token: the connection goes on in its old session')
+      warnings.warn('token', 'no new token: the connection goes on in its old session', {
+        error,
+        remainingMs,
+      })
       return this.#plan(remainingMs)
     }
+    warnings.clear('token')
     this.#plan(await logIn(credential))
     this.#renewedAtMs = env.clock.monoMs()
   }

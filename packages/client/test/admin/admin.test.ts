@@ -23,6 +23,15 @@ describe('admin client', () => {
     ])
   })
 
+  it('with ifNotExists, passes over topics that exist and tells of the others', async () => {
+    const { fake, admin } = await rig()
+    fake.createTopic('old')
+    const created = await fake.until(
+      admin.createTopics([{ name: 'old' }, { name: 'new' }], { ifNotExists: true }),
+    )
+    expect(created.map(({ name }) => name)).toEqual(['new'])
+  })
+
   it("rejects with Kafka's code when the only topic is refused", async () => {
     const { fake, admin } = await rig()
     fake.createTopic('flights')

@@ -8,6 +8,7 @@ import { describe, expect, test, vi } from 'vitest'
 import { LoopbackNet } from '../../../net/test/virtual/loopback-net.ts'
 import { ENDPOINT } from '../../../net/test/virtual/raw-peer.ts'
 import { VirtualWorld } from '../../../net/test/virtual/world.ts'
+import { Warnings } from '../../src/observe/warnings.ts'
 import { Security } from '../../src/security/security.ts'
 
 const SESSION_MS = 100_000
@@ -57,6 +58,7 @@ async function rig(wire: Wire) {
     env,
     { bootstrap: 'any', sasl: { mechanism: 'oauthbearer', token } },
     TIMEOUTS,
+    new Warnings(env.log),
   )
   const dial = () => run(security.dial(ENDPOINT, { clientId: 'test', wire, ...TIMEOUTS }))
   const ask = (link: Link, ...groups: string[]) =>
@@ -162,4 +164,19 @@ test.each([
   [{ bootstrap: 'SSL://localhost:1,PLAINTEXT://localhost:2' }, /mixes SSL:\/\/ and PLAINTEXT:\/\//],
 ])('the options %j are refused at once', (options, message) => {
   expect(() => new Admin({ bootstrap: 'localhost', ...options } as ClientOptions)).toThrow(message)
+})
+
+test.each([
+  [true, {}],
+  [
+    { ca: ['a'], cert: ['c'], key: [{ pem: 'k', passphrase: 'p' }], checkServerIdentity() {} },
+    { ca: ['a'], cert: 'c', key: 'k', passphrase: 'p' },
+  ],
+])("kafkajs's ssl %j turns TLS on", async (ssl, tls) => {
+  const env = nodeClientEnv()
+  const withTls = vi.fn(() => ({ dial: vi.fn(), options: () => ({}) }))
+  const log = { debug() {}, info() {}, warn: vi.fn(), error() {} }
+  await new Admin({ bootstrap: 'localhost', ssl, log, env: { ...env, net: { ...env.net, withTls } } }).close()
+  expect(withTls.mock.calls).toEqual([[tls]])
+  expect(log.warn).toHaveBeenCalledTimes(ssl === true ? 0 : 1)
 })

@@ -395,10 +395,11 @@ export class Sender {
     if (verdict === 'anew') {
       if (!queue.sequence.hasGap && isOutOfOrder(error)) {
         const { topic, partition } = batch
-        this.#env.log.warn(
-          { topic, partition },
-          'the leader has lost acknowledged records: going on in a new epoch',
-        )
+        const cause = `lost:${topic}-${partition}`
+        const message = `the leader of ${topic}-${partition} has lost acknowledged records: going on in a new epoch`
+        this.#cluster.warnings.warn(cause, message, { topic, partition })
+        // A logger hears of each loss.
+        this.#cluster.warnings.clear(cause)
       }
       batch.isUncertain = false
       queue.sequence.onGap()

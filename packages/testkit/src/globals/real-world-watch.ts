@@ -29,12 +29,35 @@ const PROBLEMS: ReadonlyMap<string, string> = new Map([
 /** Enough to get past Node's own frames. */
 const FRAMES_MAX = 40
 
-/** @param onUse gets an error with the stack of the call @returns a function that ends the watch */
-export function watchRealWorld(onUse: (error: Error) => void): () => void {
-  function init(_id: number, type: string): void {
+/** Work for Node's thread pool. Synchronous calls create these resources, too, so they can't be refused when they appear. */
+const POOL_WORK =
+  /^(?:ZLIB|(?:HASH|SIGN|CIPHER|DERIVEBITS|KEY\w+|PBKDF2|SCRYPT|ARGON2|RANDOM\w+|CHECKPRIME)REQUEST)$/
+const POOL_WORKS_MAX = 64
+
+interface PoolWork {
+  readonly type: string
+  /** Node puts the callback here when the call is asynchronous. */
+  readonly resource: { readonly ondone?: unknown; readonly cb?: unknown }
+  readonly stack: string
+}
+
+export interface RealWorldWatch {
+  /** One line for each place where the code has begun real work, which can't finish during the simulation. */
+  openWaits(): string[]
+  end(): void
+}
+
+/** @param onUse gets an error with the stack of the call */
+export function watchRealWorld(onUse: (error: Error) => void): RealWorldWatch {
+  let works: PoolWork[] = []
+  function init(_id: number, type: string, _trigger: number, resource: object): void {
+    if (type !== 'PROMISE' && POOL_WORK.test(type)) {
+      if (works.length >= POOL_WORKS_MAX) works = works.filter(isOpen).slice(0, POOL_WORKS_MAX / 2)
+      works.push({ type, resource, stack: stackAbove(init) })
+    }
     const problem = PROBLEMS.get(type)
     if (problem === undefined) return
-    const frames = framesAbove(init)
+    const frames = framesOf(stackAbove(init))
     // Test runners set real timers for themselves, for example when a test prints something.
     if (problem === TIMER && (frames[0]?.includes('node_modules') ?? true)) return
     const error = new Error(`the code ${problem}`)
@@ -42,15 +65,31 @@ export function watchRealWorld(onUse: (error: Error) => void): () => void {
     onUse(error)
   }
   const hook = createHook({ init }).enable()
-  return () => void hook.disable()
+  return { openWaits: () => [...new Set(works.filter(isOpen).map(describe))], end: () => void hook.disable() }
 }
 
-/** The lines of the current stack that name a file, without Node's own. */
-function framesAbove(callee: (...args: never[]) => void): string[] {
+function isOpen({ resource, stack }: PoolWork): boolean {
+  // `crypto.subtle` has no callbacks, and no synchronous calls.
+  return (
+    stack.includes('node:internal/crypto/webcrypto') || typeof (resource.ondone ?? resource.cb) === 'function'
+  )
+}
+
+function describe({ type, stack }: PoolWork): string {
+  const what = type === 'ZLIB' ? 'asynchronous zlib' : `crypto.subtle or asynchronous crypto (${type})`
+  return `${what} ${framesOf(stack)[0]?.trim() ?? ''}`.trim()
+}
+
+function stackAbove(callee: (...args: never[]) => void): string {
   const { stackTraceLimit } = Error
   Error.stackTraceLimit = FRAMES_MAX
   const trace = new Error()
   Error.captureStackTrace(trace, callee)
   Error.stackTraceLimit = stackTraceLimit
-  return (trace.stack ?? '').split('\n').filter((line) => /:\d+\)?$/.test(line) && !/[ (]node:/.test(line))
+  return trace.stack ?? ''
+}
+
+/** The lines of a stack that name a file, without Node's own. */
+function framesOf(stack: string): string[] {
+  return stack.split('\n').filter((line) => /:\d+\)?$/.test(line) && !/[ (]node:/.test(line))
 }

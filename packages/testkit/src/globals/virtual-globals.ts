@@ -10,6 +10,7 @@ import { SIMULATED_ENV } from '@millrace/base/node/client'
 import { mainRealm, stub } from '@millrace/sim'
 import type { Caller, Replacement } from './caller.ts'
 import { seededRandomness } from './seeded-randomness.ts'
+import { standardOutput } from './standard-output.ts'
 import { virtualTimers } from './virtual-timers.ts'
 
 /** Held from when this module loads: fake timers may replace it later. */
@@ -40,7 +41,13 @@ export function installVirtualGlobals(caller: () => Caller): () => void {
       isVirtual = true
     }
   }
-  const replacements = [...clocks(caller), ...ticks(), ...virtualTimers(caller), ...seededRandomness(caller)]
+  const replacements = [
+    ...clocks(caller),
+    ...ticks(),
+    ...virtualTimers(caller),
+    ...seededRandomness(caller),
+    ...standardOutput(),
+  ]
   const restores = [
     ...replacements.flatMap(replace),
     ...replace([Error, 'prepareStackTrace', prepareOutside]),

@@ -97,15 +97,22 @@ function run(world: World, cluster: ClusterPlan, test: Test, timeLimitMs: number
     progress.hasPassed = true
   })
   const restoreGlobals = installVirtualGlobals(() => machines.caller())
-  const endWatch = watchRealWorld((error) => scheduler.violate('banned-call', error.message, error))
+  const watch = watchRealWorld((error) => scheduler.violate('banned-call', error.message, error))
   try {
     while (!progress.hasPassed) if (!scheduler.step(timeLimitMs)) throw outOfTime(timeLimitMs)
   } catch (error) {
     const { node, cause } = error instanceof Violation ? error : { node: null, cause: error }
     const where = machines.onHost(node)?.label ?? null
-    throw new SimulationError({ seed, atMs: world.nowMs, where, timeline: machines.timeline }, cause ?? error)
+    const failed = {
+      seed,
+      atMs: world.nowMs,
+      where,
+      timeline: machines.timeline,
+      openWaits: watch.openWaits(),
+    }
+    throw new SimulationError(failed, cause ?? error)
   } finally {
-    endWatch()
+    watch.end()
     restoreGlobals()
     reading.close()
     for (const node of world.nodes) node.kill()

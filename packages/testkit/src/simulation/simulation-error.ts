@@ -11,6 +11,8 @@ interface FailedRun {
   /** The node or application that failed; null for the test itself. */
   readonly where: string | null
   readonly timeline: readonly Happening[]
+  /** Real work that the code has begun, with its place. */
+  readonly openWaits?: readonly string[]
 }
 
 const HAPPENINGS_MAX = 20
@@ -21,10 +23,11 @@ export class SimulationError extends Error {
   /** `simulate({ seed })` repeats the run. */
   readonly seed: number
 
-  constructor({ seed, atMs, where, timeline }: FailedRun, cause: unknown) {
+  constructor({ seed, atMs, where, timeline, openWaits = [] }: FailedRun, cause: unknown) {
     const leftOut = timeline.length - HAPPENINGS_MAX
     const lines = [
       `seed ${seed} failed at ${seconds(atMs)}${where === null ? '' : ` in ${where}`}: ${messageOf(cause)}`,
+      ...openWaits.map((wait) => `Still open, because real work never ends in a simulation: ${wait}`),
       ...(leftOut > 0 ? [`  (${leftOut} earlier events)`] : []),
       ...timeline.slice(-HAPPENINGS_MAX).map((each) => `${seconds(each.atMs).padStart(11)}  ${each.text}`),
       `To replay it, pass { seed: ${seed} } to simulate.`,

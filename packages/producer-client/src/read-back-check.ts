@@ -1,0 +1,60 @@
+/**
+ * Reads each topic's first valid record back as a consumer would. A schema may accept a value that JSON changes: `z.date()`
+ * takes a `Date`, which is stored as text, which the same schema refuses.
+ */
+import { messageOf } from '@millrace/base'
+import type { Serde, Topic, Warnings } from '@millrace/client'
+import type { RecordData } from '@millrace/record'
+import type { RecordCheck } from './record-check.ts'
+
+type AnyTopic = Topic<unknown, unknown, never, never>
+
+export class ReadBackCheck {
+  readonly #warnings: Warnings
+  /** Names of the topics that are checked, or being checked. */
+  readonly #checked = new Set<string>()
+
+  constructor(warnings: Warnings) {
+    this.#warnings = warnings
+  }
+
+  /** @param check the record's validators, where they answer later */
+  onRecord(topic: AnyTopic, key: RecordData, value: RecordData, check: RecordCheck | null): void {
+    if (topic.value.validation === undefined && topic.key.validation === undefined) return
+    // A tombstone says nothing about the values.
+    if (value === null || this.#checked.has(topic.name)) return
+    this.#checked.add(topic.name)
+    void this.#readBack(topic, { key: copyOf(key), value: copyOf(value) }, check)
+  }
+
+  async #readBack(
+    topic: AnyTopic,
+    stored: Record<'key' | 'value', Buffer | null>,
+    check: RecordCheck | null,
+  ): Promise<void> {
+    if (check !== null) {
+      await check.settled
+      // That record is not stored, so the next one is checked.
+      if (check.verdict !== true) return void this.#checked.delete(topic.name)
+    }
+    for (const field of ['key', 'value'] as const) {
+      try {
+        await decode(topic[field], stored[field], check !== null)
+      } catch (error) {
+        const message =
+          `consumers of topic ${topic.name} can't read what is sent: as stored, the ${field} fails its own schema ` +
+          `(${messageOf(error)}). The schema must accept what JSON makes of it, as z.coerce.date() does and z.date() does not`
+        return this.#warnings.warn(`schema:${topic.name}`, message, { topic: topic.name, field, error })
+      }
+    }
+  }
+}
+
+function decode(serde: Serde<unknown, never>, bytes: Buffer | null, isAsync: boolean): unknown {
+  if (serde.validation === undefined) return null
+  return isAsync ? serde.validation.decode(bytes) : serde.decode(bytes)
+}
+
+function copyOf(data: RecordData): Buffer | null {
+  return data === null ? null : Buffer.from(data)
+}

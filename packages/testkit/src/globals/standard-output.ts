@@ -1,0 +1,34 @@
+/** Loggers such as pino write to standard output with `fs.write`, which would never finish in a simulation. Here it is synchronous. */
+import fs from 'node:fs'
+import type { Replacement } from './caller.ts'
+
+const STDOUT = 1
+const STDERR = 2
+const RETRY_MS = 1
+
+export function standardOutput(): Replacement[] {
+  const realWrite = fs.write
+  const write = (fd: number, ...args: unknown[]): void => {
+    const callback = args.at(-1)
+    if ((fd !== STDOUT && fd !== STDERR) || typeof callback !== 'function')
+      return void Reflect.apply(realWrite, fs, [fd, ...args])
+    try {
+      process.nextTick(callback, null, writeNow(fd, args.slice(0, -1)), args[0])
+    } catch (error) {
+      process.nextTick(callback, error, 0, args[0])
+    }
+  }
+  return [[fs, 'write', write]]
+}
+
+/** Waits in real time while a pipe is full: a logger's own retry would set a timer, and so change the run. */
+function writeNow(fd: number, args: readonly unknown[]): number {
+  for (;;) {
+    try {
+      return Reflect.apply(fs.writeSync, fs, [fd, ...args]) as number
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') throw error
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_MS)
+    }
+  }
+}
