@@ -24,6 +24,8 @@ export class Exchange implements ConnectedContext {
   /** When the handler returned, and when there was an answer; while something is measured. */
   handledAtMs = 0
   answeredAtMs = 0
+  /** Its share of the connection's `ProduceWindow`. */
+  produceBytes = 0
   next: Exchange | null = null
   previous: Exchange | null = null
   #written: Callbacks = null

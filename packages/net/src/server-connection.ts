@@ -25,6 +25,7 @@ import { FrameReader } from './frame-reader.ts'
 import type { MemoryAccount, RequestMemory } from './memory-budget.ts'
 import { OversizedRequest } from './oversized-request.ts'
 import { byteLength, Output } from './output.ts'
+import { ProduceWindow, type UnansweredProduce } from './produce-window.ts'
 import { requestChannel } from './request-channel.ts'
 import { ANONYMOUS, type Answer, type Connection, type Dispatch, type Requester } from './request-context.ts'
 import type { ApiMetrics, RequestMetrics } from './request-metrics.ts'
@@ -43,6 +44,7 @@ export interface ConnectionHost {
   readonly log: Log
   readonly pool: BufferPool
   readonly memory: RequestMemory
+  readonly unansweredProduce: UnansweredProduce
   readonly dispatch: Dispatch
   readonly metrics: RequestMetrics | null
   readonly beforeReuse: () => void
@@ -62,6 +64,7 @@ export class ServerConnection implements Connection, ConnEvents {
   readonly #reader: FrameReader
   readonly #memory: MemoryAccount
   readonly #output: Output
+  readonly #produceWindow: ProduceWindow
   readonly #inFlight = new ExchangeList()
   /** First bytes, until they tell the wire. */
   readonly #opening = Buffer.alloc(NATIVE_PREAMBLE.length)
@@ -105,6 +108,7 @@ export class ServerConnection implements Connection, ConnEvents {
     this.#lastActivityMs = host.clock.monoMs()
     this.#memory = host.memory.account(() => this.#process())
     this.#output = new Output(conn)
+    this.#produceWindow = new ProduceWindow(host.limits.produceBytesMax, host.unansweredProduce)
     this.#reader = new FrameReader({
       pool: host.pool,
       memory: this.#memory,
@@ -223,6 +227,7 @@ export class ServerConnection implements Connection, ConnEvents {
     this.#host.log.debug({ connection: this.id, remote: this.remote, reason }, 'connection closed')
     this.#reader.close()
     this.#memory.finish(true)
+    this.#produceWindow.close()
     for (let exchange = this.#inFlight.first; exchange !== null; exchange = exchange.next) {
       if (exchange.chunks === null) exchange.closed()
       else run(exchange.takeWritten())
@@ -313,6 +318,7 @@ export class ServerConnection implements Connection, ConnEvents {
       !this.#closing &&
       !this.#draining &&
       this.#inFlight.size < inFlightRequestsMax &&
+      this.#produceWindow.isOpen &&
       this.#output.pendingBytes + this.#parkedBytes <= outputBytesMax
     )
   }
@@ -357,6 +363,10 @@ export class ServerConnection implements Connection, ConnEvents {
     const exchange = new Exchange(this, this.#requesterOf(request), request, nowMs)
     this.#inFlight.push(exchange)
     exchange.metrics = this.#host.metrics?.received(request, frame.length) ?? null
+    if (request.api === 'Produce') {
+      exchange.produceBytes = frame.length
+      this.#produceWindow.take(frame.length)
+    }
     if (this.#hasPlace) {
       this.#dispatch(request, exchange)
       return
@@ -483,6 +493,7 @@ export class ServerConnection implements Connection, ConnEvents {
   #send(exchange: Exchange, bytes: number, hasWaited = false): void {
     if (exchange.metrics !== null) this.#onSent(exchange, exchange.metrics, bytes, hasWaited)
     this.#inFlight.remove(exchange)
+    this.#produceWindow.give(exchange.produceBytes)
     const callbacks = exchange.takeWritten()
     if (bytes > 0) this.#output.add(exchange.chunks!, bytes, callbacks)
     else run(callbacks)

@@ -6,6 +6,8 @@ export interface ServerLimits {
   readonly unauthenticatedFrameBytesMax: number
   /** Per connection: requests that are read but not answered; reading pauses at this many. */
   readonly inFlightRequestsMax: number
+  /** Per connection: Produce requests that are read but not answered; reading pauses at this many bytes. */
+  readonly produceBytesMax: number
   /** Per connection: answers that the peer has not taken yet; reading pauses above it. */
   readonly outputBytesMax: number
   /** Requests that are arriving, all connections together; connections pause above it. */
@@ -32,6 +34,7 @@ export const DEFAULT_SERVER_LIMITS: ServerLimits = {
   frameBytesMax: 100 * 1024 * 1024,
   unauthenticatedFrameBytesMax: 64 * 1024,
   inFlightRequestsMax: 256,
+  produceBytesMax: 16 * 1024 * 1024,
   outputBytesMax: 8 * 1024 * 1024,
   requestMemoryBytesMax: 128 * 1024 * 1024,
   handshakeTimeoutMs: 10_000,

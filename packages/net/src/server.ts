@@ -76,6 +76,7 @@ export class Server {
       log: env.log,
       pool: pool ?? new BufferPool({ maxPooledBytes: POOLED_BYTES_MAX }),
       memory,
+      unansweredProduce: { bytes: 0 },
       dispatch,
       metrics,
       beforeReuse: beforeReuse ?? (() => {}),

@@ -495,6 +495,39 @@ describe('backpressure', () => {
     expect(client.conn.peer!.paused).toBe(false)
   })
 
+  const batch = (id: number): Buffer => {
+    const topicData = [{ name: 't', partitionData: [{ index: 0, records: Buffer.alloc(1000) }] }]
+    return requestBytes('Produce', 7, id, { acks: -1, timeoutMs: 1000, topicData })
+  }
+
+  it('stops reading at the limit of unanswered Produce bytes, and goes on with each answer', async () => {
+    const { dispatch, parked, arrived } = parking()
+    const { world, peer } = await rig(dispatch, { limits: { produceBytesMax: 3000 } })
+    const client = await peer()
+    client.send(...Array.from({ length: 10 }, (_, id) => batch(id)))
+    await world.settle()
+    expect(arrived).toEqual([0, 1, 2])
+    parked.get(0)!.resolve({ responses: [] })
+    await world.settle()
+    expect(arrived).toEqual([0, 1, 2, 3])
+  })
+
+  it('narrows the windows while many producers wait, and widens them when those are answered', async () => {
+    const { dispatch, parked, arrived } = parking()
+    const { world, peer } = await rig(dispatch, { limits: { produceBytesMax: 3000 } })
+    const sendThree = async (first: number): Promise<void> => {
+      const client = await peer()
+      client.send(batch(first), batch(first + 1), batch(first + 2))
+      await world.settle()
+    }
+    for (const first of [0, 3, 6, 9, 12]) await sendThree(first)
+    expect(arrived).toHaveLength(13)
+    for (let id = 0; id < 6; id += 1) parked.get(id)!.resolve({ responses: [] })
+    await world.settle()
+    await sendThree(20)
+    expect(arrived.slice(13)).toEqual([20, 21, 22])
+  })
+
   it('goes on by itself when the answers that made room were given as the read ended', async () => {
     const staged: LateAnswer<Answer>[] = []
     const beforeReuse = (): void => staged.splice(0).forEach((answer) => answer.give(PONG))

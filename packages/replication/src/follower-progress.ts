@@ -5,6 +5,7 @@
  */
 import { NO_OFFSET } from '@millrace/base'
 import type { NodeId, Offset } from '@millrace/base'
+import { EndHistory } from './end-history.ts'
 import type { FollowerFetch } from './message.ts'
 
 const NO_EPOCH = -1
@@ -21,7 +22,9 @@ export class FollowerProgress {
   /** Waits until there is something to tell. */
   waiting: FollowerFetch | null = null
   #fetchId = -1
+  /** The last time at which the leader had nothing that this follower lacks now. */
   #caughtUpAtMs: number
+  readonly #leaderEnds = new EndHistory()
   #fetchedAtMs = -Infinity
   #leaderEndAtFetch: Offset = NO_OFFSET
 
@@ -55,6 +58,9 @@ export class FollowerProgress {
     else if (fetch.fetchOffset >= this.#leaderEndAtFetch && this.#fetchedAtMs > this.#caughtUpAtMs) {
       this.#caughtUpAtMs = this.#fetchedAtMs
     }
+    // A backlog may take many fetches. What counts is the age of the records that the follower has reached.
+    this.#caughtUpAtMs = Math.max(this.#caughtUpAtMs, this.#leaderEnds.takeReached(fetch.fetchOffset))
+    if (fetch.fetchOffset < leaderEndOffset) this.#leaderEnds.add(leaderEndOffset, nowMs)
     this.#fetchedAtMs = nowMs
     this.#leaderEndAtFetch = leaderEndOffset
   }
@@ -64,7 +70,7 @@ export class FollowerProgress {
     if (this.endOffset === leaderEndOffset) this.#caughtUpAtMs = nowMs
   }
 
-  /** `replica.lag.time.max.ms`: at the log's end, or there not long ago. */
+  /** `replica.lag.time.max.ms`: the follower has everything that the leader had that long ago. */
   keepsUp(leaderEndOffset: Offset, nowMs: number, lagTimeMaxMs: number): boolean {
     return this.endOffset === leaderEndOffset || nowMs - this.#caughtUpAtMs <= lagTimeMaxMs
   }

@@ -40,6 +40,21 @@ describe('progress', () => {
     expect(progress.keepsUp(toOffset(4), 151, 100)).toBe(false)
   })
 
+  it.each([
+    [2000, true],
+    [9000, true],
+    [11_000, false],
+    [60_000, false],
+  ])('is the true delay of a follower that stays %i ms and many fetches behind', (delayMs, keepsUp) => {
+    const progress = new FollowerProgress(nodeId(2), 0)
+    // One record per millisecond, and a fetch every 20.
+    for (let nowMs = 20; nowMs <= 200_000; nowMs += 20) {
+      const fetchOffset = toOffset(Math.max(0, nowMs - delayMs))
+      progress.acknowledged({ ...fetch(nowMs, 5), fetchOffset }, toOffset(nowMs), nowMs)
+    }
+    expect(progress.keepsUp(toOffset(200_000), 200_000, 10_000)).toBe(keepsUp)
+  })
+
   it('is measured from when the end moved on, where the follower waited at it', () => {
     const progress = new FollowerProgress(nodeId(2), 0)
     progress.acknowledged(fetch(1, 5), toOffset(3), 50)

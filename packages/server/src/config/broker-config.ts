@@ -98,6 +98,7 @@ export function serverLimits({ values }: LoadedConfig): Partial<ServerLimits> {
     frameBytesMax: values['socket.request.max.bytes'],
     requestMemoryBytesMax: values['queued.max.request.bytes'],
     inFlightRequestsMax: values['connection.requests.max'],
+    produceBytesMax: values['connection.produce.max.bytes'],
     outputBytesMax: values['connection.output.max.bytes'],
     handshakeTimeoutMs: values['connection.handshake.timeout.ms'],
     frameTimeoutMs: values['request.receive.timeout.ms'],

@@ -112,6 +112,12 @@ export const networkKeys = {
     max: 100_000,
     text: 'Requests of one connection that may be under way; at more, the broker stops reading from it. (ours)',
   }),
+  'connection.produce.max.bytes': intKey({
+    default: 16_777_216,
+    min: 65_536,
+    unit: 'bytes',
+    text: 'Produce requests of one connection that may wait for their answers; at more, the broker stops reading from it. This keeps a producer with `acks=all` from running ahead of the followers. While four times as much waits in a shard, each connection gets a sixteenth of it. (ours)',
+  }),
   'connection.output.max.bytes': intKey({
     default: 8_388_608,
     min: 65_536,
@@ -159,7 +165,7 @@ export const housekeepingKeys = {
     min: 1,
     max: INT_MAX,
     unit: 'ms',
-    text: 'A follower that has not been at the end of the log for so long leaves the ISR. One whose broker is gone leaves it as soon as that is fenced.',
+    text: 'A follower that lacks a record which the leader has had for so long leaves the ISR. One whose broker is gone leaves it as soon as that is fenced.',
   }),
   'producer.id.expiration.ms': intKey({
     default: 86_400_000,
