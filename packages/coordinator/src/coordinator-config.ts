@@ -9,6 +9,11 @@ export interface GroupCoordinatorConfig {
    * until nobody has joined for 500 ms, and this long at most.
    */
   readonly initialRebalanceDelayMs: number
+  /**
+   * group.reconnect.timeout.ms, no key of Kafka's: 2000. How late the next heartbeat may be after a member's last connection has
+   * closed, if its client sends heartbeats in the background.
+   */
+  readonly reconnectTimeoutMs?: number
   /** group.max.size: 2147483647 */
   readonly groupMaxSize: number
   /** offset.metadata.max.bytes: 4096 */

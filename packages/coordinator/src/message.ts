@@ -34,6 +34,8 @@ export interface Requester {
   readonly clientHost: string
   /** No two connections of a broker's life have the same, whichever shard they belong to. */
   readonly connectionId: number
+  /** True if the client's library is known to send heartbeats whatever its application does, and to reconnect by itself. */
+  readonly heartbeatsInBackground?: boolean
 }
 
 /** The topics that exist. Those of a metadata image fit. */

@@ -70,6 +70,7 @@ interface AppendError {
 export interface From {
   readonly connectionId?: number
   readonly clientId?: string
+  readonly heartbeatsInBackground?: boolean
 }
 
 const NEWEST: Readonly<Record<GroupApiName, number>> = {
@@ -193,7 +194,7 @@ export class GroupDriver {
     api: N,
     body: RequestInputOf<N>,
     version = NEWEST[api],
-    { connectionId = 1, clientId = 'client' }: From = {},
+    { connectionId = 1, clientId = 'client', heartbeatsInBackground = true }: From = {},
   ): Sent<N> {
     const header = { correlationId: 1, clientId }
     const frame = Buffer.concat(encodeKafkaRequest(api, version, header, body))
@@ -206,7 +207,7 @@ export class GroupDriver {
       kind: 'request',
       requestId,
       request: { api, version, body: request.body } as unknown as GroupRequest,
-      requester: { clientId, clientHost: '/127.0.0.1', connectionId },
+      requester: { clientId, clientHost: '/127.0.0.1', connectionId, heartbeatsInBackground },
       memberUuid: `uuid${requestId}`,
     })
     // The frame's memory is used again.

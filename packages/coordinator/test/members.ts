@@ -131,6 +131,7 @@ export function stableGroup(
     const { memberId, from } = members[i]!
     sync(driver, memberId, generationId, i === leader ? assignments : {}, {
       ...from,
+      heartbeatsInBackground: options.heartbeatsInBackground ?? true,
       groupId: options.groupId ?? 'g',
     })
   }

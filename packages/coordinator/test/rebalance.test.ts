@@ -146,7 +146,7 @@ describe('a member that is gone', () => {
     const { memberIds } = stableGroup(driver, 2, { rebalanceTimeoutMs: 300_000 })
     const waits = join(driver, { memberId: memberIds[0]!, rebalanceTimeoutMs: 300_000 })
     driver.close(2)
-    driver.advance(9000)
+    driver.advance(12_000)
     expect(waits.response).toMatchObject({ errorCode: 0, members: [{ memberId: memberIds[0] }] })
   })
 
@@ -158,7 +158,7 @@ describe('a member that is gone', () => {
     driver.close(2)
     const last = join(driver, { memberId: memberIds[2]!, connectionId: 3 })
     expect(last.response).toBeNull()
-    driver.advance(9000)
+    driver.advance(12_000)
     expect(last.response!.errorCode).toBe(0)
     expect(describeGroup(driver).members).toHaveLength(2)
   })

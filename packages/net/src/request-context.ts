@@ -66,6 +66,8 @@ export interface Connection {
   readonly id: number
   /** Of answers, those that the operating system has not taken yet. */
   readonly unsentBytes: number
+  /** The client library's name, from its ApiVersions request (KIP-511). Empty or missing: it gave none. */
+  readonly clientSoftwareName?: string
   /** Whether the peer may send frames of full length. */
   authenticated: boolean
   /** Runs `callback` when the connection is gone, whoever closed it. */

@@ -73,6 +73,7 @@ export class ServerConnection implements Connection, ConnEvents {
   #oversized: OversizedRequest | null = null
   /** When the first byte came; a peer may connect long before it has something to ask. */
   #firstByteAtMs: number | null = null
+  clientSoftwareName = ''
   #wire: Wire | null = null
   /** Of the last request: most come from the same client in the same version. */
   #requester: Requester | null = null
@@ -354,6 +355,8 @@ export class ServerConnection implements Connection, ConnEvents {
       return
     }
     this.#requestSeen = true
+    if (request.api === 'ApiVersions')
+      this.clientSoftwareName = (request.body as RequestOf<'ApiVersions'>).clientSoftwareName.slice(0, 100)
     this.#hasPlace ||= this.#host.mayStay(this, request.clientId)
     if (!this.#hasPlace && !isOwnClient(request)) {
       // As Kafka does. Some clients stop for good when they get an error here, and try again when they get none.

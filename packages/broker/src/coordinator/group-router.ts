@@ -11,6 +11,7 @@ import type { MetadataImage } from '@millrace/metadata'
 import type { Connection, RequestContext } from '@millrace/net'
 import { type Handler, LateAnswer, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import type { TopicTable } from '../view/topic-table.ts'
+import { heartbeatsInBackground } from './background-heartbeats.ts'
 import { type GroupCoordinators, type GroupShare, notCoordinator } from './group-coordinators.ts'
 import { groupPartition, GROUPS_TOPIC } from './group-partition.ts'
 
@@ -175,7 +176,12 @@ export class GroupRouter {
     const { clientId, remote } = requester
     // A request without a connection is a broker's own, and nobody's member.
     const connectionId = connection === null ? -1 : this.#connectionId(connection)
-    return { clientId, clientHost: `/${remote.host.replace(/^::ffff:/, '')}`, connectionId }
+    return {
+      clientId,
+      clientHost: `/${remote.host.replace(/^::ffff:/, '')}`,
+      connectionId,
+      heartbeatsInBackground: heartbeatsInBackground(connection?.clientSoftwareName),
+    }
   }
 
   #connectionId(connection: Connection): number {

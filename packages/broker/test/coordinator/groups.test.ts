@@ -216,8 +216,8 @@ describe('groups on two shards', () => {
       await crossing()
       gone.connection.close('reset by peer')
       await crossing()
-      // Three heartbeats, and not the session of a minute.
-      two.broker.time.advance(10_000)
+      // It has sent no heartbeat yet, so it gets a third of its session of a minute.
+      two.broker.time.advance(25_000)
       await crossing()
       expect(await joining).toBe(ErrorCode.NONE)
       expect(left.leader).toBe(left.memberId)

@@ -77,6 +77,7 @@ export class TestConnection implements Connection {
   readonly local = { host: '127.0.0.1', port: 9092 }
   readonly remote = { host: '127.0.0.1', port: 40_000 }
   readonly wire = 'kafka'
+  readonly clientSoftwareName = 'librdkafka'
   readonly unsentBytes = 0
   authenticated = true
   closedBecause: string | null = null

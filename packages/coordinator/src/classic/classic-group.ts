@@ -19,7 +19,8 @@ const CONSUMER = 'consumer'
 export interface PendingMember {
   readonly groupId: string
   readonly memberId: string
-  readonly connectionId: number
+  /** The connection that asked for it. */
+  readonly connectionIds: readonly [number]
   /** It is forgotten then. */
   sessionDeadlineMonoMs: number
 }

@@ -14,6 +14,7 @@ export interface Protocol {
 interface ParkedRequest {
   readonly requestId: number
   readonly version: number
+  readonly connectionId: number
 }
 
 interface ParkedJoin extends ParkedRequest {
@@ -43,12 +44,14 @@ export interface ClassicMember {
   isNew: boolean
   /** It is removed then, unless it waits for an answer. */
   sessionDeadlineMonoMs: number
-  /** Of its latest request; null: closed, or not known after loading. */
-  connectionId: number | null
-  /** Or when it asked for its assignment, which starts its clock; null: not in this generation. */
+  /** The open connections that its requests came over, oldest first. Empty after loading. */
+  connectionIds: readonly number[]
+  /** One of its connections came from a client library that sends heartbeats whatever its application does. */
+  heartbeatsInBackground: boolean
+  /** Time of its last heartbeat or SyncGroup; null: none in this generation. */
   lastHeartbeatMonoMs: number | null
-  /** Between its last two heartbeats; 0: not known yet. */
-  heartbeatIntervalMs: number
+  /** The last two pauses between its heartbeats, oldest first. */
+  heartbeatGapsMs: readonly number[]
 }
 
 type JoinRequest = RequestOf<'JoinGroup'>
@@ -79,9 +82,10 @@ export function newMember(
     knowsItsId,
     isNew: true,
     sessionDeadlineMonoMs: Infinity,
-    connectionId: requester.connectionId,
+    connectionIds: [requester.connectionId],
+    heartbeatsInBackground: requester.heartbeatsInBackground === true,
     lastHeartbeatMonoMs: null,
-    heartbeatIntervalMs: 0,
+    heartbeatGapsMs: [],
   }
 }
 
@@ -104,9 +108,10 @@ export function loadedMember(groupId: string, stored: StoredMember, protocol: st
     knowsItsId: true,
     isNew: false,
     sessionDeadlineMonoMs: Infinity,
-    connectionId: null,
+    connectionIds: [],
+    heartbeatsInBackground: false,
     lastHeartbeatMonoMs: null,
-    heartbeatIntervalMs: 0,
+    heartbeatGapsMs: [],
   }
 }
 

@@ -8,13 +8,11 @@ import type { ClassicMember } from './classic-member.ts'
 import type { LiveGroups } from './live-groups.ts'
 import { maybeCompleteJoin, onMembersChanged, prepareRebalance, writeEmpty } from './rebalance.ts'
 
-/**
- * A member whose connection broke connects again for its next heartbeat: it has until then, and this long to get through. Three
- * seconds in all at least.
- */
+/** Default of group.reconnect.timeout.ms. */
 const RECONNECT_MS = 2000
+/** The least time that a member or an unused id is kept after its connection has closed. */
 const RETURN_MS_MIN = 3000
-/** Of members whose own is not known yet. */
+/** The default heartbeat interval of most clients. */
 const USUAL_HEARTBEAT_MS = 3000
 
 /** Looks at the groups whose time has come. */
@@ -32,10 +30,11 @@ export function expireMembers(live: LiveGroups, turn: Turn): void {
 function expireIn(live: LiveGroups, group: ClassicGroup, turn: Turn): void {
   const { monoMs } = turn.now
   if (monoMs >= group.retryWriteMonoMs) return writeEmpty(live, group, turn)
-  let isChanged = false
+  // An unused id has no partitions, so its end starts no rebalance. It only lets a running one complete.
   for (const { memberId, sessionDeadlineMonoMs } of [...group.pendingMembers.values()]) {
-    if (monoMs >= sessionDeadlineMonoMs) isChanged = live.removePending(group, memberId)
+    if (monoMs >= sessionDeadlineMonoMs) live.removePending(group, memberId)
   }
+  let isChanged = false
   for (const member of [...group.members.values()]) {
     if (monoMs < sessionEnd(member)) continue
     live.refuseParked(turn, member, ErrorCode.UNKNOWN_MEMBER_ID)
@@ -74,34 +73,53 @@ function nextDeadline(group: ClassicGroup): number {
 }
 
 /**
- * A client that crashed would be waited for until its session ends, and one that waits for an answer for ever. It has time to
- * come back over another connection. Static members keep their session: they may be restarted without a rebalance.
+ * A closed connection doesn't say that a member is dead: it may have others, or a proxy may have restarted. Its session is
+ * shortened only if it has no connection left and its client would be heard again soon. Static members keep their session, because
+ * they may be restarted without a rebalance.
  */
 export function onConnectionClosed(live: LiveGroups, turn: Turn, connectionId: number): void {
   for (const contact of live.takeContacts(connectionId)) {
     const group = live.get(contact.groupId)
     const member = group?.members.get(contact.memberId)
     // A rebalance that one of them ended may have removed the next.
-    if (member === contact) loseConnection(live, group!, turn, member)
+    if (member === contact) loseConnection(live, group!, turn, member, connectionId)
     else if (group?.pendingMembers.get(contact.memberId) === contact) {
       live.shortenSession(contact, turn.now.monoMs + RETURN_MS_MIN)
     }
   }
 }
 
-function loseConnection(live: LiveGroups, group: ClassicGroup, turn: Turn, member: ClassicMember): void {
+function loseConnection(
+  live: LiveGroups,
+  group: ClassicGroup,
+  turn: Turn,
+  member: ClassicMember,
+  connectionId: number,
+): void {
   const { monoMs } = turn.now
-  const wasParked = member.parkedJoin !== null || member.parkedSync !== null
-  member.connectionId = null
-  member.parkedJoin = null
-  member.parkedSync = null
-  if (member.isNew && !member.knowsItsId) {
-    live.removeMember(group, member)
-    return onMembersChanged(live, group, turn)
+  member.connectionIds = member.connectionIds.filter((id) => id !== connectionId)
+  if ((member.parkedJoin ?? member.parkedSync)?.connectionId === connectionId) {
+    member.parkedJoin = null
+    member.parkedSync = null
+    if (member.isNew && !member.knowsItsId) {
+      live.removeMember(group, member)
+      return onMembersChanged(live, group, turn)
+    }
+    member.isNew = false
+    live.renewSession(member, monoMs)
   }
-  member.isNew = false
-  if (wasParked) live.renewSession(member, monoMs)
-  if (member.groupInstanceId !== null) return
-  const intervalMs = member.heartbeatIntervalMs || USUAL_HEARTBEAT_MS
-  live.shortenSession(member, monoMs + Math.max(RETURN_MS_MIN, intervalMs + RECONNECT_MS))
+  if (member.connectionIds.length > 0 || member.groupInstanceId !== null || !member.heartbeatsInBackground)
+    return
+  const { reconnectTimeoutMs = RECONNECT_MS } = live.config
+  live.shortenSession(
+    member,
+    monoMs + Math.max(RETURN_MS_MIN, heartbeatIntervalMs(member) + reconnectTimeoutMs),
+  )
+}
+
+/** Clients don't tell their interval. One pause alone can be shorter: the first after SyncGroup, or one between two threads. */
+function heartbeatIntervalMs({ heartbeatGapsMs, sessionTimeoutMs }: ClassicMember): number {
+  // Kafka's documentation allows a third of the session.
+  if (heartbeatGapsMs.length === 0) return Math.ceil(sessionTimeoutMs / 3)
+  return Math.max(...heartbeatGapsMs, heartbeatGapsMs.length === 1 ? USUAL_HEARTBEAT_MS : 0)
 }

@@ -17,9 +17,10 @@ export function handleHeartbeat(
   if (typeof member === 'number') return member
   if (request.generationId !== group!.generationId) return ErrorCode.ILLEGAL_GENERATION
   const { monoMs } = turn.now
-  if (member.lastHeartbeatMonoMs !== null) member.heartbeatIntervalMs = monoMs - member.lastHeartbeatMonoMs
+  if (member.lastHeartbeatMonoMs !== null)
+    member.heartbeatGapsMs = [...member.heartbeatGapsMs.slice(-1), monoMs - member.lastHeartbeatMonoMs]
   member.lastHeartbeatMonoMs = monoMs
-  live.heardOver(member, requester.connectionId)
+  live.heardOver(member, requester)
   live.renewSession(member, monoMs)
   return group!.state === 'PreparingRebalance' ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE
 }

@@ -115,7 +115,7 @@ function joinAnew(join: Join, group: ClassicGroup): void {
   live.addPending(group, {
     groupId: group.groupId,
     memberId,
-    connectionId: requester.connectionId,
+    connectionIds: [requester.connectionId],
     sessionDeadlineMonoMs: turn.now.monoMs + request.sessionTimeoutMs,
   })
   refuse(join, ErrorCode.MEMBER_ID_REQUIRED, memberId)
@@ -187,8 +187,8 @@ function park(
 ): void {
   // The client has given up its earlier request, yet answers on a connection keep their order.
   live.refuseParked(turn, member, ErrorCode.REBALANCE_IN_PROGRESS)
-  member.parkedJoin = { requestId, version, committedOffset }
-  live.heardOver(member, requester.connectionId)
+  member.parkedJoin = { requestId, version, connectionId: requester.connectionId, committedOffset }
+  live.heardOver(member, requester)
   live.renewSession(member, turn.now.monoMs)
 }
 
@@ -206,7 +206,7 @@ function joinAgain(join: Join, group: ClassicGroup): void {
   const isUnchanged = hasSameProtocols(member, request.protocols)
   const isLeader = group.leaderId === member.memberId
   if (isUnchanged && (group.state === 'CompletingRebalance' || (group.state === 'Stable' && !isLeader))) {
-    live.heardOver(member, requester.connectionId)
+    live.heardOver(member, requester)
     live.renewSession(member, turn.now.monoMs)
     return turn.respond(requestId, joinResponse(group, member))
   }

@@ -20,13 +20,16 @@ export function handleLeaveGroup(
   if (request.groupId === '') return { errorCode: ErrorCode.INVALID_GROUP_ID }
   const group = live.get(request.groupId)
   const leaving = version >= 3 ? request.members : [{ memberId: request.memberId, groupInstanceId: null }]
+  const sizeBefore = group?.members.size
   const members = leaving.map(({ memberId, groupInstanceId }) => ({
     memberId,
     groupInstanceId,
     errorCode: leave(live, group, turn, { memberId, groupInstanceId }),
   }))
   if (group !== undefined && members.some(({ errorCode }) => errorCode === ErrorCode.NONE)) {
-    if (group.state !== 'Empty') onMembersChanged(live, group, turn)
+    // An unused id that is given back starts no rebalance.
+    if (group.members.size !== sizeBefore || group.state === 'PreparingRebalance')
+      onMembersChanged(live, group, turn)
     live.maybeForget(group)
   }
   return version >= 3 ? { errorCode: ErrorCode.NONE, members } : { errorCode: members[0]!.errorCode }

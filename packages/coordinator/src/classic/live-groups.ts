@@ -8,6 +8,7 @@ import { ErrorCode } from '@millrace/protocol'
 import type { GroupCoordinatorConfig } from '../coordinator-config.ts'
 import { Deadlines } from '../deadlines.ts'
 import type { GroupStore } from '../group-store.ts'
+import type { Requester } from '../message.ts'
 import { QuietGroups } from '../quiet-groups.ts'
 import { refusedJoin, refusedSync } from '../refusal.ts'
 import { groupBytes, memberBytes } from '../state-bytes.ts'
@@ -19,6 +20,9 @@ import { type ClassicMember, loadedMember, whatMemberSays } from './classic-memb
 /** As Kafka's group.new.member.join.timeout: nothing is heard of a new member while its JoinGroup waits. */
 const NEW_MEMBER_JOIN_TIMEOUT_MS = 5 * 60_000
 
+/** Connections that are remembered for one member. Clients use three at most. */
+const MEMBER_CONNECTIONS_MAX = 8
+
 type Contact = ClassicMember | PendingMember
 
 export class LiveGroups {
@@ -27,7 +31,7 @@ export class LiveGroups {
   readonly deadlines = new Deadlines()
   readonly quiet: QuietGroups
   readonly #groups = new Map<string, ClassicGroup>()
-  /** Whose latest request came over a connection. */
+  /** Members and unused ids, by the connections that they were heard over. */
   readonly #contacts = new Map<number, Set<Contact>>()
   #pendingMembers = 0
   #bytes = 0
@@ -163,15 +167,20 @@ export class LiveGroups {
     this.deadlines.add(contact.groupId, deadlineMonoMs)
   }
 
-  /** The member's latest request came over this connection. */
-  heardOver(member: ClassicMember, connectionId: number): void {
-    if (member.connectionId === connectionId) return
+  /** A request of the member came over this connection. */
+  heardOver(member: ClassicMember, { connectionId, heartbeatsInBackground }: Requester): void {
+    if (heartbeatsInBackground === true) member.heartbeatsInBackground = true
+    if (member.connectionIds.includes(connectionId)) return
     this.#disconnect(member)
-    member.connectionId = connectionId
+    // The connection of a request that waits is never dropped: its end must be noticed.
+    const parkedOn = (member.parkedJoin ?? member.parkedSync)?.connectionId
+    const isFull = member.connectionIds.length >= MEMBER_CONNECTIONS_MAX
+    const dropped = isFull ? member.connectionIds.find((id) => id !== parkedOn) : undefined
+    member.connectionIds = [...member.connectionIds.filter((id) => id !== dropped), connectionId]
     this.#connect(member)
   }
 
-  /** @returns whose latest request came over the connection, and forgets it */
+  /** @returns the members and unused ids that were heard over the connection, which is forgotten */
   takeContacts(connectionId: number): Iterable<Contact> {
     const contacts = this.#contacts.get(connectionId) ?? []
     this.#contacts.delete(connectionId)
@@ -179,18 +188,19 @@ export class LiveGroups {
   }
 
   #connect(contact: Contact): void {
-    if (contact.connectionId === null) return
-    const contacts = this.#contacts.get(contact.connectionId)
-    if (contacts === undefined) this.#contacts.set(contact.connectionId, new Set([contact]))
-    else contacts.add(contact)
+    for (const connectionId of contact.connectionIds) {
+      const contacts = this.#contacts.get(connectionId)
+      if (contacts === undefined) this.#contacts.set(connectionId, new Set([contact]))
+      else contacts.add(contact)
+    }
   }
 
   #disconnect(contact: Contact): void {
-    if (contact.connectionId === null) return
-    const contacts = this.#contacts.get(contact.connectionId)
-    if (contacts === undefined) return
-    contacts.delete(contact)
-    if (contacts.size === 0) this.#contacts.delete(contact.connectionId)
+    for (const connectionId of contact.connectionIds) {
+      const contacts = this.#contacts.get(connectionId)
+      contacts?.delete(contact)
+      if (contacts?.size === 0) this.#contacts.delete(connectionId)
+    }
   }
 
   // Requests that wait

@@ -24,7 +24,7 @@ export function handleSyncGroup(sync: Sync): void {
   const group = live.get(request.groupId)
   const member = validate(group, version, request)
   if (typeof member === 'number') return turn.respond(requestId, refusedSync(member))
-  live.heardOver(member, requester.connectionId)
+  live.heardOver(member, requester)
   live.renewSession(member, turn.now.monoMs)
   if (group!.state === 'PreparingRebalance') {
     return turn.respond(requestId, refusedSync(ErrorCode.REBALANCE_IN_PROGRESS))
@@ -35,7 +35,7 @@ export function handleSyncGroup(sync: Sync): void {
     return turn.respond(requestId, syncResponse(group!, member), live.store.get(group!.groupId)!.endOffset)
   }
   live.refuseParked(turn, member, ErrorCode.REBALANCE_IN_PROGRESS)
-  member.parkedSync = { requestId, version }
+  member.parkedSync = { requestId, version, connectionId: requester.connectionId }
   if (group!.leaderId === member.memberId) assign(sync, group!, member)
 }
 

@@ -75,6 +75,7 @@ function groupsConfig({ values }: LoadedConfig): BrokerConfig['groups'] {
       minSessionTimeoutMs: values['group.min.session.timeout.ms'],
       maxSessionTimeoutMs: values['group.max.session.timeout.ms'],
       initialRebalanceDelayMs: values['group.initial.rebalance.delay.ms'],
+      reconnectTimeoutMs: values['group.reconnect.timeout.ms'],
       groupMaxSize: values['group.max.size'],
       offsetMetadataMaxBytes: values['offset.metadata.max.bytes'],
       offsetsRetentionMs: values['offsets.retention.minutes'] * MINUTE_MS,

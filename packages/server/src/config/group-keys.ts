@@ -22,6 +22,12 @@ export const groupKeys = {
     unit: 'ms',
     text: 'How long the first member of an empty group waits for others at most. It waits no longer once nobody has joined for 500 ms.',
   }),
+  'group.reconnect.timeout.ms': intKey({
+    default: 2000,
+    min: 0,
+    unit: 'ms',
+    text: "How late a member's next heartbeat may be after all its connections have closed. Applies only to clients that send heartbeats in the background, and never extends a session. Raise it if a proxy in front of the brokers takes longer to restart. (ours)",
+  }),
   'group.max.size': intKey({ default: INT_MAX, min: 1, text: 'Most members of a group.' }),
   'offset.metadata.max.bytes': intKey({
     default: 4096,

@@ -1,0 +1,14 @@
+/**
+ * Which client libraries send heartbeats on time whatever their application does, and connect again by themselves. Only their
+ * silence after a closed connection shows that a member is dead. kafkajs, for example, sends nothing while a handler runs.
+ */
+import { NATIVE_CLIENT_NAME } from '@millrace/protocol'
+
+const LIBRARIES: ReadonlySet<string> = new Set([NATIVE_CLIENT_NAME, 'apache-kafka-java', 'librdkafka'])
+/** Confluent's clients for Python, Go, .NET and JavaScript are librdkafka under another name. */
+const LIBRDKAFKA_PREFIX = 'confluent-kafka-'
+
+/** @param clientSoftwareName from the connection's ApiVersions request */
+export function heartbeatsInBackground(clientSoftwareName = ''): boolean {
+  return LIBRARIES.has(clientSoftwareName) || clientSoftwareName.startsWith(LIBRDKAFKA_PREFIX)
+}
