@@ -17,7 +17,7 @@ it('every metric has a name of its own, and a text', () => {
 })
 
 it.each(alerts)('alert $name asks for metrics that there are', ({ expression }) => {
-  const asked = expression.match(/\b(?:kafka|millrace|process|nodejs)_\w+/g) ?? []
+  const asked = expression.match(/\b(?:(?:kafka|millrace|process|nodejs)_\w+|up\b)/g) ?? []
   expect(asked.length).toBeGreaterThan(0)
-  for (const name of asked) expect(metrics.map((metric) => metric.name)).toContain(name)
+  for (const name of asked) expect(['up', ...metrics.map((metric) => metric.name)]).toContain(name)
 })

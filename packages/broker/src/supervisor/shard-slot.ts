@@ -6,12 +6,14 @@
  */
 import { PortClosedError } from '../thread/calls.ts'
 import type { ShardUpdate } from '../shard/shard-control.ts'
+import { CrashLoop } from './crash-loop.ts'
 import type { LaunchedShard } from './shard-launcher.ts'
 
 export class ShardSlot {
   readonly index: number
   /** Deaths without a long life in between. */
   deathsInARow = 0
+  readonly crashLoop = new CrashLoop()
   startedAtMs = 0
   ownPort = 0
   /** It has recovered its partitions and serves them. */

@@ -127,6 +127,10 @@ export class Supervisor {
     if (state !== 'running') return LIFECYCLE_OBSTACLES[state]
     if (this.#image.brokers.get(this.#options.config.nodeId)?.fenced !== false)
       return 'fenced: the controller has not heard from this broker for a session'
+    for (const { index, crashLoop } of this.#slots) {
+      const deaths = crashLoop.deaths(this.#options.env.clock.monoMs())
+      if (deaths > 0) return `shard ${index} keeps dying, ${deaths} times in a row: the log says why`
+    }
     const away = this.#slots.filter(({ isServing }) => !isServing).map(({ index }) => index)
     return away.length === 0 ? null : `shard ${away.join(', ')} died and is being started again`
   }
@@ -386,6 +390,7 @@ export class Supervisor {
     if (env.clock.monoMs() - slot.startedAtMs > max) slot.deathsInARow = 0
     const delayMs = Math.min(max, first * 2 ** slot.deathsInARow)
     slot.deathsInARow++
+    slot.crashLoop.onDeath(env.clock.monoMs())
     env.log.error({ shard: slot.index, error: reason, restartInMs: delayMs }, 'a shard died')
     // Clients are no longer sent to its own port.
     void this.#announce()

@@ -11,7 +11,7 @@ import type { Endpoint, Log } from '@millrace/base'
 import type { HttpListenerConfig } from '../config/http-listeners.ts'
 import { formatEndpoint } from '../listener.ts'
 import { StartupError } from '../startup-error.ts'
-import { refusalOf } from './request-guard.ts'
+import { crossSiteRefusalOf, refusalOf } from './request-guard.ts'
 
 // An import reads every export, and `WebSocket` loads Node's whole HTTP client: 14 MB, and 50 ms of each start.
 const { createServer } = process.getBuiltinModule('node:http')
@@ -32,7 +32,7 @@ export interface HttpPages {
 
 export interface HttpServerOptions {
   readonly log: Log
-  /** Answers by path, for GET and HEAD. */
+  /** Answers by path, for GET and HEAD, under any host name. */
   readonly paths: ReadonlyMap<string, () => HttpAnswer | Promise<HttpAnswer>>
   /** For all other paths; called with the first request for one of them. Null: there are none (yet). */
   readonly pages: () => Promise<HttpPages | null>
@@ -91,10 +91,10 @@ export class HttpServer {
   ): Promise<void> {
     response.setHeader('X-Content-Type-Options', 'nosniff')
     response.setHeader('X-Frame-Options', 'DENY')
-    const refusal = refusalOf(request, names)
-    if (refusal !== null) return send(response, { status: 403, body: refusal })
     const path = (request.url ?? '').split('?', 1)[0]!
     const answer = this.#options.paths.get(path)
+    const refusal = answer === undefined ? refusalOf(request, names) : crossSiteRefusalOf(request)
+    if (refusal !== null) return send(response, { status: 403, body: refusal })
     if (answer === undefined) return await this.#answerPage(request, response, path)
     if (request.method !== 'GET' && request.method !== 'HEAD') {
       response.setHeader('Allow', 'GET, HEAD')

@@ -1,7 +1,4 @@
-/**
- * Which requests come from somebody who may ask: not from a page of another site that a browser on this machine has open.
- * Pure.
- */
+/** Refuses requests that a page of another site makes through a visitor's browser. Pure. */
 import { isIP } from 'node:net'
 
 export interface RequestHead {
@@ -11,25 +8,34 @@ export interface RequestHead {
 }
 
 /**
+ * For the dashboard, which reads and writes records.
  * @param names by which this node may be called, in lower case
  * @returns why the request is refused, in one line; null when it is not
  */
 export function refusalOf(request: RequestHead, names: ReadonlySet<string>): string | null {
-  const { host, origin } = request.headers
-  const called = typeof host === 'string' ? parseHost(host) : null
+  const called = calledHost(request)
   if (called === null) return 'the Host header is missing or malformed'
-  // DNS rebinding needs a name of the attacker's. Who calls us by an address was not led here by a name.
+  // DNS rebinding needs a name that the other site controls, so a call by address is safe.
   if (called.hostname !== 'localhost' && !isAddress(called.hostname) && !names.has(called.hostname)) {
     return `this node is not called ${called.hostname}: use its address, or add the name to advertised.listeners`
   }
-  if (origin !== undefined && !isSameHost(String(origin), called)) return FOREIGN
+  return crossSiteRefusalOf(request)
+}
+
+/**
+ * For health checks and metrics. Probes and scrapers use names that the node can't know, or send none, so any name is fine.
+ * @returns why the request is refused, in one line; null when it is not
+ */
+export function crossSiteRefusalOf(request: RequestHead): string | null {
+  const { origin } = request.headers
+  if (origin !== undefined && !isSameHost(String(origin), calledHost(request))) return FOREIGN
   return isFromOtherSite(request) ? FOREIGN : null
 }
 
 const FOREIGN = "pages of other sites can't use this"
 
-function parseHost(text: string): URL | null {
-  return /^[\w.:[\]-]+$/.test(text) ? URL.parse(`http://${text}`) : null
+function calledHost({ headers: { host } }: RequestHead): URL | null {
+  return typeof host === 'string' && /^[\w.:[\]-]+$/.test(host) ? URL.parse(`http://${host}`) : null
 }
 
 function isAddress(hostname: string): boolean {
@@ -37,8 +43,8 @@ function isAddress(hostname: string): boolean {
 }
 
 /** A proxy may speak https for us, so the scheme does not count. */
-function isSameHost(origin: string, called: URL): boolean {
-  return URL.parse(origin)?.host === called.host
+function isSameHost(origin: string, called: URL | null): boolean {
+  return called !== null && URL.parse(origin)?.host === called.host
 }
 
 /** Browsers send no Origin with images, scripts and frames. A link that somebody follows is fine. */

@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { createServer, request } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import { type AddressInfo, connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { describe, expect, test } from 'vitest'
 import { startEmbeddedServer } from '../../src/embedded-server.ts'
@@ -33,9 +33,25 @@ describe('the HTTP listener', () => {
     expect(await get(address, '/readyz?verbose')).toEqual([200, 'ready'])
     expect(await get(address, '/')).toEqual([200, expect.stringContaining('<!doctype html>')])
     expect(await get(address, '/nothing')).toEqual([404, expect.stringContaining('/readyz')])
-    expect(await get(address, '/healthz', { host: 'attacker.example' })).toEqual([403, expect.any(String)])
     await server.close()
     await expect(get(address, '/healthz')).rejects.toMatchObject({ code: 'ECONNREFUSED' })
+  })
+
+  test('answers probes and scrapers under any name, and keeps the dashboard to its own names', async () => {
+    await using server = await startEmbeddedServer({ settings: { 'http.listeners': '127.0.0.1:0' } })
+    const address = server.httpListener!
+    const statuses = (paths: string[], headers: object): Promise<number[]> =>
+      Promise.all(paths.map(async (path) => (await get(address, path, headers))[0]))
+    const probes = ['/healthz', '/readyz', '/metrics']
+    const named = { host: 'millrace.default.svc:8092' }
+    expect(await statuses(probes, named)).toEqual([200, 200, 200])
+    expect(await statuses(probes, { origin: 'https://other.example' })).toEqual([403, 403, 403])
+    expect(await statuses(probes, { 'sec-fetch-site': 'cross-site' })).toEqual([403, 403, 403])
+    const pages = ['/', '/dashboard/cluster', '/metrics/../dashboard/cluster']
+    expect(await statuses(pages, named)).toEqual([403, 403, 403])
+    const socket = connect(Number(address.split(':')[1]), '127.0.0.1')
+    socket.write('GET /healthz HTTP/1.0\r\n\r\n')
+    expect(await text(socket)).toMatch(/^HTTP\/1.1 200/)
   })
 
   test('is none in an embedded server that nobody told', async () => {

@@ -1,40 +1,44 @@
-/** How far groups are behind, from what shards know: ends of partitions, and what the groups have committed. Pure. */
+/** How far groups are behind, from what shards know: the offsets that partitions hold, and what the groups have committed. Pure. */
 import { COMMIT_COLUMNS, PARTITION_COLUMNS, type ShardMetrics } from '@millrace/broker'
-import { type OffsetTable, setOffset } from './end-offsets.ts'
+import { type PartitionTable, type ReadableRange, setPartition } from './readable-ranges.ts'
 
 type CommitTable = ShardMetrics['commits']
+type Ranges = PartitionTable<ReadableRange>
 
-/** Ends of what consumers may read, of all partitions with a replica here. */
-export function readableEnds(shards: Iterable<ShardMetrics>): OffsetTable {
-  const ends: OffsetTable = new Map()
+/** What consumers may read in the partitions that have a replica here. */
+export function localRanges(shards: Iterable<ShardMetrics>): Ranges {
+  const ranges: Ranges = new Map()
   for (const { partitions } of shards) {
     const { topics, cells } = partitions
-    for (let row = 0; row < cells.length; row += PARTITION_COLUMNS)
-      setOffset(ends, topics[cells[row]!]!, cells[row + 1]!, cells[row + 5]!)
+    for (let row = 0; row < cells.length; row += PARTITION_COLUMNS) {
+      const range = { startOffset: cells[row + 3]!, endOffset: cells[row + 5]! }
+      setPartition(ranges, topics[cells[row]!]!, cells[row + 1]!, range)
+    }
   }
-  return ends
+  return ranges
 }
 
-/** Partitions for which groups have committed offsets, and which are not in `ends`. */
-export function missingEnds(shards: Iterable<ShardMetrics>, ends: OffsetTable): OffsetTable {
-  const missing: OffsetTable = new Map()
+/** Partitions for which groups have committed offsets, and which are not in `ranges`. */
+export function missingRanges(shards: Iterable<ShardMetrics>, ranges: Ranges): PartitionTable<null> {
+  const missing: PartitionTable<null> = new Map()
   for (const { commits } of shards) {
     for (const { topic, partition } of commitsOf(commits))
-      if (ends.get(topic)?.has(partition) !== true) setOffset(missing, topic, partition, 0)
+      if (ranges.get(topic)?.has(partition) !== true) setPartition(missing, topic, partition, null)
   }
   return missing
 }
 
-/** Lag by group and topic; of partitions that nobody has there is none. */
-export function consumerLag(commits: CommitTable, ends: OffsetTable): Map<string, Map<string, number>> {
+/** Lag by group and topic. Deleted records don't count, nor do partitions without a known range. */
+export function consumerLag(commits: CommitTable, ranges: Ranges): Map<string, Map<string, number>> {
   const lags = new Map<string, Map<string, number>>()
   for (const { group, topic, partition, offset } of commitsOf(commits)) {
-    const end = ends.get(topic)?.get(partition)
-    if (end === undefined) continue
+    const range = ranges.get(topic)?.get(partition)
+    if (range === undefined) continue
     const topics = lags.get(group) ?? new Map<string, number>()
     lags.set(group, topics)
     // A follower may hear of the end later than the group of the commit.
-    topics.set(topic, (topics.get(topic) ?? 0) + Math.max(0, end - offset))
+    const lag = Math.max(0, range.endOffset - Math.max(offset, range.startOffset))
+    topics.set(topic, (topics.get(topic) ?? 0) + lag)
   }
   return lags
 }

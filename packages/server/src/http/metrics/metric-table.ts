@@ -144,7 +144,7 @@ export const groupMetrics = {
   members: gauge('kafka_consumergroup_members', 'Members of such a group.', ['consumergroup']),
   lag: gauge(
     'kafka_consumergroup_lag',
-    'Records behind the committed offsets of such a group, over the partitions for which it has any.',
+    'Records behind the committed offsets of such a group, over the partitions for which it has any. Records before the start of a log do not count.',
     ['consumergroup', 'topic'],
   ),
 } as const

@@ -9,8 +9,8 @@ import { DurationHistogram } from '@millrace/base'
 import { openFilesMax } from '@millrace/base/node'
 import { PARTITION_COLUMNS, type ShardMetrics } from '@millrace/broker'
 import type { NodeView } from '../../node.ts'
-import { consumerLag, missingEnds, readableEnds } from './consumer-lag.ts'
-import { EndOffsets, type EndOffsetsOptions } from './end-offsets.ts'
+import { consumerLag, localRanges, missingRanges } from './consumer-lag.ts'
+import { ReadableRanges, type ReadableRangesOptions } from './readable-ranges.ts'
 import { Exposition, labelText, type LabelText } from './exposition.ts'
 import { countBrokers, countPartitions, type PartitionCounts } from './metadata-metrics.ts'
 import { MetadataEvents } from './metadata-events.ts'
@@ -36,19 +36,19 @@ export class NodeMetrics {
   readonly #node: NodeView
   readonly #events: MetadataEvents
   readonly #recent = new RecentDurations()
-  readonly #endOffsets: EndOffsets
+  readonly #ranges: ReadableRanges
   /** Under way: whoever asks meanwhile gets the same answer. */
   #answer: Promise<string> | null = null
 
-  constructor(node: NodeView, env: EndOffsetsOptions['env']) {
+  constructor(node: NodeView, env: ReadableRangesOptions['env']) {
     this.#node = node
     this.#events = new MetadataEvents(node.nodeId, node.quorum)
-    this.#endOffsets = new EndOffsets({ env, nodeId: node.nodeId })
+    this.#ranges = new ReadableRanges({ env, nodeId: node.nodeId })
   }
 
   close(): void {
     this.#events.close()
-    this.#endOffsets.close()
+    this.#ranges.close()
   }
 
   text(): Promise<string> {
@@ -184,11 +184,11 @@ export class NodeMetrics {
         await out.breathe()
       }
     }
-    const ends = readableEnds(all)
-    await this.#endOffsets.complete(ends, missingEnds(all, ends), this.#node.quorum.image)
+    const ranges = localRanges(all)
+    await this.#ranges.complete(ranges, missingRanges(all, ranges), this.#node.quorum.image)
     out.begin(groupMetrics.lag)
     for (const { commits } of all) {
-      for (const [consumergroup, topics] of consumerLag(commits, ends)) {
+      for (const [consumergroup, topics] of consumerLag(commits, ranges)) {
         for (const [topic, lag] of topics) out.add(groupMetrics.lag, lag, labelText({ consumergroup, topic }))
         await out.breathe()
       }

@@ -9,8 +9,14 @@ interface Alert {
   readonly text: string
 }
 
-/** Expressions name metrics of the table. */
+/** Expressions name metrics of the table, or Prometheus' own `up`. */
 export const alerts: readonly Alert[] = [
+  {
+    name: 'NodeDown',
+    expression: 'up{job="millrace"} == 0',
+    lasts: '2m',
+    text: 'A node does not answer, so the other rules know nothing about it. Start it, or read its log.',
+  },
   {
     name: 'OfflinePartitions',
     expression: 'max(kafka_controller_kafkacontroller_offlinepartitionscount) > 0',
@@ -19,9 +25,16 @@ export const alerts: readonly Alert[] = [
   },
   {
     name: 'NoActiveController',
-    expression: 'sum(kafka_controller_kafkacontroller_activecontrollercount) != 1',
+    // When no controller is up there are no samples, and their sum is empty, not 0.
+    expression: '(sum(kafka_controller_kafkacontroller_activecontrollercount) or vector(0)) != 1',
     lasts: '1m',
-    text: 'Nobody decides about the cluster: no failover, no new topics. A majority of the controllers must run.',
+    text: 'No controller is active: no failover, no new topics. A majority of the controllers must run, and be scraped.',
+  },
+  {
+    name: 'WritesRefused',
+    expression: 'sum(kafka_server_replicamanager_underminisrpartitioncount) > 0',
+    lasts: '1m',
+    text: 'Partitions have too few replicas in sync, and refuse writes with acks=all. Start the brokers that hold them.',
   },
   {
     name: 'UnderReplicated',
@@ -35,6 +48,13 @@ export const alerts: readonly Alert[] = [
       'sum by (consumergroup, topic) (kafka_consumergroup_lag) > 1000 and sum by (consumergroup, topic) (deriv(kafka_consumergroup_lag[15m])) > 0',
     lasts: '15m',
     text: 'A group reads more slowly than others write. Add members, up to the number of partitions.',
+  },
+  {
+    name: 'ConsumerStandsStill',
+    expression:
+      'kafka_consumergroup_lag > 0 and changes(kafka_consumergroup_lag[10m]) == 0 and on (consumergroup) kafka_consumergroup_members > 0',
+    lasts: '5m',
+    text: 'Records wait for a group that has members and commits nothing. The dashboard links to the first of them.',
   },
   {
     name: 'SlowDisk',
@@ -63,7 +83,7 @@ function alertsText(): string {
   )
   return `## Alerts
 
-Five that are worth waking up for, as rules of Prometheus:
+Rules for Prometheus. They need the controllers' metrics, so set \`http.listeners\` there, too.
 
 \`\`\`yaml
 groups:
@@ -90,9 +110,14 @@ exporter gives to Apache Kafka's metrics, so that dashboards made for Kafka work
 together when somebody asks.
 
 Two more paths are for health checks: \`/healthz\` answers 200 while the process lives, \`/readyz\` while the node serves, and else
-503 with the reason in one line.
+503 with the reason in one line. A broker whose shard has died twice within five minutes is not ready until that shard has stayed
+up for a minute, and for twice as long as it did before.
+
+All three paths answer under any host name, such as that of a Kubernetes service. Anyone who reaches the port can read the names of
+topics and groups in the metrics; so can a web page that points a DNS name of its own at the node.
 
 - Counters begin at zero when the process, or one of its shards, starts.
 - Metrics of topics have one sample without the label \`topic\`, for all topics, beside one for each that has had any traffic.
+- The two metrics whose names end in \`_count\` are sent as \`untyped\`, because Prometheus reserves that ending.
 - Quantiles of summaries are of the last minute or two, at least since the scrape before.
 `

@@ -58,6 +58,12 @@ test('a cluster tells who wrote and read how much, how far groups are behind, an
   const bytesOut = 'kafka_server_brokertopicmetrics_bytesout_total{topic="flights"}'
   expect(sum(await scrapeAll(), bytesOut)).toBeGreaterThan(4000)
 
+  // Deleted records are no lag, whether the coordinator has the partition or asks for it.
+  await admin.deleteRecords(
+    [10, 8, 8, 2].map((before, partition) => ({ topic: 'flights', partition, before })),
+  )
+  expect(sum(await scrapeAll(), 'kafka_consumergroup_lag{consumergroup="billing",topic="flights"}')).toBe(11)
+
   const decided = await scrape(controller!.server?.httpListener)
   expect(decided.get('kafka_controller_kafkacontroller_activecontrollercount')).toBe(1)
   expect(decided.get('kafka_controller_kafkacontroller_globalpartitioncount')).toBeGreaterThanOrEqual(6)

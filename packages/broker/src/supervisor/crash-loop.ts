@@ -1,0 +1,29 @@
+/**
+ * Tells whether a shard keeps dying. Between two deaths such a shard listens and looks healthy, so a health check that asks only
+ * whether it is up would pass most of the time. Pure.
+ */
+
+/** Deaths that are further apart are separate accidents. */
+const DEATHS_APART_MAX_MS = 5 * 60_000
+const PROBATION_MIN_MS = 60_000
+
+export class CrashLoop {
+  #deaths = 0
+  #lastDeathAtMs = -Infinity
+  /** How long the shard must stay up before it is trusted again. */
+  #probationMs = 0
+
+  onDeath(nowMs: number): void {
+    const apartMs = nowMs - this.#lastDeathAtMs
+    const isRepeated = apartMs <= DEATHS_APART_MAX_MS
+    this.#deaths = isRepeated ? this.#deaths + 1 : 1
+    // It must clearly outlive its last life: a shard that runs out of memory takes about as long each time.
+    this.#probationMs = isRepeated ? Math.max(PROBATION_MIN_MS, 2 * apartMs) : 0
+    this.#lastDeathAtMs = nowMs
+  }
+
+  /** @returns deaths in a row; 0 after a single death, and when the shard has stayed up long enough */
+  deaths(nowMs: number): number {
+    return nowMs - this.#lastDeathAtMs < this.#probationMs ? this.#deaths : 0
+  }
+}

@@ -1,0 +1,84 @@
+/** Prometheus' own tool judges what nodes export, and the alert rules as docs/metrics.md prints them. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Admin } from '@millrace/client'
+import { Producer } from '@millrace/producer-client'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { startEmbeddedServer } from '../../packages/server/src/index.ts'
+import { root } from '../rig/broker-process.ts'
+import { findTool, runTool } from '../rig/tool.ts'
+
+const promtool = findTool('promtool', 'prometheus')
+
+const ACTIVE = 'kafka_controller_kafkacontroller_activecontrollercount'
+const LAG = 'kafka_consumergroup_lag{consumergroup="billing",topic="orders"}'
+const MEMBERS = 'kafka_consumergroup_members{consumergroup="billing"}'
+const UP = 'up{job="millrace",instance="a"}'
+/** One sample a minute, in promtool's notation: `1+2x40` begins at 1 and grows by 2, 40 times. */
+const HEALTHY = { [ACTIVE]: '1+0x40', [UP]: '1+0x40', [LAG]: '0+0x40', [MEMBERS]: '1+0x40' }
+
+describe.skipIf(promtool === null)('promtool', () => {
+  let folder: string
+
+  beforeAll(() => {
+    folder = mkdtempSync(join(tmpdir(), 'millrace-prometheus-'))
+    const page = readFileSync(join(root, 'docs/metrics.md'), 'utf8')
+    writeFileSync(join(folder, 'rules.yaml'), /```yaml\n(groups:[^`]*)```/.exec(page)![1]!)
+  })
+  afterAll(() => rmSync(folder, { recursive: true, force: true }))
+
+  async function expectAccepted(args: readonly string[], input?: Uint8Array): Promise<void> {
+    const { code, stdout, stderr } = await runTool(promtool!, args, input)
+    expect(code, `${stdout.toString()}${stderr}`).toBe(0)
+  }
+
+  it('accepts the metrics of a node with both roles', async () => {
+    await using server = await startEmbeddedServer({ settings: { 'http.listeners': '127.0.0.1:0' } })
+    await using producer = new Producer({ bootstrap: server.bootstrap })
+    await using admin = new Admin({ bootstrap: server.bootstrap })
+    await producer.send('orders', { value: 'one' })
+    await admin.alterGroupOffsets('a "quoted\\ name', [{ topic: 'orders', partition: 0, offset: 0 }])
+    const metrics = await (await fetch(`http://${server.httpListener}/metrics`)).text()
+    expect(metrics).toContain('kafka_consumergroup_lag{')
+    await expectAccepted(['check', 'metrics'], Buffer.from(metrics))
+  })
+
+  it('accepts the alert rules', () => expectAccepted(['check', 'rules', join(folder, 'rules.yaml')]))
+
+  it.each<[string, Record<string, string>, string[]]>([
+    ['all is well', {}, []],
+    [
+      'all controllers are down',
+      { [ACTIVE]: '1 1 stale', [UP]: '1 1 0+0x40' },
+      ['NoActiveController', 'NodeDown'],
+    ],
+    ['the controllers have no leader', { [ACTIVE]: '0+0x40' }, ['NoActiveController']],
+    ['a group hangs', { [LAG]: '2993+0x40' }, ['ConsumerStandsStill']],
+    ['a group falls behind', { [LAG]: '2000+100x40' }, ['ConsumerFallsBehind']],
+    ['a group catches up', { [LAG]: '9000-100x40' }, []],
+    [
+      'writes are refused',
+      { kafka_server_replicamanager_underminisrpartitioncount: '1+0x40' },
+      ['WritesRefused'],
+    ],
+  ])('fires the right alerts when %s', async (_, changes, firing) => {
+    const test = {
+      interval: '1m',
+      input_series: Object.entries({ ...HEALTHY, ...changes }).map(([series, values]) => ({
+        series,
+        values,
+      })),
+      promql_expr_test: [
+        {
+          expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
+          eval_time: '30m',
+          exp_samples: firing.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 })),
+        },
+      ],
+    }
+    // JSON is YAML.
+    writeFileSync(join(folder, 'test.yaml'), JSON.stringify({ rule_files: ['rules.yaml'], tests: [test] }))
+    await expectAccepted(['test', 'rules', join(folder, 'test.yaml')])
+  })
+})
