@@ -87,6 +87,8 @@ function targetNamed(name: string): TargetName {
 function faultsNamed(names: string): FaultKind[] {
   if (names === 'none') return []
   const chosen = (names === 'all' ? ALL_FAULTS : names).split(',').map((name) => {
+    // As the command that does it by hand is called.
+    if (name === 'fill') return 'full-disk'
     if (isFaultKind(name)) return name
     throw new UsageError(`--faults: there is no fault '${name}'; there are none, all, ${ALL_FAULTS}`)
   })

@@ -8,7 +8,7 @@ export const FAULTS = {
   partition: { about: 'one node is cut off from all others, in both directions', to: 'node' },
   oneway: { about: 'what one node sends arrives nowhere; what is sent to it does', to: 'node' },
   slow: { about: 'the links of one node to all others are slow and narrow', to: 'node' },
-  'full-disk': { about: 'the disk of one broker is full for a while', to: 'broker' },
+  'full-disk': { about: 'the disk of one broker is full for a while; also called fill', to: 'broker' },
   clock: { about: 'the wall clock of one node jumps, and back later', to: 'node' },
   'restart-all': { about: 'SIGKILL to all nodes at once, all started again', to: 'all' },
   rolling: { about: 'all brokers are stopped and started one after another', to: 'all' },

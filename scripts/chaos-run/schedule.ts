@@ -16,6 +16,8 @@ const CALM_MS = 3000
 const LAST_CALM_MS = 3000
 const PAUSE_MS = { least: 2000, spread: 4000 }
 const FAULT_MS = { least: 2000, spread: 5000 }
+/** A disk stays full for longer than `replica.lag.time.max.ms`: a shorter fault would end any pause by itself. */
+const FULL_DISK_EXTRA_MS = 10_000
 const DAY_MS = 86_400_000
 const SKEWS_MS = [-10 * 365 * DAY_MS, -DAY_MS, -60_000, 60_000, DAY_MS, 10 * 365 * DAY_MS]
 
@@ -29,7 +31,8 @@ export function schedule({ seed, durationMs, faults, nodes }: ScheduleOptions): 
     const kind = deck.pop()!
     const aim = aimOf(rng, kind, nodes)
     const skewMs = kind === 'clock' ? oneOf(rng, SKEWS_MS) : 0
-    const faultMs = FAULT_MS.least + rng.below(FAULT_MS.spread)
+    const faultMs =
+      FAULT_MS.least + rng.below(FAULT_MS.spread) + (kind === 'full-disk' ? FULL_DISK_EXTRA_MS : 0)
     if (atMs + faultMs + LAST_CALM_MS > durationMs) break
     planned.push({ atMs, kind, aim, durationMs: faultMs, skewMs })
     atMs += faultMs + PAUSE_MS.least + rng.below(PAUSE_MS.spread)

@@ -97,3 +97,18 @@ it.runIf(mounted)(
       .toMatchObject({ errorCode: 0, baseOffset: 0 })
   },
 )
+
+it.runIf(mounted)('starts on it after a kill, serves reads, and deletes', async () => {
+  {
+    await using broker = await BrokerProcess.start({ data })
+    using connection = await RawConnection.open(broker.port, 'kafka')
+    while ((await produce(connection)).errorCode === ErrorCode.NONE);
+    await broker.kill()
+  }
+  expect(() => writeFileSync(ballast, Buffer.alloc(16 << 20))).toThrow('ENOSPC')
+  await using broker = await BrokerProcess.start({ data })
+  using connection = await RawConnection.open(broker.port, 'kafka')
+  expect(await fetchedBytes(connection, 0)).toBeGreaterThan(200_000)
+  await connection.request('DeleteTopics', 5, { topicNames: [topic], timeoutMs: 10_000 })
+  await expect.poll(() => broker.output, { timeout: 60_000 }).toContain('the disk has room again')
+})

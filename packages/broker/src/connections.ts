@@ -1,5 +1,5 @@
 /** What a broker is given by the process that runs it, beside its configuration. */
-import type { LogDirectory } from '@millrace/storage'
+import type { LogDirectory, SpaceWatch } from '@millrace/storage'
 import type { ControllerChannel } from './controller-channel.ts'
 import type { BrokerIdentity } from './lifecycle/broker-lifecycle.ts'
 import type { MetadataPublisher } from './metadata-publisher.ts'
@@ -12,5 +12,7 @@ export interface BrokerConnections {
   readonly localController: ControllerChannel | null
   /** The data folder, open; the broker closes it when it stops. */
   readonly directory: LogDirectory
+  /** Left out: the disk never counts as full. */
+  readonly space?: Pick<SpaceWatch, 'isFull' | 'onChange' | 'onRefused'>
   readonly identity: BrokerIdentity
 }

@@ -28,6 +28,8 @@ type PartitionResponse = NonNullable<Response['topics']>[number]['partitions'][n
 
 /** Of `leadershipRefusal`: the replica is well, but the leader epoch was given to an earlier process of the broker. */
 const EPOCH_OF_ANOTHER_PROCESS = 3
+/** A `leadershipRefusal` of a sound replica that can store nothing more. */
+const DISK_FULL = 5
 
 /**
  * Errors: STALE_BROKER_EPOCH; by partition UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION, FENCED_LEADER_EPOCH (another
@@ -66,6 +68,7 @@ function alterOne(
   if (asked.leaderEpoch < partition.leaderEpoch || partition.leader !== brokerId) {
     return failed(asked, ErrorCode.FENCED_LEADER_EPOCH)
   }
+  if (asked.leadershipRefusal === DISK_FULL) return handedOver(located, asked, changes)
   if (asked.leadershipRefusal !== 0) return refused(brokerId, located, asked, changes)
   if (asked.partitionEpoch > partition.partitionEpoch) return failed(asked, ErrorCode.NOT_CONTROLLER)
   if (asked.partitionEpoch < partition.partitionEpoch) return failed(asked, ErrorCode.INVALID_UPDATE_VERSION)
@@ -139,6 +142,20 @@ function refused(
     distrusted: brokerId,
     refuser: { id: brokerId, isLastResort: asked.leadershipRefusal === EPOCH_OF_ANOTHER_PROCESS },
   })
+  return failed(asked, ErrorCode.NEW_LEADER_ELECTED)
+}
+
+/** As in a controlled shutdown: the leader goes only if an in-sync replica can follow it, and it stays trusted. */
+function handedOver(
+  located: LocatedPartition,
+  asked: PartitionRequest,
+  changes: PartitionChanges,
+): PartitionResponse {
+  const { leader, isr } = located.partition
+  const rules = changes.rules(located.topic)
+  if (!isr.some((id) => id !== leader && rules.mayLead(id)))
+    return failed(asked, ErrorCode.INELIGIBLE_REPLICA)
+  changes.change(located, { isr: isrWithout(isr, leader) })
   return failed(asked, ErrorCode.NEW_LEADER_ELECTED)
 }
 

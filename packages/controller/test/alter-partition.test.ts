@@ -130,6 +130,30 @@ test('the change that brings the last new replica into sync completes a reassign
   })
 })
 
+describe('a leader with a full disk', () => {
+  const full = { leadershipRefusal: 5, partitionEpoch: -1 }
+
+  test('hands over to a replica that is in sync', () => {
+    const cluster = new ReplicatedCluster()
+    expect(cluster.alter([], full)!.errorCode).toBe(ErrorCode.NEW_LEADER_ELECTED)
+    expect(cluster.partition()).toMatchObject({ leader: 2, leaderEpoch: 1, isr: [2, 3] })
+  })
+
+  test('stays eligible, because it has every record', () => {
+    const cluster = new ReplicatedCluster()
+    cluster.alter([1, 2])
+    cluster.alter([], full)
+    expect(cluster.partition()).toMatchObject({ leader: 2, isr: [2], eligibleLeaderReplicas: [1] })
+  })
+
+  test('leads on when it is the last in sync', () => {
+    const cluster = new ReplicatedCluster()
+    cluster.alter([1])
+    expect(cluster.alter([], full)!.errorCode).toBe(ErrorCode.INELIGIBLE_REPLICA)
+    expect(cluster.partition()).toMatchObject({ leader: 1, leaderEpoch: 0, isr: [1] })
+  })
+})
+
 describe('a leader that must not lead', () => {
   const damaged = { leadershipRefusal: 1, partitionEpoch: -1 }
 

@@ -33,9 +33,14 @@ export type RestartReason = 'records-deleted' | 'deletions-missed' | 'unclean'
 
 /**
  * `damaged`, `incomplete` (committed records are known to be missing here), `epoch-of-another-process` (see `resumesEpochs`),
- * `log-failed`.
+ * `log-failed`. `disk-full` is only a request: the replica is sound, and leads until the metadata names another.
  */
-export type LeadershipRefusal = 'damaged' | 'incomplete' | 'epoch-of-another-process' | 'log-failed'
+export type LeadershipRefusal =
+  | 'damaged'
+  | 'incomplete'
+  | 'epoch-of-another-process'
+  | 'log-failed'
+  | 'disk-full'
 
 /** What the leader says to a fetch; the driver reads the records. */
 export type FetchReply =

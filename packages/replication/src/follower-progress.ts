@@ -21,6 +21,8 @@ export class FollowerProgress {
   highWatermark: Offset = NO_OFFSET
   /** Waits until there is something to tell. */
   waiting: FollowerFetch | null = null
+  /** As its last fetch said. */
+  isDiskFull = false
   #fetchId = -1
   /** The last time at which the leader had nothing that this follower lacks now. */
   #caughtUpAtMs: number
@@ -41,7 +43,8 @@ export class FollowerProgress {
   }
 
   /** The fetch arrived; what it acknowledges is not believed yet. */
-  arrived({ brokerEpoch, fetchId }: FollowerFetch): void {
+  arrived({ brokerEpoch, fetchId, isDiskFull = false }: FollowerFetch): void {
+    this.isDiskFull = isDiskFull
     this.waiting = null
     this.endOffset = NO_OFFSET
     this.brokerEpoch = brokerEpoch
@@ -52,7 +55,9 @@ export class FollowerProgress {
   acknowledged(fetch: FollowerFetch, leaderEndOffset: Offset, nowMs: number): void {
     this.endOffset = fetch.fetchOffset
     this.logStartOffset = fetch.logStartOffset
-    this.highWatermark = fetch.highWatermark
+    // A log that can't grow has no use for a high watermark beyond its end.
+    const knowsEnough = this.isDiskFull && fetch.highWatermark >= fetch.fetchOffset
+    this.highWatermark = knowsEnough ? (Number.MAX_SAFE_INTEGER as Offset) : fetch.highWatermark
     // Never at the end while appends go on, yet it has all that was there when it fetched before: it keeps up.
     if (fetch.fetchOffset >= leaderEndOffset) this.#caughtUpAtMs = nowMs
     else if (fetch.fetchOffset >= this.#leaderEndAtFetch && this.#fetchedAtMs > this.#caughtUpAtMs) {
@@ -72,6 +77,7 @@ export class FollowerProgress {
 
   /** `replica.lag.time.max.ms`: the follower has everything that the leader had that long ago. */
   keepsUp(leaderEndOffset: Offset, nowMs: number, lagTimeMaxMs: number): boolean {
-    return this.endOffset === leaderEndOffset || nowMs - this.#caughtUpAtMs <= lagTimeMaxMs
+    if (this.endOffset === leaderEndOffset) return true
+    return !this.isDiskFull && nowMs - this.#caughtUpAtMs <= lagTimeMaxMs
   }
 }

@@ -29,6 +29,8 @@ export interface FollowerFetch {
   readonly logStartOffset: Offset
   /** As far as the follower knows it (KIP-1166). */
   readonly highWatermark: Offset
+  /** The follower can store no records. It still follows the log start, which makes room. */
+  readonly isDiskFull?: boolean
 }
 
 /** What was fetched: whole batches one after another. */

@@ -21,6 +21,8 @@ export interface LogSummary {
 }
 
 export interface ReplicationConfig {
+  /** This broker can store no records for now: as a follower it asks for none, as a leader it hands over. */
+  readonly isDiskFull?: boolean
   /** What an acknowledgement says: that it is on disk (`commit`), or written. `interval` counts as `os`. */
   readonly flushPolicy: 'commit' | 'interval' | 'os'
   /** A topic with fewer replicas needs all that it has. */

@@ -5,6 +5,7 @@
 import { type Endpoint, type Env, NO_NODE, type TimerId } from '@millrace/base'
 import { type BrokerConfig, type ControllerChannel, createBroker, type ShardMetrics } from '@millrace/broker'
 import type { MetadataQuorum } from '@millrace/metadata-log'
+import type { SpaceWatch } from '@millrace/storage'
 import type { NodeFolder } from './node-folder.ts'
 import { StartupError } from './startup-error.ts'
 
@@ -12,6 +13,7 @@ export interface BrokerRoleOptions {
   readonly env: Env
   readonly config: BrokerConfig
   readonly folder: NodeFolder
+  readonly space: SpaceWatch
   readonly quorum: MetadataQuorum
   /** Of the same process. */
   readonly localController: ControllerChannel | null
@@ -36,6 +38,7 @@ export class BrokerRole {
       quorum,
       localController,
       directory: folder.directory,
+      space: options.space,
       identity: { directoryId, previousBrokerEpoch: folder.previousBrokerEpoch },
     })
     // Giving up may come before anybody waits.

@@ -85,6 +85,9 @@ function writeLock(path: string, folder: string): string {
     const text = JSON.stringify({ ...holderOf(process.pid), ...place })
     writeFileSync(file, text + '\n')
     return text
+  } catch (error) {
+    unlinkSync(path)
+    throw error
   } finally {
     closeSync(file)
   }

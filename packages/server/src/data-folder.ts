@@ -10,6 +10,8 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { nodeDisk } from '@millrace/base/node'
+import { drawOnReserve } from '@millrace/storage'
 import { type DataFolderLock, lockDataFolder } from './data-folder-lock.ts'
 import { StartupError } from './startup-error.ts'
 
@@ -27,10 +29,22 @@ export function claimDataFolder(path: string, isServed = false): DataFolderLock 
     makeFolder(path)
     if (!statSync(path).isDirectory()) throw unwritable(path, FILE_IN_THE_WAY)
     accessSync(path, constants.R_OK | constants.W_OK | constants.X_OK)
-    return lockDataFolder(path, isServed)
+    return lockWithReserve(path, isServed)
   } catch (error) {
     if (error instanceof StartupError) throw error
     throw unwritable(path, reasonOf(error))
+  }
+}
+
+/** The lock is a file too, and the first that a node writes to a full disk. */
+function lockWithReserve(path: string, isServed: boolean): DataFolderLock {
+  for (;;) {
+    try {
+      return lockDataFolder(path, isServed)
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException
+      if ((code !== 'ENOSPC' && code !== 'EDQUOT') || !drawOnReserve(nodeDisk(), path)) throw error
+    }
   }
 }
 

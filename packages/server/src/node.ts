@@ -14,6 +14,7 @@ import { askForCluster } from './controller-question.ts'
 import { formatEndpoint } from './listener.ts'
 import { minimumWarning } from './minimum-warning.ts'
 import { closeFolder, type NodeFolder, openNodeFolder } from './node-folder.ts'
+import { nodeSpace } from './node-space.ts'
 import { QuorumWatch } from './quorum-watch.ts'
 import { StartupError } from './startup-error.ts'
 import { asStartupError } from './startup-failure.ts'
@@ -73,11 +74,12 @@ export interface NodeView {
  * @throws StartupError when configuration, data folder, address or cluster do not permit it; the signal's reason
  */
 export async function startNode(
-  env: Env,
+  world: Env,
   loaded: LoadedConfig,
   { signal, onQuorum, onParts }: StartOptions = {},
 ): Promise<RunningNode> {
   const config = nodeConfig(loaded)
+  const { env, space } = nodeSpace(world, config)
   for (const warning of roleWarnings(config.roles, config.quorum.autoJoin)) env.log.warn({}, warning)
   const opened = new AsyncDisposableStack()
   try {
@@ -87,6 +89,8 @@ export async function startNode(
     opened.defer(async () => {
       if (!isOpenedByBroker) await closeFolder(folder)
     })
+    space.start()
+    opened.defer(() => space.stop())
     const quorum = await openQuorum(env, config, folder)
     opened.defer(() => quorum.close())
     onQuorum?.(quorum)
@@ -106,6 +110,7 @@ export async function startNode(
             env,
             config: { ...config.broker, clusterId },
             folder,
+            space,
             quorum,
             localController: controller?.active ?? null,
             registrationTimeoutMs: config.membership.registrationTimeoutMs,
@@ -118,7 +123,7 @@ export async function startNode(
       isController: config.roles.isController,
       quorum,
       staticEntries: loaded.explicit,
-      obstacle: () => broker?.obstacle ?? null,
+      obstacle: () => space.obstacle ?? broker?.obstacle ?? null,
       shardMetrics: async () => (await broker?.metrics()) ?? new Map<number, ShardMetrics>(),
       uncleanElections: () => controller?.active.uncleanElections ?? 0,
     })

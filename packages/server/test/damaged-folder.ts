@@ -31,7 +31,7 @@ export const DAMAGES = {
 export type Damage = keyof typeof DAMAGES
 
 /** Files of no use to a process that does not run. */
-const OF_A_PROCESS = /\.lock(\.socket)?$/
+const OF_A_PROCESS = /\.(lock(\.socket)?|reserve)$/
 
 /** Relative paths. */
 export function filesIn(folder: string): string[] {

@@ -58,6 +58,7 @@ export class ShardThread implements LaunchedShard {
       allocateProducerIds: (request) => supervisor.allocateProducerIds(request),
       describeConfigs: (request) => supervisor.describeConfigs(request),
       lostFollowers: () => supervisor.lostFollowers(),
+      writeRefused: (bytes) => supervisor.writeRefused(bytes),
       leaderLost: (loss) => supervisor.leaderLost(loss),
       saveCheckpoint: (checkpoint) => supervisor.saveCheckpoint(checkpoint),
       logFailed: (failure) => supervisor.logFailed(failure),
@@ -90,6 +91,10 @@ export class ShardThread implements LaunchedShard {
 
   announce(ports: AnnouncedPorts): Promise<void> {
     return this.#calls.call('announce', ports)
+  }
+
+  setDiskFull(isFull: boolean): Promise<void> {
+    return this.#calls.call('setDiskFull', isFull)
   }
 
   setStanding(standing: BrokerStanding): Promise<void> {

@@ -4,6 +4,7 @@ import { parentPort } from 'node:worker_threads'
 import { AssertionError } from '@millrace/base'
 import type { Env, Job, JobRunner, Log } from '@millrace/base'
 import { nodeEnv, nodeTimers, tidyUpWhenCalm } from '@millrace/base/node'
+import { reservedDisk } from '@millrace/storage'
 import { Shard } from '../shard/shard.ts'
 import { Calls, PortClosedError } from '../thread/calls.ts'
 import type { LogLine, ShardWorkerData, SupervisorThreadCalls, WorkerCalls } from './thread-calls.ts'
@@ -26,6 +27,7 @@ const channel: SupervisorChannel = new Calls<SupervisorThreadCalls, WorkerCalls>
     },
     announce: (ports) => running().announce(ports),
     setStanding: (standing) => running().setStanding(standing),
+    setDiskFull: (isFull) => running().setDiskFull(isFull),
     leaderLost: (loss) => running().leaderLost(loss),
     publish: (update) => running().publish(update),
     checkpoints: () => running().checkpoints(),
@@ -40,13 +42,18 @@ const channel: SupervisorChannel = new Calls<SupervisorThreadCalls, WorkerCalls>
 )
 
 const log = remoteLog(channel, {})
-const env: Env = { ...nodeEnv({ log, threads: start.config.shards }), jobs: remoteJobs(channel) }
+const world = nodeEnv({ log, threads: start.config.shards })
+const disk = reservedDisk(world.disk, start.config.dataDirectory, (bytes) => {
+  channel.call('writeRefused', bytes).catch(ignoreClosedPort)
+})
+const env: Env = { ...world, disk, jobs: remoteJobs(channel) }
 shard = new Shard(env, start, {
   controllerRequest: (call) => channel.call('controllerRequest', call) as Promise<never>,
   alterPartition: (request) => channel.call('alterPartition', request) as Promise<never>,
   allocateProducerIds: (request) => channel.call('allocateProducerIds', request),
   describeConfigs: (request) => channel.call('describeConfigs', request),
   lostFollowers: () => channel.call('lostFollowers', undefined),
+  writeRefused: (bytes) => channel.call('writeRefused', bytes),
   leaderLost: (loss) => channel.call('leaderLost', loss),
   saveCheckpoint: (checkpoint) => channel.call('saveCheckpoint', checkpoint),
   logFailed: (failure) => channel.call('logFailed', failure),
@@ -57,6 +64,11 @@ shard = new Shard(env, start, {
 function running(): Shard {
   if (shard === null) throw new AssertionError('a call came before the shard was made')
   return shard
+}
+
+/** The supervisor is gone, and this thread ends with it: there is nobody left to tell. */
+function ignoreClosedPort(error: unknown): void {
+  if (!(error instanceof PortClosedError)) throw error
 }
 
 function remoteJobs(calls: SupervisorChannel): JobRunner {
@@ -70,10 +82,7 @@ function remoteLog(calls: SupervisorChannel, context: object): Log {
   const line =
     (level: LogLine['level']) =>
     (fields: object, message: string): void => {
-      calls.call('log', { level, fields: { ...context, ...fields }, message }).catch((error: unknown) => {
-        // The supervisor is gone, and this thread ends with it: there is nobody left to tell.
-        if (!(error instanceof PortClosedError)) throw error
-      })
+      calls.call('log', { level, fields: { ...context, ...fields }, message }).catch(ignoreClosedPort)
     }
   return {
     debug: line('debug'),

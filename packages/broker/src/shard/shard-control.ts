@@ -107,6 +107,8 @@ export interface ShardControl {
   listen(listen: ShardListen): Promise<ShardPorts>
   announce(ports: AnnouncedPorts): Promise<void>
   setStanding(standing: BrokerStanding): Promise<void>
+  /** On a full disk replicas fetch no records, and leaders hand over. */
+  setDiskFull(isFull: boolean): Promise<void>
   /** Another shard has lost its connections to a broker, or has one again. */
   leaderLost(loss: LeaderLoss): Promise<void>
   /** Resolves when the change is applied. */
@@ -140,6 +142,8 @@ export interface SupervisorCalls {
   lostFollowers(): Promise<void>
   /** This shard has lost its connections to a leader, whose process is most likely gone; or has one again. */
   leaderLost(loss: LeaderLoss): Promise<void>
+  /** A write of this size found no space, on a thread of its own. */
+  writeRefused(bytes: number): Promise<void>
   /** Makes these offsets durable now. */
   saveCheckpoint(checkpoint: PartitionCheckpoint): Promise<void>
   /** A log was fenced because of what the disk said; the rest of the data folder may be concerned, too. */

@@ -93,6 +93,7 @@ export class Shard implements ShardControl {
   readonly #flushTimes = new DurationHistogram()
   readonly #loop: LoopWatch
   #draining = false
+  #isDiskFull = false
 
   constructor(world: Env, start: ShardStart, supervisor: SupervisorCalls) {
     const env = { ...world, timers: withTurnEnd(world.timers) }
@@ -211,6 +212,12 @@ export class Shard implements ShardControl {
 
   async setStanding(standing: BrokerStanding): Promise<void> {
     this.#cluster.standing = standing
+  }
+
+  async setDiskFull(isFull: boolean): Promise<void> {
+    if (isFull === this.#isDiskFull) return
+    this.#isDiskFull = isFull
+    for (const { replica } of this.#partitions.partitions()) replica.onSpaceChanged()
   }
 
   async leaderLost({ leaderId, isLost }: LeaderLoss): Promise<void> {
@@ -405,6 +412,7 @@ export class Shard implements ShardControl {
         },
         isOwnSessionOver: () => this.#cluster.standing !== 'in-session',
       },
+      isDiskFull: () => this.#isDiskFull,
       onDoubted: () => {
         if (this.#cluster.standing !== 'session-over') return
         this.#cluster.standing = 'replaced'

@@ -20,6 +20,7 @@ export class CheckpointWriter implements Omit<
   | 'allocateProducerIds'
   | 'describeConfigs'
   | 'lostFollowers'
+  | 'writeRefused'
   | 'leaderLost'
 > {
   readonly #directory: LogDirectory
@@ -95,10 +96,10 @@ export class CheckpointWriter implements Omit<
     this.#directory.addDeletedFolder(path, delayMs)
   }
 
-  /** Empties folders of partitions that were deleted long enough ago. */
-  purge(): void {
+  /** Empties folders of partitions that were deleted long enough ago, or all of them. */
+  purge(which: 'due' | 'all' = 'due'): void {
     try {
-      this.#directory.purge()
+      this.#directory.purge(which)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       this.#log.warn({ error }, 'a deleted folder could not be emptied; it will be tried again')

@@ -10,12 +10,15 @@ import type { ShardSlot } from './shard-slot.ts'
 
 type HousekeepingConfig = Pick<BrokerConfig, 'checkpointIntervalMs' | 'retentionCheckIntervalMs' | 'cleaner'>
 
+const MAKE_ROOM_INTERVAL_MS = 1000
+
 export class Housekeeping {
   readonly #env: Pick<Env, 'timers' | 'log'>
   readonly #config: HousekeepingConfig
   readonly #slots: readonly ShardSlot[]
   readonly #checkpoints: CheckpointWriter
   readonly #timers = new Map<() => Promise<void>, TimerId>()
+  #isDiskFull = false
 
   constructor(
     env: Pick<Env, 'timers' | 'log'>,
@@ -33,6 +36,12 @@ export class Housekeeping {
     this.#schedule(this.#config.checkpointIntervalMs, this.#checkpoint)
     this.#schedule(this.#config.retentionCheckIntervalMs, this.#retain)
     this.#schedule(this.#config.cleaner.intervalMs, this.#clean)
+  }
+
+  /** While the disk is full, what may be deleted does not wait for the next regular check. */
+  setDiskFull(isFull: boolean): void {
+    this.#isDiskFull = isFull
+    if (isFull && !this.#timers.has(this.#makeRoom)) this.#schedule(MAKE_ROOM_INTERVAL_MS, this.#makeRoom)
   }
 
   stop(): void {
@@ -70,6 +79,12 @@ export class Housekeeping {
   readonly #retain = async (): Promise<void> => {
     await Promise.all(this.#slots.map((slot) => slot.ask((shard) => shard.applyRetention())))
     this.#checkpoints.purge()
+  }
+
+  readonly #makeRoom = async (): Promise<void> => {
+    if (!this.#isDiskFull) return void this.#timers.delete(this.#makeRoom)
+    this.#checkpoints.purge('all')
+    await this.#retain()
   }
 
   /** The dirtiest log of all shards, then the next, until none is due. */

@@ -110,6 +110,7 @@ export class Supervisor {
       lostFollowers: async () => {
         if (this.#standing === 'session-over') this.#stand('replaced')
       },
+      writeRefused: async (bytes) => options.space?.onRefused(bytes),
       leaderLost: async (loss) => this.#tellOthers(loss),
       saveCheckpoint: (checkpoint) => checkpoints.saveCheckpoint(checkpoint),
       logFailed: (failure) => checkpoints.logFailed(failure),
@@ -178,6 +179,8 @@ export class Supervisor {
       // From here on a shard that dies is started again.
       this.#state = 'running'
       this.#housekeeping.start()
+      this.#options.space?.onChange(() => this.#tellOfSpace())
+      this.#tellOfSpace()
       await this.#lifecycle.unfence()
       await this.#applied()
     } catch (error) {
@@ -340,6 +343,13 @@ export class Supervisor {
     for (const slot of this.#slots) void slot.ask((shard) => shard.setStanding(standing))
   }
 
+  #tellOfSpace(): void {
+    if (this.#state !== 'running') return
+    const isFull = this.#options.space?.isFull ?? false
+    this.#housekeeping.setDiskFull(isFull)
+    for (const slot of this.#slots) void slot.ask((shard) => shard.setDiskFull(isFull))
+  }
+
   #tellOthers(loss: LeaderLoss): void {
     for (const slot of this.#slots)
       if (slot.index !== loss.shard) void slot.ask((shard) => shard.leaderLost(loss))
@@ -413,6 +423,7 @@ export class Supervisor {
       await this.#listenOne(slot)
       await this.#announce()
       await slot.ask((launched) => launched.setStanding(this.#standing))
+      this.#tellOfSpace()
       env.log.info({ shard: slot.index }, 'the shard is back')
     } catch (error) {
       if (slot.shard === shard) this.#end(slot, shard, error as Error)

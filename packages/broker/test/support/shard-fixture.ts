@@ -292,6 +292,7 @@ export class ShardFixture implements AsyncDisposable {
       },
       allocateProducerIds: () => Promise.reject(new Error('no producer of this fixture is idempotent')),
       lostFollowers: async () => {},
+      writeRefused: async () => {},
       leaderLost: async () => {},
       saveCheckpoint: async () => {},
       logFailed: async () => {},

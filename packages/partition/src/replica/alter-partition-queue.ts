@@ -39,7 +39,13 @@ interface Asked {
 }
 
 /** As `leadershipRefusal` of the request says it; 0: none. */
-const REFUSAL = { damaged: 1, incomplete: 2, 'epoch-of-another-process': 3, 'log-failed': 4 } as const
+const REFUSAL = {
+  damaged: 1,
+  incomplete: 2,
+  'epoch-of-another-process': 3,
+  'log-failed': 4,
+  'disk-full': 5,
+} as const
 /** A refusal that could not be told is told again, or the partition would stay without a leader. */
 const REFUSAL_RETRY_MS = 100
 

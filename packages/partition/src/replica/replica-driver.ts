@@ -200,6 +200,11 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     if (this.log.recoveryPoint < this.log.logEndOffset) this.#flushByPolicy()
   }
 
+  /** The disk has become full, or has room again. */
+  onSpaceChanged(): void {
+    this.#step({ kind: 'config', config: this.#config() })
+  }
+
   /** Batches were written as leader, up to the log's end. */
   appended(waits: readonly AckWait[]): void {
     const { leaderEpoch } = this
@@ -381,7 +386,14 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   #config(): ReplicationConfig {
     const { flushPolicy, minInsyncReplicas } = this.#settings
     const { replicaLagTimeMaxMs } = this.#surroundings
-    return { flushPolicy, minInsyncReplicas, replicaLagTimeMaxMs, proposalBackoffMs: PROPOSAL_BACKOFF_MS }
+    const isDiskFull = this.#surroundings.isDiskFull?.() ?? false
+    return {
+      flushPolicy,
+      minInsyncReplicas,
+      replicaLagTimeMaxMs,
+      isDiskFull,
+      proposalBackoffMs: PROPOSAL_BACKOFF_MS,
+    }
   }
 
   /* ------------------------------------------------ events and effects */
@@ -417,7 +429,9 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
         return this.#events.onRole(effect.role)
       case 'refuse-leadership':
         if (this.isStranded) return
-        journal.error({ ...this.#name, reason: effect.reason }, 'this replica must not lead')
+        // The node reports a full disk once, for all its partitions.
+        if (effect.reason !== 'disk-full')
+          journal.error({ ...this.#name, reason: effect.reason }, 'this replica must not lead')
         return proposals.refuseLeadership(this, effect.leaderEpoch, effect.reason)
       case 'fault':
         return journal.error({ ...this.#name, why: effect.why }, 'the replica stops rather than lies')

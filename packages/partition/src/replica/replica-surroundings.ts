@@ -40,6 +40,8 @@ export interface ReplicaSurroundings {
   readonly ticks: ReplicaTicks
   /** `replica.lag.time.max.ms` */
   readonly replicaLagTimeMaxMs: number
+  /** Left out: it never is. */
+  isDiskFull?(): boolean
   /** A replica leads as far as it knows, and most likely does not any more: told again and again. */
   onDoubted(): void
   /** Makes what the checkpoints say of this replica durable. */

@@ -35,7 +35,8 @@ export const alterPartition = defineApi({
             partitionEpoch: int32(),
             /**
              * Other than 0: the broker that was elected must not lead. 1: its log is damaged, 2: it lacks committed records,
-             * 3: the epoch was another process's, 4: its log failed. Not part of Kafka's schema.
+             * 3: the epoch was another process's, 4: its log failed, 5: its disk is full.
+             * Not part of Kafka's schema.
              */
             leadershipRefusal: int8({ versions: '3+', tag: 10_000, default: 0, ignorable: true }),
           }),

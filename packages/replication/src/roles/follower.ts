@@ -23,6 +23,8 @@ export class Follower {
   readonly #stop: (why: string) => void
   #isUnclean: boolean
   #fetchId: number | null = null
+  /** What the last fetch said about the disk. */
+  #saidDiskFull = false
   /** The last fetch failed: the next tick tries again. */
   #isPausing = false
   #hasStopped = false
@@ -57,6 +59,8 @@ export class Follower {
   }
 
   onConfig(): void {
+    // A fetch may wait at the leader for ever, so a new one takes its place.
+    if (this.#saidDiskFull !== (this.#replica.config.isDiskFull ?? false)) this.#fetchId = null
     this.onEnter()
   }
 
@@ -130,6 +134,7 @@ export class Follower {
     if (replica.isFlushedToAck && !log.isStartFlushed) return
     if (replica.isFlushedToAck && !log.isFlushed) return
     this.#fetchId = replica.nextFetchId()
+    this.#saidDiskFull = replica.config.isDiskFull ?? false
     replica.emit({
       kind: 'fetch',
       leaderId: this.leaderId,
@@ -142,6 +147,7 @@ export class Follower {
         lastFetchedEpoch: log.lastRecordEpoch,
         logStartOffset: log.logStartOffset,
         highWatermark: log.highWatermark,
+        ...(this.#saidDiskFull && { isDiskFull: true }),
       },
     })
   }

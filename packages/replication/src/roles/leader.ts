@@ -54,6 +54,8 @@ export class Leader {
   /** Since when appends wait without any getting further; Infinity: none waits. */
   #stalledSinceMs = Infinity
   #hasStalled = false
+  /** The partition epoch in which it last asked to hand over. */
+  #askedToLeaveIn: number | null = null
 
   /** @param isResumed it may have led this epoch before, and proposed what may be carried out yet */
   constructor(replica: Replica, partition: PartitionState, isResumed: boolean) {
@@ -119,11 +121,13 @@ export class Leader {
     this.#isSuperseded = false
     this.#track()
     this.#onConfirmed(partition)
+    this.#maybeHandOver()
   }
 
   onConfig(): void {
     if (!this.#replica.log.isFlushed && this.#replica.isFlushedToAck) this.#replica.flush()
     this.#onIsrOrMinimum()
+    this.#maybeHandOver()
   }
 
   onTick(): void {
@@ -194,9 +198,9 @@ export class Leader {
     this.#maybeRaiseHighWatermark()
     this.#maybeReleaseDeletions()
     if (this.#mayChangeIsr(follower)) this.#maybePropose()
-    if (fetch.fetchOffset < log.logEndOffset || fetch.logStartOffset < log.logStartOffset) {
-      this.#replyRecords(follower, fetch)
-    } else follower.waiting = fetch
+    if (this.#hasNewsFor(fetch)) this.#replyRecords(follower, fetch)
+    else follower.waiting = fetch
+    this.#maybeHandOver()
   }
 
   onFetchDropped(replicaId: NodeId, fetchId: number): void {
@@ -235,14 +239,15 @@ export class Leader {
   }
 
   #tellRecords(): void {
-    const { logEndOffset, logStartOffset } = this.#replica.log
     for (const follower of this.#followers) {
       const { waiting } = follower
-      if (waiting === null) continue
-      if (waiting.fetchOffset < logEndOffset || waiting.logStartOffset < logStartOffset) {
-        this.#replyRecords(follower, waiting)
-      }
+      if (waiting !== null && this.#hasNewsFor(waiting)) this.#replyRecords(follower, waiting)
     }
+  }
+
+  #hasNewsFor({ fetchOffset, logStartOffset, isDiskFull = false }: FollowerFetch): boolean {
+    const { log } = this.#replica
+    return (fetchOffset < log.logEndOffset && !isDiskFull) || logStartOffset < log.logStartOffset
   }
 
   #replyRecords(follower: FollowerProgress, fetch: FollowerFetch): void {
@@ -257,7 +262,7 @@ export class Leader {
     this.#reply(fetch, {
       kind: 'records',
       offset,
-      endOffset: logEndOffset,
+      endOffset: follower.isDiskFull ? offset : logEndOffset,
       highWatermark: told,
       logStartOffset,
     })
@@ -296,6 +301,18 @@ export class Leader {
       this.#isEligible(follower) &&
       follower.keepsUp(log.logEndOffset, nowMs, config.replicaLagTimeMaxMs)
     )
+  }
+
+  /** A leader with a full disk makes way for a follower that has room. Without one it leads on, for reads and deletions. */
+  #maybeHandOver(): void {
+    const { partitionEpoch } = this.isr
+    if (this.#replica.config.isDiskFull !== true || this.#askedToLeaveIn === partitionEpoch) return
+    const hasSuccessor = this.#followers.some(
+      (follower) => this.isr.isConfirmed(follower.id) && !follower.isDiskFull && this.#isEligible(follower),
+    )
+    if (!hasSuccessor) return
+    this.#askedToLeaveIn = partitionEpoch
+    this.#replica.emit({ kind: 'refuse-leadership', leaderEpoch: this.leaderEpoch, reason: 'disk-full' })
   }
 
   #maybeDoubt(): void {
@@ -428,6 +445,8 @@ export class Leader {
    */
   #canJoin(follower: FollowerProgress): boolean {
     if (follower.logStartOffset < this.#replica.log.logStartOffset) return false
+    // It would leave with the next record. Beside a full leader there is none, and deletions need an ISR.
+    if (follower.isDiskFull && this.#replica.config.isDiskFull !== true) return false
     return follower.endOffset >= this.#startOffset! && this.#isAboutToJoin(follower)
   }
 

@@ -17,6 +17,8 @@ export interface NodeConfig {
   readonly clusterId: string | null
   /** Absolute path. */
   readonly dataDirectory: string
+  /** `log.dir.reserve.bytes` */
+  readonly reserveBytes: number
   readonly roles: NodeRoles
   readonly quorum: QuorumConfig
   /** Null: without the role, or nobody else has to reach it. */
@@ -51,6 +53,7 @@ export function nodeConfig(loaded: LoadedConfig): NodeConfig {
     nodeId: id,
     clusterId: values['cluster.id'],
     dataDirectory: dataDirectory(loaded),
+    reserveBytes: values['log.dir.reserve.bytes'],
     roles,
     quorum: quorumConfig(loaded),
     controllerListener: listeners.controller,

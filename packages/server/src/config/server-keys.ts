@@ -30,6 +30,12 @@ export const identityKeys = {
     default: ['./data'],
     text: 'Folder of all data, made when missing. Exactly one; relative to where the process was started. Also written `log.dir` or `data.dir`.',
   }),
+  'log.dir.reserve.bytes': intKey({
+    default: 4_194_304,
+    min: 0,
+    unit: 'bytes',
+    text: 'Space that the file `.reserve` in the data folder holds back, so that a node with a full disk can still start, follow the metadata and delete. Records never get any of it. A small disk gives a 32nd of its free space, and at least 256 KiB. (ours)',
+  }),
 }
 
 export const networkKeys = {

@@ -89,6 +89,7 @@ function common(shape: ClusterShape): Record<string, string> {
   const scaled = (ms: number): string => String(Math.round(ms * timeoutFactor))
   return {
     'log.dirs': DATA_FOLDER,
+    'log.dir.reserve.bytes': String(shape.reserveBytes ?? 0),
     'allow.insecure': 'true',
     shards: '0',
     'codec.threads': '0',

@@ -229,6 +229,42 @@ export const topicMutants: readonly Mutant[] = [
     ],
   },
   {
+    id: 'full-broker-leads',
+    trap: 34,
+    title: 'A leader with a full disk goes on leading replicas that have room',
+    edits: [
+      {
+        file: 'packages/replication/src/roles/leader.ts',
+        find: 'if (!hasSuccessor) return',
+        replace: 'if (hasSuccessor || !hasSuccessor) return',
+      },
+    ],
+  },
+  {
+    id: 'full-follower-awaited',
+    trap: 34,
+    title: 'Writes wait for a follower with a full disk until its lag time is over',
+    edits: [
+      {
+        file: 'packages/replication/src/follower-progress.ts',
+        find: 'return !this.isDiskFull && nowMs',
+        replace: 'return nowMs',
+      },
+    ],
+  },
+  {
+    id: 'reserve-unused',
+    trap: 34,
+    title: 'A node with a full disk can’t start, so nothing can be deleted',
+    edits: [
+      {
+        file: 'packages/storage/src/space/reserve-file.ts',
+        find: 'if (size <= keptBytes) return false',
+        replace: 'if (size >= 0) return false',
+      },
+    ],
+  },
+  {
     id: 'folder-stays-when-full',
     trap: 34,
     title: 'A topic that is deleted while the disk is full keeps its space and its name',

@@ -23,6 +23,8 @@ export interface SwarmConfig {
   readonly segmentBytes: number
   readonly snapshotBytes: number
   readonly snapshotIntervalMs: number
+  /** `log.dir.reserve.bytes`; default: none, as on a disk whose reserve is used up. */
+  readonly reserveBytes?: number
   readonly autoJoin: boolean
   readonly latencyMs: number
   readonly jitterMs: number
@@ -111,6 +113,7 @@ export function swarmConfig(seed: number): SwarmConfig {
     jitterMs: oneOf(of('jitter'), [0.1, 0.2, 2, 20]),
     syncMs: oneOf(of('sync'), [1, 4, 4, 30]),
     syncStallMs: oneOf(of('stall'), [50, 125, 1000]),
+    reserveBytes: of('reserve').below(2) === 0 ? 0 : 160_000,
     shortOneIn: of('short').below(4) === 0 ? 20 : 0,
     ...((load.deletions || load.expiry) && { retentionCheckMs: 500 + of('retention').below(3000) }),
     load,

@@ -3,6 +3,7 @@ import { compactionScenarios } from './compaction-scenarios.ts'
 import { diskScenarios } from './disk-scenarios.ts'
 import { failoverScenarios } from './failover-scenarios.ts'
 import { fileScenarios } from './file-scenarios.ts'
+import { fullDiskScenarios } from './full-disk-scenarios.ts'
 import { groupScenarios } from './group-scenarios.ts'
 import { logScenarios } from './log-scenarios.ts'
 import { producerScenarios } from './producer-scenarios.ts'
@@ -15,6 +16,7 @@ import { throttleScenarios } from './throttle-scenarios.ts'
 export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...quorumScenarios,
   ...diskScenarios,
+  ...fullDiskScenarios,
   ...replicaScenarios,
   ...reassignmentScenarios,
   ...failoverScenarios,

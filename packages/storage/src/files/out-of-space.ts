@@ -10,6 +10,11 @@ export function isOutOfSpace(error: DiskError): boolean {
   return CODES.includes(error.code) || isOutOfFiles(error)
 }
 
+/** No space or no quota: deleting something helps. */
+export function isDiskFull({ code }: DiskError): boolean {
+  return code === 'ENOSPC' || code === 'EDQUOT'
+}
+
 /** The process, or the system, has too many files open: the file was not touched. */
 export function isOutOfFiles({ code }: DiskError): boolean {
   return code === 'EMFILE' || code === 'ENFILE'

@@ -373,9 +373,9 @@ export class LogDirectory implements LogCheckpoints {
     this.#deletedFolders.add(path, this.#options.clock.monoMs() + delayMs)
   }
 
-  /** Empties folders of partitions that were removed long enough ago. @throws DiskError */
-  purge(): void {
-    this.#deletedFolders.purge(this.#options.clock.monoMs())
+  /** Empties folders of partitions that were removed long enough ago, or all of them. @throws DiskError */
+  purge(which: 'due' | 'all' = 'due'): void {
+    this.#deletedFolders.purge(which === 'all' ? Infinity : this.#options.clock.monoMs())
   }
 
   /**

@@ -1,11 +1,13 @@
 /** Recovery as a job of the maintenance pool: paths and ranges in, report out. */
 import { type Job, moduleBeside } from '@millrace/base'
 import { nodeDisk } from '@millrace/base/node'
+import { parentOf } from '../files/file-name.ts'
+import { reservedDisk } from '../space/reserved-disk.ts'
 import { recoverLog } from './recovery.ts'
 import type { RecoveryInput, RecoveryReport } from './recovery.ts'
 
 export default function run(input: RecoveryInput): RecoveryReport {
-  return recoverLog(nodeDisk(), input)
+  return recoverLog(reservedDisk(nodeDisk(), parentOf(input.directory)), input)
 }
 
 /** Give the report to `Log.open`, which then scans nothing. The folder must not be in use meanwhile. */

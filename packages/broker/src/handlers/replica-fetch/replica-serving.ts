@@ -112,7 +112,13 @@ export class ReplicaServing {
     const { fetchId, currentLeaderEpoch: leaderEpoch, partitionMaxBytes: bytesMax } = asked
     session.expect({ replica, replicaId, fetchId, leaderEpoch, bytesMax })
     const { fetchOffset, lastFetchedEpoch, logStartOffset, highWatermark } = asked
-    const position = { fetchOffset, lastFetchedEpoch, logStartOffset, highWatermark }
+    const position = {
+      fetchOffset,
+      lastFetchedEpoch,
+      logStartOffset,
+      highWatermark,
+      isDiskFull: bytesMax === 0,
+    }
     replica.onReplicaFetch({ replicaId, brokerEpoch, fetchId, leaderEpoch, ...position }, session)
   }
 }

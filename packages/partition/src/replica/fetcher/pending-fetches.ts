@@ -72,11 +72,13 @@ export class PendingFetches {
       const { leaderEpoch: currentLeaderEpoch, fetchOffset, lastFetchedEpoch, fetchId } = fetch
       const { logStartOffset, highWatermark } = fetch
       const position = { fetchOffset, lastFetchedEpoch, logStartOffset, highWatermark }
+      const bytesMax = Math.min(partitionMaxBytes, replica.isInSync ? Infinity : CATCH_UP_BYTES_MAX)
       const asked = {
         partition: replica.index,
         currentLeaderEpoch,
         ...position,
-        partitionMaxBytes: Math.min(partitionMaxBytes, replica.isInSync ? Infinity : CATCH_UP_BYTES_MAX),
+        // Asking for no bytes is how a follower says that its disk is full.
+        partitionMaxBytes: fetch.isDiskFull === true ? 0 : bytesMax,
         fetchId,
       }
       listIn(mapIn(byEpoch, fetch.brokerEpoch), replica.topicId).push(asked)

@@ -1,0 +1,32 @@
+/**
+ * A log that writes each complaint about a full disk once a minute. Every partition meets a full disk with every retry, and the
+ * log may well be on that disk.
+ */
+import type { Clock, Log } from '@millrace/base'
+
+const REPEAT_MS = 60_000
+/** Errors from other threads keep their message, but not their code. */
+const NO_SPACE = /^(ENOSPC|EDQUOT)\b/
+
+export function fullDiskLog(log: Log, clock: Clock): Log {
+  const byMessage = new Map<string, { readonly atMs: number; leftOut: number }>()
+
+  function write(target: Log, level: 'warn' | 'error', fields: object, message: string): void {
+    const { error } = fields as { readonly error?: { readonly message?: string } | null }
+    if (!NO_SPACE.test(error?.message ?? '')) return target[level](fields, message)
+    const atMs = clock.monoMs()
+    const last = byMessage.get(message)
+    if (last !== undefined && atMs - last.atMs < REPEAT_MS) return void last.leftOut++
+    byMessage.set(message, { atMs, leftOut: 0 })
+    target[level](last === undefined ? fields : { ...fields, similarLeftOut: last.leftOut }, message)
+  }
+
+  const around = (target: Log): Log => ({
+    debug: (fields, message) => target.debug(fields, message),
+    info: (fields, message) => target.info(fields, message),
+    warn: (fields, message) => write(target, 'warn', fields, message),
+    error: (fields, message) => write(target, 'error', fields, message),
+    child: (fields) => around(target.child(fields)),
+  })
+  return around(log)
+}

@@ -1,0 +1,72 @@
+/**
+ * `.reserve` in the data folder: bytes that mean nothing, and are given up for the small writes that a node needs to start, to
+ * follow the metadata and to delete. Its size is all its state, so every thread can draw on it.
+ */
+import { seededRng } from '@millrace/base'
+import type { Disk, FileId } from '@millrace/base'
+import { writeFully } from '../files/transfer.ts'
+
+const RESERVE_FILE = '.reserve'
+const PROBE_FILE = '.reserve.probe'
+/** File systems free whole blocks, and a write may need some for their own bookkeeping. */
+const DRAW_BYTES_LEAST = 16 * 1024
+const FILLER_BYTES = 256 * 1024
+
+let filler: Buffer | undefined
+
+/** @throws DiskError */
+export function reserveSize(disk: Disk, folder: string): number {
+  const path = `${folder}/${RESERVE_FILE}`
+  return disk.exists(path) ? withFile(disk, path, (file) => disk.size(file)) : 0
+}
+
+/**
+ * Frees about `bytes`, and leaves at least `keptBytes`.
+ * @returns whether it freed anything. @throws DiskError
+ */
+export function drawOnReserve(disk: Disk, folder: string, bytes = 0, keptBytes = 0): boolean {
+  const size = reserveSize(disk, folder)
+  if (size <= keptBytes) return false
+  const left = Math.max(keptBytes, size - Math.max(bytes, DRAW_BYTES_LEAST))
+  withFile(disk, `${folder}/${RESERVE_FILE}`, (file) => disk.truncate(file, left))
+  return true
+}
+
+/** @throws DiskError; on a full disk the reserve keeps what it got */
+export function fillReserve(disk: Disk, folder: string, bytes: number): void {
+  fill(disk, `${folder}/${RESERVE_FILE}`, bytes)
+}
+
+/** Writes `bytes` and removes them again: the free space that a disk reports knows nothing of quotas. @throws DiskError */
+export function probeSpace(disk: Disk, folder: string, bytes: number): void {
+  const path = `${folder}/${PROBE_FILE}`
+  try {
+    fill(disk, path, bytes)
+  } finally {
+    if (disk.exists(path)) disk.unlink(path)
+  }
+}
+
+function fill(disk: Disk, path: string, bytes: number): void {
+  filler ??= noise()
+  const piece = filler
+  withFile(disk, path, (file) => {
+    for (let size = disk.size(file); size < bytes; size += piece.length)
+      writeFully(disk, file, path, piece.subarray(0, bytes - size), size)
+  })
+}
+
+/** Zeros would take no space on a file system that compresses. */
+function noise(): Buffer {
+  const rng = seededRng(1)
+  return Buffer.from(Uint32Array.from({ length: FILLER_BYTES / 4 }, () => rng.below(2 ** 32)).buffer)
+}
+
+function withFile<T>(disk: Disk, path: string, use: (file: FileId) => T): T {
+  const file = disk.open(path, 'create')
+  try {
+    return use(file)
+  } finally {
+    disk.close(file)
+  }
+}

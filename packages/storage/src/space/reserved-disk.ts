@@ -1,0 +1,82 @@
+/**
+ * A disk on which a write that finds no space draws on the reserve (`reserve-file.ts`) and is tried again at once.
+ *
+ * Invariants: the records of partitions never get any of the reserve; the other files of partitions leave the last of it to
+ * the metadata log and the data folder's own files.
+ */
+import { DiskError } from '@millrace/base'
+import type { Disk, FileId } from '@millrace/base'
+import { FileSuffix } from '../files/file-name.ts'
+import { isDiskFull } from '../files/out-of-space.ts'
+import { drawOnReserve } from './reserve-file.ts'
+
+const NODE_SHARE_BYTES = 128 * 1024
+
+/**
+ * @param folder the data folder
+ * @param onRefused is told the size of each write that has failed for lack of space
+ */
+export function reservedDisk(
+  disk: Disk,
+  folder: string,
+  onRefused: (bytes: number) => void = () => {},
+): Disk {
+  const paths = new Map<FileId, string>()
+  /** A full disk takes a part of a write and refuses the rest: this is the size of the whole. */
+  let shortWriteBytes = 0
+
+  function withRoom<T>(path: string, bytes: number, act: () => T): T {
+    for (;;) {
+      try {
+        return act()
+      } catch (error) {
+        if (!(error instanceof DiskError) || !isDiskFull(error)) throw error
+        if (drawOnReserve(disk, folder, bytes, keptFrom(path, folder))) continue
+        onRefused(Math.max(bytes, shortWriteBytes))
+        throw error
+      }
+    }
+  }
+
+  return {
+    open(path, mode) {
+      const file = withRoom(path, 0, () => disk.open(path, mode))
+      paths.set(file, path)
+      return file
+    },
+    close(file) {
+      paths.delete(file)
+      disk.close(file)
+    },
+    pwritev(file, chunks, position) {
+      let bytes = 0
+      for (const chunk of chunks) bytes += chunk.length
+      const written = withRoom(paths.get(file) ?? folder, bytes, () => disk.pwritev(file, chunks, position))
+      shortWriteBytes = written < bytes ? Math.max(bytes, shortWriteBytes) : 0
+      return written
+    },
+    rename: (from, to) => withRoom(to, 0, () => disk.rename(from, to)),
+    mkdir: (path) => withRoom(`${path}/`, 0, () => disk.mkdir(path)),
+    size: (file) => disk.size(file),
+    modifiedMs: (file) => disk.modifiedMs(file),
+    pread: (file, into, position) => disk.pread(file, into, position),
+    truncate: (file, bytes) => disk.truncate(file, bytes),
+    sync: (file, done) => disk.sync(file, done),
+    syncDir: (path, done) => disk.syncDir(path, done),
+    unlink: (path) => disk.unlink(path),
+    exists: (path) => disk.exists(path),
+    rmdir: (path) => disk.rmdir(path),
+    list: (path) => disk.list(path),
+    freeBytes: (path) => disk.freeBytes(path),
+  }
+}
+
+/** How much of the reserve a write to `path` must leave. */
+function keptFrom(path: string, folder: string): number {
+  const name = path.slice(folder.length + 1)
+  if (!name.includes('/')) return 0
+  // Snapshots of the metadata can be larger than the whole reserve.
+  if (name.startsWith('__cluster_metadata-0/')) return /\d\.checkpoint/.test(name) ? NODE_SHARE_BYTES : 0
+  const holdsRecords = name.endsWith(FileSuffix.log) || name.endsWith(FileSuffix.cleaned)
+  return holdsRecords ? Infinity : NODE_SHARE_BYTES
+}

@@ -1,0 +1,98 @@
+/**
+ * Tells whether the disk of a data folder is full, and keeps its reserve filled.
+ *
+ * Owns: one timer. Must not know: what a node does about a full disk.
+ * Invariant: a full disk has room again only when the reserve is whole, and the largest refused write fits with a margin.
+ * Otherwise leaderships would go back and forth with every few free blocks.
+ */
+import type { Env, TimerId } from '@millrace/base'
+import { diskErrorOf } from '../files/disk-step.ts'
+import { isDiskFull } from '../files/out-of-space.ts'
+import { fillReserve, probeSpace, reserveSize } from './reserve-file.ts'
+
+const CHECK_INTERVAL_MS = 500
+/** With less than this a disk is full, even if nothing is being written. */
+const LOW_BYTES = 64 * 1024
+/** The smallest margin, and what even a small disk spares for its reserve. */
+const MARGIN_BYTES_LEAST = 256 * 1024
+const MARGIN_BYTES_MOST = 4 * 1024 * 1024
+const RESERVE_SHARE_MOST = 1 / 32
+
+export class SpaceWatch {
+  readonly #env: Pick<Env, 'disk' | 'timers' | 'log'>
+  readonly #folder: string
+  readonly #reserveBytesMax: number
+  readonly #listeners: (() => void)[] = []
+  #reserveBytes = 0
+  /** The largest write that was refused since the disk last had room; null: none. */
+  #refusedBytes: number | null = null
+  #isFull = false
+  #timer: TimerId | null = null
+
+  /** @param env with the disk itself, not one that draws on the reserve */
+  constructor(env: Pick<Env, 'disk' | 'timers' | 'log'>, folder: string, reserveBytesMax: number) {
+    this.#env = env
+    this.#folder = folder
+    this.#reserveBytesMax = reserveBytesMax
+  }
+
+  get isFull(): boolean {
+    return this.#isFull
+  }
+
+  /** Why the node takes no records, in one line; null: the disk has room. */
+  get obstacle(): string | null {
+    return this.#isFull ? `the disk of ${this.#folder} is full` : null
+  }
+
+  onChange(listener: () => void): void {
+    this.#listeners.push(listener)
+  }
+
+  /** A write of this size found no space, on whichever thread. */
+  onRefused(bytes: number): void {
+    this.#refusedBytes = Math.max(bytes, this.#refusedBytes ?? 0)
+  }
+
+  /** The folder must exist. */
+  start(): void {
+    this.#check()
+    this.#timer = this.#env.timers.after(CHECK_INTERVAL_MS, () => this.start())
+  }
+
+  stop(): void {
+    if (this.#timer !== null) this.#env.timers.cancel(this.#timer)
+    this.#timer = null
+  }
+
+  #check(): void {
+    const { log } = this.#env
+    const error = diskErrorOf(() => this.#requireRoom())
+    // Other errors say nothing about space. The logs meet them too, and report them.
+    if (error !== null && !isDiskFull(error)) return log.debug({ error }, 'the free space is unknown')
+    const isFull = error !== null
+    if (!isFull) this.#refusedBytes = null
+    if (isFull === this.#isFull) return
+    this.#isFull = isFull
+    const directory = this.#folder
+    if (isFull) log.error({ directory }, 'the disk is full: other replicas take over until there is room')
+    else log.info({ directory }, 'the disk has room again')
+    for (const listener of this.#listeners) listener()
+  }
+
+  /** @throws DiskError */
+  #requireRoom(): void {
+    const { disk } = this.#env
+    const folder = this.#folder
+    const freeBytes = disk.freeBytes(folder)
+    const size = reserveSize(disk, folder)
+    const share = Math.floor((freeBytes + size) * RESERVE_SHARE_MOST)
+    const wanted = Math.max(this.#reserveBytes, size, share, MARGIN_BYTES_LEAST)
+    this.#reserveBytes = Math.min(this.#reserveBytesMax, wanted)
+    if (size < this.#reserveBytes) fillReserve(disk, folder, this.#reserveBytes)
+    if (this.#isFull || this.#refusedBytes !== null) {
+      const marginBytes = Math.min(Math.max(this.#reserveBytes, MARGIN_BYTES_LEAST), MARGIN_BYTES_MOST)
+      probeSpace(disk, folder, (this.#refusedBytes ?? 0) + marginBytes)
+    } else if (freeBytes < LOW_BYTES) probeSpace(disk, folder, LOW_BYTES)
+  }
+}
