@@ -21,6 +21,7 @@ import { tooLongValue, tooMuchConfig } from './config-limits.ts'
 import { changesForConfig } from './config-consequences.ts'
 import { type Decision, type DecisionContext, isRefusal, type Refusal, refusal } from './decision.ts'
 import { formerFlushPolicies } from './flush-policies.ts'
+import { internalConfigProblem } from './internal-topic-rules.ts'
 
 type Request = RequestOf<'IncrementalAlterConfigs'>
 type Resource = Request['resources'][number]
@@ -44,7 +45,7 @@ interface Target {
 /**
  * Errors per resource: INVALID_REQUEST (named twice, of an unknown type, an unknown operation, a key that needs a
  * restart, too long a value), UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION, BROKER_ID_NOT_REGISTERED,
- * INVALID_CONFIG; for all POLICY_VIOLATION when the request sets too much at once.
+ * INVALID_CONFIG, POLICY_VIOLATION (it would ruin an internal topic); for all POLICY_VIOLATION when the request sets too much at once.
  */
 export function handleIncrementalAlterConfigs(
   request: Request,
@@ -94,6 +95,9 @@ function changedEntries(
   }
   const invalid = target.invalid(entries)
   if (invalid !== null) return refusal(ErrorCode.INVALID_CONFIG, invalid)
+  const isTopic = resource.resourceType === ConfigResourceType.TOPIC
+  const forbidden = isTopic ? internalConfigProblem(resource.resourceName, target.entries, entries) : null
+  if (forbidden !== null) return forbidden
   return { records: [...changed].flatMap((name) => changeRecord(resource, name, target.entries, entries)) }
 }
 

@@ -2,6 +2,7 @@
 import type { MetadataImage, MetadataRecord, TopicImage } from '@millrace/metadata'
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { type Decision, type DecisionContext, isRefusal, type Refusal, refusal } from './decision.ts'
+import { internalGrowthProblem } from './internal-topic-rules.ts'
 import { type Assignment, manualAssignment, partitionRecords, placedAssignment } from './new-partitions.ts'
 
 type Request = RequestOf<'CreatePartitions'>
@@ -11,7 +12,7 @@ type Result = Response['results'][number]
 
 /**
  * Errors per topic: UNKNOWN_TOPIC_OR_PARTITION, INVALID_PARTITIONS, INVALID_REPLICA_ASSIGNMENT,
- * INVALID_REPLICATION_FACTOR (too few brokers), INVALID_REQUEST (named twice), POLICY_VIOLATION (too many at once).
+ * INVALID_REPLICATION_FACTOR (too few brokers), INVALID_REQUEST (named twice), POLICY_VIOLATION (too many at once, an internal topic).
  */
 export function handleCreatePartitions(request: Request, context: DecisionContext): Decision<Response> {
   const { image } = context
@@ -24,7 +25,9 @@ export function handleCreatePartitions(request: Request, context: DecisionContex
     if (topic === undefined) {
       return { name, ...refusal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, `The topic '${name}' does not exist.`) }
     }
-    const problem = growthProblem(growth, topic, context.config.partitionsPerRequestMax - placed)
+    const problem =
+      internalGrowthProblem(name) ??
+      growthProblem(growth, topic, context.config.partitionsPerRequestMax - placed)
     const assignment = problem ?? newReplicas(growth, topic, context, placed)
     if (isRefusal(assignment)) return { name, ...assignment }
     placed += assignment.replicas.length

@@ -21,6 +21,7 @@ import {
   type Refusal,
   refusal,
 } from './decision.ts'
+import { collidingInternalTopic, initialConfigs, internalConfigProblem } from './internal-topic-rules.ts'
 import { type Assignment, manualAssignment, partitionRecords, placedAssignment } from './new-partitions.ts'
 
 type Request = RequestOf<'CreateTopics'>
@@ -43,7 +44,7 @@ export function topicIdsNeeded(request: Request, config: ControllerConfig): numb
 /**
  * Errors per topic: INVALID_TOPIC_EXCEPTION, TOPIC_ALREADY_EXISTS, INVALID_REQUEST (named twice, both numbers and an
  * assignment, too long a value), INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR, INVALID_REPLICA_ASSIGNMENT,
- * INVALID_CONFIG; for all topics POLICY_VIOLATION when the request asks for too much at once.
+ * INVALID_CONFIG, POLICY_VIOLATION (configs that would ruin an internal topic); for all topics POLICY_VIOLATION when the request asks for too much at once.
  */
 export function handleCreateTopics(request: Request, context: DecisionContext): Decision<Response> {
   const tooMuch = oversized(request, context.config)
@@ -95,7 +96,7 @@ function planTopic(topic: NewTopic, context: DecisionContext, placedBefore: numb
   const assignment =
     topic.assignments.length === 0 ? placed(topic, context, placedBefore) : assigned(topic, context)
   if (isRefusal(assignment)) return assignment
-  const configs = new Map<string, string>()
+  const configs = initialConfigs(topic.name)
   for (const { name, value } of topic.configs) {
     if (value === null) {
       return refusal(ErrorCode.INVALID_CONFIG, `Null value not supported for topic configs: ${name}`)
@@ -105,7 +106,8 @@ function planTopic(topic: NewTopic, context: DecisionContext, placedBefore: numb
     configs.set(name, value)
   }
   const invalid = invalidTopicConfig(configs)
-  return invalid === null ? { assignment, configs } : refusal(ErrorCode.INVALID_CONFIG, invalid)
+  if (invalid !== null) return refusal(ErrorCode.INVALID_CONFIG, invalid)
+  return internalConfigProblem(topic.name, new Map(), configs) ?? { assignment, configs }
 }
 
 function placed(
@@ -211,7 +213,9 @@ class RequestedNames {
     }
     const key = collisionKey(name)
     const other =
-      key === null ? undefined : (this.#image.topics.collidingNames(key)[0] ?? this.#taken.get(key))
+      key === null
+        ? undefined
+        : (this.#image.topics.collidingNames(key)[0] ?? this.#taken.get(key) ?? collidingInternalTopic(name))
     if (other === undefined) return null
     return refusal(
       ErrorCode.INVALID_TOPIC_EXCEPTION,

@@ -8,6 +8,7 @@ import { type Uuid, ZERO_UUID } from '@millrace/base'
 import type { MetadataImage, MetadataRecord, TopicImage } from '@millrace/metadata'
 import { ErrorCode, metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { type Decision, type DecisionContext, type Refusal, refusal } from './decision.ts'
+import { internalDeletionProblem } from './internal-topic-rules.ts'
 
 type Request = RequestOf<'DeleteTopics'>
 type Response = ResponseInputOf<'DeleteTopics'>
@@ -19,7 +20,10 @@ interface Target {
   readonly topicId: Uuid
 }
 
-/** Errors per topic: UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, INVALID_REQUEST (twice, both ways, or neither). */
+/**
+ * Errors per topic: UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, INVALID_REQUEST (twice, both ways, or neither),
+ * POLICY_VIOLATION (an internal topic).
+ */
 export function handleDeleteTopics(request: Request, { image }: DecisionContext): Decision<Response> {
   const records: MetadataRecord[] = []
   const responses: Result[] = []
@@ -38,8 +42,10 @@ export function handleDeleteTopics(request: Request, { image }: DecisionContext)
   }
   for (const { topic, targets } of byTopic.values()) {
     const target = targets.find(({ name }) => name !== null) ?? targets[0]!
+    const forbidden = 'id' in topic ? internalDeletionProblem(topic.name) : null
     if (targets.length > 1) responses.push({ ...target, ...NAMED_TWICE })
     else if ('errorCode' in topic) responses.push({ ...target, ...topic })
+    else if (forbidden !== null) responses.push({ ...target, ...forbidden })
     else {
       records.push(metadataRecord('RemoveTopicRecord', { topicId: topic.id }))
       responses.push({ name: topic.name, topicId: topic.id, errorCode: ErrorCode.NONE })

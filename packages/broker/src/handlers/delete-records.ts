@@ -3,13 +3,14 @@
  *
  * - −1 stands for the high watermark, beyond which nothing can be deleted. Records that were acknowledged before the request came
  *   are waited for, until they are below it.
- * - A topic that is only compacted keeps its records.
+ * - A topic that is only compacted keeps its records, and so does an internal topic, whatever its policy.
  * - Moving the start back, or to where it is, changes nothing.
  * - Answered once the new start is durable, here and in every in-sync replica's log.
  * - Of a partition that is named many times the last offset counts, as with Kafka: each takes a checkpoint, and a request has
  *   room for hundreds of thousands.
  */
 import { NO_OFFSET } from '@millrace/base'
+import { isInternalTopic } from '@millrace/metadata'
 import type { RequestContext } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
 import type { Handler, RequestOf, ResponseInputOf } from '@millrace/protocol'
@@ -74,8 +75,8 @@ async function deleteInPartition(
 ): Promise<PartitionResponse> {
   const { log, highWatermark } = partition
   const { cleanupPolicy } = log.config
-  if (cleanupPolicy.includes('compact') && !cleanupPolicy.includes('delete'))
-    return failed(asked, ErrorCode.POLICY_VIOLATION)
+  const isOnlyCompacted = cleanupPolicy.includes('compact') && !cleanupPolicy.includes('delete')
+  if (isOnlyCompacted || isInternalTopic(partition.topic)) return failed(asked, ErrorCode.POLICY_VIOLATION)
   const target = asked.offset === HIGH_WATERMARK ? highWatermark : asked.offset
   if (target < 0 || target > highWatermark) return failed(asked, ErrorCode.OFFSET_OUT_OF_RANGE)
   // Also where it has moved before: other replicas may not have followed yet.

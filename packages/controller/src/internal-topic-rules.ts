@@ -1,0 +1,54 @@
+/**
+ * What no request may do to a topic of the cluster itself. Such a topic holds state, not events: a key is looked up in the
+ * partition that its hash names, and its last record must stay for ever.
+ */
+import { collisionKey, type ConfigEntries, INTERNAL_TOPICS, isInternalTopic } from '@millrace/metadata'
+import { ErrorCode } from '@millrace/protocol'
+import { type Refusal, refusal } from './decision.ts'
+
+const CLEANUP_POLICY = 'cleanup.policy'
+const MAX_MESSAGE_BYTES = 'max.message.bytes'
+/** With less, ordinary groups could no longer store their members and offsets. */
+const MESSAGE_BYTES_MIN = 64 * 1024
+
+export function internalDeletionProblem(topic: string): Refusal | null {
+  return forbidden(topic, "it can't be deleted. Delete single groups instead.")
+}
+
+export function internalGrowthProblem(topic: string): Refusal | null {
+  return forbidden(topic, "it can't get more partitions, because what it holds would no longer be found.")
+}
+
+/** Only keys that change are judged, so that a topic with a harmful setting can be repaired one key at a time. */
+export function internalConfigProblem(
+  topic: string,
+  before: ConfigEntries,
+  after: ConfigEntries,
+): Refusal | null {
+  const policy = after.get(CLEANUP_POLICY)
+  if (policy !== before.get(CLEANUP_POLICY) && policy?.trim() !== 'compact')
+    return forbidden(
+      topic,
+      `its ${CLEANUP_POLICY} must be compact, or retention would delete what is still in use.`,
+    )
+  const bytes = after.get(MAX_MESSAGE_BYTES)
+  if (bytes !== before.get(MAX_MESSAGE_BYTES) && Number(bytes ?? Infinity) < MESSAGE_BYTES_MIN)
+    return forbidden(topic, `its ${MAX_MESSAGE_BYTES} must be at least ${MESSAGE_BYTES_MIN}.`)
+  return null
+}
+
+/** The configs that a new topic has unless its request names them. */
+export function initialConfigs(topic: string): Map<string, string> {
+  return new Map(isInternalTopic(topic) ? [[CLEANUP_POLICY, 'compact']] : [])
+}
+
+/** The internal topic that could never be created if a topic had this name. */
+export function collidingInternalTopic(name: string): string | undefined {
+  const key = collisionKey(name)
+  return [...INTERNAL_TOPICS].find((internal) => internal !== name && collisionKey(internal) === key)
+}
+
+function forbidden(topic: string, rule: string): Refusal | null {
+  if (!isInternalTopic(topic)) return null
+  return refusal(ErrorCode.POLICY_VIOLATION, `The topic '${topic}' belongs to the cluster itself: ${rule}`)
+}
