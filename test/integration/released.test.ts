@@ -9,7 +9,8 @@ const folder = join(root, 'test/released')
 const names = readdirSync(folder).flatMap((file) => /^(.+)\.tar\.zst$/.exec(file)?.[1] ?? [])
 const hasTools = ['kcat', 'jq', 'zstd'].every((tool) => findTool(tool, tool) !== null)
 
-it('there is something of every release', () => expect(names).toContain('89368c1-killed'))
+it('there is something of every release', () =>
+  expect(names).toEqual(expect.arrayContaining(['89368c1-killed', '729e1df-killed'])))
 
 it.runIf(hasTools).each(names)('%s opens whole', { timeout: 300_000 }, async (name) => {
   const { code, stdout, stderr } = await runTool(join(folder, 'open-old-data'), [name])
