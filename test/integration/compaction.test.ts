@@ -8,7 +8,7 @@ import { Consumer } from '@millrace/consumer-client'
 import { CompressionType, RecordBatchBuilder } from '@millrace/record'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { BrokerProcess } from '../rig/broker-process.ts'
-import { groupClients, GroupMember, kafkaTool } from '../rig/group-member.ts'
+import { groupClients, GroupMember, kafkaGo, kafkaTool } from '../rig/group-member.ts'
 import { runMillrace } from '../rig/millrace-run.ts'
 import { RawConnection } from '../rig/raw-connection.ts'
 import { SmallDisk } from '../rig/small-disk.ts'
@@ -137,7 +137,7 @@ describe('a compacted topic, after a change of policy and a crash', () => {
     await broker.startAgain()
   })
 
-  it.for(groupClients)('is read from every offset by $name', async (client, { skip }) => {
+  it.for([...groupClients, kafkaGo])('is read from every offset by $name', async (client, { skip }) => {
     const command = client.command(broker.bootstrap, client.name, states.name)
     if (command === null) return skip(`${client.name} is not installed`)
     await using admin = new Admin({ bootstrap: broker.bootstrap })
@@ -185,7 +185,7 @@ describe('a compacted topic, after a change of policy and a crash', () => {
   })
 })
 
-it('a table catches up with a log whose last records are gone', async () => {
+it('a table catches up with a log that ends in a record without a key', async () => {
   const states = await States.create(broker, 'open-ended', [[[['a', '1']], [[null, 'no key']]]])
   await states.beginCompaction()
   await states.untilCompacted()

@@ -1,5 +1,5 @@
 /** A member of a consumer group as a process of its own: any program that prints each value that it gets on a line. */
-import { type ChildProcess, spawn } from 'node:child_process'
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
@@ -107,4 +107,16 @@ export class GroupMember implements AsyncDisposable {
     this.#child.kill(signal)
     await exit
   }
+}
+
+/** segmentio/kafka-go, compiled at its first use. It commits nothing, so it is not among `groupClients`. */
+export const kafkaGo: GroupClient = {
+  name: 'kafka-go',
+  command(...args) {
+    const go = findTool('go', 'golang-go')
+    if (go === null) return null
+    const program = new URL('../../.cache/kafka-go-member', import.meta.url).pathname
+    execFileSync(go, ['build', '-buildvcs=false', '-o', program, '.'], { cwd: script('kafka-go') })
+    return [program, ...args]
+  },
 }

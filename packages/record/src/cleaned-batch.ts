@@ -120,6 +120,36 @@ function moveTimestamps(records: Buffer, recordCount: number, shiftMs: number): 
   return moved.subarray(0, at)
 }
 
+/**
+ * The batch as if it had reached to `lastOffset` and compaction had left only its last record. It is not compressed, because
+ * kafka-go skips the missing offsets at the end of a batch only then.
+ * @param batch checked before, and not empty
+ */
+export function stretchedBatch(
+  batch: RecordBatchView,
+  lastOffset: Offset,
+  maxDecompressedBytes: number,
+): { readonly bytes: Buffer; readonly recordOffset: Offset } | BatchError {
+  const cursor = openRecords(batch, maxDecompressedBytes)
+  if (isBatchError(cursor)) return cursor
+  let start = cursor.position
+  let end = start
+  let offsetDelta = 0
+  while (cursor.next()) {
+    start = end
+    end = cursor.position
+    offsetDelta = cursor.offsetDelta
+  }
+  if (cursor.error !== null) return cursor.error
+  const header = batch.bytes.subarray(batch.position, batch.position + RECORD_BATCH_HEADER_BYTES)
+  const bytes = Buffer.concat([header, cursor.bytes.subarray(start, end)])
+  bytes.writeInt32BE(bytes.length - LOG_OVERHEAD, Position.batchLength)
+  bytes.writeInt16BE(batch.attributes - batch.compression, Position.attributes)
+  bytes.writeInt32BE(lastOffset - batch.baseOffset, Position.lastOffsetDelta)
+  bytes.writeInt32BE(1, Position.recordCount)
+  return { bytes: stampCrc(bytes), recordOffset: (batch.baseOffset + offsetDelta) as Offset }
+}
+
 /** Keeps what its producer's next batch is compared with. */
 export function emptiedBatch(batch: RecordBatchView): Buffer {
   const empty = emptyBatch(batch.baseOffset, batch.lastOffset, batch.partitionLeaderEpoch)

@@ -9,6 +9,7 @@ export {
   beginEmptyBatchAt,
   emptiedBatch,
   emptyBatch,
+  stretchedBatch,
 } from './cleaned-batch.ts'
 export { codecSources, compressionProblem, UnsupportedCompressionError } from './optional-codec.ts'
 export {

@@ -12,6 +12,7 @@ import type { PartitionRead, TopicTraffic } from '@millrace/partition'
 import { ledPartition } from '../view/topic-table.ts'
 import type { BrokerAddress, ClusterView } from '../view/cluster-view.ts'
 import type { TopicEntry, TopicTable } from '../view/topic-table.ts'
+import { batchAcross, isUnreadableTail } from './empty-tail.ts'
 import { LeaderHints } from './leader-hints.ts'
 import type { UnsentRecords } from '../unsent-records.ts'
 
@@ -49,6 +50,7 @@ export class FetchRead {
 
   readonly #surroundings: FetchReadSurroundings
   readonly #listener: string
+  readonly #apiVersion: number
   readonly #committedOnly: boolean
   readonly #isReplica: boolean
   readonly #isDebugging: boolean
@@ -74,6 +76,7 @@ export class FetchRead {
   ) {
     this.#surroundings = surroundings
     this.#listener = listener
+    this.#apiVersion = apiVersion
     this.#committedOnly = request.isolationLevel === READ_COMMITTED
     this.#isReplica = request.replicaId >= 0 || request.replicaState.replicaId >= 0
     const readerId = Math.min(request.replicaId, request.replicaState.replicaId)
@@ -196,7 +199,21 @@ export class FetchRead {
     }
     const read = this.#readBatches(partition, request.fetchOffset, maxBytes, endOffset)
     if (read.kind === 'failed') return this.#failed(request, read.errorCode)
-    const { records, nextOffset } = read
+    let { records } = read
+    const { nextOffset } = read
+    if (isUnreadableTail(records, this.#apiVersion)) {
+      const { fetchOffset } = request
+      const { pool } = this.#surroundings
+      const across = batchAcross({ partition, fetchOffset, endOffset, apiVersion: this.#apiVersion, pool })
+      if (across === null) {
+        read.release()
+        const end = { highWatermark: fetchOffset, lastStableOffset: fetchOffset }
+        return { ...this.#answered(partition, request, NO_RECORDS), ...end }
+      }
+      const fits = atLeastOneBatch || across.length <= maxBytes
+      if (!fits) this.#isCutShort = true
+      records = fits ? across : NO_RECORDS
+    }
     if (atLeastOneBatch && records.length === 0) this.#lacksRoom = true
     if (nextOffset < endOffset) this.#isCutShort = true
     if (records.length > 0) this.#reads.push({ read, traffic: partition.traffic, bytes: records.length })

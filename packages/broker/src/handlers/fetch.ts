@@ -6,6 +6,7 @@
  * - What producers were told is stored before the request came is in its answer, as far as the disk is all that it waits for;
  *   records that followers have yet to get (acks=1) hold up only an answer that would have none.
  * - The limits are soft (KIP-74): the first batch of the first partition that has one is returned however large.
+ * - Empty batches, which compaction leaves, are not sent to consumers; `empty-tail.ts` has the one exception.
  * - Sessions (KIP-227) are answered with session id 0, so that clients send complete requests; a request that relies on
  *   a session gets FETCH_SESSION_ID_NOT_FOUND.
  * - Followers fetch by the same API: see `replica/serving`.

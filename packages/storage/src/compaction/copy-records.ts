@@ -34,6 +34,11 @@ export interface CopyRecordsTask {
   readonly deleteRetentionMs: number
   /** Tombstones from here on stay, however old: a replica may not have them. */
   readonly tombstonesEndOffset: Offset
+  /**
+   * The last committed record stays, even as an old tombstone or without a key. Readers learn from it that they have reached the
+   * end of the log.
+   */
+  readonly lastCommittedOffset: Offset
   readonly indexIntervalBytes: number
 }
 
@@ -41,8 +46,10 @@ export interface CopiedRecords {
   readonly segment: SegmentState
   /** False: the old segment is as good as the new one. */
   readonly isChanged: boolean
-  /** When the first of the tombstones that are left may go; null: there is none. */
+  /** When the first of the tombstones that are left may go, the last committed record aside; null: there is none. */
   readonly nextHorizonMs: number | null
+  /** When the last committed record may go once another follows it; null: it is no tombstone of these segments. */
+  readonly lastRecordHorizonMs: number | null
   /** Tombstones that were left out lie below; 0: there were none. */
   readonly droppedTombstonesEnd: Offset
 }
@@ -81,6 +88,7 @@ class RecordCopy {
   #epoch: LeaderEpoch | null = null
   #isChanged: boolean
   #nextHorizonMs: number | null = null
+  #lastRecordHorizonMs: number | null = null
   #droppedTombstonesEnd = 0 as Offset
 
   constructor(disk: Disk, task: CopyRecordsTask) {
@@ -115,6 +123,7 @@ class RecordCopy {
       segment: this.#segment.state,
       isChanged,
       nextHorizonMs: this.#nextHorizonMs,
+      lastRecordHorizonMs: this.#lastRecordHorizonMs,
       droppedTombstonesEnd: this.#droppedTombstonesEnd,
     }
   }
@@ -134,14 +143,19 @@ class RecordCopy {
     const map = this.#map
     const isPastHorizon = batch.hasDeleteHorizon && batch.baseTimestamp < nowWallMs
     const deleteHorizonMs = Math.min(nowWallMs + deleteRetentionMs, HORIZON_MS_MAX) as TimestampMs
+    const horizonMs = batch.hasDeleteHorizon ? batch.baseTimestamp : deleteHorizonMs
     let hasTombstone = false
     const cleaned = cleanBatch(batch, {
       maxDecompressedBytes: DECOMPRESSED_BYTES_MAX,
       deleteHorizonMs,
       isKept: (record) => {
-        // As Kafka does: those of a time when the topic was not compacted.
-        if (record.keyLength < 0) return false
         const offset = baseOffset + record.offsetDelta
+        if (offset === this.#task.lastCommittedOffset) {
+          if (record.valueLength < 0) this.#lastRecordHorizonMs = horizonMs
+          return true
+        }
+        // Records without a key date from before the topic was compacted. Kafka drops them, too.
+        if (record.keyLength < 0) return false
         if (map.isReplaced(record.bytes, record.keyStart, record.keyLength, offset)) return false
         if (record.valueLength >= 0) return true
         // A tombstone that is not in the map has not deleted its key's older records yet.
@@ -155,7 +169,7 @@ class RecordCopy {
     })
     if (typeof cleaned === 'object' && isBatchError(cleaned))
       throw new DamagedSourceError(`offset ${baseOffset}: ${cleaned.message}`)
-    if (hasTombstone) this.#noteHorizon(batch.hasDeleteHorizon ? batch.baseTimestamp : deleteHorizonMs)
+    if (hasTombstone) this.#noteHorizon(horizonMs)
     return cleaned
   }
 

@@ -58,6 +58,11 @@ export class LogCompaction {
   /** End of the segments that the run under way, or the last one, has chosen. */
   #chosenEndOffset = 0 as Offset
   #wasKeyMapFull = false
+  /**
+   * The last run kept a tombstone because it ends the log. Until the high watermark passes `endOffset`, only the horizon of the
+   * other tombstones makes a run due.
+   */
+  #keptTail: { readonly endOffset: Offset; readonly otherHorizonMs: number } | null = null
   /** Key map of the run under way. */
   #map: KeyMap | null = null
   #isSwapping = false
@@ -120,7 +125,8 @@ export class LogCompaction {
       cleanedEndOffset: this.#cleanedEndOffset,
     })
     const isUnfinished = this.wasKeyMapFull && range.dirtyRatio > 0
-    const { nextHorizon } = compactions
+    const tail = this.#keptTail
+    const nextHorizon = tail?.endOffset === highWatermark ? tail.otherHorizonMs : compactions.nextHorizon
     const hasOldTombstones =
       nextHorizon >= 0 && nextHorizon < nowWallMs && replicatedEndOffset >= this.#cleanedEndOffset
     return { ...range, isDue: range.isDue || isUnfinished || (range.segments > 0 && hasOldTombstones) }
@@ -146,11 +152,13 @@ export class LogCompaction {
     try {
       this.#discardCopy()
       const mapped = await this.#mapKeys(run, map, dirty)
-      let nextHorizonMs = Infinity
+      let otherHorizonMs = Infinity
+      let tailHorizonMs: number | null = null
       const wanted = chosen.filter(({ baseOffset }) => baseOffset < mapped.endOffset)
       for (const group of groupsOf(wanted, this.#parts.config())) {
         const copied = await this.#copy(run, map, mapped, group)
-        nextHorizonMs = Math.min(nextHorizonMs, copied.nextHorizonMs ?? Infinity)
+        otherHorizonMs = Math.min(otherHorizonMs, copied.nextHorizonMs ?? Infinity)
+        tailHorizonMs ??= copied.lastRecordHorizonMs
         if (copied.isChanged) await this.#replace(group, copied)
         else this.#discardCopy()
       }
@@ -158,6 +166,8 @@ export class LogCompaction {
       this.#requireSame([])
       this.#cleanedEndOffset = mapped.endOffset
       this.#wasKeyMapFull = mapped.endOffset < this.#chosenEndOffset
+      this.#keptTail = tailHorizonMs === null ? null : { endOffset: run.highWatermark, otherHorizonMs }
+      const nextHorizonMs = Math.min(otherHorizonMs, tailHorizonMs ?? Infinity)
       const nextHorizon = nextHorizonMs === Infinity ? NO_TIMESTAMP : timestampMs(nextHorizonMs)
       this.#parts.compactions.onCompacted(timestampMs(run.nowWallMs), nextHorizon)
       await this.#flush()
@@ -203,6 +213,7 @@ export class LogCompaction {
       nowWallMs: run.nowWallMs,
       deleteRetentionMs,
       tombstonesEndOffset: run.replicatedEndOffset,
+      lastCommittedOffset: (run.highWatermark - 1) as Offset,
       indexIntervalBytes,
     })
     try {

@@ -25,6 +25,8 @@ export interface BatchExtent {
   readonly isComplete: boolean
   /** Bytes from `start` on that the walk could not do without. */
   readonly neededBytes: number
+  /** A batch between `start` and `end` has no records. */
+  readonly hasEmpty: boolean
   /** What is wrong with the batch at `end`. */
   readonly problem: string | null
 }
@@ -56,6 +58,7 @@ export function findExtent(
   let isComplete = false
   let neededBytes = RECORD_BATCH_HEADER_BYTES
   let problem: string | null = null
+  let hasEmpty = false
   let mayRun = limits.verifyChecksums !== true
   while (at + RECORD_BATCH_HEADER_BYTES <= length) {
     if (mayRun && at > start) {
@@ -83,13 +86,14 @@ export function findExtent(
       }
       if (limits.verifyChecksums === true) problem = checkBatch(bytes, at, end)?.message ?? null
       if (problem !== null) break
+      hasEmpty ||= view.recordCount === 0
     }
     nextOffset = (lastOffset + 1) as Offset
     at = end
   }
   // Nothing may hold on to pooled memory.
   view.at(NO_BYTES, 0)
-  return { start, end: at, nextOffset, isComplete, neededBytes, problem }
+  return { start, end: at, nextOffset, isComplete, neededBytes, hasEmpty, problem }
 }
 
 interface GoodRun {
@@ -98,7 +102,7 @@ interface GoodRun {
 }
 
 /**
- * Steps over batches that are part of the answer beyond doubt: right format, right offset, all of it below `limit` and
+ * Steps over batches that are part of the answer beyond doubt: right format, right offset, not empty, all of it below `limit` and
  * `endOffset`. Anything else is left to the walk that can say what is wrong. A megabyte may hold a thousand batches, so
  * a header costs four reads here and no call.
  */
@@ -120,7 +124,7 @@ function goodRun(
       baseOffset === nextOffset &&
       bytes[at + 16] === 2 &&
       lastOffsetDelta >= 0 &&
-      size >= RECORD_BATCH_HEADER_BYTES
+      size > RECORD_BATCH_HEADER_BYTES
     if (!isGood || at + size > limit || lastOffset >= endOffset) break
     at += size
     nextOffset = lastOffset + 1

@@ -30,8 +30,8 @@ export interface ReadOptions {
   /** Compares the checksum of every batch, as for a replica that fetches. Default false. */
   readonly verifyChecksums?: boolean
   /**
-   * An answer has records, if any follow: compaction leaves empty batches, and clients such as kafkajs take an answer of nothing
-   * else for the end of the log. Default false, as for replicas.
+   * Leaves out the empty batches of compaction, so that the answer has gaps, as Kafka's has. Where no record follows below
+   * `endOffset`, the answer is one empty batch. Default false, as for replicas.
    */
   readonly passesEmpty?: boolean
 }
@@ -121,7 +121,7 @@ export class LogReader {
   read(options: ReadOptions, range: ReadRange): LogRead {
     let read = this.#readBatches(options, range)
     if (options.passesEmpty !== true) return read
-    while (read.kind === 'ok' && hasOnlyEmpty(read.records) && read.nextOffset < options.endOffset) {
+    while (read.kind === 'ok' && startsEmpty(read.records) && read.nextOffset < options.endOffset) {
       const { nextOffset } = read
       read.release()
       read = this.#readBatches({ ...options, offset: nextOffset }, range)
@@ -212,7 +212,8 @@ export class LogReader {
       if (end > first) {
         beginEmptyBatchAt(new RecordBatchView(buffer, first), options.offset)
         this.#hints.add(nextOffset, segment, position + end)
-        return new PooledRead(pool, buffer, extent)
+        const dropsEmpty = extent.hasEmpty && options.passesEmpty === true
+        return new PooledRead(pool, buffer, dropsEmpty ? withoutEmpty(buffer, extent) : extent)
       }
       pool.give(buffer)
       const offset = nextOffset > 0 ? nextOffset : options.offset
@@ -238,12 +239,20 @@ export class LogReader {
   }
 }
 
-function hasOnlyEmpty(records: Buffer): boolean {
-  const view = new RecordBatchView(records)
-  for (let position = 0; position < records.length; position = view.end) {
-    if (view.at(records, position).recordCount > 0) return false
+function startsEmpty(records: Buffer): boolean {
+  return records.length > 0 && new RecordBatchView(records).recordCount === 0
+}
+
+/** Moves the batches that have records together, in place. If none has any, the last batch is left. */
+function withoutEmpty(bytes: Buffer, extent: BatchExtent): BatchExtent {
+  const view = new RecordBatchView(bytes)
+  let end = extent.start
+  for (let position = extent.start; position < extent.end;) {
+    const { recordCount, end: next } = view.at(bytes, position)
+    if (recordCount > 0) end += bytes.copy(bytes, end, position, next)
+    position = next
   }
-  return records.length > 0
+  return end > extent.start ? { ...extent, end } : { ...extent, start: view.position }
 }
 
 function isBehind(bytes: Buffer, length: number, baseOffsetMax: number): boolean {

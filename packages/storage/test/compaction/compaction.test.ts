@@ -280,33 +280,52 @@ describe('a tombstone', () => {
       await fixture.clean({ keyMapBytesMax: 1, nowWallMs: NOW + 2 * run * DAY_MS })
       expect(statesOf(readRecordsOf(fixture.log))).toEqual(new Map())
     }
-    expect(fixture.records).toEqual([])
+    expect(fixture.records).toEqual(['119 k59=null'])
+  })
+
+  it('that ends the log stays until a record follows, and makes no compaction due meanwhile', async () => {
+    const fixture = new Fixture()
+    fixture.segment([set('a', '1'), set('b', '1')], [set('a', null), set('b', null)])
+    const isDue = (end: number): boolean =>
+      fixture.log.cleanableRange({
+        highWatermark: offset(end),
+        replicatedEndOffset: offset(end),
+        nowWallMs: NOW + 3 * DAY_MS,
+      }).isDue
+    await fixture.clean()
+    await fixture.clean({ nowWallMs: NOW + 2 * DAY_MS })
+    expect([fixture.records, isDue(4)]).toEqual([['3 b=null'], false])
+    fixture.log.append(keyedBatch([set('c', '1')]), epoch(0))
+    fixture.log.writeStaged()
+    expect([isDue(4), isDue(5)]).toEqual([false, true])
+    await fixture.clean({ nowWallMs: NOW + 3 * DAY_MS })
+    expect(fixture.records).toEqual(['4 c=1'])
   })
 
   it('is readable for delete.retention.ms after its key was compacted, and goes then', async () => {
     const fixture = new Fixture()
-    fixture.segment([set('a', '1'), set('b', '1')], [set('a', null, 77)])
+    fixture.segment([set('a', '1'), set('b', '1')], [set('a', null, 77), set('c', '1')])
     await fixture.clean()
-    expect(readRecordsOf(fixture.log).at(-1)).toEqual({ offset: 2, key: 'a', value: null, timestamp: 77 })
+    expect(readRecordsOf(fixture.log).at(-2)).toEqual({ offset: 2, key: 'a', value: null, timestamp: 77 })
     await fixture.clean({ nowWallMs: NOW + DAY_MS - 1 })
-    expect(fixture.records).toEqual(['1 b=1', '2 a=null'])
-    const limits = { highWatermark: offset(3), replicatedEndOffset: offset(3) }
+    expect(fixture.records).toEqual(['1 b=1', '2 a=null', '3 c=1'])
+    const limits = { highWatermark: offset(4), replicatedEndOffset: offset(4) }
     expect(fixture.log.cleanableRange({ ...limits, nowWallMs: NOW + DAY_MS }).isDue).toBe(false)
     expect(fixture.log.cleanableRange({ ...limits, nowWallMs: NOW + DAY_MS + 1 }).isDue).toBe(true)
     await fixture.clean({ nowWallMs: NOW + DAY_MS + 1 })
-    expect(fixture.records).toEqual(['1 b=1'])
+    expect(fixture.records).toEqual(['1 b=1', '3 c=1'])
   })
 
   it('that went is remembered, for replicas that may have missed it, wherever the power goes', async () => {
     const seen = new Set<string>()
     for (let syncs = 0; syncs < 20; syncs++) {
       const fixture = new Fixture()
-      fixture.segment([set('a', '1'), set('b', '1')], [set('a', null)])
+      fixture.segment([set('a', '1'), set('b', '1')], [set('a', null), set('c', '1')])
       await fixture.clean()
       expect(fixture.log.droppedTombstonesEnd).toBe(0)
       await fixture.clean({ nowWallMs: NOW + DAY_MS + 1, syncs })
       fixture.disk.crash({ mode: syncs % 2 === 0 ? 'none' : 'all' })
-      fixture.log = openLog(fixture.disk, { config: COMPACTED, recoveryPoint: offset(3) })
+      fixture.log = openLog(fixture.disk, { config: COMPACTED, recoveryPoint: offset(4) })
       const isThere = fixture.records.includes('2 a=null')
       seen.add(`${isThere ? 'there' : 'gone'}, remembered up to ${fixture.log.droppedTombstonesEnd}`)
     }
@@ -386,7 +405,7 @@ describe('a log is due for compaction', () => {
 
   it('when a tombstone may go, also after a restart', async () => {
     const fixture = new Fixture()
-    fixture.segment([set('a', '1')], [set('a', null)])
+    fixture.segment([set('a', '1')], [set('a', null), set('b', '1')])
     await fixture.clean()
     fixture.reopen()
     expect([due(fixture, NOW + DAY_MS), due(fixture, NOW + DAY_MS + 1)]).toEqual([false, true])

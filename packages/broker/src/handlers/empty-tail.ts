@@ -1,0 +1,72 @@
+/**
+ * What a consumer gets when only empty batches lie between its offset and the end of the log. The cleaner keeps a log's last
+ * record, but logs that an earlier release cleaned may end so until their next record.
+ *
+ * Clients of Fetch v12 and later get one empty batch, which Kafka also leaves at the end of a cleaning. Older clients can't take
+ * that: kafka-go goes back to offset 1, kafkajs fetches without a pause, kafka-python 2.0 throws. They get the log's last record
+ * in a batch that reaches to the end, drop the record because it lies before their offset, and move on to the end. Where that
+ * can't be done they are told that the log ends at their offset.
+ */
+import type { BufferPool, Offset } from '@millrace/base'
+import type { Partition } from '@millrace/partition'
+import { checkBatch, isBatchError, RecordBatchView, stretchedBatch } from '@millrace/record'
+
+export interface EmptyTail {
+  readonly partition: Pick<Partition, 'read' | 'log'>
+  readonly fetchOffset: Offset
+  readonly endOffset: Offset
+  readonly apiVersion: number
+  readonly pool: BufferPool
+}
+
+const EMPTY_BATCHES_SINCE_VERSION = 12
+/** kafkajs speaks this version, and crosses the missing offsets of a batch with one fetch for each. */
+const STEPPING_VERSION = 11
+const STEPS_MAX = 100
+const PROBE_BYTES = 16 * 1024
+const OFFSET_DELTA_MAX = 0x7fffffff
+const DECOMPRESSED_BYTES_MAX = 64 * 2 ** 20
+
+/** Whether these records, read for a consumer, are an empty batch that its client may not understand. */
+export function isUnreadableTail(records: Buffer, apiVersion: number): boolean {
+  return apiVersion < EMPTY_BATCHES_SINCE_VERSION && records.length > 0 && isEmpty(records)
+}
+
+/** A batch that takes the consumer to the end of the log; null: the consumer has to rest where it is. */
+export function batchAcross(tail: EmptyTail): Buffer | null {
+  const { partition, fetchOffset, endOffset, apiVersion } = tail
+  if (apiVersion === STEPPING_VERSION && endOffset - fetchOffset > STEPS_MAX) return null
+  const bytes = lastBatchWithRecords(tail)
+  // The new checksum must not cover up damage.
+  if (bytes === null || checkBatch(bytes, 0, bytes.length) !== null) return null
+  const batch = new RecordBatchView(bytes)
+  if (batch.isTransactional || endOffset - batch.baseOffset > OFFSET_DELTA_MAX) return null
+  const stretched = stretchedBatch(batch, (endOffset - 1) as Offset, DECOMPRESSED_BYTES_MAX)
+  return isBatchError(stretched) || stretched.recordOffset < partition.log.logStartOffset
+    ? null
+    : stretched.bytes
+}
+
+/** Bisects, because a log can only be read forwards. @returns a copy */
+function lastBatchWithRecords({ partition, fetchOffset, endOffset, pool }: EmptyTail): Buffer | null {
+  let found: Buffer | null = null
+  let low: number = partition.log.logStartOffset
+  let high: number = fetchOffset
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2)
+    const read = partition.read(middle as Offset, PROBE_BYTES, endOffset, true, pool)
+    if (read.kind === 'failed') return null
+    if (read.records.length === 0 || isEmpty(read.records)) high = middle
+    else {
+      const batch = new RecordBatchView(read.records)
+      found = Buffer.from(read.records.subarray(0, batch.end))
+      low = batch.lastOffset + 1
+    }
+    read.release()
+  }
+  return found
+}
+
+function isEmpty(records: Buffer): boolean {
+  return new RecordBatchView(records).recordCount === 0
+}
