@@ -11,6 +11,7 @@ const systems = [
   'test/oracle/cluster-oracle.test.ts',
   'test/integration/chaos.test.ts',
   'test/integration/compaction.test.ts',
+  'test/integration/empty-batches.test.ts',
   'test/integration/consumer-group.test.ts',
   'test/integration/dashboard.test.ts',
   'test/integration/group-chaos.test.ts',
@@ -18,6 +19,7 @@ const systems = [
   'test/integration/install.test.ts',
   'test/integration/login.test.ts',
   'test/integration/testkit.test.ts',
+  'test/integration/update.test.ts',
   'test/kafka-versions/kafka-versions.test.ts',
 ]
 

@@ -18,7 +18,7 @@ import { bequeath } from './last-will.ts'
 import { type Direction, NodeProxy, type Peer } from './node-proxy.ts'
 import { SmallDisk } from './small-disk.ts'
 
-const COMPILED_MAIN = join(root, 'packages/cli/dist/main.js')
+export const COMPILED_MAIN = join(root, 'packages/cli/dist/main.js')
 const SKEWED_CLOCK = join(root, 'test/rig/skewed-clock.ts')
 
 export interface ClusterOptions {
@@ -65,7 +65,8 @@ export class ClusterNode {
   /** Where others reach it: the proxy's port, if there is one. */
   readonly publicPort: number
   readonly proxy: NodeProxy | null
-  readonly #main: string
+  /** Script of the command line for the next start. */
+  main: string
   readonly #args: readonly string[]
   readonly #disk: SmallDisk | null
   readonly #skewFile: string | null
@@ -83,7 +84,7 @@ export class ClusterNode {
     this.port = port
     this.proxy = proxy
     this.publicPort = proxy?.port ?? port
-    this.#main = main
+    this.main = main
     this.#args = args
     this.#disk = disk
     this.#skewFile = skewFile
@@ -115,7 +116,7 @@ export class ClusterNode {
   /** Spawns the process; it listens a little later. */
   async spawn(): Promise<void> {
     await this.proxy?.accept()
-    const child = spawn(process.execPath, [this.#main, ...this.#args], {
+    const child = spawn(process.execPath, [this.main, ...this.#args], {
       stdio: ['ignore', 'pipe', 'pipe'],
       detached: this.#hasOwnGroup,
       env: { ...process.env, ...this.#clock() },

@@ -14,6 +14,7 @@ export type {
   ConfigType,
 } from './admin/config-operations.ts'
 export type { DeletedRecords, DeleteRecordsTarget } from './admin/delete-records.ts'
+export type { FeatureDescription } from './admin/describe-features.ts'
 export type { ReplicaCompaction, ReplicaDescription, ReplicaDescriptions } from './admin/describe-replicas.ts'
 export type {
   CommittedOffset,

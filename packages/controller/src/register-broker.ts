@@ -6,7 +6,13 @@
  * not flushed (KIP-903). Whether it may be elected out of sync depends on how that one ended (KIP-966).
  */
 import { ZERO_UUID } from '@millrace/base'
-import type { BrokerImage, MetadataImage, PartitionImage } from '@millrace/metadata'
+import {
+  type BrokerImage,
+  featureLevel,
+  type MetadataImage,
+  type PartitionImage,
+  readableLevel,
+} from '@millrace/metadata'
 import { ErrorCode, metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { type Decision, type DecisionContext, type LiveSessions, recordOffset } from './decision.ts'
 import { mayLoseAcknowledged } from './flush-policies.ts'
@@ -90,6 +96,7 @@ function registrationError(
   if (registered !== undefined && isDuplicate(request, registered, sessions)) {
     return ErrorCode.DUPLICATE_BROKER_REGISTRATION
   }
+  if (readableLevel(request.features) < featureLevel(image)) return ErrorCode.UNSUPPORTED_VERSION
   return request.features.some((feature) => !supports(feature, image.features.get(feature.name)))
     ? ErrorCode.UNSUPPORTED_VERSION
     : ErrorCode.NONE

@@ -9,6 +9,7 @@
 import { assert, type Clock, DiskError, type Offset, timestampMs } from '@millrace/base'
 import {
   type ImagePosition,
+  mayWrite,
   MetadataDelta,
   type MetadataImage,
   type MetadataRecord,
@@ -69,11 +70,13 @@ export class LeaderAppends {
 
   /**
    * The next decision builds on it at once. To be followed by `writeWaiting`.
-   * @throws AssertionError when the records contradict the image
+   * @throws AssertionError when the records contradict the image, or its feature level does not allow them
    */
   add(records: readonly MetadataRecord[], committed: PromiseWithResolvers<Offset>): void {
     assert(records.length > 0, 'an append needs a record')
     const { latestImage } = this
+    const early = records.find(({ type }) => !mayWrite(latestImage, type))
+    assert(early === undefined, `not every node can read a ${early?.type} yet`)
     const delta = new MetadataDelta(latestImage).replayAll(records)
     const position = {
       lastOffset: (latestImage.position.lastOffset + records.length) as Offset,

@@ -11,6 +11,7 @@ import {
   type NodeId,
   type Offset,
 } from '@millrace/base'
+import { FEATURE_LEVEL_MAX } from '@millrace/metadata'
 import type { RequestInputOf, RequestOf } from '@millrace/protocol'
 import type {
   AddVoterRequest,
@@ -101,6 +102,7 @@ const encoders: Encoders = {
     replicaState: { replicaId: request.replica.id },
     maxWaitMs: request.maxWaitMs,
     minBytes: 1,
+    readableFeatureLevel: FEATURE_LEVEL_MAX,
     maxBytes: request.maxBytes,
     topics: [
       {

@@ -59,3 +59,14 @@ export { imageRecords } from './image/image-records.ts'
 export { type ImagePosition, MetadataImage } from './image/metadata-image.ts'
 export type { LocatedPartition, PartitionImage, TopicImage } from './image/topics-image.ts'
 export { collisionKey, INTERNAL_TOPICS, invalidTopicName, isInternalTopic } from './topic-name.ts'
+export {
+  FEATURE_LEVEL_MAX,
+  FEATURE_NAME,
+  featureLevel,
+  mayWrite,
+  readableLevel,
+  SUPPORTED_FEATURES,
+  tooOld,
+  unreadableLevel,
+} from './feature-level.ts'
+export { describeFeatures } from './describe-features.ts'

@@ -1,14 +1,23 @@
 /**
- * ApiVersions v0–4 (KIP-35, KIP-511): what is served. Our own clients learn here that this port speaks the native wire.
- * No features are announced: without them clients keep to the older transaction protocol (KIP-890).
+ * ApiVersions v0–4 (KIP-35, KIP-511): what is served, and the cluster's feature level. Our own clients learn here that this port
+ * speaks the native wire.
  */
+import { describeFeatures } from '@millrace/metadata'
 import type { RequestContext } from '@millrace/net'
 import { NATIVE_CLIENT_NAME, NATIVE_WIRE_VERSION, advertisedVersions } from '@millrace/protocol'
 import type { Handler } from '@millrace/protocol'
+import type { ClusterView } from '../view/cluster-view.ts'
 
 const API_KEYS = advertisedVersions('broker')
 
-export const handleApiVersions: Handler<'ApiVersions', RequestContext> = ({ clientSoftwareName }) => ({
-  apiKeys: API_KEYS,
-  nativeWire: clientSoftwareName === NATIVE_CLIENT_NAME ? NATIVE_WIRE_VERSION : 0,
-})
+export function apiVersionsHandler({
+  cluster,
+}: {
+  readonly cluster: Pick<ClusterView, 'image'>
+}): Handler<'ApiVersions', RequestContext> {
+  return ({ clientSoftwareName }) => ({
+    apiKeys: API_KEYS,
+    ...describeFeatures(cluster.image),
+    nativeWire: clientSoftwareName === NATIVE_CLIENT_NAME ? NATIVE_WIRE_VERSION : 0,
+  })
+}

@@ -3,7 +3,7 @@ import type { GroupApiName } from '@millrace/coordinator'
 import type { RequestContext } from '@millrace/net'
 import type { Handlers } from '@millrace/protocol'
 import { alterReplicaLogDirsHandler } from './alter-replica-log-dirs.ts'
-import { handleApiVersions } from './api-versions.ts'
+import { apiVersionsHandler } from './api-versions.ts'
 import { controllerHandler } from './controller-request.ts'
 import { deleteRecordsHandler } from './delete-records.ts'
 import { describeClusterHandler } from './describe-cluster.ts'
@@ -46,7 +46,7 @@ export function localHandlers(surroundings: HandlerSurroundings): LocalHandlers 
     Metadata: metadataHandler(surroundings),
     FindCoordinator: findCoordinatorHandler(surroundings),
     SaslHandshake: handleSaslHandshake,
-    ApiVersions: handleApiVersions,
+    ApiVersions: apiVersionsHandler(surroundings),
     CreateTopics: controllerHandler('CreateTopics', controller),
     DeleteTopics: controllerHandler('DeleteTopics', controller),
     CreatePartitions: controllerHandler('CreatePartitions', controller),

@@ -8,7 +8,7 @@
  */
 import { assert, NO_NODE, randomUuid } from '@millrace/base'
 import type { Env, Offset, TimerId, Uuid } from '@millrace/base'
-import type { BrokerImage, MetadataImage } from '@millrace/metadata'
+import { type BrokerImage, type MetadataImage, SUPPORTED_FEATURES } from '@millrace/metadata'
 import { localRequester } from '@millrace/net'
 import { ErrorCode, errorInfo } from '@millrace/protocol'
 import type { RequestOf } from '@millrace/protocol'
@@ -391,7 +391,7 @@ export class BrokerLifecycle {
       clusterId,
       incarnationId: this.incarnationId,
       listeners: [...this.#listeners],
-      features: [],
+      features: [...SUPPORTED_FEATURES],
       rack,
       isMigratingZkBroker: false,
       logDirs: [directoryId],

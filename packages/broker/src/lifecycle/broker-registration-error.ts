@@ -42,6 +42,11 @@ export function registrationError(
         `the controllers belong to another cluster than this data folder, which is of ${clusterId}: ` +
           'correct controller.quorum.voters, or choose another data folder',
       )
+    case 'UNSUPPORTED_VERSION':
+      return new BrokerRegistrationError(
+        name,
+        `broker ${nodeId} is too old for the feature level of this cluster: update it`,
+      )
     default:
       return new BrokerRegistrationError(
         name,

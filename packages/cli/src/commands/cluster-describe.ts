@@ -1,4 +1,10 @@
-import { type Admin, formatEndpoint, MillraceError, type QuorumDescription } from '@millrace/client'
+import {
+  type Admin,
+  type FeatureDescription,
+  formatEndpoint,
+  MillraceError,
+  type QuorumDescription,
+} from '@millrace/client'
 import { defineCommand } from '../command.ts'
 import { describeAllTopics, type PartitionCounts, partitionCounts } from '../hosted-partitions.ts'
 import { addConnectionOptions, type ConnectionOptions } from '../options.ts'
@@ -15,6 +21,7 @@ interface Description {
   readonly brokers: Awaited<ReturnType<Admin['listBrokers']>>
   /** Null while there is no leader; `untold` by clusters with ZooKeeper. */
   readonly quorum: QuorumDescription | null | 'untold'
+  readonly features: readonly FeatureDescription[]
   readonly counts: PartitionCounts
 }
 
@@ -32,19 +39,20 @@ export default defineCommand<ConnectionOptions>({
       leads: byBroker.get(broker.nodeId)?.leads ?? 0,
       replicas: byBroker.get(broker.nodeId)?.replicas ?? 0,
     }))
-    const { clusterId, quorum } = found
+    const { clusterId, quorum, features } = found
     const told = quorum === 'untold' ? null : quorum
-    output.result({ clusterId, quorum: told, brokers, ...counts }, () => descriptionText(found))
+    output.result({ clusterId, quorum: told, features, brokers, ...counts }, () => descriptionText(found))
   },
 })
 
 async function describe(admin: Admin, timeoutMs: number): Promise<Description> {
-  const [{ clusterId, brokers }, topics, quorum] = await Promise.all([
+  const [{ clusterId, brokers }, topics, quorum, features] = await Promise.all([
     admin.describeCluster({ includeFenced: true }),
     describeAllTopics(admin),
     quorumIfLed(admin, Math.min(timeoutMs, QUORUM_TIMEOUT_MS)),
+    admin.describeFeatures(),
   ])
-  return { clusterId, brokers, quorum, counts: partitionCounts(topics) }
+  return { clusterId, brokers, quorum, features, counts: partitionCounts(topics) }
 }
 
 async function quorumIfLed(admin: Admin, timeoutMs: number): Promise<Description['quorum']> {
@@ -57,7 +65,7 @@ async function quorumIfLed(admin: Admin, timeoutMs: number): Promise<Description
   }
 }
 
-function descriptionText({ clusterId, brokers, quorum, counts }: Description): string {
+function descriptionText({ clusterId, brokers, quorum, features, counts }: Description): string {
   const fenced = brokers.filter(({ isFenced }) => isFenced).length
   const leaderless = counts.leaderless === 0 ? '' : `, ${counts.leaderless} without a leader`
   const head = [
@@ -65,6 +73,7 @@ function descriptionText({ clusterId, brokers, quorum, counts }: Description): s
     `quorum   ${quorumText(quorum)}`,
     `brokers  ${brokers.length - fenced} up${fenced === 0 ? '' : `, ${fenced} fenced`}`,
     `topics   ${plural(counts.topics, 'topic')}, ${plural(counts.partitions, 'partition')}${leaderless}`,
+    `level    ${features.map(featureText).join(', ') || 'none'}`,
   ].join('\n')
   const body = table(
     [
@@ -83,6 +92,10 @@ function descriptionText({ clusterId, brokers, quorum, counts }: Description): s
     ]),
   )
   return `${head}\n\n${body}`
+}
+
+function featureText({ name, level, supportedLevelMax }: FeatureDescription): string {
+  return `${name} ${level}${level < supportedLevelMax ? ` of ${supportedLevelMax}` : ''}`
 }
 
 function quorumText(quorum: Description['quorum']): string {

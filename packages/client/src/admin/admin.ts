@@ -13,6 +13,7 @@ import { alterConfigs, describeConfigs } from './config-operations.ts'
 import type { ConfigAlteration, ConfigDescription, ConfigResource } from './config-operations.ts'
 import { deleteRecords } from './delete-records.ts'
 import type { DeletedRecords, DeleteRecordsTarget } from './delete-records.ts'
+import { describeFeatures, type FeatureDescription } from './describe-features.ts'
 import { describeReplicas } from './describe-replicas.ts'
 import type { ReplicaDescriptions } from './describe-replicas.ts'
 import { describeTopics } from './describe-topics.ts'
@@ -272,6 +273,11 @@ export class Admin {
    */
   unregisterBroker(id: number, options: CallOptions = {}): Promise<void> {
     return unregisterBroker(this.#cluster, id, this.#cluster.scope(options))
+  }
+
+  /** The cluster's feature levels; none where the broker that answers knows no levels. */
+  describeFeatures(options: CallOptions = {}): Promise<readonly FeatureDescription[]> {
+    return describeFeatures(this.#cluster, this.#cluster.scope(options))
   }
 
   /** The metadata quorum as its leader sees it. While the controllers elect one, waits for it. */

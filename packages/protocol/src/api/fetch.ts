@@ -79,6 +79,8 @@ export const fetch = defineApi({
       { versions: '7+', default: [] },
     ),
     rackId: string({ versions: '11+', default: '', ignorable: true }),
+    /** The highest feature level that a replica of the metadata log can read. Not part of Kafka's schema. */
+    readableFeatureLevel: int16({ versions: '17+', tag: 10_000, default: 0, ignorable: true }),
   },
   response: {
     throttleTimeMs: int32({ versions: '1+', default: 0, ignorable: true }),

@@ -1,16 +1,17 @@
 /** The controller of a node: what decides when it is active, and the listener by which others reach it. */
 import { type Endpoint, type Env, NetError } from '@millrace/base'
 import type { DecidedApi } from '@millrace/controller'
-import { describeConfigs } from '@millrace/metadata'
+import { describeConfigs, describeFeatures, FEATURE_LEVEL_MAX, featureLevel } from '@millrace/metadata'
 import type { MetadataQuorum } from '@millrace/metadata-log'
 import type { RequestContext } from '@millrace/net'
-import type { Handler } from '@millrace/protocol'
+import { ErrorCode, type Handler } from '@millrace/protocol'
 import { configTable } from '../config/server-config.ts'
 import type { NodeConfig } from '../config/node-config.ts'
 import { listenFailure } from '../startup-failure.ts'
 import { ActiveController } from './active-controller.ts'
 import { type ControllerListenerHandlers, ControllerServer } from './controller-server.ts'
 import { describeControllers } from './describe-controllers.ts'
+import { LevelKeeper } from './level-keeper.ts'
 
 export interface ControllerRoleOptions {
   readonly env: Env
@@ -24,6 +25,8 @@ const DRAIN_MS = 1000
 export class ControllerRole {
   readonly active: ActiveController
   readonly #options: ControllerRoleOptions
+  readonly #levels: LevelKeeper
+  #unsubscribe: readonly (() => void)[] = []
   readonly #server: ControllerServer | null
 
   constructor(options: ControllerRoleOptions) {
@@ -38,6 +41,7 @@ export class ControllerRole {
       propagationTimeoutMs: config.membership.propagationTimeoutMs,
       leaderBalance: config.leaderBalance,
     })
+    this.#levels = new LevelKeeper({ nodeId: config.nodeId, log: env.log, quorum })
     this.#server =
       config.controllerListener === null
         ? null
@@ -45,6 +49,7 @@ export class ControllerRole {
             env,
             limits: config.limits,
             handlers: this.#handlers(),
+            features: () => describeFeatures(quorum.image),
             onBrokerDisconnected: (broker) => this.active.onBrokerDisconnected(broker),
           })
   }
@@ -53,6 +58,7 @@ export class ControllerRole {
   async start(): Promise<Endpoint | null> {
     const { controllerListener } = this.#options.config
     this.active.start()
+    this.#watchLevel()
     if (this.#server === null || controllerListener === null) return null
     try {
       return await this.#server.listen(controllerListener)
@@ -64,9 +70,23 @@ export class ControllerRole {
 
   /** Hands the leadership over first, so that nobody has to notice that it is gone. */
   async stop(): Promise<void> {
+    for (const end of this.#unsubscribe) end()
     await this.#options.quorum.resign()
     this.active.stop()
     await this.#server?.close(DRAIN_MS)
+  }
+
+  /** The last old node may have registered anew, or left the cluster. */
+  #watchLevel(): void {
+    const { quorum } = this.#options
+    const check = (): void => void this.#levels.maybeRaise()
+    // Not from inside the quorum's own step.
+    const checkSoon = (): void => {
+      if (quorum.isActive && featureLevel(quorum.image) < FEATURE_LEVEL_MAX)
+        this.#options.env.timers.endOfTurn(check)
+    }
+    this.#unsubscribe = [quorum.subscribe(checkSoon), quorum.onLeaderChange(checkSoon)]
+    checkSoon()
   }
 
   #handlers(): ControllerListenerHandlers {
@@ -79,13 +99,25 @@ export class ControllerRole {
         active.request(api, request, requester)
     return {
       ...quorum.handlers,
+      Fetch: (request, context) =>
+        this.#levels.onFetch(request)
+          ? quorum.handlers.Fetch(request, context)
+          : { errorCode: ErrorCode.UNSUPPORTED_VERSION, responses: [] },
+      AddRaftVoter: (request, context) => {
+        const errorMessage = this.#levels.voterProblem(request.voterId)
+        if (errorMessage === null) return quorum.handlers.AddRaftVoter(request, context)
+        return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage }
+      },
       CreateTopics: decided('CreateTopics'),
       DeleteTopics: decided('DeleteTopics'),
       CreatePartitions: decided('CreatePartitions'),
       AlterConfigs: decided('AlterConfigs'),
       IncrementalAlterConfigs: decided('IncrementalAlterConfigs'),
       UnregisterBroker: decided('UnregisterBroker'),
-      BrokerRegistration: decided('BrokerRegistration'),
+      BrokerRegistration: (request, { requester }) => {
+        this.#levels.onRegistration(request)
+        return active.request('BrokerRegistration', request, requester)
+      },
       BrokerHeartbeat: decided('BrokerHeartbeat'),
       AlterPartition: decided('AlterPartition'),
       AllocateProducerIds: decided('AllocateProducerIds'),

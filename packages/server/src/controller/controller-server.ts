@@ -14,6 +14,7 @@ import {
   type NetError,
   type NodeId,
 } from '@millrace/base'
+import type { describeFeatures } from '@millrace/metadata'
 import {
   type ConnectedContext,
   type Dispatch,
@@ -38,6 +39,8 @@ export type ControllerListenerHandlers = Omit<ControllerHandlers<RequestContext>
 export interface ControllerServerOptions {
   readonly env: Pick<Env, 'net' | 'clock' | 'timers' | 'log'>
   readonly handlers: ControllerListenerHandlers
+  /** For ApiVersions. Default: none are announced. */
+  readonly features?: () => ReturnType<typeof describeFeatures>
   readonly limits: Partial<ServerLimits>
   /** A connection by which this broker sent heartbeats was closed by its side. */
   readonly onBrokerDisconnected: (broker: NodeId) => void
@@ -61,6 +64,7 @@ export class ControllerServer {
       ...handlers,
       ApiVersions: ({ clientSoftwareName }) => ({
         apiKeys: API_KEYS,
+        ...options.features?.(),
         nativeWire: clientSoftwareName === NATIVE_CLIENT_NAME ? NATIVE_WIRE_VERSION : 0,
       }),
       BrokerHeartbeat: (request, context) => {

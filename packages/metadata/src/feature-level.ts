@@ -1,0 +1,64 @@
+/**
+ * The cluster's feature level (KIP-584): what may be written because every node can read it. The active controller raises it
+ * when the last node is updated, and it never falls.
+ *
+ * Level 0: releases that know no levels. Level 1: nodes say what they can read.
+ *
+ * To add a record type, or a version of one: raise `FEATURE_LEVEL_MAX` (once in a release), enter the type in `RECORD_LEVELS`, and
+ * let the decision that writes it ask `mayWrite` first. The metadata log refuses a record that comes too early. Anything else
+ * that old nodes can't read, such as a new record of a coordinator, compares `featureLevel(image)` with its level.
+ */
+import type { MetadataRecord } from '@millrace/protocol'
+import type { BrokerFeature } from './image/brokers-image.ts'
+import type { MetadataImage } from './image/metadata-image.ts'
+
+export const FEATURE_NAME = 'millrace.version'
+/** The highest level that this software can read. */
+export const FEATURE_LEVEL_MAX = 1
+
+/** What a broker of this software registers. */
+export const SUPPORTED_FEATURES: readonly BrokerFeature[] = [
+  { name: FEATURE_NAME, minSupportedVersion: 0, maxSupportedVersion: FEATURE_LEVEL_MAX },
+]
+
+/** The level from which each record type may be written. */
+const RECORD_LEVELS: Readonly<Record<MetadataRecord['type'], number>> = {
+  BrokerRegistrationChangeRecord: 0,
+  ConfigRecord: 0,
+  FeatureLevelRecord: 0,
+  NoOpRecord: 0,
+  PartitionChangeRecord: 0,
+  PartitionRecord: 0,
+  ProducerIdsRecord: 0,
+  RegisterBrokerRecord: 0,
+  RemoveTopicRecord: 0,
+  TopicRecord: 0,
+  UnregisterBrokerRecord: 0,
+}
+
+export function featureLevel({ features }: Pick<MetadataImage, 'features'>): number {
+  return features.get(FEATURE_NAME) ?? 0
+}
+
+/** Whether every node of the cluster can read records of this type. */
+export function mayWrite(image: Pick<MetadataImage, 'features'>, type: MetadataRecord['type']): boolean {
+  return RECORD_LEVELS[type] <= featureLevel(image)
+}
+
+/** The highest level that a broker with this registration can read. */
+export function readableLevel(features: readonly BrokerFeature[]): number {
+  return features.find(({ name }) => name === FEATURE_NAME)?.maxSupportedVersion ?? 0
+}
+
+/** Why this software must not read past the record; null when it may. */
+export function unreadableLevel(record: MetadataRecord): string | null {
+  const isLevel = record.type === 'FeatureLevelRecord' && record.name === FEATURE_NAME
+  return isLevel && record.featureLevel > FEATURE_LEVEL_MAX
+    ? tooOld(FEATURE_LEVEL_MAX, record.featureLevel)
+    : null
+}
+
+/** The message about a node that can read less than the cluster writes. */
+export function tooOld(readable: number, level: number): string {
+  return `the node is too old for this cluster: it reads ${FEATURE_NAME} up to ${readable}, and the cluster is at ${level}. Update the node`
+}

@@ -1,0 +1,112 @@
+/**
+ * Raises the cluster's feature level when the last node is updated, and keeps out controllers that are too old for it. Brokers say
+ * what they can read when they register, controllers in every fetch of the metadata log.
+ *
+ * Owns: what each replica has said last. Must not know: what a level allows.
+ * Invariant: a voter counts as level 0 until it has fetched in this quorum epoch, because it may have been replaced since.
+ */
+import { DiskError, type Log, type NodeId } from '@millrace/base'
+import { raiseFeatureLevel } from '@millrace/controller'
+import { FEATURE_LEVEL_MAX, featureLevel, readableLevel, tooOld } from '@millrace/metadata'
+import { MetadataLogError, type MetadataQuorum, NotControllerError } from '@millrace/metadata-log'
+import type { RequestOf } from '@millrace/protocol'
+
+export interface LevelKeeperOptions {
+  readonly nodeId: NodeId
+  readonly log: Log
+  readonly quorum: Pick<MetadataQuorum, 'append' | 'isActive' | 'latestImage' | 'leader' | 'voters'>
+}
+
+/** Anybody can fetch under any id. */
+const REPLICAS_MAX = 10_000
+
+export class LevelKeeper {
+  readonly #options: LevelKeeperOptions
+  readonly #readable = new Map<NodeId, number>()
+  /** Nodes that the log has named as too old in this epoch. */
+  readonly #reported = new Set<NodeId>()
+  #epoch = -1
+  #waitsFor = ''
+
+  constructor(options: LevelKeeperOptions) {
+    this.#options = options
+  }
+
+  /**
+   * An old broker is served: it has to get as far as its registration, whose refusal ends its process with the reason.
+   * @returns whether the fetch may be served
+   */
+  onFetch({ replicaId, replicaState, readableFeatureLevel }: RequestOf<'Fetch'>): boolean {
+    if (!this.#isActive()) return true
+    const id = Math.max(replicaId, replicaState.replicaId) as NodeId
+    const isVoter = this.#options.quorum.voters.voters.some((voter) => voter.id === id)
+    if (isVoter || this.#readable.has(id) || this.#readable.size < REPLICAS_MAX)
+      this.#readable.set(id, readableFeatureLevel)
+    void this.maybeRaise()
+    return !isVoter || this.#refusal(id, readableFeatureLevel) === null
+  }
+
+  /** Logs why the controller is going to refuse a broker: the answer has no room for a reason. */
+  onRegistration({ brokerId, features }: RequestOf<'BrokerRegistration'>): void {
+    if (this.#isActive()) this.#refusal(brokerId, readableLevel(features))
+  }
+
+  /** Why this controller can't become a voter; null when nothing is known against it. */
+  voterProblem(id: NodeId): string | null {
+    const readable = this.#isActive() ? this.#readable.get(id) : undefined
+    return readable === undefined ? null : this.#refusal(id, readable)
+  }
+
+  /** Cheap while the level is as high as it can be. */
+  async maybeRaise(): Promise<void> {
+    const { quorum, nodeId, log } = this.#options
+    if (!this.#isActive()) return
+    const image = quorum.latestImage
+    // A new log gets its first records before.
+    if (image.features.size === 0 || featureLevel(image) === FEATURE_LEVEL_MAX) return
+    const voters = new Map(quorum.voters.voters.map(({ id }) => [id, this.#readable.get(id) ?? 0]))
+    const { records, response } = raiseFeatureLevel(image, voters.set(nodeId, FEATURE_LEVEL_MAX))
+    if (records.length === 0) {
+      if (String(response.waitsFor) !== this.#waitsFor)
+        log.info({ nodes: response.waitsFor }, 'the feature level waits for nodes')
+      this.#waitsFor = String(response.waitsFor)
+      return
+    }
+    try {
+      await quorum.append(records)
+      log.info({ featureLevel: response.level }, 'the feature level has risen')
+    } catch (error) {
+      const isForeseen = [NotControllerError, DiskError, MetadataLogError].some(
+        (kind) => error instanceof kind,
+      )
+      if (!isForeseen) throw error
+      // The next fetch or change tries again.
+      log.warn({ error }, 'the feature level could not be raised')
+    }
+  }
+
+  /** Also forgets what was said in earlier epochs. */
+  #isActive(): boolean {
+    const { isActive, leader } = this.#options.quorum
+    if (leader.epoch !== this.#epoch) {
+      this.#epoch = leader.epoch
+      this.#readable.clear()
+      this.#reported.clear()
+    }
+    return isActive
+  }
+
+  #refusal(node: NodeId, readable: number): string | null {
+    const level = featureLevel(this.#options.quorum.latestImage)
+    if (readable >= level) {
+      this.#reported.delete(node)
+      return null
+    }
+    const reason = tooOld(readable, level)
+    if (!this.#reported.has(node) && this.#reported.size < REPLICAS_MAX) {
+      this.#reported.add(node)
+      this.#options.log.error({ refusedNode: node }, reason)
+    }
+    return reason
+  }
+}

@@ -1,0 +1,67 @@
+/** A cluster of the last release is updated node by node, as docs/operations.md says, while records and topics are written. */
+import { expect, it } from 'vitest'
+import { Cluster, type ClusterNode, COMPILED_MAIN } from '../rig/cluster.ts'
+import { kafkaTool } from '../rig/group-member.ts'
+import { installedMain } from '../rig/installed-main.ts'
+import { runMillrace } from '../rig/millrace-run.ts'
+import { RecordLedger } from '../rig/record-ledger.ts'
+import { runTool } from '../rig/tool.ts'
+
+/** It knows no feature levels. */
+const RELEASE = '729e1df'
+const PATIENCE = { timeout: 60_000, interval: 100 }
+
+async function restart(node: ClusterNode, main: string): Promise<void> {
+  expect(await node.stop(), node.output).toBe(0)
+  node.main = main
+  await node.spawn()
+}
+
+it('nothing is lost, the feature level rises with the last node, and old nodes are refused then', async () => {
+  const released = installedMain(RELEASE)
+  await using cluster = await Cluster.start({ main: released, settings: { 'http.listeners': '' } })
+  await using admin = cluster.admin()
+  await using ledger = await RecordLedger.open(cluster.bootstrap, 'load')
+  const level = async (): Promise<number> => (await admin.describeFeatures())[0]?.level ?? 0
+  const inSync = async (): Promise<number> =>
+    (await admin.describeTopics(['load']))[0]!.partitions[0]!.isr.length
+
+  for (const node of [...cluster.controllers, ...cluster.brokers]) {
+    await ledger.nextAcknowledged(100)
+    // A change of metadata, which nodes of both versions have to read.
+    await admin.createTopics([{ name: `before-${node.id}`, partitions: 1, replicationFactor: 3 }])
+    expect(await level()).toBe(0)
+    const printedBefore = node.output.length
+    await restart(node, COMPILED_MAIN)
+    await expect.poll(() => node.output.slice(printedBefore), PATIENCE).toContain(`${node.role} is ready`)
+    await expect.poll(inSync, PATIENCE).toBe(3)
+  }
+  await expect.poll(level, PATIENCE).toBe(1)
+  await ledger.nextAcknowledged(100)
+  expect(await ledger.verdict()).toMatchObject({ lost: [], doubled: [], reordered: [], failed: [] })
+  expect(cluster.nodes.filter(({ alive }) => !alive)).toEqual([])
+
+  const described = await runMillrace(['cluster', 'describe', '--bootstrap', cluster.bootstrap])
+  expect(described.output).toMatch(/^level +millrace\.version 1$/m)
+  const tool = kafkaTool('org.apache.kafka.tools.FeatureCommand', [
+    '--bootstrap-server',
+    cluster.bootstrap,
+    'describe',
+  ])
+  if (tool !== null) {
+    const { stdout, stderr } = await runTool(tool[0]!, tool.slice(1))
+    expect(stdout.toString(), stderr).toMatch(/millrace\.version.*FinalizedVersionLevel: 1\b/)
+  }
+
+  const active = await cluster.activeController(admin)
+  const broker = cluster.brokers[0]!
+  const controller = cluster.controllers.find((node) => node !== active)!
+  for (const node of [broker, controller]) {
+    await restart(node, released)
+    await expect.poll(() => node.output, PATIENCE).toContain('UNSUPPORTED_VERSION')
+    await expect
+      .poll(() => cluster.controllers.map(({ output }) => output).join(''), PATIENCE)
+      .toMatch(new RegExp(`"refusedNode":${node.id}\\b.*too old for this cluster`))
+  }
+  await expect.poll(() => broker.endedByItself, PATIENCE).toBe(1)
+})
