@@ -528,6 +528,7 @@ declare const apis: {
       readonly topicId?: Uuid | undefined;
     }[], true>;
     rackId: Field<string, string, true>;
+    readableFeatureLevel: Field<number, number, true>;
   }, {
     throttleTimeMs: Field<number, number, true>;
     errorCode: Field<number, number, true>;
@@ -3039,6 +3040,13 @@ interface DeletedRecords extends TopicPartition {
   /** The first offset that is still there. */
   readonly logStartOffset: Offset;
 }
+interface FeatureDescription {
+  readonly name: string;
+  /** The level that the cluster has settled on; 0: none yet. */
+  readonly level: number;
+  /** The highest level that the broker that answered can run with. */
+  readonly supportedLevelMax: number;
+}
 interface ReplicaDescription extends TopicPartition {
   readonly broker: NodeId;
   /** Of its segments; null where its broker did not answer. */
@@ -3335,6 +3343,8 @@ export declare class Admin {
    * @throws BrokerError BROKER_ID_NOT_REGISTERED
    */
   unregisterBroker(id: number, options?: CallOptions): Promise<void>;
+  /** The cluster's feature levels; none where the broker that answers knows no levels. */
+  describeFeatures(options?: CallOptions): Promise<readonly FeatureDescription[]>;
   /** The metadata quorum as its leader sees it. While the controllers elect one, waits for it. */
   describeQuorum(options?: CallOptions): Promise<QuorumDescription>;
   /**

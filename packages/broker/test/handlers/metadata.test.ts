@@ -380,6 +380,6 @@ describe('ApiVersions', () => {
     await using fixture = await ShardFixture.open()
     const { apiKeys, supportedFeatures } = await fixture.send('ApiVersions', {}, { version: 3 })
     expect(apiKeys.find(({ apiKey }) => apiKey === 0)).toMatchObject({ minVersion: 0 })
-    expect(supportedFeatures).toEqual([])
+    expect(supportedFeatures.map(({ name }) => name)).toEqual(['millrace.version'])
   })
 })
