@@ -24,6 +24,7 @@ import type { InboundRequests } from './inbound-requests.ts'
 import { type LogStore, SPACE_RETRY_MS } from './log-store.ts'
 import type { PeerConnections } from './peer-connections.ts'
 import type { QuorumStateFile } from './quorum-state-file.ts'
+import { UNFINISHED_SUFFIX } from './snapshot-file.ts'
 import { DamagedSnapshotError } from './snapshot-reader.ts'
 import type { SnapshotStore } from './snapshot-store.ts'
 
@@ -327,12 +328,20 @@ export class EffectRunner {
     this.#isBlocked = true
     snapshots.install(snapshotId, (outcome) => {
       if (this.#isStopped) return
+      const fetchAgain = (): void => {
+        this.#isBlocked = false
+        dispatch({ kind: 'snapshot-rejected', snapshotId })
+        this.#drain()
+      }
+      // Some file systems report a full disk only at the sync. The download has replaced nothing yet.
+      if (outcome instanceof DiskError && isOutOfSpace(outcome) && outcome.path.endsWith(UNFINISHED_SUFFIX)) {
+        logger.error({ error: outcome }, 'no space for a fetched snapshot: it is fetched again')
+        return this.#afterPause(fetchAgain)
+      }
       if (outcome instanceof DiskError) return onFailed('a fetched snapshot could not be stored', outcome)
       if (outcome instanceof DamagedSnapshotError) {
         logger.error({ error: outcome }, 'a fetched snapshot is damaged: it is fetched again')
-        this.#isBlocked = false
-        dispatch({ kind: 'snapshot-rejected', snapshotId })
-        return this.#drain()
+        return fetchAgain()
       }
       this.#restartLog(generation, snapshotId.endOffset, () => {
         snapshots.removeBelow(snapshotId.endOffset)

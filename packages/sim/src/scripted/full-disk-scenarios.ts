@@ -105,7 +105,7 @@ const fullStart: ScriptedScenario = {
 }
 
 const fullController: ScriptedScenario = {
-  id: 'full-controller',
+  id: 'full-active-controller',
   title:
     'an active controller with a full disk and no reserve makes way for another, and catches up when there is room',
   shape: { snapshotBytes: 500, segmentBytes: 1500 },
@@ -119,6 +119,8 @@ const fullController: ScriptedScenario = {
     assert(requireActive(cluster, HANDOVER_MS) !== full, 'the full controller still leads')
     world.runFor(FULL_MS)
     free(full)
+    // It needs a snapshot by now, and some file systems refuse one only at its sync.
+    full.machine.disk.fail({ operation: 'sync', path: /\.checkpoint\.part$/, code: 'ENOSPC', times: 2 })
     world.runUntil(() => full.quorum?.image.partition('topic-29', 0) !== undefined, FULL_MS, 'its return')
     assert(full.machine.lives === lives, 'its process has ended')
   },
