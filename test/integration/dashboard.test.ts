@@ -214,6 +214,22 @@ describe.skipIf(browser === null)('the dashboard', () => {
     await page.close()
   })
 
+  it('leads from a group that stands still to its record, on a phone as well', async () => {
+    const group = `billing.${'eu_west'.repeat(12)}`
+    await using admin = new Admin({ bootstrap })
+    await admin.alterGroupOffsets(group, [{ topic: 'guarded', partition: 0, offset: 0 }])
+    const { page, failures } = await open()
+    await page.setViewportSize({ width: 375, height: 800 })
+    const problem = page.locator('.problems li').filter({ hasText: group })
+    await problem.getByRole('link', { name: /first record that waits/ }).waitFor({ timeout: 90_000 })
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(375)
+    await problem.getByRole('link', { name: /first record that waits/ }).click()
+    await page.getByRole('article').getByText('a', { exact: true }).waitFor()
+    await admin.deleteGroups([group])
+    expect(failures).toEqual([])
+    await page.close()
+  })
+
   it('says that a broker was killed, since when, and when it is back', async () => {
     const { page, failures } = await open()
     await page.getByRole('columnheader', { name: 'Broker 3' }).waitFor()

@@ -57,6 +57,7 @@ section > header > input { margin-left: auto; width: 220px; }
 .none, .hint, .help, .note { color: var(--soft); }
 .more { color: var(--soft); font-size: 13px; }
 
+.verdict { overflow-wrap: anywhere; }
 .verdict .sentence { display: flex; gap: 12px; font-size: 22px; line-height: 1.3; font-weight: 600; letter-spacing: -0.01em; }
 .verdict .mark {
   flex: none; width: 28px; height: 28px; border-radius: 50%; display: grid; place-items: center;
@@ -68,7 +69,10 @@ section > header > input { margin-left: auto; width: 220px; }
 .verdict > p:not(.sentence), .problems > li:first-child { margin-left: 40px; }
 .throughput { margin-top: 4px; color: var(--soft); }
 .throughput strong { color: var(--ink); font-weight: 600; }
-.problems { margin-top: 10px; display: grid; gap: 14px; max-width: 74ch; }
+.problems { margin-top: 10px; display: grid; grid-template-columns: minmax(0, 1fr); gap: 14px; max-width: 74ch; }
+.problems .waiting { margin-top: 4px; color: var(--accent); }
+.problems .waiting a { text-decoration: underline; }
+.verdict .others { margin-top: 14px; }
 .problems li + li { margin-left: 40px; padding-top: 14px; border-top: 1px solid var(--line); }
 .problems .what { font-weight: 600; margin-bottom: 2px; }
 .problems .since { color: var(--ink); }
@@ -108,7 +112,7 @@ section > header > input { margin-left: auto; width: 220px; }
 .group .lag { text-align: right; }
 .group .direction, .group .members { color: var(--soft); }
 .group .members { text-align: right; }
-.group.growing .arrow, .group.growing .lag, .group.growing .direction { color: var(--warning); font-weight: 600; }
+.group:is(.growing, .standing) :is(.arrow, .lag, .direction) { color: var(--warning); font-weight: 600; }
 .group.shrinking .arrow, .group.shrinking .direction { color: var(--good); }
 table { border-collapse: collapse; }
 .partitions { width: calc(100% - 34px); margin: 4px 8px 8px 26px; font-size: 12.5px; }
@@ -198,7 +202,7 @@ summary { cursor: pointer; color: var(--soft); }
   .with-topic .records { position: sticky; top: 28px; align-self: start; max-height: calc(100vh - 56px); overflow-y: auto; padding: 4px; }
 }
 @media (max-width: 1239px) {
-  .with-topic .overview > :not(.verdict, h1), .with-topic .problems, .with-topic .throughput { display: none; }
+  .with-topic .overview > :not(.verdict, h1), .with-topic .problems, .with-topic .others, .with-topic .throughput { display: none; }
   .with-topic .verdict { margin-bottom: 20px; }
   .with-topic .verdict .sentence { font-size: 16px; }
 }

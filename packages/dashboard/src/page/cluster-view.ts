@@ -37,12 +37,14 @@ export interface ProblemView {
   readonly level: 'warning' | 'bad'
   readonly what: string
   readonly since: number
-  /** False: it was like that when the dashboard began to look. */
+  /** False: its beginning was not seen, so it may be older. */
   readonly isSinceExact: boolean
   readonly help: string
   /** To paste into a terminal. */
   readonly command: string | null
   readonly topic: string | null
+  /** The record of `topic` at which a group stands still. */
+  readonly record: { readonly partition: number; readonly offset: number } | null
 }
 
 export interface BrokerView {
@@ -96,13 +98,28 @@ export interface ReadingView {
   readonly lag: number | null
   /** Greater than 0: it falls behind. Null: not known yet. */
   readonly lagPerSecond: number | null
+  /** Null: its commits move, nothing waits, or it has not been watched for long enough. */
+  readonly standstill: StandstillView | null
   readonly partitions: readonly ReadPartitionView[]
+}
+
+/** Records wait, and the committed offset does not move. Where that is so in several partitions, the oldest case. */
+export interface StandstillView {
+  readonly partition: number
+  /** Offset of the first record that waits. */
+  readonly offset: number
+  readonly since: number
+  /** False: it was like that when the dashboard began to look. */
+  readonly isSinceExact: boolean
+  /** How many partitions stand still. */
+  readonly partitions: number
 }
 
 interface ReadPartitionView {
   readonly partition: number
   /** Null: the group has committed nothing here. */
   readonly offset: number | null
+  /** Deleted records don't count. */
   readonly lag: number | null
   /** Client id and host; null: nobody reads it. */
   readonly member: string | null

@@ -9,6 +9,7 @@
  *
  * Text in double quotes is text, whatever it looks like. Pure.
  */
+import { parseExactJson } from './exact-json.ts'
 import { type JsonTest, parseJsonTest } from './json-test.ts'
 
 interface Fields {
@@ -60,7 +61,7 @@ function matchesJson(test: JsonTest): Filter {
   return ({ value }) => {
     if (value === null) return false
     try {
-      return test(JSON.parse(value.toString()) as unknown)
+      return test(parseExactJson(value.toString()))
     } catch {
       // Records that are no JSON have nothing at any place of it.
       return false

@@ -1,4 +1,5 @@
 /** `$.to.city = BOS`: a place in a JSON value, and what should stand there. Pure. */
+import { exactJsonText, parseExactJson } from './exact-json.ts'
 
 export type JsonTest = (value: unknown) => boolean
 
@@ -49,7 +50,7 @@ function literal(text: string): unknown {
   const quoted = /^'(.*)'$/s.exec(text)?.[1]
   if (quoted !== undefined) return quoted
   try {
-    return JSON.parse(text) as unknown
+    return parseExactJson(text)
   } catch {
     return text
   }
@@ -57,11 +58,12 @@ function literal(text: string): unknown {
 
 function comparison(operator: string, wanted: unknown): JsonTest {
   const text = textOf(wanted)
-  const isNumber = typeof wanted === 'number'
   const order = (value: unknown): number => {
-    if (isNumber) return typeof value === 'number' ? value - wanted : Number.NaN
+    if (isNumeric(wanted))
+      return isNumeric(value) ? (value < wanted ? -1 : value > wanted ? 1 : 0) : Number.NaN
     return typeof value === 'string' ? (value < text ? -1 : value > text ? 1 : 0) : Number.NaN
   }
+  const isEqual = (value: unknown): boolean => order(value) === 0 || textOf(value) === text
   switch (operator) {
     case '<':
       return (value) => order(value) < 0
@@ -74,12 +76,16 @@ function comparison(operator: string, wanted: unknown): JsonTest {
     case '~':
       return (value) => textOf(value).toLowerCase().includes(text.toLowerCase())
     case '!=':
-      return (value) => textOf(value) !== text
+      return (value) => !isEqual(value)
     default:
-      return (value) => textOf(value) === text
+      return isEqual
   }
 }
 
 function textOf(value: unknown): string {
-  return typeof value === 'string' ? value : JSON.stringify(value)
+  return typeof value === 'string' ? value : exactJsonText(value)
+}
+
+function isNumeric(value: unknown): value is number | bigint {
+  return typeof value === 'number' || typeof value === 'bigint'
 }

@@ -11,9 +11,10 @@ import { readingKey } from '../page/cluster-view.ts'
 import { brokerChanges, type Change, controllerChange, groupChanges, topicChanges } from './changes.ts'
 import { type GroupSeen, type Offsets, placeKey, type SizesSeen } from './cluster-reader.ts'
 import { ProblemDates } from './problem-dates.ts'
-import { problemsOf, silentControllers } from './problems.ts'
+import { type Facts, problemsOf, silentControllers } from './problems.ts'
 import { type Reading, readingsOf } from './readings.ts'
 import { Series } from './series.ts'
+import { Standstills } from './standstills.ts'
 import { verdictOf } from './verdict.ts'
 
 const EVENTS_MAX = 500
@@ -38,12 +39,17 @@ export class ClusterMemory {
   #minimums: ReadonlyMap<string, number> = new Map()
   #starts: Offsets = new Map()
   #ends: Offsets | null = null
+  /** The ends are from before a pause, so their growth says nothing about when records came. */
+  #areEndsOld = false
   readonly #written = new Map<string, Series>()
   readonly #lastTimes = new Map<string, number>()
   #groups: readonly GroupSeen[] | null = null
   /** The ends when the groups were asked. Later ends would show lag where a group keeps up. */
   #endsAtGroups: Offsets = new Map()
   readonly #lags = new Map<string, Series>()
+  readonly #standstills = new Standstills()
+  /** Looks at the groups that have failed in a row. */
+  #groupFailures: Facts['groupFailures'] = null
   #sizes: SizesSeen | null = null
   readonly #events: EventView[] = []
   #nextEvent = 1
@@ -64,6 +70,11 @@ export class ClusterMemory {
     const isGap = now - this.#lastLook > GAP_MS
     if (!isGap) return
     for (const series of [...this.#written.values(), ...this.#lags.values()]) series.clear()
+    this.#standstills.onPause()
+    this.#dates.clear()
+    this.#lastTimes.clear()
+    this.#areEndsOld = true
+    this.#groupFailures = null
     const text =
       this.#lastLook === 0
         ? 'The dashboard began to look'
@@ -119,8 +130,9 @@ export class ClusterMemory {
         ({ partition }) =>
           (ends.get(placeKey(name, partition)) ?? 0) > (before?.get(placeKey(name, partition)) ?? Infinity),
       )
-      if (hasGrown) this.#lastTimes.set(name, now)
+      if (hasGrown && !this.#areEndsOld) this.#lastTimes.set(name, now)
     }
+    this.#areEndsOld = false
   }
 
   /** Topics with records of which nobody knows how old the last one is. */
@@ -137,16 +149,23 @@ export class ClusterMemory {
     for (const { name } of asked) this.#lastTimes.set(name, times.get(name) ?? -1)
   }
 
-  seeGroups(now: number, groups: readonly GroupSeen[], ends: Offsets): void {
+  seeGroups(now: number, groups: readonly GroupSeen[], ends: Offsets, starts: Offsets = new Map()): void {
+    this.#groupFailures = null
+    this.#starts = new Map([...this.#starts, ...starts])
     if (this.#groups !== null) this.#happened(now, groupChanges(this.#groups, groups))
     this.#groups = groups
     this.#endsAtGroups = new Map([...(this.#ends ?? []), ...ends])
     const readings = this.readings()
+    this.#standstills.see(now, readings)
     const keys = new Set(readings.map(readingKey))
     for (const key of this.#lags.keys()) if (!keys.has(key)) this.#lags.delete(key)
     for (const reading of readings) {
       if (reading.lag !== null) seriesIn(this.#lags, readingKey(reading)).add(now, reading.lag)
     }
+  }
+
+  seeGroupsFail(reason: string): void {
+    this.#groupFailures = { count: (this.#groupFailures?.count ?? 0) + 1, reason }
   }
 
   seeSizes(sizes: SizesSeen): void {
@@ -172,6 +191,7 @@ export class ClusterMemory {
       topics: this.#topics ?? new Map(),
       minimums: this.#minimums,
       readings,
+      groupFailures: this.#groupFailures,
       faults: this.#sizes?.faults ?? new Map(),
     })
     const isComplete =
@@ -225,10 +245,11 @@ export class ClusterMemory {
     const [topics, ends] = [this.#topics, this.#endsAtGroups]
     if (topics === null) return []
     return (this.#groups ?? [])
-      .flatMap((group) => readingsOf(group, topics, ends))
+      .flatMap((group) => readingsOf(group, topics, this.#starts, ends))
       .map((reading) => ({
         ...reading,
         lagPerSecond: this.#trendOf(reading),
+        standstill: this.#standstills.of(reading, this.#starts),
       }))
   }
 

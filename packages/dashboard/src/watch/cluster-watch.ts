@@ -106,7 +106,11 @@ export class ClusterWatch {
         },
       ],
       [2000, (signal) => this.#lookAtTopics(signal)],
-      [4000, (signal) => this.#lookAtGroups(signal)],
+      [
+        4000,
+        (signal) => this.#lookAtGroups(signal),
+        (error) => memory.seeGroupsFail((error as Error).message),
+      ],
       [10_000, (signal) => this.#lookAtSizes(signal)],
     ]
   }
@@ -136,9 +140,12 @@ export class ClusterWatch {
     const read = new Set(groups.flatMap(({ offsets }) => offsets.map(({ topic }) => topic)))
     const known = this.#memory.topics ?? (await this.#reader.describeTopics(signal))
     const topics = [...known.values()].filter(({ name }) => read.has(name))
-    const ends = await this.#reader.offsets(topics, 'end', signal)
-    this.#memory.seeGroups(Date.now(), groups, ends)
-    return groups.length * 4 + ends.size / PARTITIONS_PER_ANSWER
+    const [starts, ends] = await Promise.all([
+      this.#reader.offsets(topics, 'beginning', signal),
+      this.#reader.offsets(topics, 'end', signal),
+    ])
+    this.#memory.seeGroups(Date.now(), groups, ends, starts)
+    return groups.length * 4 + (starts.size + ends.size) / PARTITIONS_PER_ANSWER
   }
 
   async #lookAtSizes(signal: AbortSignal): Promise<number> {

@@ -1,6 +1,6 @@
 /** What is wrong with the cluster, since when as far as the cluster itself can tell, and what helps. Pure. */
 import type { BrokerDescription, QuorumDescription, QuorumReplica, TopicDescription } from '@millrace/client'
-import type { ProblemView, ReadingView } from '../page/cluster-view.ts'
+import type { ProblemView, ReadingView, StandstillView } from '../page/cluster-view.ts'
 import { shellWord } from '../page/commands.ts'
 import { nameIn } from '../page/plain-text.ts'
 import { count, plural } from '../page/quantities.ts'
@@ -18,18 +18,26 @@ export interface Facts {
   /** Replicas that have to be in sync for writes, by topic, where some are not. */
   readonly minimums: ReadonlyMap<string, number>
   readonly readings: readonly ReadingView[]
+  /** Looks at the groups that have failed in a row, and why the last one did; null: the last look worked. */
+  readonly groupFailures: { readonly count: number; readonly reason: string } | null
   /** Why replicas can't be compacted. */
   readonly faults: ReadonlyMap<string, string>
 }
 
-/** `since` is null where only the dashboard's own watching can tell. */
-export type Problem = Omit<ProblemView, 'since' | 'isSinceExact'> & { readonly since: number | null }
+export interface Problem extends Omit<ProblemView, 'since' | 'isSinceExact'> {
+  /** An observed time, never an estimate. Null: since the problem was first found. */
+  readonly since: number | null
+  /** Left out: exact, unless the problem was there at the first look. */
+  readonly isSinceExact?: boolean
+}
 
 /** A controller that has not asked its leader for so long does not follow it. */
 const CONTROLLER_SILENCE_MS = 5000
 /** Fewer come and go with every batch. */
 const GROWTH_MIN_PER_SECOND = 0.2
 const LAG_MIN = 10
+/** A look may fail because a topic was deleted or a coordinator moves. */
+const GROUP_FAILURES_MIN = 3
 
 /** Worst first. */
 export function problemsOf(facts: Facts): Problem[] {
@@ -40,7 +48,14 @@ export function problemsOf(facts: Facts): Problem[] {
     ...partitionProblems(facts, away),
     ...controllerProblems(facts),
     ...faultProblems(facts.faults),
-    ...facts.readings.toSorted(byUrgency).flatMap((reading) => readingProblem(reading, facts)),
+    ...unseenGroups(facts.groupFailures),
+    ...facts.readings
+      .toSorted(byUrgency)
+      .flatMap((reading) =>
+        reading.standstill === null
+          ? fallingBehind(reading, facts)
+          : [standingStill(reading, reading.standstill)],
+      ),
   ]
   return problems.toSorted((one, other) => Number(other.level === 'bad') - Number(one.level === 'bad'))
 }
@@ -184,7 +199,41 @@ function byUrgency(one: ReadingView, other: ReadingView): number {
   return Number(one.members === 0) - Number(other.members === 0) || (other.lag ?? 0) - (one.lag ?? 0)
 }
 
-function readingProblem(reading: ReadingView, { topics, now }: Facts): Problem[] {
+function unseenGroups(failures: Facts['groupFailures']): Problem[] {
+  if (failures === null || failures.count < GROUP_FAILURES_MIN) return []
+  return [
+    {
+      ...problem('groups', 'warning', 'The cluster does not say how far its groups are'),
+      isSinceExact: false,
+      help: `The lag below may be out of date. The last attempt failed: ${failures.reason}`,
+    },
+  ]
+}
+
+function standingStill(reading: ReadingView, standstill: StandstillView): Problem {
+  const { group, topic, lag, members } = reading
+  const { partition, offset, since, isSinceExact, partitions } = standstill
+  const waiting = `${plural(lag ?? 0, 'record')} wait${lag === 1 ? 's' : ''}`
+  const what =
+    members === 0
+      ? `Nobody reads ${nameIn(topic)} for group ${nameIn(group)}, and ${waiting}`
+      : `Group ${nameIn(group)} stands still on ${nameIn(topic)}: ${waiting}`
+  const where = partitions === 1 ? `partition ${partition}` : plural(partitions, 'partition')
+  return {
+    ...problem(`standstill ${topic} ${group} ${partition} ${offset}`, 'warning', what),
+    since,
+    isSinceExact,
+    help:
+      members === 0
+        ? 'Start its consumers, or delete the group if it is no longer needed.'
+        : `Its committed offset has not moved in ${where}. A consumer may hang at a record, or fail on it again and again.`,
+    command: `millrace group describe ${shellWord(group)} --watch`,
+    topic,
+    record: { partition, offset },
+  }
+}
+
+function fallingBehind(reading: ReadingView, { topics }: Facts): Problem[] {
   const { group, topic, lag, lagPerSecond, members } = reading
   if (lag === null || lag < LAG_MIN || lagPerSecond === null || lagPerSecond < GROWTH_MIN_PER_SECOND)
     return []
@@ -198,8 +247,8 @@ function readingProblem(reading: ReadingView, { topics, now }: Facts): Problem[]
   return [
     {
       ...problem(`reading ${topic} ${group}`, 'warning', what),
-      // As long ago as it takes to fall behind by so much.
-      since: now - (lag / lagPerSecond) * 1000,
+      // A trend shows only some time after it began.
+      isSinceExact: false,
       help: isIdle ? 'Start its consumers.' : helpForSlow(working, partitions),
       command: `millrace group describe ${shellWord(group)} --watch`,
       topic,
@@ -215,7 +264,7 @@ function helpForSlow(working: number, partitions: number): string {
 }
 
 function problem(id: string, level: Problem['level'], what: string): Problem {
-  return { id, level, what, since: null, help: '', command: null, topic: null }
+  return { id, level, what, since: null, help: '', command: null, topic: null, record: null }
 }
 
 function oldest(times: readonly (number | null)[]): number | null {

@@ -3,12 +3,13 @@ import type { TopicDescription } from '@millrace/client'
 import type { ReadingView } from '../page/cluster-view.ts'
 import { type GroupSeen, type Offsets, placeKey } from './cluster-reader.ts'
 
-export type Reading = Omit<ReadingView, 'lagPerSecond'>
+export type Reading = Omit<ReadingView, 'lagPerSecond' | 'standstill'>
 
 /** One for each topic that the group has read or reads, and that exists. */
 export function readingsOf(
   { group, state, members, offsets }: GroupSeen,
   topics: ReadonlyMap<string, TopicDescription>,
+  starts: Offsets,
   ends: Offsets,
 ): Reading[] {
   const owners = ownersOf(members)
@@ -25,7 +26,8 @@ export function readingsOf(
       const member = owners.get(key) ?? null
       if (offset === null && member === null) return []
       const end = ends.get(key)
-      const lag = offset === null || end === undefined ? null : Math.max(0, end - offset)
+      const start = starts.get(key) ?? 0
+      const lag = offset === null || end === undefined ? null : Math.max(0, end - Math.max(offset, start))
       return [{ partition, offset, member, lag }]
     })
     const lags = partitions.flatMap(({ lag }) => (lag === null ? [] : [lag]))

@@ -48,6 +48,25 @@ describe('a filter', () => {
     expect(matches(filter)).toBe(isFound)
   })
 
+  it.each([
+    ['$.id = 9007199254740993', true],
+    ['$.id = 9007199254740992', false],
+    ['$.id != 9007199254740992', true],
+    ['$.id > 9007199254740992', true],
+    ['$.id <= 9007199254740992', false],
+    ['$.id > 1.5', true],
+    ['$.id ~ 0993', true],
+    ['$.text = 9007199254740993', true],
+    ['$.all ~ -18446744073709551615', true],
+    ['$.all[*] < -18446744073709551614', true],
+    ['$.all[*] = 1000000000000000000000', true],
+  ])('%s compares large integers exactly: %s', (filter, isFound) => {
+    const value = Buffer.from(
+      '{"id":9007199254740993,"text":"9007199254740993","all":[-18446744073709551615,1e21]}',
+    )
+    expect(parseFilter(filter)!({ ...record, value })).toBe(isFound)
+  })
+
   it('that is empty lets everything through without looking', () => {
     expect(parseFilter('  ')).toBeNull()
   })

@@ -39,6 +39,7 @@ const NOTHING: Facts = {
   topics: new Map(),
   minimums: new Map(),
   readings: [],
+  groupFailures: null,
   faults: new Map(),
 }
 
@@ -49,6 +50,7 @@ const reading: ReadingView = {
   members: 1,
   lag: 1200,
   lagPerSecond: 20,
+  standstill: null,
   partitions: [{ partition: 0, offset: 0, lag: 1200, member: 'a' }],
 }
 
@@ -209,7 +211,7 @@ describe('what is wrong', () => {
   it('is a group that falls behind, and not one that is behind and catches up', () => {
     const facts = { ...NOTHING, topics: topics(topic('flights', [1, [1, 2, 3]], [1, [1, 2, 3]])) }
     const [problem] = problemsOf({ ...facts, readings: [reading] })
-    expect(problem).toMatchObject({ level: 'warning', topic: 'flights', since: 940_000 })
+    expect(problem).toMatchObject({ level: 'warning', topic: 'flights', since: null, isSinceExact: false })
     expect(problem!.help).toContain('up to 1 more can share the work')
     expect(problemsOf({ ...facts, readings: [{ ...reading, lagPerSecond: -5 }] })).toEqual([])
   })
@@ -223,6 +225,7 @@ describe('what is wrong', () => {
       help: '',
       command: null,
       topic: null,
+      record: null,
       since: null,
     } as const
     const since = (now: number, lookingSince: number) => dates.date([problem], now, lookingSince)[0]

@@ -4,6 +4,7 @@ import { type Description, h } from '../element.ts'
 import type { PageContext } from '../page-context.ts'
 import { plainText } from '../plain-text.ts'
 import { count, plural, size } from '../quantities.ts'
+import { listTopics } from '../topic-order.ts'
 
 const TOPICS_MAX = 40
 /** More squares than that are a count. */
@@ -12,10 +13,7 @@ const SQUARES_MAX = 48
 export function brokers({ store, place }: PageContext): Description | null {
   const { cluster } = store
   if (cluster === null || cluster.brokers.length === 0) return null
-  const topics = [...store.topics.values()]
-    .filter(({ isInternal, name }) => (place.showsInternal || !isInternal) && name.includes(place.find))
-    .toSorted((one, other) => (one.name < other.name ? -1 : 1))
-    .slice(0, TOPICS_MAX)
+  const { shown } = listTopics(store.topics.values(), store.readings.values(), place, TOPICS_MAX)
   return h(
     'section',
     { class: 'brokers', 'aria-labelledby': 'brokers' },
@@ -30,7 +28,7 @@ export function brokers({ store, place }: PageContext): Description | null {
         h(
           'tbody',
           null,
-          topics.map((topic) => topicRow(topic, cluster.brokers)),
+          shown.map(({ topic }) => topicRow(topic, cluster.brokers)),
         ),
       ),
     ),

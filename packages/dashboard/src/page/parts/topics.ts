@@ -3,25 +3,19 @@ import type { ReadingView, TopicView } from '../cluster-view.ts'
 import { type Description, h } from '../element.ts'
 import { link, type PageContext } from '../page-context.ts'
 import { plainText } from '../plain-text.ts'
-import { ago, count, duration, perSecond, plural, shortCount, size } from '../quantities.ts'
+import { ago, count, perSecond, plural, shortCount, size } from '../quantities.ts'
+import { listTopics, STEADY_PER_SECOND } from '../topic-order.ts'
 import { sparkline } from './sparkline.ts'
 
 /** More would take long to draw each second, and nobody reads them: there is a field to find the others. */
 const TOPICS_MAX = 100
-const MANY_TOPICS = 8
-/** A change of lag that is slower is none. */
-const STEADY_PER_SECOND = 0.2
+const MANY_ROWS = 8
 
 export function topics(context: PageContext): Description {
   const { store, place, go } = context
   const all = [...store.topics.values()]
   const internal = all.filter(({ isInternal }) => isInternal).length
-  const readings = Map.groupBy(store.readings.values(), ({ topic }) => topic)
-  const found = all
-    .filter(({ name, isInternal }) => (place.showsInternal || !isInternal) && name.includes(place.find))
-    .map((topic) => ({ topic, groups: (readings.get(topic.name) ?? []).toSorted(worstFirst) }))
-    .toSorted(byTrouble)
-  const shown = found.slice(0, TOPICS_MAX)
+  const { shown, leftOut } = listTopics(all, store.readings.values(), place, TOPICS_MAX)
   return h(
     'section',
     { class: 'topics', 'aria-labelledby': 'topics' },
@@ -29,28 +23,28 @@ export function topics(context: PageContext): Description {
       'header',
       null,
       h('h2', { id: 'topics' }, 'Topics'),
-      (all.length - internal > MANY_TOPICS || place.find !== '') &&
+      (all.length - internal + store.readings.size > MANY_ROWS || place.find !== '') &&
         h('input', {
           type: 'search',
-          placeholder: 'Find a topic',
-          'aria-label': 'Find a topic',
+          placeholder: 'Find a topic or group',
+          'aria-label': 'Find a topic or group',
           value: place.find,
           oninput: (event: InputEvent) => go({ find: (event.target as HTMLInputElement).value }, false),
         }),
     ),
-    found.length === 0 &&
+    shown.length === 0 &&
       h(
         'p',
         { class: 'none' },
-        place.find === '' ? 'No topic yet.' : `No topic has “${plainText(place.find)}” in its name.`,
+        place.find === '' ? 'No topic yet.' : `No topic or group has “${plainText(place.find)}” in its name.`,
       ),
     h(
       'ul',
       null,
       shown.map((one) => topicItem(context, one.topic, one.groups)),
     ),
-    found.length > shown.length &&
-      h('p', { class: 'none' }, `${count(found.length - shown.length)} more: find them by name.`),
+    leftOut > 0 &&
+      h('p', { class: 'none' }, `${count(leftOut)} more, none of them busier: find them by name.`),
     internal > 0 &&
       link(
         context,
@@ -124,7 +118,7 @@ function groupItem(context: PageContext, reading: ReadingView): Description {
       h(
         'span',
         { class: 'lag' },
-        lag === null ? 'nothing read yet' : lag === 0 ? 'up to date' : `${shortCount(lag)} behind`,
+        lag === null ? 'nothing committed' : lag === 0 ? 'up to date' : `${shortCount(lag)} behind`,
       ),
       h('span', { class: 'direction' }, text),
       h('span', { class: 'members' }, who),
@@ -133,17 +127,18 @@ function groupItem(context: PageContext, reading: ReadingView): Description {
   )
 }
 
-type Direction = 'growing' | 'shrinking' | 'steady'
-const ARROWS = { growing: '↗', shrinking: '↘', steady: '→' } as const
+type Direction = 'growing' | 'shrinking' | 'steady' | 'standing'
+const ARROWS = { growing: '↗', shrinking: '↘', steady: '→', standing: '!' } as const
 
-function directionOf({ lag, lagPerSecond }: ReadingView): {
+function directionOf({ lag, lagPerSecond, standstill }: ReadingView): {
   readonly kind: Direction
   readonly text: string
 } {
+  if (standstill !== null) return { kind: 'standing', text: 'stands still' }
   if (lag === null || lag === 0 || lagPerSecond === null || Math.abs(lagPerSecond) < STEADY_PER_SECOND)
     return { kind: 'steady', text: '' }
   if (lagPerSecond > 0) return { kind: 'growing', text: `growing by ${perSecond(lagPerSecond)}` }
-  return { kind: 'shrinking', text: `caught up in ${duration((lag / -lagPerSecond) * 1000)}` }
+  return { kind: 'shrinking', text: `shrinking by ${perSecond(-lagPerSecond)}` }
 }
 
 function partitionTable({ partitions }: ReadingView): Description {
@@ -175,27 +170,4 @@ function partitionTable({ partitions }: ReadingView): Description {
       ),
     ),
   )
-}
-
-/** Rough, so that rows don't change places with every batch. */
-function trouble({ lag, lagPerSecond }: ReadingView): number {
-  const isGrowing = (lagPerSecond ?? 0) >= STEADY_PER_SECOND
-  return (isGrowing && (lag ?? 0) >= 10 ? 100 : 0) + Math.floor(Math.log10(1 + (lag ?? 0)) / 2)
-}
-
-function worstFirst(one: ReadingView, other: ReadingView): number {
-  return trouble(other) - trouble(one) || (one.group < other.group ? -1 : 1)
-}
-
-interface ReadTopic {
-  readonly topic: TopicView
-  readonly groups: readonly ReadingView[]
-}
-
-function byTrouble(one: ReadTopic, other: ReadTopic): number {
-  const rank = ({ topic, groups }: ReadTopic): number => {
-    if (topic.partitions.some(({ leader }) => leader < 0)) return 2
-    return groups.some((reading) => trouble(reading) >= 100) ? 1 : 0
-  }
-  return rank(other) - rank(one) || (one.topic.name < other.topic.name ? -1 : 1)
 }

@@ -2,9 +2,11 @@
 import type { ProblemView } from '../cluster-view.ts'
 import { type Description, h } from '../element.ts'
 import { copyButton, link, type PageContext } from '../page-context.ts'
-import { clockTime, duration, perSecond } from '../quantities.ts'
+import { clockTime, duration, perSecond, plural } from '../quantities.ts'
 
 const MARKS = { good: '✓', warning: '!', bad: '×', unknown: '…' } as const
+/** More would push the topics off the screen. The worst come first, and groups last. */
+const PROBLEMS_MAX = 5
 
 let announced = { subject: '', sentence: '' }
 
@@ -38,7 +40,13 @@ export function verdict(context: PageContext): Description {
       h(
         'ul',
         { class: 'problems' },
-        problems.map((problem, index) => problemItem(context, problem, index === 0)),
+        problems.slice(0, PROBLEMS_MAX).map((problem, index) => problemItem(context, problem, index === 0)),
+      ),
+    problems.length > PROBLEMS_MAX &&
+      h(
+        'p',
+        { class: 'help others' },
+        `And ${plural(problems.length - PROBLEMS_MAX, 'more problem')}: the groups below are marked.`,
       ),
   )
 }
@@ -56,7 +64,7 @@ function throughput({ store }: PageContext): Description | null {
 
 /** The first one is the sentence above already. */
 function problemItem(context: PageContext, problem: ProblemView, isFirst: boolean): Description {
-  const { what, since, isSinceExact, help, command, level, topic, id } = problem
+  const { what, since, isSinceExact, help, command, level, topic, record, id } = problem
   const { now } = context.store
   const age = `${isSinceExact ? 'Since' : 'At least since'} ${clockTime(since, now)}, for ${duration(now - since)}.`
   return h(
@@ -65,6 +73,18 @@ function problemItem(context: PageContext, problem: ProblemView, isFirst: boolea
     !isFirst &&
       h('p', { class: 'what' }, topic === null ? what : link(context, { topic, record: null }, {}, what)),
     h('p', { class: 'help' }, h('span', { class: 'since' }, age), ' ', help),
+    topic !== null && record !== null && recordLink(context, topic, record),
     command !== null && h('p', { class: 'command' }, h('code', null, command), copyButton(context, command)),
   )
+}
+
+function recordLink(
+  context: PageContext,
+  topic: string,
+  record: NonNullable<ProblemView['record']>,
+): Description {
+  const { partition, offset } = record
+  const place = { topic, record, partition, filter: '', from: { kind: 'offset', offset } } as const
+  const text = `Open the first record that waits: partition ${partition}, offset ${offset}`
+  return h('p', { class: 'waiting' }, link(context, place, {}, text))
 }

@@ -1,0 +1,66 @@
+/** Which topics and groups the page lists, and in which order. Pure. */
+import type { ReadingView, TopicView } from './cluster-view.ts'
+import type { Place } from './place.ts'
+
+/** A change of lag that is slower is none. */
+export const STEADY_PER_SECOND = 0.2
+
+export interface ListedTopic {
+  readonly topic: TopicView
+  /** Worst first. */
+  readonly groups: readonly ReadingView[]
+}
+
+/**
+ * Topics in trouble, then busy ones, then those with records, then empty ones; by name within each kind, so that rows stay in place.
+ * A search finds topics by their name or by that of a group, in upper or lower case.
+ * @param max where more are found, the least busy are left out
+ */
+export function listTopics(
+  topics: Iterable<TopicView>,
+  readings: Iterable<ReadingView>,
+  { find, showsInternal }: Pick<Place, 'find' | 'showsInternal'>,
+  max: number,
+): { readonly shown: readonly ListedTopic[]; readonly leftOut: number } {
+  const wanted = find.trim().toLowerCase()
+  const isWanted = (name: string): boolean => name.toLowerCase().includes(wanted)
+  const byTopic = Map.groupBy(readings, ({ topic }) => topic)
+  const found = [...topics].flatMap((topic) => {
+    if (topic.isInternal && !showsInternal) return []
+    const isNamed = isWanted(topic.name)
+    const groups = (byTopic.get(topic.name) ?? []).filter(({ group }) => isNamed || isWanted(group))
+    if (!isNamed && groups.length === 0) return []
+    const traffic = topic.rates.reduce((sum, rate) => sum + rate, topic.recordsPerSecond ?? 0)
+    return [{ topic, groups: groups.toSorted(worstFirst), traffic, rank: rankOf(topic, groups, traffic) }]
+  })
+  const shown = found
+    .toSorted((one, other) => other.rank - one.rank || other.traffic - one.traffic || byName(one, other))
+    .slice(0, max)
+    .toSorted((one, other) => other.rank - one.rank || byName(one, other))
+  return { shown, leftOut: found.length - shown.length }
+}
+
+function rankOf(topic: TopicView, groups: readonly ReadingView[], traffic: number): number {
+  if (topic.partitions.some(({ leader }) => leader < 0)) return 4
+  if (groups.some(isInTrouble)) return 3
+  if (traffic > 0) return 2
+  const hasRecords = topic.partitions.some(
+    ({ startOffset, endOffset }) => (endOffset ?? 0) > (startOffset ?? 0),
+  )
+  return hasRecords ? 1 : 0
+}
+
+function byName(one: ListedTopic, other: ListedTopic): number {
+  return one.topic.name < other.topic.name ? -1 : 1
+}
+
+function isInTrouble({ lag, lagPerSecond, standstill }: ReadingView): boolean {
+  return standstill !== null || ((lagPerSecond ?? 0) >= STEADY_PER_SECOND && (lag ?? 0) >= 10)
+}
+
+/** Rough, so that rows don't change places with every batch. */
+function worstFirst(one: ReadingView, other: ReadingView): number {
+  const trouble = (reading: ReadingView): number =>
+    (isInTrouble(reading) ? 100 : 0) + Math.floor(Math.log10(1 + (reading.lag ?? 0)) / 2)
+  return trouble(other) - trouble(one) || (one.group < other.group ? -1 : 1)
+}

@@ -1,0 +1,27 @@
+/** JSON in which integers beyond 2^53, such as 64-bit ids, keep their digits: they are read as `bigint`. Pure. */
+
+/** Node has both since version 21; TypeScript's types lack them. */
+interface JsonWithSource {
+  parse(text: string, revive: (key: string, value: unknown, context: { source?: string }) => unknown): unknown
+  rawJSON(text: string): unknown
+}
+const json = JSON as unknown as JsonWithSource
+
+/** @throws SyntaxError */
+export function parseExactJson(text: string): unknown {
+  // A reviver makes parsing several times slower, and 2^53 has 16 digits.
+  if (!/\d{16}/.test(text)) return JSON.parse(text) as unknown
+  return json.parse(text, (_key, value, { source = '' }) => {
+    if (typeof value !== 'number' || Number.isSafeInteger(value)) return value
+    const digits = /^(-?\d+)(?:\.0+)?$/.exec(source)?.[1]
+    return digits === undefined ? value : BigInt(digits)
+  })
+}
+
+export function exactJsonText(value: unknown): string {
+  if (typeof value === 'bigint') return String(value)
+  if (typeof value !== 'object') return JSON.stringify(value)
+  return JSON.stringify(value, (_key, part: unknown) =>
+    typeof part === 'bigint' ? json.rawJSON(String(part)) : part,
+  )
+}
