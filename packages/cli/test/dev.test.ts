@@ -277,9 +277,10 @@ describe('millrace dev', () => {
     })
     await json('topic delete held', bootstrap)
     expect(await callCli(decommission)).toMatchObject({
-      code: 1,
+      code: 0,
+      stdout: expect.stringMatching(/^broker 2 is empty, and still runs at .*Stop it/),
       stderr: expect.stringMatching(
-        /^moving 1 replica from broker 2 to others\nbroker 2 has no replicas any more\n/,
+        /^moving 1 replica from broker 2 to others\nbroker 2 has no replicas any more\n$/,
       ),
     })
     const { partitions } = await json('partition list after', bootstrap)

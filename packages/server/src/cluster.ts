@@ -7,7 +7,7 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { type Log, type Net, randomUuid } from '@millrace/base'
+import { listenersAtPlace, type Log, type Net, randomUuid } from '@millrace/base'
 import { nodeEnv, silentLog } from '@millrace/base/node'
 import { claimPort } from '@millrace/net'
 import type { ProcessRole } from './config/node-roles.ts'
@@ -90,8 +90,16 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
     'cluster.id': clusterId,
     'controller.quorum.voters': controllerIds.map((id) => `${id}@${addresses[id]}`).join(','),
   }
-  const node = (role: ProcessRole, id: number): Node =>
-    new Node({ id, role, listen: addresses[id]!, data: join(folder, `${role}-${id}`) }, log, shared)
+  const http = settings['http.listeners']
+  const taken = new Set(Object.values(addresses).map((address) => Number(address.split(':').at(-1))))
+  const node = (role: ProcessRole, id: number): Node => {
+    const place = [...brokerIds, ...controllerIds].indexOf(id)
+    const own = typeof http === 'string' ? { 'http.listeners': listenersAtPlace(http, place, taken) } : {}
+    return new Node({ id, role, listen: addresses[id]!, data: join(folder, `${role}-${id}`) }, log, {
+      ...shared,
+      ...own,
+    })
+  }
   const nodes = [
     ...controllerIds.map((id) => node('controller', id)),
     ...brokerIds.map((id) => node('broker', id)),

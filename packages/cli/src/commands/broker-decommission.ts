@@ -54,8 +54,18 @@ export default defineCommand<Options>({
       }
       if (options.force !== true) {
         const { concurrency } = options
-        await drain(admin, id, { concurrency, output, signal })
-        await refuseIfRunning(admin, id)
+        const hasMoved = await drain(admin, id, { concurrency, output, signal })
+        const address = await runningAt(admin, id)
+        if (address !== null) {
+          // Moving is all that one call can do for a running broker. A call that can do nothing at all has failed.
+          if (!hasMoved) throw stillRunning(id, address)
+          output.result(
+            { nodeId: id, decommissioned: false, drained: true },
+            () =>
+              `broker ${id} is empty, and still runs at ${address}. Stop it (SIGTERM), then call this again so that the cluster forgets it.`,
+          )
+          return
+        }
       }
       await admin.unregisterBroker(id)
       output.result({ nodeId: id, decommissioned: true }, () => `the cluster has forgotten broker ${id}`)
@@ -69,14 +79,17 @@ interface DrainOptions {
   readonly signal: AbortSignal
 }
 
-/** Until it has nothing: while replicas go, new topics may still have been given to it, and others deleted. */
-async function drain(admin: Admin, id: number, options: DrainOptions): Promise<void> {
+/**
+ * Repeats until the broker is empty: while replicas move, it may get new topics, and others may be deleted.
+ * @returns whether it had replicas
+ */
+async function drain(admin: Admin, id: number, options: DrainOptions): Promise<boolean> {
   const { output } = options
   for (let hadReplicas = false; ; hadReplicas = true) {
     const moves = await drainMoves(admin, id)
     if (moves.length === 0) {
       if (hadReplicas) output.note(`broker ${id} has no replicas any more`)
-      return
+      return hadReplicas
     }
     output.note(`moving ${plural(moves.length, 'replica')} from broker ${id} to others`)
     try {
@@ -146,12 +159,16 @@ async function requireRegistered(admin: Admin, id: number): Promise<void> {
   )
 }
 
-async function refuseIfRunning(admin: Admin, id: number): Promise<void> {
+/** @returns `host:port`; null for a broker that does not run */
+async function runningAt(admin: Admin, id: number): Promise<string | null> {
   const listed = (await admin.listBrokers()).find(({ nodeId }) => nodeId === id)
-  if (listed === undefined || listed.isFenced) return
-  throw new CliError(
+  return listed === undefined || listed.isFenced ? null : `${listed.host}:${listed.port}`
+}
+
+function stillRunning(id: number, address: string): CliError {
+  return new CliError(
     'BROKER_RUNNING',
-    `broker ${id} is running at ${listed.host}:${listed.port}`,
+    `broker ${id} is running at ${address}`,
     'It has no replicas. Stop it (SIGTERM), then call this again: a broker that runs registers again. --force forgets it nevertheless.',
   )
 }

@@ -63,6 +63,7 @@ export default defineCommand<Options>({
           '\nA second run with the same folder is the same cluster, with its data and its ports. Its nodes are brokers 1, 2, …',
           'and controllers 101, 102, …, with data in DIR/broker-1 and so on, and logs in DIR/logs. Ctrl-C stops all of them.',
           'A copy of a folder, on other ports, is a cluster of its own, with an id of its own.',
+          'With --set http.listeners=HOST:PORT, broker 1 gets that port, and the other brokers and the controllers the next ones.',
         ].join('\n'),
       )
   },

@@ -108,10 +108,16 @@ function words(state: string): string {
 function lagText(progress: GroupProgress, before: GroupProgress | null): string {
   const lag = totalLagOf(progress)
   if (lag === null) return 'nothing is committed yet'
-  const behind = lag === 0 ? 'it has read everything' : `${plural(lag, 'record')} behind`
+  const done = hasMissed(progress) ? 'what it has not read is deleted' : 'it has read everything'
+  const behind = lag === 0 ? done : `${plural(lag, 'record')} behind`
   const earlier = before === null ? null : totalLagOf(before)
   if (earlier === null || earlier === lag) return behind
   return `${behind} (${earlier < lag ? '+' : '−'}${formatCount(Math.abs(lag - earlier))})`
+}
+
+/** Whether records were deleted before the group had read them. */
+function hasMissed({ partitions }: GroupProgress): boolean {
+  return partitions.some(({ offset, endOffset, lag }) => lag !== null && endOffset! - offset! > lag)
 }
 
 function totalLagOf({ partitions }: GroupProgress): number | null {

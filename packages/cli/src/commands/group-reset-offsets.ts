@@ -1,11 +1,13 @@
 import { usageError } from '../cli-error.ts'
 import { defineCommand } from '../command.ts'
-import { addConnectionOptions, type ConnectionOptions, integer } from '../options.ts'
+import { topicChoices } from '../groups/topic-choice.ts'
+import { addConnectionOptions, type ConnectionOptions, integer, partitionList } from '../options.ts'
 import { parseStartPosition, type StartPosition } from '../records/start-position.ts'
 import { table } from '../table.ts'
 
 interface Options extends ConnectionOptions {
   readonly topic?: readonly string[]
+  readonly partition?: readonly number[]
   readonly to?: StartPosition
   readonly shiftBy?: number
   readonly execute?: true
@@ -16,12 +18,17 @@ export default defineCommand<Options>({
     'millrace group reset-offsets billing --to earliest',
     'millrace group reset-offsets billing --topic flights --to 2026-11-23T08:00Z --execute',
     'millrace group reset-offsets billing --shift-by -100 --execute',
+    'millrace group reset-offsets billing --topic orders:1 --shift-by 1 --execute',
   ],
 
   configure(command) {
     command
       .argument('<group>', 'name of the group, which must have no members')
-      .option('--topic <name...>', 'only these topics (default: all that the group has offsets of)')
+      .option(
+        '--topic <name...>',
+        'only these topics, or NAME:0,2 for some partitions (default: all that the group has offsets of)',
+      )
+      .option('--partition <list>', 'only these partitions of the topics, such as 0,2-5', partitionList)
       .option(
         '--to <position>',
         'earliest, latest, an offset, a time (2026-11-23T08:00Z), or how long ago (-15m)',
@@ -33,7 +40,8 @@ export default defineCommand<Options>({
   },
 
   async run({ args: [group = ''], options, output }) {
-    const { topic: topics = [], to, shiftBy, execute } = options
+    const { to, shiftBy, execute } = options
+    const topics = topicChoices(options.topic ?? [], options.partition)
     if ((to === undefined) === (shiftBy === undefined))
       throw usageError('say where the group is to go on', 'Give --to or --shift-by, one of them.')
     const [{ withAdmin }, { planOffsets }] = await Promise.all([

@@ -1,4 +1,5 @@
 /** How a node of a development cluster is called: the command line, and the settings that suit a laptop. Pure. */
+import { listenersAtPlace } from '@millrace/base'
 import { DEV_HOST, type DevState, type PlannedNode, votersText } from './dev-plan.ts'
 
 /** Six processes share a laptop: no threads beside the main one, small pools. Durability is a server's. */
@@ -51,6 +52,14 @@ export function nodeArguments({ node, state, data, settings }: NodePlace): strin
   const http = node.role === 'broker' ? httpListeners(node.id - 1) : {}
   const ours = { ...devSettings(state), ...http, 'logging.format': 'human' }
   const set = new Map<string, string | number>([...Object.entries(ours), ...settings])
+  const wanted = settings.get('http.listeners')
+  if (wanted !== undefined) {
+    // Brokers first, so that the dashboard is at the very port that was asked for.
+    const place = state.nodes
+      .toSorted((one, other) => one.id - other.id)
+      .findIndex(({ id }) => id === node.id)
+    set.set('http.listeners', listenersAtPlace(wanted, place, new Set(state.nodes.map(({ port }) => port))))
+  }
   return [
     node.role,
     '--stop-with-parent',

@@ -7,7 +7,7 @@ interface PartitionProgress extends TopicPartition {
   readonly offset: number | null
   /** Null: the partition doesn't exist any more, or has no leader. */
   readonly endOffset: number | null
-  /** Records that the group has not read; null where that is not known. */
+  /** Records that the group has not read and that are not deleted; null where that is not known. */
   readonly lag: number | null
   /** Null: no member reads it at the moment. */
   readonly member: Pick<GroupMemberDescription, 'memberId' | 'groupInstanceId' | 'clientId' | 'host'> | null
@@ -29,11 +29,12 @@ export async function groupProgress(admin: Admin, group: string): Promise<GroupP
   const places = new Map<string, TopicPartition>(committed.map((place) => [partitionName(place), place]))
   for (const [name, { place }] of owners) places.set(name, place)
   const offsets = new Map(committed.map((place) => [partitionName(place), place.offset]))
-  const ends = await endOffsets(admin, [...places.values()])
+  const ranges = await rangesOf(admin, [...places.values()])
   const partitions = [...places].map(([name, { topic, partition }]) => {
     const offset = offsets.get(name) ?? null
-    const endOffset = ends.get(name) ?? null
-    const lag = offset === null || endOffset === null ? null : Math.max(0, endOffset - offset)
+    const { startOffset = 0, endOffset = null } = ranges.get(name) ?? {}
+    const lag =
+      offset === null || endOffset === null ? null : Math.max(0, endOffset - Math.max(offset, startOffset))
     return { topic, partition, offset, endOffset, lag, member: memberOf(owners.get(name)?.member) }
   })
   partitions.sort((one, other) =>
@@ -49,10 +50,21 @@ function memberOf(member: GroupMemberDescription | undefined): PartitionProgress
 }
 
 /** By `partitionName`; what is missing does not exist, or can't be asked for. */
-async function endOffsets(admin: Admin, places: readonly TopicPartition[]): Promise<Map<string, number>> {
+async function rangesOf(
+  admin: Admin,
+  places: readonly TopicPartition[],
+): Promise<Map<string, { readonly startOffset: number; readonly endOffset: number }>> {
   const topics = await admin.listTopics()
   const counts = new Map(topics.map(({ name, partitions }) => [name, partitions]))
   const existing = places.filter(({ topic, partition }) => partition < (counts.get(topic) ?? 0))
-  const found = await admin.listOffsets(existing.map((place) => ({ ...place, at: 'end' as const })))
-  return new Map(found.map(({ offset }, index) => [partitionName(existing[index]!), offset]))
+  const [starts, ends] = await Promise.all([
+    admin.listOffsets(existing.map((place) => ({ ...place, at: 'beginning' as const }))),
+    admin.listOffsets(existing.map((place) => ({ ...place, at: 'end' as const }))),
+  ])
+  return new Map(
+    existing.map((place, index) => [
+      partitionName(place),
+      { startOffset: starts[index]!.offset, endOffset: ends[index]!.offset },
+    ]),
+  )
 }

@@ -2,7 +2,9 @@
 import type { Admin, TopicPartition } from '@millrace/client'
 import { partitionName } from '@millrace/client'
 import { usageError } from '../cli-error.ts'
+import { placesIn } from '../partitions/selection.ts'
 import type { StartPosition } from '../records/start-position.ts'
+import type { TopicChoice } from './topic-choice.ts'
 
 export interface OffsetChange extends TopicPartition {
   /** Null: the group has none. */
@@ -12,7 +14,7 @@ export interface OffsetChange extends TopicPartition {
 
 export interface PlanOptions {
   /** Empty: all topics of which the group has an offset. */
-  readonly topics: readonly string[]
+  readonly topics: readonly TopicChoice[]
   readonly to?: StartPosition | undefined
   readonly shiftBy?: number | undefined
 }
@@ -25,11 +27,11 @@ export async function planOffsets(
 ): Promise<OffsetChange[]> {
   const committed = await admin.listGroupOffsets(group)
   const now = new Map(committed.map((place) => [partitionName(place), place.offset]))
-  const names = topics.length > 0 ? topics : [...new Set(committed.map(({ topic }) => topic))]
-  const described = names.length === 0 ? [] : await admin.describeTopics(names)
-  const places = described.flatMap(({ name: topic, partitions }) =>
-    partitions.map(({ partition }) => ({ topic, partition })),
-  )
+  const all = [...new Set(committed.map(({ topic }) => topic))].map((topic) => ({
+    topic,
+    partition: undefined,
+  }))
+  const places = await placesOf(admin, topics.length > 0 ? topics : all)
   if (places.length === 0)
     throw usageError(
       `group ${group} has committed nothing`,
@@ -47,6 +49,16 @@ export async function planOffsets(
     const wanted = targets === null ? from! + shiftBy! : targets[index]!
     return { ...place, from, to: Math.min(Math.max(wanted, starts[index]!), ends[index]!) }
   })
+}
+
+/** Each partition once, however often it is named. @throws CliError for one that does not exist */
+async function placesOf(admin: Admin, choices: readonly TopicChoice[]): Promise<TopicPartition[]> {
+  const byTopic = Map.groupBy(choices, ({ topic }) => topic)
+  const described = byTopic.size === 0 ? [] : await admin.describeTopics([...byTopic.keys()])
+  const places = described.flatMap((topic) =>
+    byTopic.get(topic.name)!.flatMap(({ partition }) => placesIn(topic, partition)),
+  )
+  return [...new Map(places.map((place) => [partitionName(place), place])).values()]
 }
 
 async function targetsOf(

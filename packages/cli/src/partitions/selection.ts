@@ -1,6 +1,6 @@
 /** Which partitions a command is about: `--topic T --partition 0,2-5`, or `--all`. */
 import { type Command, Option } from 'commander'
-import type { Admin } from '@millrace/client'
+import type { Admin, TopicDescription } from '@millrace/client'
 import { CliError, usageError } from '../cli-error.ts'
 import { partitionList } from '../options.ts'
 import { plural } from '../units.ts'
@@ -42,7 +42,15 @@ export async function selectedPartitions(admin: Admin, selection: SelectionOptio
   const { topic, partition } = selection
   if (topic === undefined) return null
   const [description] = await admin.describeTopics([topic])
-  const count = description!.partitions.length
+  return placesIn(description!, partition)
+}
+
+/** @param partition undefined: all @throws CliError for a partition that the topic does not have */
+export function placesIn(
+  { name: topic, partitions }: TopicDescription,
+  partition: readonly number[] | undefined,
+): Place[] {
+  const count = partitions.length
   const missing = partition?.find((index) => index >= count)
   if (missing !== undefined) {
     throw new CliError(
@@ -51,6 +59,6 @@ export async function selectedPartitions(admin: Admin, selection: SelectionOptio
       `It has ${plural(count, 'partition')}, numbered from 0.`,
     )
   }
-  const indexes = partition ?? description!.partitions.map((each) => each.partition)
+  const indexes = partition ?? partitions.map((each) => each.partition)
   return indexes.map((index) => ({ topic, partition: index }))
 }

@@ -143,7 +143,9 @@ test('millrace broker decommission goes on when a topic is deleted that it moves
   const decommissioned = callCli(['broker', 'decommission', String(from)])
   await vi.waitFor(() => expect(process.stderr.write).toHaveBeenCalled(), 60_000)
   await admin.deleteTopics(['deleted'])
-  const { stderr } = await decommissioned
+  const { code, stdout, stderr } = await decommissioned
   expect(stderr).toContain(`broker ${from} has no replicas any more\n`)
-  expect(stderr).toContain(`error: broker ${from} is running`)
+  expect(stderr).not.toContain('error')
+  expect(stdout).toContain(`broker ${from} is empty, and still runs`)
+  expect(code).toBe(0)
 })

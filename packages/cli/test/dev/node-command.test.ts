@@ -33,3 +33,17 @@ test.each([
     expect([...firstSettings(state)]).toEqual(first)
   },
 )
+
+test.each([
+  ['127.0.0.1:8200', ['127.0.0.1:8202', '127.0.0.1:8200', '127.0.0.1:8201']],
+  ['[::1]:19999', ['[::1]:20003', '[::1]:19999', '[::1]:20002']],
+  ['a:1,b:5', ['a:3,b:7', 'a:1,b:5', 'a:2,b:6']],
+  ['127.0.0.1:0', ['127.0.0.1:0', '127.0.0.1:0', '127.0.0.1:0']],
+  ['h:10-20', ['h:10-20', 'h:10-20', 'h:10-20']],
+  ['', ['', '', '']],
+])('with http.listeners=%s no two nodes want the same port', (wanted, given) => {
+  const state = planCluster(null, { controllers: 1, brokers: 2, basePort: 20_000 }, 'z_C17miJQMSscyP1Bnp2kQ')
+  const settings = new Map([['http.listeners', wanted]])
+  const lines = state.nodes.map((node) => nodeArguments({ node, state, data: '/data', settings }).join(' '))
+  expect(lines.map((line) => /http\.listeners=(\S*)/.exec(line)?.[1])).toEqual(given)
+})

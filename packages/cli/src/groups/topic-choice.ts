@@ -1,0 +1,34 @@
+/** The partitions that `group reset-offsets` is about: `--topic orders --partition 1,2`, or Kafka's `--topic orders:1,2`. */
+import { InvalidArgumentError } from 'commander'
+import { usageError } from '../cli-error.ts'
+import { partitionList } from '../options.ts'
+
+export interface TopicChoice {
+  readonly topic: string
+  /** Undefined: all. */
+  readonly partition: readonly number[] | undefined
+}
+
+/** @param partitions for the topics that name none themselves @throws CliError */
+export function topicChoices(
+  topics: readonly string[],
+  partitions: readonly number[] | undefined,
+): TopicChoice[] {
+  if (partitions !== undefined && topics.every((text) => text.includes(':')))
+    throw usageError(
+      '--partition without a topic that it is for',
+      'Give --topic NAME --partition 1, or --topic NAME:1.',
+    )
+  return topics.map((text) => {
+    // No topic has a colon in its name.
+    const colon = text.indexOf(':')
+    if (colon < 0) return { topic: text, partition: partitions }
+    try {
+      return { topic: text.slice(0, colon), partition: partitionList(text.slice(colon + 1)) }
+    } catch (error) {
+      if (error instanceof InvalidArgumentError)
+        throw usageError(`--topic ${text} is not understood`, error.message)
+      throw error
+    }
+  })
+}
