@@ -12,8 +12,8 @@
  * Modules that other threads start with (`*.job.js`, `*.worker.js`) are entries in the bundle's top folder, where all
  * chunks are: see `moduleBeside` of base. So is the folder `page`, with what browsers get.
  */
-import { cpSync, globSync, writeFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { cpSync, globSync, realpathSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { bundle, nodeCheck, replaceModules } from './bundling/code.ts'
 import { bundlePage } from './bundling/page.ts'
 import { exportsOf, librariesOf, threadEntriesOf, withoutBundled } from './bundling/packages.ts'
@@ -23,7 +23,8 @@ const CLIENTS = ['client', 'producer-client', 'consumer-client']
 const [packages, only] = process.argv.slice(2)
 if (packages === undefined) throw new Error('usage: node scripts/bundle.ts FOLDER [--program]')
 
-const folderOf = (name: string): string => resolve(packages, name)
+/** Without symbolic links: the bundler resolves them in imports, and would take two paths of one file for two modules. */
+const folderOf = (name: string): string => realpathSync(join(packages, name))
 /** What nodes and their clients run. The others are for tests, and start once. */
 const libraries = librariesOf(folderOf('cli'))
 const ours = new Map(

@@ -32,6 +32,8 @@ export async function bundle({ input, ours, output }: Bundle): Promise<Map<strin
     format: 'esm',
     chunkFileNames: '[name]-[hash].js',
     comments: { legal: true, annotation: true, jsdoc: false },
+    // A class that is renamed to avoid a clash would print as `SerdeError$1`.
+    keepNames: true,
     ...output,
   })
   await build.close()
@@ -101,6 +103,8 @@ function errorsOnce(ours: ReadonlyMap<string, string>): Plugin {
     name: 'errors-once',
     resolveId: (id) => (id === original ? id : null),
     load(id) {
+      if (id !== errors && id.endsWith('/client/dist/errors.js'))
+        throw new Error(`${id} is not ${errors}, so the error classes would not be shared`)
       if (id !== errors && id !== original) return null
       const code = readFileSync(errors, 'utf8')
       if (id === original) return code

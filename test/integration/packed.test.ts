@@ -1,7 +1,7 @@
 /** What npm would publish, used as an application uses it: one command in an empty folder. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, rmSync, statSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -18,7 +18,9 @@ let tarballs: Map<string, string>
 
 beforeAll(() => {
   work = mkdtempSync(join(tmpdir(), 'millrace-packed-'))
-  tarballs = pack(join(work, 'tarballs'))
+  // Through a symbolic link, which must make no difference.
+  symlinkSync(root, join(work, 'checkout'))
+  tarballs = pack(join(work, 'tarballs'), join(work, 'checkout'))
 }, 120_000)
 
 afterAll(() => rmSync(work, { recursive: true, force: true }))
@@ -139,6 +141,28 @@ it(
       ])
       expect(bytesBelow(dist) / 1e6).toBeLessThanOrEqual(2)
     }
+  },
+)
+
+it(
+  'the packages share their error classes, and classes have their own names',
+  { timeout: 120_000 },
+  async () => {
+    const packages = [...CLIENTS, 'millrace']
+    const folder = await installed('errors', packages, '--omit=optional')
+    const program = `
+    import { createRequire } from 'node:module'
+    import { inspect } from 'node:util'
+    const names = ${JSON.stringify(packages)}
+    const all = [...(await Promise.all(names.map((name) => import(name)))), ...names.map(createRequire(process.cwd() + '/'))]
+    const misnamed = all.flatMap(Object.entries).filter(([name, value]) => /^class\\b/.test(typeof value === 'function' ? value : '') && value.name !== name)
+    console.log(JSON.stringify({
+      classes: new Set(all.map(({ ConfigError }) => ConfigError)).size,
+      misnamed: misnamed.map(([, { name }]) => name),
+      printed: inspect(new all[0].ConfigError('wrong')).split('\\n')[0],
+    }))`
+    const { stdout } = await run(process.execPath, ['--input-type=module', '-e', program], { cwd: folder })
+    expect(JSON.parse(stdout)).toEqual({ classes: 1, misnamed: [], printed: 'ConfigError: wrong' })
   },
 )
 

@@ -21,8 +21,8 @@ export type Manager = keyof typeof MANAGERS
 export const managers = Object.keys(MANAGERS) as Manager[]
 
 /** @returns path of each tarball by the name of its package */
-export function pack(folder: string): Map<string, string> {
-  execFileSync(join(root, 'scripts/pack'), [folder], { stdio: 'ignore' })
+export function pack(folder: string, checkout = root): Map<string, string> {
+  execFileSync(join(checkout, 'scripts/pack'), [folder], { stdio: 'ignore' })
   return new Map(readdirSync(folder).map((file) => [packageOf(file), join(folder, file)]))
 }
 
