@@ -5,10 +5,10 @@ import type { GroupResponse } from './message.ts'
 
 export type CoordinatorEffect =
   /**
-   * Append these as one batch, at once, and tell `appended` or `append-failed` before any other event. Always the last effect
+   * Append these at once, in one batch if `isAtomic`, and tell `appended` or `append-failed` before any other event. Always the last effect
    * of its step.
    */
-  | { readonly kind: 'append'; readonly records: readonly CoordinatorRecord[] }
+  | { readonly kind: 'append'; readonly records: readonly CoordinatorRecord[]; readonly isAtomic?: boolean }
   /**
    * Answer the request when everything below `committedOffset` is committed; 0: at once. If that fails or takes too long,
    * `refusal(request, coordinatorError(…))` is the answer, and the core needn't know: the records stay.

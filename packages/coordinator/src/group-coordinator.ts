@@ -18,7 +18,7 @@ import type { CoordinatorEvent, Now } from './event.ts'
 import { GroupStore } from './group-store.ts'
 import { handleRequest, refuseWhileLoading } from './handle-request.ts'
 import type { TopicsView } from './message.ts'
-import { deleteOffsetsOfDeletedTopics } from './offsets/deleted-topics.ts'
+import { DeletedTopics } from './offsets/deleted-topics.ts'
 import { OffsetExpiry } from './offsets/offset-expiry.ts'
 import { refusal } from './refusal.ts'
 import type { StoredGroup } from './stored-group.ts'
@@ -27,6 +27,8 @@ import { AT_ONCE, Turn, type Write } from './turn.ts'
 export interface GroupCoordinatorOptions {
   readonly config: GroupCoordinatorConfig
   readonly topics: TopicsView
+  /** The used part of the memory that the shard's coordinators share; 1: all of it. Left out: there is no such limit. */
+  readonly shardFill?: () => number
 }
 
 /** A timer that comes later than this says more of the process than of the groups. */
@@ -47,6 +49,8 @@ function notCoordinator({ requestId, request }: EventOf<'request'>): Coordinator
 
 export class GroupCoordinator {
   readonly store = new GroupStore()
+  readonly #deletedTopics = new DeletedTopics(this.store)
+  readonly #shardFill: () => number
   #config: GroupCoordinatorConfig
   #topics: TopicsView
   /** Null while the log is loaded. */
@@ -58,9 +62,15 @@ export class GroupCoordinator {
   /** No deadline is looked at before; null: nothing is postponed. */
   #postponedToMonoMs: number | null = null
 
-  constructor({ config, topics }: GroupCoordinatorOptions) {
+  constructor({ config, topics, shardFill = () => 0 }: GroupCoordinatorOptions) {
+    this.#shardFill = shardFill
     this.#config = config
     this.#topics = topics
+  }
+
+  /** Estimated memory of groups, members and offsets. */
+  get bytes(): number {
+    return this.store.bytes + (this.live?.bytes ?? 0)
   }
 
   /** Members and sessions; null until the log is loaded. */
@@ -99,7 +109,7 @@ export class GroupCoordinator {
       case 'timer':
         return this.#timer(turn)
       case 'metadata':
-        if (live !== null) deleteOffsetsOfDeletedTopics(this.store, this.#topics, event.topics, turn)
+        if (live !== null) this.#deletedTopics.onTopicsChanged(this.#topics, event.topics, turn)
         this.#topics = event.topics
         return
       case 'config':
@@ -120,7 +130,7 @@ export class GroupCoordinator {
     for (const { offset, record } of records) this.store.replay(offset, record)
     if (!isLast) return
     const { monoMs } = turn.now
-    const live = new LiveGroups(this.#config, this.store, monoMs)
+    const live = new LiveGroups(this.#config, this.store, monoMs, this.#shardFill)
     for (const group of this.store.groups()) live.load(group, monoMs)
     this.#active = { live, expiry: new OffsetExpiry(live, monoMs) }
   }
@@ -134,6 +144,7 @@ export class GroupCoordinator {
     this.#postponedToMonoMs = isPostponed ? turn.now.monoMs + LATE_MS : null
     if (isPostponed) return
     expireMembers(this.#active.live, turn)
+    this.#deletedTopics.run(turn)
     this.#active.expiry.run(turn, this.#topics)
   }
 
@@ -176,7 +187,8 @@ export class GroupCoordinator {
     }
     if (writes.length > 0) {
       this.#writes = writes
-      effects.push({ kind: 'append', records: writes.flatMap(({ records }) => records) })
+      const isAtomic = writes.some((write) => write.isAtomic === true)
+      effects.push({ kind: 'append', records: writes.flatMap(({ records }) => records), isAtomic })
     }
     return effects
   }
@@ -184,7 +196,11 @@ export class GroupCoordinator {
   #nextTimerMonoMs(): number | null {
     if (this.#active === null) return null
     const { live, expiry } = this.#active
-    const next = Math.min(live.deadlines.earliestMonoMs ?? Infinity, expiry.nextMonoMs ?? Infinity)
+    const next = Math.min(
+      live.deadlines.earliestMonoMs ?? Infinity,
+      expiry.nextMonoMs ?? Infinity,
+      this.#deletedTopics.nextMonoMs,
+    )
     return next === Infinity ? null : Math.max(next, this.#postponedToMonoMs ?? next)
   }
 }

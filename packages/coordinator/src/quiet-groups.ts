@@ -22,6 +22,11 @@ export class QuietGroups {
     this.#disturbed.set(groupId, nowMonoMs)
   }
 
+  /** The group was deleted. */
+  remove(groupId: string): void {
+    this.#disturbed.delete(groupId)
+  }
+
   isQuiet(groupId: string, nowMonoMs: number, retentionMs: number): boolean {
     return isLongAgo(this.#disturbed.get(groupId) ?? this.#sinceMonoMs, nowMonoMs, retentionMs)
   }

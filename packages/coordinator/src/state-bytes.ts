@@ -4,6 +4,8 @@ import type { CommittedOffset, GroupMetadataValue } from './stored-group.ts'
 
 /** An object, its place in a map, and a few numbers. */
 const ENTRY_BYTES = 120
+/** A committed offset with its timestamps, and the topic id that each has a copy of after loading. */
+const OFFSET_BYTES = 200
 
 function textBytes(text: string | null): number {
   return text === null ? 0 : 2 * text.length
@@ -18,18 +20,33 @@ export function topicBytes(topic: string): number {
 }
 
 export function offsetBytes({ metadata }: CommittedOffset): number {
-  return ENTRY_BYTES + textBytes(metadata)
+  return OFFSET_BYTES + textBytes(metadata)
+}
+
+export function pendingBytes(memberId: string): number {
+  return 3 * ENTRY_BYTES + textBytes(memberId)
 }
 
 /** A member with what it says of itself; its assignment is the log's. */
-export function memberBytes({ memberId, clientId, clientHost, protocols }: ClassicMember): number {
+export function memberBytes({
+  memberId,
+  groupInstanceId,
+  clientId,
+  clientHost,
+  protocols,
+}: ClassicMember): number {
+  const names = textBytes(memberId) + textBytes(groupInstanceId) + textBytes(clientId) + textBytes(clientHost)
+  return 4 * ENTRY_BYTES + names + protocolBytes(protocols)
+}
+
+export function protocolBytes(protocols: ClassicMember['protocols']): number {
   return protocols.reduce(
-    (sum, { name, metadata }) => sum + ENTRY_BYTES + textBytes(name) + metadata.length,
-    3 * ENTRY_BYTES + textBytes(memberId) + textBytes(clientId) + textBytes(clientHost),
+    (sum, { name, metadata }) => sum + 2 * ENTRY_BYTES + textBytes(name) + metadata.length,
+    0,
   )
 }
 
-export function metadataBytes({ members }: GroupMetadataValue): number {
+export function metadataBytes({ members, protocolType, protocol }: GroupMetadataValue): number {
   return members.reduce(
     (sum, member) =>
       sum +
@@ -40,6 +57,6 @@ export function metadataBytes({ members }: GroupMetadataValue): number {
       textBytes(member.clientHost) +
       member.subscription.length +
       member.assignment.length,
-    ENTRY_BYTES,
+    ENTRY_BYTES + textBytes(protocolType) + textBytes(protocol),
   )
 }

@@ -13,6 +13,8 @@ export const AT_ONCE = 0 as Offset
 
 export interface Write {
   readonly records: readonly CoordinatorRecord[]
+  /** The records must be in one batch. Otherwise they may be split, and a crash may leave only the first of them. */
+  readonly isAtomic?: boolean
   /** The records are in the log and replayed. @param endOffset answers that tell of them wait until this is committed */
   readonly onAppended: (turn: Turn, endOffset: Offset) => void
   /** Nothing was written. */

@@ -115,13 +115,17 @@ export class GroupDriver {
   /** The next appends fail with this. */
   appendError: AppendError | null = null
   hasAskedForReload = false
+  /** The used part of the shard's budget. */
+  shardFill = 0
+  /** Records in the longest append. */
+  longestAppend = 0
   readonly #sent = new Map<number, Sent<GroupApiName>>()
   #nextRequestId = 1
 
   constructor(config: Partial<GroupCoordinatorConfig> = {}, topics = topicsNamed(['t', 'u'])) {
     this.config = { ...CONFIG, ...config }
     this.topics = topics
-    this.core = new GroupCoordinator({ config: this.config, topics })
+    this.core = new GroupCoordinator({ config: this.config, topics, shardFill: () => this.shardFill })
     this.load()
   }
 
@@ -154,6 +158,7 @@ export class GroupDriver {
 
   #append(records: readonly LoadedRecord['record'][]): void {
     assert(records.length > 0, 'an append without records')
+    this.longestAppend = Math.max(this.longestAppend, records.length)
     if (this.appendError?.isWritten !== true && this.appendError !== null)
       return this.#failAppend(this.appendError)
     for (const record of records)

@@ -279,6 +279,11 @@ export class Partition implements ReplicaEvents {
     return null
   }
 
+  /** The largest batch that `appendOwn` takes (`max.message.bytes`). */
+  get maxBatchBytes(): number {
+    return this.#settings.batchLimits.maxBatchBytes
+  }
+
   /** Tells the waiter when everything that is in the log now is committed, or that it may never be. */
   whenCommitted(waiter: CommitWaiter): void {
     this.writeStaged()

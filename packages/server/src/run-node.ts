@@ -29,7 +29,8 @@ export async function runNode(
   { onHttp }: Pick<ProcessOptions, 'onHttp'> = {},
 ): Promise<void> {
   const loaded = await loadConfig(sources)
-  prepareShardWorkers(nodeConfig(loaded).broker?.shards ?? 0)
+  const { broker } = nodeConfig(loaded)
+  prepareShardWorkers(broker?.shards ?? 0, broker?.shardHeapBytes)
   const { 'logging.level': level, 'logging.format': format } = loaded.values
   const log = createLog({ level, format })
   const stop = stopSignal(log)

@@ -11,14 +11,32 @@ export class UnreadableRecordError extends Error {
   override readonly name = 'UnreadableRecordError'
 }
 
-/** All of them in one batch, so that a crash leaves none of them or all. The log refuses a batch that is too large. */
-export function recordBatchOf(records: readonly CoordinatorRecord[], nowWallMs: number): Buffer {
-  const builder = new RecordBatchBuilder({ maxBytes: Infinity })
+/**
+ * Encodes records into as few batches as possible. It stops at the first record that doesn't fit, because each record repeats the
+ * group id: a small request can name gigabytes of them.
+ *
+ * @param isAtomic all must be in one batch, so that a crash leaves none of them or all
+ * @returns null if they don't fit
+ */
+export function recordBatchesOf(
+  records: readonly CoordinatorRecord[],
+  nowWallMs: number,
+  { maxBatchBytes, isAtomic }: { readonly maxBatchBytes: number; readonly isAtomic: boolean },
+): Buffer[] | null {
+  const batches: Buffer[] = []
+  let builder = new RecordBatchBuilder({ maxBytes: maxBatchBytes })
   for (const record of records) {
     const { key, value } = encodeCoordinatorRecord(record)
-    builder.tryAppend(nowWallMs, key, value)
+    if (!builder.tryAppend(nowWallMs, key, value)) {
+      if (isAtomic) return null
+      batches.push(builder.build())
+      builder = new RecordBatchBuilder({ maxBytes: maxBatchBytes })
+      builder.tryAppend(nowWallMs, key, value)
+    }
+    // A builder takes its first record whatever its size.
+    if (builder.sizeInBytes > maxBatchBytes) return null
   }
-  return builder.build()
+  return [...batches, builder.build()]
 }
 
 /**

@@ -14,6 +14,7 @@ import type { LeadershipObserver } from '@millrace/partition'
 import { ErrorCode, LateAnswer } from '@millrace/protocol'
 import { GROUPS_TOPIC } from './group-partition.ts'
 import { type CoordinatorSurroundings, PartitionCoordinator } from './partition-coordinator.ts'
+import { StateBudget } from './state-budget.ts'
 
 /** A request for the groups of one partition. Cloneable. */
 export interface GroupShare {
@@ -24,19 +25,22 @@ export interface GroupShare {
 }
 
 export class GroupCoordinators {
+  readonly budget: StateBudget
   readonly #surroundings: CoordinatorSurroundings
   readonly #byPartition = new Map<number, PartitionCoordinator>()
   /** Those that a connection has asked, until it closes. */
   readonly #askedBy = new Map<number, Set<PartitionCoordinator>>()
 
-  constructor(surroundings: CoordinatorSurroundings) {
+  constructor(surroundings: CoordinatorSurroundings & { readonly heapBytes: number }) {
+    const { heapBytes, clock, journal: log } = surroundings
+    this.budget = new StateBudget({ heapBytes, clock, log, replicas: () => this.#byPartition.values() })
     this.#surroundings = surroundings
   }
 
   /** For a replica that is opened; null where it has nothing to do with groups. */
   observerOf(topic: string, partition: number): LeadershipObserver | null {
     if (topic !== GROUPS_TOPIC) return null
-    const coordinator = new PartitionCoordinator(this.#surroundings)
+    const coordinator = new PartitionCoordinator(this.#surroundings, () => this.budget.fill())
     this.#byPartition.set(partition, coordinator)
     return coordinator
   }

@@ -6,7 +6,13 @@
  * Invariant: coordinators on every shard hear that a connection has closed, after its last request.
  */
 import { type Entropy, ownedCopy } from '@millrace/base'
-import type { GroupApiName, GroupRequest, GroupResponse, Requester } from '@millrace/coordinator'
+import {
+  type GroupApiName,
+  type GroupRequest,
+  type GroupResponse,
+  type Requester,
+  withShortFilters,
+} from '@millrace/coordinator'
 import type { MetadataImage } from '@millrace/metadata'
 import type { Connection, RequestContext } from '@millrace/net'
 import { type Handler, LateAnswer, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
@@ -92,14 +98,16 @@ export class GroupRouter {
           ),
           merge: (answers) => ({ results: answers.flatMap(({ results }) => results) }),
         }),
-      ListGroups: async (body, context) =>
-        this.#askEach('ListGroups', context, {
+      ListGroups: async (request, context) => {
+        const body = withShortFilters(request)
+        return this.#askEach('ListGroups', context, {
           shares: new Map((await this.#partitionsHere()).map((partition) => [partition, body])),
           merge: (answers) => ({
             errorCode: answers.find(({ errorCode }) => errorCode !== 0)?.errorCode ?? 0,
             groups: answers.flatMap(({ groups }) => groups),
           }),
-        }),
+        })
+      },
     }
   }
 

@@ -7,7 +7,7 @@
  * Invariants: one event at a time; an answer leaves when what it tells of is committed, or says that it may be lost; each
  * request is answered once, also when the leadership ends.
  */
-import { BufferPool, type Clock, type Log as Journal, type Offset } from '@millrace/base'
+import { AssertionError, BufferPool, type Clock, type Log as Journal, type Offset } from '@millrace/base'
 import {
   type CoordinatorEffect,
   coordinatorError,
@@ -20,12 +20,14 @@ import {
   type TopicsView,
 } from '@millrace/coordinator'
 import type { CommitWaiter, Deadline, Deadlines, LeadershipObserver, Partition } from '@millrace/partition'
-import { ErrorCode, LateAnswer } from '@millrace/protocol'
+import { type CoordinatorRecord, EncodeError, ErrorCode, LateAnswer } from '@millrace/protocol'
 import { CoordinatorLoad } from './coordinator-load.ts'
-import { recordBatchOf } from './coordinator-records.ts'
+import { recordBatchesOf } from './coordinator-records.ts'
 
 /** The decisions, as in `@millrace/coordinator`. */
 export interface GroupCore {
+  /** Estimated memory of its groups, members and offsets. */
+  readonly bytes?: number
   /** As the log has them; none before it is loaded. */
   groups?(): Iterable<StoredGroup>
   step(
@@ -42,7 +44,7 @@ export interface CoordinatorSurroundings {
   readonly pool: BufferPool
   /** `offsets.commit.timeout.ms`: how long an answer waits for the other replicas. */
   readonly commitTimeoutMs: number
-  newCore(topics: TopicsView): GroupCore
+  newCore(topics: TopicsView, shardFill: () => number): GroupCore
   topics(): TopicsView
 }
 
@@ -54,6 +56,9 @@ interface WaitingRequest {
 
 /** A log that can't be read may be readable again: its disk was out of order, or the damage has been compacted away. */
 const RELOAD_PAUSE_MS = 10_000
+/** Pause before a core that has thrown is replaced. */
+const RECOVERY_PAUSE_MS = 100
+const WARNING_PAUSE_MS = 60_000
 
 export class PartitionCoordinator implements LeadershipObserver {
   readonly #surroundings: CoordinatorSurroundings
@@ -68,13 +73,21 @@ export class PartitionCoordinator implements LeadershipObserver {
   #batchWaiters: CommitWaiter[] | null = null
   #isAppending = false
   #isToResign = false
+  #warnedAtMonoMs = -Infinity
+  readonly #shardFill: () => number
 
-  constructor(surroundings: CoordinatorSurroundings) {
+  /** @param shardFill the used part of the budget that all coordinators of the shard share */
+  constructor(surroundings: CoordinatorSurroundings, shardFill = (): number => 0) {
+    this.#shardFill = shardFill
     this.#surroundings = surroundings
   }
 
   get isActive(): boolean {
     return this.#core !== null
+  }
+
+  get stateBytes(): number {
+    return this.#core?.bytes ?? 0
   }
 
   /** Those that are coordinated here now. */
@@ -128,7 +141,7 @@ export class PartitionCoordinator implements LeadershipObserver {
   #begin(): void {
     const { newCore, topics, deadlines, clock, pool, journal } = this.#surroundings
     const partition = this.#partition!
-    const core = newCore(topics())
+    const core = newCore(topics(), this.#shardFill)
     this.#core = core
     this.#load = new CoordinatorLoad({
       partition,
@@ -153,7 +166,6 @@ export class PartitionCoordinator implements LeadershipObserver {
   #resign(): void {
     this.#isToResign = false
     this.#partition = null
-    if (this.#core === null) return
     this.#step({ kind: 'resign' })
     this.#end()
   }
@@ -174,17 +186,36 @@ export class PartitionCoordinator implements LeadershipObserver {
     if (core === null) return
     const { clock } = this.#surroundings
     const now = { monoMs: clock.monoMs(), wallMs: clock.wallMs() }
-    for (const effect of core.step(now, event)) {
-      this.#carryOut(effect)
-      // The next core must not get what the last one still wanted.
-      if (this.#core !== core) return
+    try {
+      for (const effect of core.step(now, event)) {
+        this.#carryOut(effect)
+        // The next core must not get what the last one still wanted.
+        if (this.#core !== core) return
+      }
+    } catch (error) {
+      if (this.#core === core) this.#recover(error, event)
+      if (error instanceof AssertionError || this.#core !== null) throw error
     }
+  }
+
+  /** A step that threw may have changed half of the state. Clients are told to ask again, and the log is loaded anew. */
+  #recover(error: unknown, { kind }: CoordinatorEvent): void {
+    const { clock, journal } = this.#surroundings
+    journal.error(
+      { partition: this.#partition?.index, event: kind, error },
+      'a group coordinator failed and is loaded again',
+    )
+    this.#end()
+    if (this.#partition === null) return
+    this.#setTimer(clock.monoMs() + (kind === 'loaded' ? RELOAD_PAUSE_MS : RECOVERY_PAUSE_MS), () =>
+      this.#reload(),
+    )
   }
 
   #carryOut(effect: CoordinatorEffect): void {
     switch (effect.kind) {
       case 'append':
-        return this.#append(effect.records)
+        return this.#append(effect.records, effect.isAtomic === true)
       case 'respond':
         return this.#respond(effect.requestId, effect.response, effect.committedOffset)
       case 'timer':
@@ -195,19 +226,76 @@ export class PartitionCoordinator implements LeadershipObserver {
     }
   }
 
-  #append(records: Parameters<typeof recordBatchOf>[0]): void {
-    const batch = recordBatchOf(records, this.#surroundings.clock.wallMs())
+  #append(records: readonly CoordinatorRecord[], isAtomic: boolean): void {
+    const batches = this.#encode(records, isAtomic)
+    if (typeof batches === 'number')
+      return this.#step({ kind: 'append-failed', errorCode: batches, isRefused: true })
     this.#isAppending = true
-    const failure = this.#partition!.appendOwn(batch, (endOffset) => {
-      const waiters: CommitWaiter[] = []
-      this.#batchWaiters = waiters
-      this.#step({ kind: 'appended', endOffset })
+    try {
+      for (const [i, batch] of batches.entries()) {
+        const isLast = i === batches.length - 1
+        const failure = this.#partition!.appendOwn(batch, (endOffset) =>
+          isLast ? this.#onAppended(endOffset) : [],
+        )
+        if (failure === null) continue
+        // Once a batch is in the log, the write is no longer refused as a whole: the core has to load the log again.
+        this.#step({
+          kind: 'append-failed',
+          errorCode: failure.errorCode,
+          isRefused: failure.isRefused && i === 0,
+        })
+        break
+      }
+    } finally {
+      this.#isAppending = false
       this.#batchWaiters = null
-      return waiters
-    })
-    if (failure !== null) this.#step({ kind: 'append-failed', ...failure })
-    this.#isAppending = false
-    if (this.#isToResign) this.#resign()
+      if (this.#isToResign) this.#resign()
+    }
+  }
+
+  #onAppended(endOffset: Offset): CommitWaiter[] {
+    const waiters: CommitWaiter[] = []
+    this.#batchWaiters = waiters
+    this.#step({ kind: 'appended', endOffset })
+    this.#batchWaiters = null
+    return waiters
+  }
+
+  /** @returns the batches, or why the records can't be written */
+  #encode(records: readonly CoordinatorRecord[], isAtomic: boolean): Buffer[] | ErrorCode {
+    const { maxBatchBytes, topic } = this.#partition!
+    try {
+      const batches = recordBatchesOf(records, this.#surroundings.clock.wallMs(), { maxBatchBytes, isAtomic })
+      if (batches !== null) return batches
+      this.#warn(
+        records,
+        { maxBatchBytes },
+        `a group's write is too large: raise max.message.bytes of ${topic}`,
+      )
+      return ErrorCode.MESSAGE_TOO_LARGE
+    } catch (error) {
+      // Flexible requests can carry longer strings than the records have room for.
+      if (!(error instanceof EncodeError)) throw error
+      this.#warn(records, { error }, "a group's write has a value that its record can't hold")
+      return ErrorCode.UNKNOWN_SERVER_ERROR
+    }
+  }
+
+  /** Logs once a minute at most, because clients retry. */
+  #warn(records: readonly CoordinatorRecord[], fields: object, message: string): void {
+    const { clock, journal } = this.#surroundings
+    if (clock.monoMs() - this.#warnedAtMonoMs < WARNING_PAUSE_MS) return
+    this.#warnedAtMonoMs = clock.monoMs()
+    const { type, key } = records[0]!
+    journal.warn(
+      {
+        group: ('group' in key ? key.group : key.groupId).slice(0, 200),
+        type,
+        records: records.length,
+        ...fields,
+      },
+      message,
+    )
   }
 
   #respond(requestId: number, response: GroupResponse, committedOffset: Offset): void {

@@ -45,7 +45,7 @@ export class ShardThread implements LaunchedShard {
   constructor({ start, supervisor, jobs, timers, log, onDeath }: ShardThreadOptions) {
     this.#shard = start.shard
     const { port1, port2 } = new MessageChannel()
-    this.#worker = takeShardWorker(start.shard)
+    this.#worker = takeShardWorker(start.shard, start.config.shardHeapBytes)
     this.#worker.postMessage({ start, supervisor: port2 } satisfies ShardWorkerData, [port2])
     this.#worker.on('error', (error: Error) => (this.#reason ??= error))
     this.#worker.once('exit', (code) => {

@@ -1,5 +1,6 @@
 /** Entry of a shard's worker thread: the real world, except that logging and jobs are the supervisor's. */
 import { once } from 'node:events'
+import { getHeapStatistics } from 'node:v8'
 import { parentPort } from 'node:worker_threads'
 import { AssertionError } from '@millrace/base'
 import type { Env, Job, JobRunner, Log } from '@millrace/base'
@@ -31,7 +32,10 @@ const channel: SupervisorChannel = new Calls<SupervisorThreadCalls, WorkerCalls>
     leaderLost: (loss) => running().leaderLost(loss),
     publish: (update) => running().publish(update),
     checkpoints: () => running().checkpoints(),
-    metrics: () => running().metrics(),
+    metrics: async () => {
+      const { used_heap_size: usedBytes, heap_size_limit: maxBytes } = getHeapStatistics()
+      return { ...(await running().metrics()), heap: { usedBytes, maxBytes } }
+    },
     applyRetention: () => running().applyRetention(),
     dirtiestLog: () => running().dirtiestLog(),
     cleanLog: (partition) => running().cleanLog(partition),

@@ -21,6 +21,15 @@ export interface ShardMetrics {
   readonly formerTraffic: TopicTraffic
   readonly partitions: PartitionTable
   readonly commits: CommitTable
+  /** Estimated memory of the groups that are coordinated here, and the size at which new ones are refused. */
+  readonly groupState?: MemoryUse
+  /** Missing where the shard has no thread of its own. */
+  readonly heap?: MemoryUse
+}
+
+interface MemoryUse {
+  readonly usedBytes: number
+  readonly maxBytes: number
 }
 
 export type ApiSample = Pick<ApiMetrics, 'api' | 'requests' | 'requestBytes' | 'responseBytes'> &

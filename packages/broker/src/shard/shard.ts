@@ -255,6 +255,7 @@ export class Shard implements ShardControl {
       traffic: this.#topics.traffic(),
       formerTraffic: this.#topics.formerTraffic,
       partitions: await partitionTable(this.#partitions.partitions(), timers),
+      groupState: this.#groups.budget.use(),
       commits: await commitTable(this.#groups.groups(), timers),
     }
   }
@@ -343,7 +344,8 @@ export class Shard implements ShardControl {
       journal: this.#env.log,
       pool,
       commitTimeoutMs,
-      newCore: (topics) => new GroupCoordinator({ config, topics }),
+      heapBytes: this.#config.shardHeapBytes ?? Infinity,
+      newCore: (topics, shardFill) => new GroupCoordinator({ config, topics, shardFill }),
       topics: () => this.#cluster.image.topics,
     })
   }

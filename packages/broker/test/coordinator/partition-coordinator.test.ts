@@ -8,7 +8,7 @@ import { expect, test } from 'vitest'
 import { WaitingBytes } from '../../../partition/src/waiting-bytes.ts'
 import { IMAGE, PartitionRig } from '../../../partition/test/partition-rig.ts'
 import { batchOf } from '../../../partition/test/support/batches.ts'
-import { recordBatchOf } from '../../src/coordinator/coordinator-records.ts'
+import { recordBatchesOf } from '../../src/coordinator/coordinator-records.ts'
 import { PartitionCoordinator } from '../../src/coordinator/partition-coordinator.ts'
 
 const REQUESTER = { clientId: 'test', clientHost: '/127.0.0.1', connectionId: 1 }
@@ -18,6 +18,8 @@ const HEARTBEAT: GroupRequest = {
   body: { groupId: 'g', generationId: 1, memberId: 'm', groupInstanceId: null },
 }
 const DONE: GroupResponse = { errorCode: ErrorCode.NONE }
+const recordBatchOf = (records: Parameters<typeof recordBatchesOf>[0], nowMs: number) =>
+  recordBatchesOf(records, nowMs, { maxBatchBytes: Infinity, isAtomic: true })![0]!
 const deletion = (group: string) => coordinatorRecord('GroupMetadata', { group }, null)
 
 /** A coordinator whose decisions are the test's, on a log on a simulated disk. */
@@ -25,6 +27,9 @@ class Rig {
   readonly events: CoordinatorEvent[][] = []
   /** What the core wants in answer to the next event of a kind. */
   readonly wants = new Map<CoordinatorEvent['kind'], CoordinatorEffect[]>()
+  /** The next step throws this. */
+  defect: Error | null = null
+  readonly warnings: string[] = []
   readonly rig: PartitionRig
   readonly coordinator: PartitionCoordinator
 
@@ -49,7 +54,7 @@ class Rig {
     this.coordinator = coordinator = new PartitionCoordinator({
       clock: this.rig.time,
       deadlines: this.rig.deadlines,
-      journal: silentLog,
+      journal: { ...silentLog, warn: (_fields, message) => void this.warnings.push(message) },
       pool: new BufferPool({ maxPooledBytes: 1 << 20 }),
       commitTimeoutMs: 5000,
       topics: () => ({ byName: () => undefined, byId: () => undefined }),
@@ -59,6 +64,9 @@ class Rig {
         return {
           step: (_now, event) => {
             events.push(event)
+            const { defect } = this
+            this.defect = null
+            if (defect !== null) throw defect
             const effects = this.wants.get(event.kind) ?? []
             this.wants.delete(event.kind)
             return effects
@@ -162,4 +170,41 @@ test('a core that can not know what was written is replaced by one that reads it
   rig.rig.time.advance(50)
   expect(rig.kinds).toEqual([['loaded', 'request', 'timer'], ['loaded']])
   expect(waiting.answer).toEqual({ errorCode: ErrorCode.NOT_COORDINATOR })
+})
+
+const LONG_DELETIONS = Array.from({ length: 100 }, (_, i) => deletion(String(i).padEnd(30_000, 'g')))
+
+test('a write above max.message.bytes is split if it may be', () => {
+  const rig = new Rig()
+  rig.wants.set('request', [{ kind: 'append', records: LONG_DELETIONS }])
+  rig.ask()
+  expect(rig.events[0]!.at(-1)).toEqual({ kind: 'appended', endOffset: 100 })
+})
+
+test('a write that may not be split is refused, and the log names the key to raise once', () => {
+  const rig = new Rig()
+  for (let i = 0; i < 2; i++) {
+    rig.wants.set('request', [{ kind: 'append', records: LONG_DELETIONS, isAtomic: true }])
+    rig.ask()
+    expect(rig.events[0]!.at(-1)).toEqual({
+      kind: 'append-failed',
+      errorCode: ErrorCode.MESSAGE_TOO_LARGE,
+      isRefused: true,
+    })
+  }
+  expect(rig.rig.partition.log.logEndOffset).toBe(0)
+  expect(rig.warnings).toEqual([expect.stringContaining('max.message.bytes')])
+})
+
+test('a core that throws is replaced, and its clients are told to ask again', () => {
+  const rig = new Rig()
+  const waiting = rig.ask()
+  rig.defect = new RangeError('a defect')
+  expect([rig.ask().answer, waiting.answer]).toMatchObject([
+    { errorCode: ErrorCode.NOT_COORDINATOR },
+    { errorCode: ErrorCode.NOT_COORDINATOR },
+  ])
+  rig.rig.time.advance(100)
+  rig.ask()
+  expect(rig.events[1]!.map(({ kind }) => kind)).toEqual(['loaded', 'request'])
 })

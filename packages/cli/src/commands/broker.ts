@@ -40,7 +40,10 @@ export default defineCommand<Options>({
 
   async run({ options, output }) {
     // The first thread loads beside the rest of the server. The configuration has the last word on how many there are.
-    if (options.shards !== 0) (await import('@millrace/server/shard-workers')).prepareShardWorkers(1)
+    if (options.shards !== 0) {
+      const { defaultShardHeapBytes, prepareShardWorkers } = await import('@millrace/server/shard-workers')
+      prepareShardWorkers(1, defaultShardHeapBytes(options.shards))
+    }
     const settings = nodeSettings(options, output.format, [
       // Without controllers of their own, broker and controller are one process.
       ['process.roles', '--controllers', options.controllers === undefined ? undefined : 'broker'],

@@ -97,7 +97,10 @@ export class ClassicGroup {
     if (protocolType === '' || protocols.length === 0) return false
     const others = [...this.members.values()].filter((member) => member.memberId !== memberId)
     if (this.members.size > 0 && this.protocolType !== protocolType) return false
-    return protocols.some(({ name }) => others.every((member) => knows(member, name)))
+    let common = new Set(protocols.map(({ name }) => name))
+    for (const other of others)
+      common = new Set(other.protocols.map(({ name }) => name).filter((name) => common.has(name)))
+    return common.size > 0
   }
 
   /** Each member votes for the first of its protocols that all know; the most votes win, and of equals the first. */
@@ -158,10 +161,6 @@ export class ClassicGroup {
       })),
     }
   }
-}
-
-function knows({ protocols }: Pick<ClassicMember, 'protocols'>, name: string): boolean {
-  return protocols.some((protocol) => protocol.name === name)
 }
 
 /** All of a member's protocols name the same topics; the first tells. */

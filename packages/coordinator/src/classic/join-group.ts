@@ -9,6 +9,7 @@ import type { Offset, TimestampMs } from '@millrace/base'
 import { coordinatorRecord, ErrorCode, type RequestOf } from '@millrace/protocol'
 import type { Requester } from '../message.ts'
 import { coordinatorError, refusedJoin } from '../refusal.ts'
+import { protocolBytes } from '../state-bytes.ts'
 import type { GroupMetadataValue } from '../stored-group.ts'
 import { AT_ONCE, type Turn } from '../turn.ts'
 import { type ClassicGroup, topicsOf } from './classic-group.ts'
@@ -17,8 +18,14 @@ import type { LiveGroups } from './live-groups.ts'
 import { awaitNewMembers, joinResponse, membersForLeader, onMembersChanged } from './rebalance.ts'
 import { memberOf } from './validate-member.ts'
 
-/** Member ids that were given out and not used, in all groups of a partition: who asks for more is refused. */
-const PENDING_MEMBERS_MAX = 10_000
+/** Unused member ids of one connection. Beyond it that connection is told to retry, and others are not affected. */
+const CONNECTION_PENDING_MAX = 1000
+
+/** Clients offer a handful. Each takes far more memory here than in the request. */
+const PROTOCOLS_MAX = 100
+
+/** A known member's protocols may always grow to this size: they name the partitions that it owns. */
+const SMALL_MEMBER_BYTES = 4096
 
 /** Longer names are left out of member ids, which have to fit a string of the protocol. */
 const NAME_CHARS_MAX = 1000
@@ -41,11 +48,12 @@ export function handleJoinGroup(join: Join): void {
   if (request.sessionTimeoutMs < minSessionTimeoutMs || request.sessionTimeoutMs > maxSessionTimeoutMs) {
     return refuse(join, ErrorCode.INVALID_SESSION_TIMEOUT)
   }
+  if (request.protocols.length > PROTOCOLS_MAX) return refuse(join, ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
   const known = live.get(request.groupId)
   if (known === undefined && request.memberId !== '') return refuse(join, ErrorCode.UNKNOWN_MEMBER_ID)
   // A static member that was restarted has a place, too.
   const memberId = request.memberId || known?.staticMembers.get(request.groupInstanceId ?? '') || ''
-  if (!hasRoom(live, request.groupId, known, memberId)) return turnAway(join, known, memberId)
+  if (!hasRoom(live, request, known, memberId)) return turnAway(join, known, memberId)
   const group = live.getOrCreate(request.groupId)
   if (!group.supports(memberId, request.protocolType, request.protocols)) {
     refuse(join, ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
@@ -68,16 +76,19 @@ function refuse(
 /** While members join, those count that have: so the last to join again are refused when group.max.size was lowered. */
 function hasRoom(
   live: LiveGroups,
-  groupId: string,
+  { groupId, protocols }: Join['request'],
   group: ClassicGroup | undefined,
   memberId: string,
 ): boolean {
-  const { groupMaxSize, stateBytesMax } = live.config
+  const { groupMaxSize } = live.config
   const member = group?.members.get(memberId)
-  if (member === undefined && live.bytes >= stateBytesMax) return false
+  const grows =
+    member === undefined ||
+    protocolBytes(protocols) > Math.max(protocolBytes(member.protocols), SMALL_MEMBER_BYTES)
+  if (grows && !live.hasRoomForMembers()) return false
   if (group === undefined || group.state === 'Empty') {
     const isKnown = live.store.get(groupId) !== undefined || group !== undefined
-    return isKnown || live.store.bytes < stateBytesMax
+    return isKnown || live.hasRoomForState()
   }
   if (group.state !== 'PreparingRebalance') return member !== undefined || group.members.size < groupMaxSize
   if (member !== undefined && member.parkedJoin !== null) return true
@@ -111,13 +122,18 @@ function joinAnew(join: Join, group: ClassicGroup): void {
     )
   }
   if (version < 4) return addMember(join, group, newMember(memberId, request, requester, false))
-  if (live.pendingMembers >= PENDING_MEMBERS_MAX) return refuse(join, ErrorCode.GROUP_MAX_SIZE_REACHED)
-  live.addPending(group, {
-    groupId: group.groupId,
-    memberId,
-    connectionIds: [requester.connectionId],
-    sessionDeadlineMonoMs: turn.now.monoMs + request.sessionTimeoutMs,
-  })
+  if (live.pendingOn(requester.connectionId) >= CONNECTION_PENDING_MAX)
+    return refuse(join, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
+  live.addPending(
+    group,
+    {
+      groupId: group.groupId,
+      memberId,
+      connectionIds: [requester.connectionId],
+      sessionDeadlineMonoMs: turn.now.monoMs + request.sessionTimeoutMs,
+    },
+    turn.now.monoMs,
+  )
   refuse(join, ErrorCode.MEMBER_ID_REQUIRED, memberId)
 }
 
@@ -241,7 +257,8 @@ function changesAssignment(group: ClassicGroup, former: ClassicMember, member: C
   if (group.chooseProtocol(members) !== group.protocolName) return true
   const [before, now] = [topicsOf(former.protocols), topicsOf(member.protocols)]
   if (group.protocolType !== 'consumer' || before === null || now === null) return false
-  return before.length !== now.length || !before.every((topic) => now.includes(topic))
+  const topics = new Set(now)
+  return before.length !== now.length || !before.every((topic) => topics.has(topic))
 }
 
 function replaceWithoutRebalance(

@@ -11,7 +11,7 @@ import type { GroupStore } from '../group-store.ts'
 import type { Requester } from '../message.ts'
 import { QuietGroups } from '../quiet-groups.ts'
 import { refusedJoin, refusedSync } from '../refusal.ts'
-import { groupBytes, memberBytes } from '../state-bytes.ts'
+import { groupBytes, memberBytes, pendingBytes } from '../state-bytes.ts'
 import type { StoredGroup } from '../stored-group.ts'
 import type { Turn } from '../turn.ts'
 import { ClassicGroup, type PendingMember } from './classic-group.ts'
@@ -23,6 +23,11 @@ const NEW_MEMBER_JOIN_TIMEOUT_MS = 5 * 60_000
 /** Connections that are remembered for one member. Clients use three at most. */
 const MEMBER_CONNECTIONS_MAX = 8
 
+/** Unused member ids in all groups of the partition. Beyond it the oldest is forgotten, and its client asks for another. */
+const PENDING_MEMBERS_MAX = 10_000
+/** Members may go this far beyond the shard's budget, so that the consumers of known groups can restart when it is used up. */
+const MEMBERS_FILL_MAX = 1.25
+
 type Contact = ClassicMember | PendingMember
 
 export class LiveGroups {
@@ -33,10 +38,14 @@ export class LiveGroups {
   readonly #groups = new Map<string, ClassicGroup>()
   /** Members and unused ids, by the connections that they were heard over. */
   readonly #contacts = new Map<number, Set<Contact>>()
-  #pendingMembers = 0
+  /** Unused member ids, oldest first. */
+  readonly #pending = new Set<PendingMember>()
+  readonly #pendingByConnection = new Map<number, number>()
+  readonly #shardFill: () => number
   #bytes = 0
 
-  constructor(config: GroupCoordinatorConfig, store: GroupStore, nowMonoMs: number) {
+  constructor(config: GroupCoordinatorConfig, store: GroupStore, nowMonoMs: number, shardFill: () => number) {
+    this.#shardFill = shardFill
     this.config = config
     this.quiet = new QuietGroups(nowMonoMs)
     this.store = store
@@ -49,7 +58,17 @@ export class LiveGroups {
 
   /** Ids that were given out and not used, in all groups. */
   get pendingMembers(): number {
-    return this.#pendingMembers
+    return this.#pending.size
+  }
+
+  /** Whether there is memory for new groups and committed offsets. */
+  hasRoomForState(): boolean {
+    return this.store.bytes < this.config.stateBytesMax && this.#shardFill() < 1
+  }
+
+  /** Whether there is memory for more members, or for larger subscriptions and assignments. */
+  hasRoomForMembers(): boolean {
+    return this.#bytes < this.config.stateBytesMax && this.#shardFill() < MEMBERS_FILL_MAX
   }
 
   get(groupId: string): ClassicGroup | undefined {
@@ -129,9 +148,21 @@ export class LiveGroups {
 
   // Ids that were given out
 
-  addPending(group: ClassicGroup, pending: PendingMember): void {
+  /** How many unused ids this connection has asked for. */
+  pendingOn(connectionId: number): number {
+    return this.#pendingByConnection.get(connectionId) ?? 0
+  }
+
+  addPending(group: ClassicGroup, pending: PendingMember, nowMonoMs: number): void {
+    if (this.#pending.size >= PENDING_MEMBERS_MAX) {
+      const { groupId, memberId } = this.#pending.values().next().value!
+      this.removePending(this.#groups.get(groupId)!, memberId)
+      // Its group may have waited for it, or have nothing else.
+      this.deadlines.add(groupId, nowMonoMs)
+    }
     group.pendingMembers.set(pending.memberId, pending)
-    this.#pendingMembers++
+    this.#pending.add(pending)
+    this.#countPending(pending, 1)
     this.#connect(pending)
     this.deadlines.add(group.groupId, pending.sessionDeadlineMonoMs)
   }
@@ -141,9 +172,17 @@ export class LiveGroups {
     const pending = group.pendingMembers.get(memberId)
     if (pending === undefined) return false
     group.pendingMembers.delete(memberId)
-    this.#pendingMembers--
+    this.#pending.delete(pending)
+    this.#countPending(pending, -1)
     this.#disconnect(pending)
     return true
+  }
+
+  #countPending({ memberId, connectionIds: [connectionId] }: PendingMember, change: 1 | -1): void {
+    this.#bytes += change * pendingBytes(memberId)
+    const count = this.pendingOn(connectionId) + change
+    if (count === 0) this.#pendingByConnection.delete(connectionId)
+    else this.#pendingByConnection.set(connectionId, count)
   }
 
   // Sessions and connections

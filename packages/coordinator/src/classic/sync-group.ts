@@ -3,12 +3,16 @@ import type { TimestampMs } from '@millrace/base'
 import { coordinatorRecord, ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import type { Requester } from '../message.ts'
 import { coordinatorError, refusedSync } from '../refusal.ts'
+import { metadataBytes } from '../state-bytes.ts'
 import type { Turn } from '../turn.ts'
 import type { ClassicGroup } from './classic-group.ts'
 import { type ClassicMember, NO_ASSIGNMENT } from './classic-member.ts'
 import type { LiveGroups } from './live-groups.ts'
 import { enter } from './rebalance.ts'
 import { memberOf } from './validate-member.ts'
+
+/** A group's record may always grow to this size for each member, also when memory is short. */
+const SMALL_ASSIGNMENT_BYTES = 4096
 
 export interface Sync {
   readonly live: LiveGroups
@@ -69,10 +73,21 @@ function syncResponse(
 /** Members that the leader left out get an empty assignment. */
 function assign({ live, turn, request }: Sync, group: ClassicGroup, leader: ClassicMember): void {
   const assignments = new Map(
-    request.assignments.map(({ memberId, assignment }) => [memberId, new Uint8Array(assignment)]),
+    request.assignments
+      .filter(({ memberId }) => group.members.has(memberId))
+      .map(({ memberId, assignment }) => [memberId, new Uint8Array(assignment)]),
   )
   const assignmentOf = ({ memberId }: ClassicMember) => assignments.get(memberId) ?? NO_ASSIGNMENT
   const metadata = group.metadata(turn.now.wallMs as TimestampMs, assignmentOf)
+  const stored = live.store.get(group.groupId)?.metadata
+  const allowedBytes = Math.max(
+    stored ? metadataBytes(stored) : 0,
+    group.members.size * SMALL_ASSIGNMENT_BYTES,
+  )
+  if (metadataBytes(metadata) > allowedBytes && !live.hasRoomForMembers()) {
+    leader.hasSynced = false
+    return live.refuseParked(turn, leader, ErrorCode.COORDINATOR_NOT_AVAILABLE)
+  }
   turn.write({
     records: [coordinatorRecord('GroupMetadata', { group: group.groupId }, metadata)],
     onAppended: (answer, endOffset) => {

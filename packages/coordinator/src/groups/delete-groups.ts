@@ -1,7 +1,10 @@
-/** DeleteGroups v0–2: groups without members, with their committed offsets. */
+/**
+ * DeleteGroups v0–2: groups without members, with their committed offsets. Where these are too many for one turn, a part is
+ * deleted and the client is told to retry.
+ */
 import { ErrorCode, type RequestOf } from '@millrace/protocol'
 import type { LiveGroups } from '../classic/live-groups.ts'
-import { groupTombstones } from '../offsets/tombstones.ts'
+import { Tombstones } from '../offsets/tombstones.ts'
 import { coordinatorError } from '../refusal.ts'
 import { AT_ONCE, type Turn } from '../turn.ts'
 
@@ -12,17 +15,25 @@ export function handleDeleteGroups(
   { groupsNames }: RequestOf<'DeleteGroups'>,
 ): void {
   const groupIds = [...new Set(groupsNames)]
-  const results = groupIds.map((groupId) => ({ groupId, errorCode: refusalFor(live, groupId) }))
-  const deleted = results.filter(({ errorCode }) => errorCode === ErrorCode.NONE)
-  const records = deleted.flatMap(({ groupId }) => groupTombstones(live.store.get(groupId)!))
+  const tombstones = new Tombstones()
+  const results = groupIds.map((groupId) => {
+    const errorCode = refusalFor(live, groupId)
+    const isUnfinished = errorCode === ErrorCode.NONE && !tombstones.addGroup(live.store.get(groupId)!)
+    return { groupId, errorCode: isUnfinished ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : errorCode }
+  })
+  const { records } = tombstones
   if (records.length === 0) return turn.respond(requestId, { results }, AT_ONCE)
   turn.write({
     records,
-    onAppended: (to, endOffset) => to.respond(requestId, { results }, endOffset),
+    onAppended: (to, endOffset) => {
+      for (const { groupId, errorCode } of results)
+        if (errorCode === ErrorCode.NONE) live.quiet.remove(groupId)
+      to.respond(requestId, { results }, endOffset)
+    },
     onRefused: (to, error) => {
       const errorCode = coordinatorError('DeleteGroups', error)
       const failed = (result: (typeof results)[number]) =>
-        deleted.includes(result) ? { ...result, errorCode } : result
+        result.errorCode === ErrorCode.NONE ? { ...result, errorCode } : result
       to.respond(requestId, { results: results.map(failed) })
     },
   })

@@ -21,11 +21,16 @@ export function handleDescribeGroups(
   turn: Turn,
   requestId: number,
   version: number,
-  { groups: groupIds }: RequestOf<'DescribeGroups'>,
+  request: RequestOf<'DescribeGroups'>,
 ): void {
+  // A group is described once, however often the request names it.
+  const groupIds = [...new Set(request.groups)]
   const groups = groupIds.map((groupId) => describe(live, groupId, version))
-  const endOffsets = groupIds.map((groupId) => live.store.get(groupId)?.endOffset ?? 0)
-  turn.respond(requestId, { groups }, Math.max(0, ...endOffsets) as Offset)
+  const endOffset = groupIds.reduce(
+    (last, groupId) => Math.max(last, live.store.get(groupId)?.endOffset ?? 0),
+    0,
+  )
+  turn.respond(requestId, { groups }, endOffset as Offset)
 }
 
 function describe(live: LiveGroups, groupId: string, version: number): DescribedGroup {

@@ -6,6 +6,26 @@ import type { StoredGroup } from '../stored-group.ts'
 
 const CLASSIC = 'classic'
 
+/** All states and types that a group can have here. */
+const FILTER_WORDS: ReadonlySet<string> = new Set([
+  'empty',
+  'preparingrebalance',
+  'completingrebalance',
+  'stable',
+  CLASSIC,
+])
+
+/** The same request with filters of a few words at most. Every partition gets a copy, and compares each group with them. */
+export function withShortFilters(request: RequestOf<'ListGroups'>): RequestOf<'ListGroups'> {
+  const shorten = (filter: readonly string[]): string[] => {
+    const words = new Set<string>()
+    for (const word of filter)
+      words.add(FILTER_WORDS.has(word.toLowerCase()) ? word.toLowerCase() : 'unknown')
+    return [...words]
+  }
+  return { statesFilter: shorten(request.statesFilter), typesFilter: shorten(request.typesFilter) }
+}
+
 export function handleListGroups(
   live: LiveGroups,
   { statesFilter, typesFilter }: RequestOf<'ListGroups'>,

@@ -1,33 +1,76 @@
 /** A deleted topic takes its committed offsets with it, so that another one of the same name begins without any. */
-import type { CoordinatorRecord } from '@millrace/protocol'
+import { type Uuid, ZERO_UUID } from '@millrace/base'
 import type { GroupStore } from '../group-store.ts'
 import type { TopicsView } from '../message.ts'
+import type { CommittedOffset } from '../stored-group.ts'
 import type { Turn } from '../turn.ts'
 import { isOfTopic } from './offset-fetch.ts'
-import { offsetTombstone } from './tombstones.ts'
+import { Tombstones } from './tombstones.ts'
+
+const NEXT_SLICE_MS = 10
+
+/** A deleted topic whose offsets were too many for one turn. */
+interface Deletion {
+  readonly topic: string
+  readonly topicId: Uuid
+  readonly atWallMs: number
+}
 
 /**
- * Only of topics that are seen to go, or to be others by now: a broker that has just begun to lead may not have heard of all yet.
+ * Handles only topics that are seen to go or to be replaced: a broker that has just begun to lead may not have heard of all yet.
  * `OffsetExpiry` finds what went while nobody looked, and what could not be written here.
  */
-export function deleteOffsetsOfDeletedTopics(
-  store: GroupStore,
-  before: TopicsView,
-  now: TopicsView,
-  turn: Turn,
-): void {
-  const records: CoordinatorRecord[] = []
-  for (const topic of store.topics()) {
-    const [formerId, topicId] = [before.byName(topic)?.id, now.byName(topic)?.id]
-    if (topicId === formerId) continue
-    for (const groupId of store.groupsOfTopic(topic)) {
-      for (const [partition, offset] of store.get(groupId)!.offsets.get(topic)!) {
-        // Without an id of its own, it is of the topic that was there when it was committed.
-        const isOfNow = formerId === undefined ? isOfTopic(offset, topicId) : offset.topicId === topicId
-        if (isOfNow) continue
-        records.push(offsetTombstone(groupId, topic, partition))
+export class DeletedTopics {
+  /** When to call `run` next. */
+  nextMonoMs = Infinity
+  readonly #store: GroupStore
+  #unfinished: Deletion[] = []
+
+  constructor(store: GroupStore) {
+    this.#store = store
+  }
+
+  onTopicsChanged(before: TopicsView, now: TopicsView, turn: Turn): void {
+    const tombstones = new Tombstones()
+    for (const topic of this.#store.topics()) {
+      const [formerId, topicId] = [before.byName(topic)?.id, now.byName(topic)?.id]
+      if (topicId === formerId) continue
+      // An offset without a topic id belongs to the topic that was there when it was committed.
+      const isDone = this.#delete(topic, tombstones, (offset) =>
+        formerId === undefined ? !isOfTopic(offset, topicId) : offset.topicId !== topicId,
+      )
+      if (!isDone && formerId !== undefined)
+        this.#unfinished.push({ topic, topicId: formerId, atWallMs: turn.now.wallMs })
+    }
+    this.#write(turn, tombstones)
+  }
+
+  /** Deletes the next slice. Offsets that were committed meanwhile, for a new topic of the same name, stay. */
+  run(turn: Turn): void {
+    if (turn.now.monoMs < this.nextMonoMs) return
+    const tombstones = new Tombstones()
+    this.#unfinished = this.#unfinished.filter(
+      ({ topic, topicId, atWallMs }) =>
+        !this.#delete(topic, tombstones, (offset) =>
+          offset.topicId === ZERO_UUID ? offset.commitTimestamp < atWallMs : offset.topicId === topicId,
+        ),
+    )
+    this.#write(turn, tombstones)
+  }
+
+  /** @returns false if there was no room for all tombstones */
+  #delete(topic: string, tombstones: Tombstones, isStale: (offset: CommittedOffset) => boolean): boolean {
+    for (const groupId of this.#store.groupsOfTopic(topic)) {
+      for (const [partition, offset] of this.#store.get(groupId)!.offsets.get(topic)!) {
+        if (isStale(offset) && !tombstones.addOffset(groupId, topic, partition)) return false
       }
     }
+    return true
   }
-  if (records.length > 0) turn.write({ records, onAppended: () => {}, onRefused: () => {} })
+
+  #write(turn: Turn, { records }: Tombstones): void {
+    this.nextMonoMs = this.#unfinished.length > 0 ? turn.now.monoMs + NEXT_SLICE_MS : Infinity
+    if (records.length > 0)
+      turn.write({ records, onAppended: () => {}, onRefused: () => (this.#unfinished = []) })
+  }
 }

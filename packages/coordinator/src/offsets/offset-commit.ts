@@ -27,6 +27,8 @@ import type { CommittedOffset } from '../stored-group.ts'
 import { AT_ONCE, type Turn } from '../turn.ts'
 
 const UNCHANGED_MS = 60_000
+/** The metadata of a known offset may always grow to this length, also when memory is short. */
+const SHORT_METADATA_CHARS = 64
 
 type Request = RequestOf<'OffsetCommit'>
 type Partition = Request['topics'][number]['partitions'][number]
@@ -47,19 +49,25 @@ export function handleOffsetCommit(commit: Commit): void {
     return turn.respond(requestId, refusal({ api: 'OffsetCommit', version, body: request }, errorCode))
   }
   const records: CoordinatorRecord[] = []
+  const hasRoom = live.hasRoomForState()
   const topics = request.topics.map((topic) => {
     const view = version >= 10 ? commit.topics.byId(topic.topicId as Uuid) : commit.topics.byName(topic.name)
     const partitions = topic.partitions.map((partition) => ({
       partitionIndex: partition.partitionIndex,
-      errorCode: commitPartition(commit, view, partition, records),
+      errorCode: commitPartition(commit, view, partition, records, hasRoom),
     }))
     return { name: topic.name, topicId: topic.topicId, partitions }
   })
-  if (!hasMembers(live, request.groupId)) live.quiet.disturb(request.groupId, turn.now.monoMs)
-  const answer = (to: Turn, committedOffset: Offset) => to.respond(requestId, { topics }, committedOffset)
+  const answer = (to: Turn, committedOffset: Offset) => {
+    // Only stored groups are remembered: refused commits must leave nothing behind.
+    if (!hasMembers(live, request.groupId) && live.store.get(request.groupId) !== undefined)
+      live.quiet.disturb(request.groupId, to.now.monoMs)
+    to.respond(requestId, { topics }, committedOffset)
+  }
   if (records.length === 0) return answer(turn, live.store.get(request.groupId)?.endOffset ?? AT_ONCE)
   turn.write({
     records,
+    isAtomic: true,
     onAppended: answer,
     onRefused: (to, error) =>
       to.respond(requestId, withError(topics, coordinatorError('OffsetCommit', error))),
@@ -94,18 +102,22 @@ function commitPartition(
   topic: TopicView | undefined,
   partition: Partition,
   records: CoordinatorRecord[],
+  hasRoom: boolean,
 ): ErrorCode {
   if (topic === undefined && version >= 10) return ErrorCode.UNKNOWN_TOPIC_ID
   const { partitionIndex, committedMetadata } = partition
   if (topic === undefined || partitionIndex < 0 || partitionIndex >= topic.partitions.length) {
     return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
   }
-  const { offsetMetadataMaxBytes, stateBytesMax } = live.config
+  const { offsetMetadataMaxBytes } = live.config
   if (committedMetadata !== null && committedMetadata.length > offsetMetadataMaxBytes) {
     return ErrorCode.OFFSET_METADATA_TOO_LARGE
   }
   const before = live.store.committedOffset(request.groupId, topic.name, partitionIndex)
-  if (before === undefined && live.store.bytes >= stateBytesMax) {
+  const grows =
+    before === undefined ||
+    (committedMetadata?.length ?? 0) > Math.max(before.metadata.length, SHORT_METADATA_CHARS)
+  if (grows && !hasRoom) {
     return ErrorCode.INVALID_COMMIT_OFFSET_SIZE
   }
   const value = valueOf(partition, topic.id, request.retentionTimeMs, turn.now.wallMs)

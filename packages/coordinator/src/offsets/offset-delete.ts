@@ -4,7 +4,7 @@ import type { LiveGroups } from '../classic/live-groups.ts'
 import type { TopicsView } from '../message.ts'
 import { coordinatorError } from '../refusal.ts'
 import { AT_ONCE, type Turn } from '../turn.ts'
-import { offsetTombstone } from './tombstones.ts'
+import { Tombstones } from './tombstones.ts'
 
 export function handleOffsetDelete(
   live: LiveGroups,
@@ -33,17 +33,29 @@ export function handleOffsetDelete(
       errorCode: errorOf(name, partitionIndex),
     })),
   }))
-  const records = topics.flatMap(({ name, partitions }) =>
-    partitions
-      .filter(({ errorCode }) => errorCode === ErrorCode.NONE)
-      .filter(({ partitionIndex }) => stored?.offsets.get(name)?.has(partitionIndex) === true)
-      .map(({ partitionIndex }) => offsetTombstone(groupId, name, partitionIndex)),
-  )
-  const response: ResponseInputOf<'OffsetDelete'> = { errorCode: ErrorCode.NONE, topics }
+  const tombstones = new Tombstones()
+  const seen = new Set<unknown>()
+  let isUnfinished = false
+  for (const { name, partitions } of topics) {
+    for (const { partitionIndex, errorCode } of partitions) {
+      const offset = stored?.offsets.get(name)?.get(partitionIndex)
+      if (errorCode !== ErrorCode.NONE || offset === undefined || seen.has(offset)) continue
+      seen.add(offset)
+      isUnfinished ||= !tombstones.addOffset(groupId, name, partitionIndex)
+    }
+  }
+  const { records } = tombstones
+  // The client's retry deletes the next part.
+  const response: ResponseInputOf<'OffsetDelete'> = isUnfinished
+    ? { errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, topics: [] }
+    : { errorCode: ErrorCode.NONE, topics }
   if (records.length === 0) return turn.respond(requestId, response, stored?.endOffset ?? AT_ONCE)
   turn.write({
     records,
-    onAppended: (to, endOffset) => to.respond(requestId, response, endOffset),
+    onAppended: (to, endOffset) => {
+      if (live.store.get(groupId) === undefined) live.quiet.remove(groupId)
+      to.respond(requestId, response, endOffset)
+    },
     onRefused: (to, errorCode) => refuse(to, coordinatorError('OffsetDelete', errorCode)),
   })
 }

@@ -10,14 +10,13 @@
  *
  * A commit that brought a time of its own (OffsetCommit v2–4) goes by that.
  */
-import type { CoordinatorRecord } from '@millrace/protocol'
 import type { LiveGroups } from '../classic/live-groups.ts'
 import type { TopicsView } from '../message.ts'
 import type { CommittedOffset, StoredGroup } from '../stored-group.ts'
 import type { Turn } from '../turn.ts'
 import { isLongAgo } from '../quiet-groups.ts'
 import { isOfTopic } from './offset-fetch.ts'
-import { groupTombstones, offsetTombstone } from './tombstones.ts'
+import { Tombstones } from './tombstones.ts'
 
 /** Committed offsets that are looked at before others get their turn. */
 const SLICE_OFFSETS = 10_000
@@ -31,6 +30,8 @@ export class OffsetExpiry {
   #nextMonoMs: number
   /** Goes through the groups slice by slice; null between two rounds. */
   #round: IterableIterator<StoredGroup> | null = null
+  /** The group that the last slice had no room to finish. */
+  #unfinished: string | null = null
 
   constructor(live: LiveGroups, nowMonoMs: number) {
     this.#live = live
@@ -45,28 +46,44 @@ export class OffsetExpiry {
   run(turn: Turn, topics: TopicsView): void {
     const { monoMs } = turn.now
     if (monoMs < this.#nextMonoMs) return
-    this.#round ??= this.#live.store.groups()
-    for (let looked = 0; looked < SLICE_OFFSETS;) {
-      const { value: group, done } = this.#round.next()
-      if (done === true) {
-        this.#round = null
-        this.#live.quiet.forget(monoMs)
-        this.#nextMonoMs = monoMs + this.#live.config.offsetsRetentionCheckIntervalMs
-        return
-      }
-      for (const partitions of group.offsets.values()) looked += partitions.size
-      looked++
-      this.#expire(turn, topics, group)
+    const tombstones = new Tombstones()
+    const isRoundOver = this.#slice(turn, topics, tombstones)
+    if (isRoundOver) {
+      this.#round = null
+      this.#live.quiet.forget(monoMs)
     }
-    this.#nextMonoMs = monoMs + NEXT_SLICE_MS
+    this.#nextMonoMs =
+      monoMs + (isRoundOver ? this.#live.config.offsetsRetentionCheckIntervalMs : NEXT_SLICE_MS)
+    if (tombstones.records.length === 0) return
+    // The next round finds again what could not be written.
+    turn.write({
+      records: tombstones.records,
+      onAppended: () => {},
+      onRefused: () => (this.#unfinished = null),
+    })
   }
 
-  #expire(turn: Turn, topics: TopicsView, group: StoredGroup): void {
+  /** @returns whether all groups have been looked at */
+  #slice(turn: Turn, topics: TopicsView, tombstones: Tombstones): boolean {
+    const { store } = this.#live
+    this.#round ??= store.groups()
+    for (let looked = 0; looked < SLICE_OFFSETS && !tombstones.isFull; looked++) {
+      const unfinished = this.#unfinished === null ? undefined : store.get(this.#unfinished)
+      const group: StoredGroup | undefined = unfinished ?? this.#round.next().value
+      this.#unfinished = null
+      if (group === undefined) return true
+      for (const partitions of group.offsets.values()) looked += partitions.size
+      if (!this.#expire(turn, topics, group, tombstones)) this.#unfinished = group.groupId
+    }
+    return false
+  }
+
+  /** @returns false if there was no room for all its tombstones */
+  #expire(turn: Turn, topics: TopicsView, group: StoredGroup, tombstones: Tombstones): boolean {
     const { wallMs, monoMs } = turn.now
     const { offsetsRetentionMs } = this.#live.config
     const start = this.#retentionStart(group, monoMs)
-    if (start === null) return
-    const records: CoordinatorRecord[] = []
+    if (start === null) return true
     let kept = 0
     for (const [topic, partitions] of group.offsets) {
       const topicId = topics.byName(topic)?.id
@@ -75,14 +92,12 @@ export class OffsetExpiry {
         const endMs = offset.expireTimestamp >= 0 ? offset.expireTimestamp : (since ?? 0) + offsetsRetentionMs
         // Deletions of topics delete their offsets; what they missed is made up for here.
         const isOrphan = topicId === undefined || !isOfTopic(offset, topicId)
-        if (isOrphan || (since !== null && wallMs >= endMs)) {
-          records.push(offsetTombstone(group.groupId, topic, partition))
-        } else kept++
+        if (!isOrphan && (since === null || wallMs < endMs)) kept++
+        else if (!tombstones.addOffset(group.groupId, topic, partition)) return false
       }
     }
-    const isLeftover = kept === 0 && this.#live.get(group.groupId) === undefined
-    const all = isLeftover ? groupTombstones(group) : records
-    if (all.length > 0) turn.write({ records: all, onAppended: () => {}, onRefused: () => {} })
+    if (kept === 0 && this.#live.get(group.groupId) === undefined) tombstones.addMetadata(group)
+    return true
   }
 
   /** @returns null while nothing of the group may expire */

@@ -4,6 +4,7 @@
  * acknowledged. A failover can have records read again, but none skipped.
  *
  * A group or partition without one has −1 and no error. One group up to v7, a list of them from v8 on.
+ * An offset with metadata, and all offsets of a group, are answered once however often the request names them.
  */
 import { NO_LEADER_EPOCH, NO_OFFSET, type Uuid, ZERO_UUID } from '@millrace/base'
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
@@ -20,16 +21,21 @@ export function handleOffsetFetch(
   version: number,
   request: Request,
 ): ResponseInputOf<'OffsetFetch'> {
+  const answered = new Set<CommittedOffset>()
   const fetch = (groupId: string, asked: GroupTopics) =>
     asked === null
       ? allOffsets(store, topics, groupId, version)
-      : asked.map((topic) => askedOffsets(store, topics, groupId, topic, version))
+      : asked.map((topic) => askedOffsets(store, topics, groupId, topic, version, answered))
   if (version < 8) {
     const asked = request.topics?.map((topic) => ({ ...topic, topicId: ZERO_UUID })) ?? null
     return { topics: fetch(request.groupId, asked) }
   }
+  const whole = new Set<string>()
+  const groups = request.groups.filter(
+    ({ groupId, topics: asked }) => asked !== null || (!whole.has(groupId) && whole.add(groupId).size > 0),
+  )
   return {
-    groups: request.groups.map(({ groupId, topics: asked }) => ({ groupId, topics: fetch(groupId, asked) })),
+    groups: groups.map(({ groupId, topics: asked }) => ({ groupId, topics: fetch(groupId, asked) })),
   }
 }
 
@@ -39,13 +45,18 @@ function askedOffsets(
   groupId: string,
   { name: askedName, topicId, partitionIndexes }: NonNullable<GroupTopics>[number],
   version: number,
+  answered: Set<CommittedOffset>,
 ) {
   const view = version >= 10 ? topics.byId(topicId) : topics.byName(askedName)
   const name = view?.name ?? askedName
   const isUnknownId = view === undefined && version >= 10
-  const partitions = partitionIndexes.map((partitionIndex) => {
+  const partitions = partitionIndexes.flatMap((partitionIndex) => {
     if (isUnknownId) return { ...fetched(partitionIndex, undefined), errorCode: ErrorCode.UNKNOWN_TOPIC_ID }
     const committed = store.committedOffset(groupId, name, partitionIndex)
+    if (committed !== undefined && committed.metadata !== '') {
+      if (answered.has(committed)) return []
+      answered.add(committed)
+    }
     return fetched(partitionIndex, committed && isOfTopic(committed, view?.id) ? committed : undefined)
   })
   return { name, topicId, partitions }

@@ -2,15 +2,43 @@
 import { coordinatorRecord, type CoordinatorRecord } from '@millrace/protocol'
 import type { StoredGroup } from '../stored-group.ts'
 
-export function offsetTombstone(group: string, topic: string, partition: number): CoordinatorRecord {
-  return coordinatorRecord('OffsetCommit', { group, topic, partition }, null)
-}
+/** Each tombstone repeats its group id, so many offsets with a long id would be gigabytes of records. */
+const TURN_BYTES_MAX = 4 * 1024 * 1024
+/** What a tombstone takes beside its names, while it is encoded and replayed. */
+const RECORD_BYTES = 100
 
-/** Everything that the log has of the group. */
-export function groupTombstones({ groupId, metadata, offsets }: StoredGroup): CoordinatorRecord[] {
-  const records = [...offsets].flatMap(([topic, partitions]) =>
-    [...partitions.keys()].map((partition) => offsetTombstone(groupId, topic, partition)),
-  )
-  if (metadata !== null) records.push(coordinatorRecord('GroupMetadata', { group: groupId }, null))
-  return records
+/** The tombstones of one turn: as many as can be written without a pause. The caller deletes the rest later. */
+export class Tombstones {
+  readonly records: CoordinatorRecord[] = []
+  #bytes = 0
+
+  get isFull(): boolean {
+    return this.#bytes >= TURN_BYTES_MAX
+  }
+
+  /** @returns false if there was no room for it */
+  addOffset(group: string, topic: string, partition: number): boolean {
+    if (this.isFull) return false
+    this.records.push(coordinatorRecord('OffsetCommit', { group, topic, partition }, null))
+    this.#bytes += RECORD_BYTES + group.length + topic.length
+    return true
+  }
+
+  /** Deletes the group's own record, if it has one. */
+  addMetadata({ groupId, metadata }: StoredGroup): void {
+    if (metadata === null) return
+    this.records.push(coordinatorRecord('GroupMetadata', { group: groupId }, null))
+    this.#bytes += RECORD_BYTES + groupId.length
+  }
+
+  /** Deletes everything that the log has of the group. @returns false if there was no room for all of it */
+  addGroup(group: StoredGroup): boolean {
+    if (this.isFull) return false
+    for (const [topic, partitions] of group.offsets) {
+      for (const partition of partitions.keys())
+        if (!this.addOffset(group.groupId, topic, partition)) return false
+    }
+    this.addMetadata(group)
+    return true
+  }
 }

@@ -3,7 +3,7 @@ import type { ClassicGroup } from '../../src/classic/classic-group.ts'
 import type { LoadedRecord } from '../../src/event.ts'
 import type { GroupCoordinator } from '../../src/group-coordinator.ts'
 import { GroupStore } from '../../src/group-store.ts'
-import { groupBytes, memberBytes } from '../../src/state-bytes.ts'
+import { groupBytes, memberBytes, pendingBytes } from '../../src/state-bytes.ts'
 import { requireSame } from './require-same.ts'
 
 /** JSON with byte arrays as lists, whichever kind they are of. */
@@ -34,6 +34,7 @@ export function checkCore({ store, live }: GroupCoordinator, log: readonly Loade
   for (const group of live!.all()) {
     bytes += groupBytes(group.groupId)
     for (const member of group.members.values()) bytes += memberBytes(member)
+    for (const memberId of group.pendingMembers.keys()) bytes += pendingBytes(memberId)
     pendingMembers += group.pendingMembers.size
     if (group.state === 'Stable') requireSameMembers(group, store)
   }

@@ -1,14 +1,17 @@
 /** From keys as people write them to the typed configuration of the broker's parts. */
 import { availableParallelism } from 'node:os'
 import { resolve } from 'node:path'
+import { getHeapStatistics } from 'node:v8'
 import { nodeId } from '@millrace/base'
 import type { BrokerConfig } from '@millrace/broker'
 import type { ServerLimits } from '@millrace/net'
 import { invalidConfig, type LoadedConfig } from './load-config.ts'
 import type { BrokerListeners } from './node-listeners.ts'
 import { configTable } from './server-config.ts'
+import { defaultShardHeapBytes } from './shard-heap.ts'
 
 const MINUTE_MS = 60_000
+const SHARD_HEAP_BYTES_MIN = 64 * 1024 * 1024
 
 /**
  * @param clusterId of the data folder
@@ -28,6 +31,7 @@ export function brokerConfig(
     listener,
     clientListeners,
     shards: shardCount(values.shards),
+    shardHeapBytes: shardHeapBytes(loaded),
     autoCreateTopics: values['auto.create.topics.enable'],
     autoCreateWaitMs: values['auto.create.timeout.ms'],
     groups: groupsConfig(loaded),
@@ -114,6 +118,13 @@ export function dataDirectory({ values, origins }: LoadedConfig): string {
     throw invalidConfig([`${origins.get('log.dirs') ?? 'default'}: log.dirs must name exactly one folder`])
   }
   return resolve(folder)
+}
+
+function shardHeapBytes({ values }: LoadedConfig): number {
+  // A shard on the main thread has the heap that Node was started with.
+  if (values.shards === 0) return getHeapStatistics().heap_size_limit
+  const configured = values['shard.heap.max.bytes']
+  return configured > 0 ? Math.max(configured, SHARD_HEAP_BYTES_MIN) : defaultShardHeapBytes(values.shards)
 }
 
 function shardCount(configured: number): number {

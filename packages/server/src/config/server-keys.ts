@@ -228,6 +228,12 @@ export const resourceKeys = {
     max: 1024,
     text: 'Worker threads that own connections and partitions. -1: one less than the machine has cores, at least one. 0: none, all on the main thread. (ours)',
   }),
+  'shard.heap.max.bytes': longKey({
+    default: -1,
+    min: -1,
+    unit: 'bytes',
+    text: "Limit of each shard's heap, 64 MiB at least. -1: the shards share half of the container's or machine's memory, with at least 512 MiB each. Groups and committed offsets may fill 40 % of it, including those that a failover would bring; beyond that, new ones are refused. With `shards=0` Node's `--max-old-space-size` counts instead. (ours)",
+  }),
   'codec.threads': intKey({
     default: 1,
     min: 0,

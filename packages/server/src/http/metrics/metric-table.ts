@@ -196,6 +196,22 @@ export const processMetrics = {
   ),
   residentBytes: gauge('process_resident_memory_bytes', 'Memory of the process.'),
   heapBytes: gauge('nodejs_heap_size_used_bytes', 'Of this, the heap of the main thread.'),
+  shardHeapBytes: gauge('millrace_shard_heap_used_bytes', 'Heap of a shard that has its own thread.', [
+    'shard',
+  ]),
+  shardHeapBytesMax: gauge('millrace_shard_heap_max_bytes', 'Limit of that heap (`shard.heap.max.bytes`).', [
+    'shard',
+  ]),
+  groupStateBytes: gauge(
+    'millrace_shard_group_state_bytes',
+    'Estimated memory of the groups and committed offsets that a shard coordinates.',
+    ['shard'],
+  ),
+  groupStateBytesMax: gauge(
+    'millrace_shard_group_state_max_bytes',
+    'The size at which the shard refuses new groups and offsets.',
+    ['shard'],
+  ),
   externalBytes: gauge('nodejs_external_memory_bytes', 'Buffers and the like of the main thread.'),
   cpuSeconds: counter('process_cpu_seconds_total', 'Time of all threads on a processor.'),
   openFiles: gauge('process_open_fds', 'Open files and connections. Only on Linux.'),

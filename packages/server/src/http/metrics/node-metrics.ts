@@ -218,6 +218,16 @@ export class NodeMetrics {
       const recent = this.#recent.of(`loop ${shard}`, all, nowMs)
       out.addSummary(processMetrics.loopDelay, all, recent, labelText({ thread: `shard ${shard}` }), 1000)
     }
+    for (const [metric, part, field] of [
+      [processMetrics.shardHeapBytes, 'heap', 'usedBytes'],
+      [processMetrics.shardHeapBytesMax, 'heap', 'maxBytes'],
+      [processMetrics.groupStateBytes, 'groupState', 'usedBytes'],
+      [processMetrics.groupStateBytesMax, 'groupState', 'maxBytes'],
+    ] as const) {
+      out.begin(metric)
+      for (const [shard, { [part]: use }] of shards)
+        if (use !== undefined) out.add(metric, use[field], labelText({ shard }))
+    }
     const { rss, heapUsed, external } = process.memoryUsage()
     const { user, system } = process.cpuUsage()
     out.single(processMetrics.residentBytes, rss)

@@ -1,0 +1,19 @@
+import { expect, test } from 'vitest'
+import { StateBudget } from '../../src/coordinator/state-budget.ts'
+
+test('a shard keeps room for the partitions that a failover would bring, and warns once when the rest is used', () => {
+  const replicas = [true, false, false].map((isActive) => ({ isActive, stateBytes: isActive ? 400 : 0 }))
+  const warnings: string[] = []
+  const log = { warn: (_fields: object, message: string) => void warnings.push(message) }
+  const budget = new StateBudget({
+    heapBytes: 3000,
+    clock: { monoMs: () => 0 },
+    log,
+    replicas: () => replicas,
+  })
+  expect(budget.fill()).toBe(1)
+  replicas.fill(replicas[0]!)
+  expect(budget.fill()).toBe(1)
+  expect(budget.use()).toEqual({ usedBytes: 1200, maxBytes: 1200 })
+  expect(warnings).toEqual([expect.stringContaining('shard.heap.max.bytes')])
+})

@@ -1,0 +1,19 @@
+/** How large a shard's heap may grow when `shard.heap.max.bytes` is not set. */
+import { availableParallelism, totalmem } from 'node:os'
+
+const HEAP_BYTES_MIN = 512 * 1024 * 1024
+
+/**
+ * The shards share half of the memory. The other half is for buffers and the page cache.
+ * @param shards negative: one less than the machine has cores
+ * @param memoryBytes default: the container's limit, or the machine's memory
+ */
+export function defaultShardHeapBytes(shards = -1, memoryBytes = availableMemoryBytes()): number {
+  const count = Math.max(1, shards >= 0 ? shards : availableParallelism() - 1)
+  return Math.max(HEAP_BYTES_MIN, Math.floor(memoryBytes / 2 / count))
+}
+
+function availableMemoryBytes(): number {
+  // Without a limit this is 0 or a huge number, depending on the system.
+  return Math.min(totalmem(), process.constrainedMemory() || Infinity)
+}
