@@ -127,21 +127,7 @@ export async function startNode(
       shardMetrics: async () => (await broker?.metrics()) ?? new Map<number, ShardMetrics>(),
       uncleanElections: () => controller?.active.uncleanElections ?? 0,
     })
-    const { promise: refused, resolve: refuse } = Promise.withResolvers<StartupError>()
-    const watch = new QuorumWatch({
-      env,
-      nodeId: config.nodeId,
-      clusterId,
-      quorum,
-      onForeignCluster: (id) => {
-        const error = foreignCluster(clusterId, id)
-        broker?.giveUp(error)
-        // A log that names its voters is part of this cluster: then it is the others who are wrong here.
-        if (!quorum.voters.isResolved) refuse(error)
-      },
-    })
-    watch.start()
-    opened.defer(() => watch.stop())
+    const refused = watchQuorum(env, { nodeId: config.nodeId, clusterId, quorum, broker }, opened)
     isOpenedByBroker = broker !== null
     const brokerEndpoint = (await broker?.start()) ?? null
     if (broker !== null) {
@@ -155,6 +141,37 @@ export async function startNode(
     await closeAfterFailure(env, opened)
     throw asStartupError(error, config.dataDirectory, config.broker?.listener ?? config.controllerListener!)
   }
+}
+
+interface WatchedNode {
+  readonly nodeId: NodeId
+  readonly clusterId: string
+  readonly quorum: MetadataQuorum
+  readonly broker: BrokerRole | null
+}
+
+/** @returns `RunningNode.refused` */
+function watchQuorum(
+  env: Env,
+  { nodeId, clusterId, quorum, broker }: WatchedNode,
+  opened: AsyncDisposableStack,
+): Promise<StartupError> {
+  const { promise: refused, resolve: refuse } = Promise.withResolvers<StartupError>()
+  const watch = new QuorumWatch({
+    env,
+    nodeId,
+    clusterId,
+    quorum,
+    onForeignCluster: (id) => {
+      const error = foreignCluster(clusterId, id)
+      broker?.giveUp(error)
+      // A log that names its voters is part of this cluster: then it is the others who are wrong here.
+      if (!quorum.voters.isResolved) refuse(error)
+    },
+  })
+  watch.start()
+  opened.defer(() => watch.stop())
+  return refused
 }
 
 /** Why the node did not start is what whoever started it has to hear, not what else went wrong because of it. */

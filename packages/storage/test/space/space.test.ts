@@ -14,7 +14,7 @@ function rig() {
   let due = (): void => {}
   const after = (_delayMs: number, run: () => void): TimerId => {
     due = run
-    return 1 as TimerId
+    return {} as TimerId
   }
   const watch = new SpaceWatch({ disk: raw, log: silent, timers: { after } as Timers }, '/data', RESERVE)
   watch.start()
