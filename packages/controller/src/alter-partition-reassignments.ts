@@ -5,7 +5,7 @@
 import type { NodeId } from '@millrace/base'
 import type { BrokersImage, LocatedPartition, PartitionImage } from '@millrace/metadata'
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
-import { type Decision, type DecisionContext, type Refusal, refusal } from './decision.ts'
+import { type Decision, type DecisionContext, type Refusal, refusal, UNKNOWN_PARTITION } from './decision.ts'
 import type { WantedPartition } from './partition-change.ts'
 import { PartitionChanges } from './partition-changes.ts'
 
@@ -34,12 +34,7 @@ export function handleAlterPartitionReassignments(
       partitions: partitions.map((asked) => {
         const located = topic && changes.find(topic, asked.partitionIndex)
         const outcome =
-          located === undefined
-            ? refusal(
-                ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-                `There is no partition ${name}-${asked.partitionIndex}.`,
-              )
-            : reassign(located, asked, brokers, request, changes)
+          located === undefined ? UNKNOWN_PARTITION : reassign(located, asked, brokers, request, changes)
         return { partitionIndex: asked.partitionIndex, ...outcome }
       }),
     }

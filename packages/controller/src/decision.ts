@@ -4,6 +4,7 @@
  */
 import type { NodeId, Offset, Uuid } from '@millrace/base'
 import type { ConfigEntries, ConfigTable, MetadataImage, MetadataRecord } from '@millrace/metadata'
+import { ErrorCode } from '@millrace/protocol'
 import type { UncleanElection } from './partition-changes.ts'
 
 /** Records to append, all or none. */
@@ -82,6 +83,12 @@ export interface Refusal {
 export function refusal(errorCode: number, errorMessage: string): Refusal {
   return { errorCode, errorMessage }
 }
+
+/** Without the topic's name: a request says it once, and its answer would repeat it for every partition. */
+export const UNKNOWN_PARTITION: Refusal = refusal(
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  'There is no such partition.',
+)
 
 export function isRefusal(value: object): value is Refusal {
   return 'errorCode' in value

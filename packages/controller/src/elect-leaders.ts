@@ -5,7 +5,7 @@
 import { NO_NODE } from '@millrace/base'
 import type { LocatedPartition, MetadataImage } from '@millrace/metadata'
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
-import { type Decision, type DecisionContext, type Refusal, refusal } from './decision.ts'
+import { type Decision, type DecisionContext, type Refusal, refusal, UNKNOWN_PARTITION } from './decision.ts'
 import { PartitionChanges } from './partition-changes.ts'
 
 type Request = RequestOf<'ElectLeaders'>
@@ -36,8 +36,7 @@ export function handleElectLeaders(request: Request, context: DecisionContext): 
     const partitionResult: PartitionResult[] = []
     for (const partitionId of partitions) {
       const located = found && changes.find(found, partitionId)
-      const outcome =
-        located === undefined ? unknown(topic, partitionId) : elect(located, electionType, changes)
+      const outcome = located === undefined ? UNKNOWN_PARTITION : elect(located, electionType, changes)
       if (isForAll && outcome.errorCode === ErrorCode.ELECTION_NOT_NEEDED) continue
       partitionResult.push({ partitionId, ...outcome })
     }
@@ -59,10 +58,6 @@ function refusedElection(asked: NonNullable<Request['topicPartitions']>): Respon
 
 function* allPartitions({ topics }: MetadataImage) {
   for (const { name: topic, partitions } of topics.values()) yield { topic, partitions: partitions.keys() }
-}
-
-function unknown(topic: string, partitionId: number): Refusal {
-  return refusal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, `There is no partition ${topic}-${partitionId}.`)
 }
 
 function elect(

@@ -48,6 +48,8 @@ const REFUSAL = {
 } as const
 /** A refusal that could not be told is told again, or the partition would stay without a leader. */
 const REFUSAL_RETRY_MS = 100
+/** Keeps a request within the entries that the controller always accepts. */
+const REQUEST_PARTITIONS_MAX = 5000
 
 export class AlterPartitionQueue implements PartitionProposals {
   readonly #options: AlterPartitionQueueOptions
@@ -109,8 +111,7 @@ export class AlterPartitionQueue implements PartitionProposals {
 
   #askNext(): void {
     if (this.#isClosed || this.#isAsking || this.#waiting.length === 0) return
-    const asked = this.#waiting
-    this.#waiting = []
+    const asked = this.#waiting.splice(0, REQUEST_PARTITIONS_MAX)
     this.#isAsking = true
     const { nodeId, brokerEpoch, ask } = this.#options
     ask({ brokerId: nodeId, brokerEpoch: brokerEpoch(), topics: byTopic(asked) }).then(

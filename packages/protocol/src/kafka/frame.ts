@@ -13,6 +13,7 @@ import {
   type ResponseOf,
 } from '../apis.ts'
 import { orCorrupt } from '../decode-error.ts'
+import { EntryBudget } from '../entry-budget.ts'
 import { ErrorCode } from '../error-code.ts'
 import {
   EncodeError,
@@ -28,11 +29,6 @@ import { KafkaReader } from './reader.ts'
 import { KafkaWriter } from './writer.ts'
 
 const writer = new KafkaWriter()
-/**
- * Of one request: every partition of a large broker several times over. An element of a few bytes becomes an object of a
- * hundred, and all clients of a thread wait while it is made.
- */
-const REQUEST_ELEMENTS_MAX = 500_000
 
 /**
  * Refuses versions that are declared but not served.
@@ -40,9 +36,7 @@ const REQUEST_ELEMENTS_MAX = 500_000
  */
 export function decodeKafkaRequest(frame: Buffer, isCut = false): DecodedRequest | BadRequest {
   return orCorrupt(() => {
-    const reader = isCut
-      ? KafkaReader.ofHead(frame, REQUEST_ELEMENTS_MAX)
-      : new KafkaReader(frame, REQUEST_ELEMENTS_MAX)
+    const reader = isCut ? KafkaReader.ofHead(frame) : new KafkaReader(frame)
     const apiKey = reader.int16()
     const version = reader.int16()
     const correlationId = reader.int32()
@@ -55,6 +49,7 @@ export function decodeKafkaRequest(frame: Buffer, isCut = false): DecodedRequest
     const clientIdLength = reader.length16()
     const clientId = clientIdLength < 0 ? null : reader.string(clientIdLength)
     if (codec.flexible) reader.taggedFields(() => false)
+    reader.entries = EntryBudget.ofRequest(api, frame.length)
     const body = codec.decode(reader)
     return { kind: 'request', api, version, correlationId, clientId, body } as DecodedRequest
   })

@@ -7,6 +7,7 @@
  */
 import type { Uuid } from '@millrace/base'
 import { DecodeError } from '../decode-error.ts'
+import { EntryBudget } from '../entry-budget.ts'
 import { CACHED_TEXT_BYTES, cachedAscii, cachedUuid } from './text-cache.ts'
 
 const TWO_32 = 2 ** 32
@@ -18,14 +19,13 @@ export class KafkaReader {
   position: number
   /** Exclusive. Narrowed while a tagged field is read. */
   end: number
-  /** Of all arrays together. */
-  private elementsLeft: number
+  /** For all arrays together. */
+  entries: EntryBudget = EntryBudget.UNLIMITED
   /** The frame lacks its end, from somewhere in records on. */
   private isCut = false
 
-  constructor(bytes: Buffer, elementsMax = Infinity) {
+  constructor(bytes: Buffer) {
     this.bytes = bytes
-    this.elementsLeft = elementsMax
     this.position = 0
     this.end = bytes.length
   }
@@ -34,8 +34,8 @@ export class KafkaReader {
    * Of a frame whose end is missing: the first bytes that are not all there are read as none, and nothing may follow them but
    * the ends of the structs around them.
    */
-  static ofHead(head: Buffer, elementsMax: number): KafkaReader {
-    const reader = new KafkaReader(Buffer.concat([head, ENDS_AFTER_RECORDS]), elementsMax)
+  static ofHead(head: Buffer): KafkaReader {
+    const reader = new KafkaReader(Buffer.concat([head, ENDS_AFTER_RECORDS]))
     reader.isCut = true
     return reader
   }
@@ -133,12 +133,6 @@ export class KafkaReader {
 
   uuid(): Uuid {
     return cachedUuid(this.bytes, this.take(16))
-  }
-
-  /** To be called before an array is read. */
-  countElements(count: number): void {
-    this.elementsLeft -= count
-    if (this.elementsLeft < 0) throw new DecodeError('the arrays have too many elements')
   }
 
   /** A view, not a copy. */

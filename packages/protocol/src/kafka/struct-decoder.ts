@@ -5,6 +5,7 @@
  */
 import { assert } from '@millrace/base'
 import { DecodeError } from '../decode-error.ts'
+import { entryWeight } from '../entry-budget.ts'
 import { defaultMaker } from '../schema/default-value.ts'
 import type { FieldSpec, TypeSpec } from '../schema/field.ts'
 import { includesVersion } from '../schema/version-range.ts'
@@ -124,13 +125,14 @@ function arrayDecoder(element: TypeSpec, format: WireFormat, nullable: boolean, 
   const leastBytes = leastSize(element, format)
   assert(leastBytes > 0, `${name}: elements without bytes can't be counted`)
   const { flexible } = format
+  const weight = entryWeight(name, element)
   return (reader) => {
     const count = flexible ? reader.compactLength() : reader.length32()
     if (count < 0) return allowNull(nullable, name)
     if (count * leastBytes > reader.remaining) {
       throw new DecodeError(`${name}: ${count} elements in ${reader.remaining} bytes`)
     }
-    reader.countElements(count)
+    reader.entries.take(count * weight)
     const values: unknown[] = []
     for (let i = 0; i < count; i++) values.push(decode(reader))
     return values

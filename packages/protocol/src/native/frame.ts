@@ -17,6 +17,7 @@ import {
   type ResponseOf,
 } from '../apis.ts'
 import { DecodeError, orCorrupt } from '../decode-error.ts'
+import { EntryBudget } from '../entry-budget.ts'
 import type { BadRequest, CorruptFrame, DecodedRequest, DecodedResponse, RequestHeader } from '../message.ts'
 import { includesVersion } from '../schema/version-range.ts'
 import { nativeCodec } from './codec.ts'
@@ -49,6 +50,9 @@ export function encodeNativeRequest<N extends ApiName>(
 
 /** Brokers name all their partitions at once, each with its replicas. */
 const REQUEST_ARRAYS_MAX = 1_000_000
+/** The header is unpacked before `EntryBudget` can count, so beyond a free number its arrays need bytes, too. */
+const FREE_ARRAYS = 100_000
+const BYTES_PER_ARRAY = 3
 
 /**
  * Refuses versions that are declared but not served.
@@ -56,7 +60,8 @@ const REQUEST_ARRAYS_MAX = 1_000_000
  */
 export function decodeNativeRequest(frame: Buffer, isCut = false): DecodedRequest | BadRequest {
   return orCorrupt(() => {
-    const unpacked = unpackFrame(frame, REQUEST_ARRAYS_MAX, isCut)
+    const arraysMax = Math.min(REQUEST_ARRAYS_MAX, FREE_ARRAYS + Math.floor(frame.length / BYTES_PER_ARRAY))
+    const unpacked = unpackFrame(frame, arraysMax, isCut)
     const { apiKey, version, correlationId, values, attachments } = unpacked
     const api = apiNameOf(apiKey)
     if (api === undefined) return { kind: 'unknown-api', apiKey }
@@ -65,6 +70,7 @@ export function decodeNativeRequest(frame: Buffer, isCut = false): DecodedReques
     }
     const clientId = values[3]
     if (clientId !== null && !isString(clientId)) throw new DecodeError('the client id is not a string')
+    attachments.entries = EntryBudget.ofRequest(api, frame.length)
     const body = nativeCodec(api, 'request').unpack(values, 4, attachments)
     attachments.finish()
     return { kind: 'request', api, version, correlationId, clientId, body } as DecodedRequest

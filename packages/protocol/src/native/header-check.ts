@@ -26,6 +26,10 @@ const FIXED_BYTES = new Map<number, number>([
 
 /** Of the header that is being checked. */
 let arraysLeft = 0
+let valuesLeft = 0
+
+/** Limits the long arrays of numbers or strings that a header may have instead of many arrays. */
+const VALUES_PER_ARRAY = 3
 
 /**
  * @param arraysMax structs and lists, however deep: one takes a byte here, and a hundred when it is unpacked
@@ -33,6 +37,7 @@ let arraysLeft = 0
  */
 export function checkHeader(bytes: Buffer, start: number, end: number, arraysMax = Infinity): void {
   arraysLeft = arraysMax
+  valuesLeft = arraysMax * VALUES_PER_ARRAY
   const next = checkValue(bytes, start, end, 0)
   if (next !== end) throw new DecodeError(`${end - next} bytes behind the header's value`)
 }
@@ -75,6 +80,8 @@ function checkArray(bytes: Buffer, position: number, end: number, count: number,
   if (count > end - position) throw new DecodeError(`an array of ${count} values in ${end - position} bytes`)
   if (depth === MAX_DEPTH) throw new DecodeError('the header is nested too deeply')
   if (arraysLeft-- === 0) throw new DecodeError('the header has too many arrays')
+  valuesLeft -= count
+  if (valuesLeft < 0) throw new DecodeError('the header has too many values')
   let next = position
   for (let i = 0; i < count; i++) next = checkValue(bytes, next, end, depth + 1)
   return next

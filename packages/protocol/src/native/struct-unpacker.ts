@@ -5,13 +5,16 @@
  */
 import { ZERO_UUID } from '@millrace/base'
 import { DecodeError } from '../decode-error.ts'
+import { EntryBudget, entryWeight } from '../entry-budget.ts'
 import { defaultMaker } from '../schema/default-value.ts'
 import { isNullable, type FieldSpec, type TypeSpec } from '../schema/field.ts'
 import { byPosition, leastArity } from './struct-packer.ts'
 import { isUuid, valueCheck } from './value-check.ts'
 
-/** The part of a frame behind the header, taken in order. */
+/** The part of a frame behind the header, taken in order, and what else the unpackers of one frame share. */
 export class AttachmentReader {
+  /** For all arrays together. */
+  entries: EntryBudget = EntryBudget.UNLIMITED
   private readonly frame: Buffer
   private position: number
   private readonly isCut: boolean
@@ -108,9 +111,12 @@ function typeUnpacker(type: TypeSpec, name: string): Unpacker {
 
 function arrayUnpacker(element: TypeSpec, name: string): Unpacker {
   const unpack = typeUnpacker(element, name)
+  const weight = entryWeight(name, element)
   return (value, attachments) => {
+    const packed = expectArray(value, name)
+    attachments.entries.take(packed.length * weight)
     const items: unknown[] = []
-    for (const item of expectArray(value, name)) items.push(unpack(item, attachments))
+    for (const item of packed) items.push(unpack(item, attachments))
     return items
   }
 }

@@ -54,8 +54,8 @@ describe('a request with more elements than any client has partitions', () => {
   }
 
   it('is corrupt', () => {
-    expect(decodeKafkaRequest(request(499_999)).kind).toBe('request')
-    expect(decodeKafkaRequest(request(500_000))).toMatchObject({
+    expect(decodeKafkaRequest(request(49_999)).kind).toBe('request')
+    expect(decodeKafkaRequest(request(150_000))).toMatchObject({
       kind: 'corrupt',
       reason: expect.stringContaining('too many elements') as string,
     })

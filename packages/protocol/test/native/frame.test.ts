@@ -192,7 +192,7 @@ describe('a native frame is corrupt', () => {
     expect(decodeNativeRequest(frame(packed, Buffer.alloc(5)))).toMatchObject({ kind: 'corrupt' })
   })
 
-  it('with more arrays than any broker has partitions, also in fields that are ignored', () => {
+  it('with more arrays than its size pays for, also in fields that are ignored', () => {
     const withArrays = (count: number): Buffer => {
       const packed = pack([API_VERSIONS, 4, 1, null, 'name', '1', Array.from({ length: count }, () => [])])
       const lengths = Buffer.from([0xff, 0xff, 0, 0, 0, 0])
@@ -200,8 +200,8 @@ describe('a native frame is corrupt', () => {
       return Buffer.concat([lengths, packed])
     }
     // The header and the list are two.
-    expect(decodeNativeRequest(withArrays(999_998)).kind).toBe('request')
-    expect(decodeNativeRequest(withArrays(999_999))).toMatchObject({ kind: 'corrupt' })
+    expect(decodeNativeRequest(withArrays(149_000)).kind).toBe('request')
+    expect(decodeNativeRequest(withArrays(151_000))).toMatchObject({ kind: 'corrupt' })
   })
 
   it('when it answers something else', () => {

@@ -1,0 +1,58 @@
+/**
+ * How many entries the lists of one request may have together. An entry of one byte becomes objects of several hundred in the
+ * decoder, the handler and the answer, and every client of the thread waits meanwhile. So beyond a free number, entries must be
+ * paid for with the request's size, as real names and partitions are, and each API has a maximum.
+ */
+import type { ApiName } from './apis.ts'
+import { DecodeError } from './decode-error.ts'
+import type { TypeSpec } from './schema/field.ts'
+
+const FREE_ENTRIES = 20_000
+const BYTES_PER_ENTRY = 16
+const ENTRIES_MAX = 50_000
+const ENTRIES_MAX_BY_API: Partial<Record<ApiName, number>> = {
+  // There is one quorum.
+  DescribeQuorum: 1000,
+  // These name every partition of a large broker or group, and do little for each.
+  Produce: 150_000,
+  Fetch: 150_000,
+  ListOffsets: 150_000,
+  OffsetForLeaderEpoch: 150_000,
+  OffsetCommit: 150_000,
+  OffsetFetch: 150_000,
+  AlterPartition: 150_000,
+}
+/** Lists of replicas get no answer for each entry. */
+const REPLICA_LISTS = /^(brokerIds|replicas|newIsr|newIsrWithEpochs)$/
+
+/** @returns what one entry of this list counts for */
+export function entryWeight(name: string, element: TypeSpec): number {
+  if (REPLICA_LISTS.test(name)) return element.kind === 'struct' ? 1 / 8 : 1 / 16
+  return element.kind === 'int32' ? 1 / 2 : 1
+}
+
+export class EntryBudget {
+  /** For answers and records. */
+  static readonly UNLIMITED: EntryBudget = new EntryBudget(Infinity)
+  readonly #max: number
+  #left: number
+
+  private constructor(max: number) {
+    this.#max = max
+    this.#left = max
+  }
+
+  static ofRequest(api: ApiName, frameBytes: number): EntryBudget {
+    const paidFor = FREE_ENTRIES + Math.floor(frameBytes / BYTES_PER_ENTRY)
+    return new EntryBudget(Math.min(paidFor, ENTRIES_MAX_BY_API[api] ?? ENTRIES_MAX))
+  }
+
+  /** To be called before a list is read. @throws DecodeError */
+  take(entries: number): void {
+    this.#left -= entries
+    if (this.#left < 0)
+      throw new DecodeError(
+        `the arrays have too many elements: split the request, which may have ${this.#max}`,
+      )
+  }
+}

@@ -1,0 +1,46 @@
+import {
+  type ApiName,
+  apiOf,
+  decodeKafkaRequest,
+  decodeNativeRequest,
+  encodeKafkaRequest,
+  encodeNativeRequest,
+} from '@millrace/protocol'
+import { describe, expect, it } from 'vitest'
+
+const times = <T>(length: number, make: (index: number) => T): T[] =>
+  Array.from({ length }, (_, index) => make(index))
+
+describe.each([
+  ['kafka', encodeKafkaRequest, decodeKafkaRequest],
+  ['native', encodeNativeRequest, decodeNativeRequest],
+] as const)('on the %s wire', (_, encode, decode) => {
+  function verdict(api: ApiName, body: object): string {
+    const chunks = encode(api, apiOf(api).served.max, { correlationId: 1, clientId: null }, body as never)
+    const decoded = decode(Buffer.concat(chunks).subarray(4))
+    return decoded.kind === 'corrupt' ? decoded.reason : decoded.kind
+  }
+
+  it('many entries must be paid for with bytes, up to a maximum', () => {
+    const named = (count: number, name: string): string =>
+      verdict('DeleteGroups', { groupsNames: times(count, () => name) })
+    expect(named(20_000, '')).toBe('request')
+    expect(named(25_000, '')).toContain('split the request')
+    expect(named(50_000, 'billing-europe-1')).toBe('request')
+    expect(named(50_001, 'billing-europe-1')).toContain('which may have 50000')
+  })
+
+  it('the largest topic can be created with its replicas named', () => {
+    const assignments = times(10_000, (partitionIndex) => ({ partitionIndex, brokerIds: [1, 2, 3, 4, 5] }))
+    const topics = [{ name: 't', numPartitions: -1, replicationFactor: -1, assignments, configs: [] }]
+    expect(verdict('CreateTopics', { topics, timeoutMs: 1, validateOnly: false })).toBe('request')
+  })
+
+  it('a group can ask for the offsets of 40,000 partitions', () => {
+    const topics = times(400, (topic) => ({
+      name: `orders-${topic}`,
+      partitionIndexes: times(100, (index) => index),
+    }))
+    expect(verdict('OffsetFetch', { groups: [{ groupId: 'g', topics }] })).toBe('request')
+  })
+})
