@@ -1,0 +1,42 @@
+/**
+ * Sends well-formed but extreme requests of every API, on both wires, to a broker and a controller that it starts on 127.0.0.1.
+ * Exits with 1 when one of them dies, pauses for over a second of CPU time or throws in a handler, or when a request costs more
+ * memory than 50 times its size plus 16 MB.
+ *
+ *   pnpm fuzz --minutes 20           fresh seeds until the time is up
+ *   pnpm fuzz --seed 7               one seed; with --minutes, that seed and those after it
+ *   pnpm fuzz --seed 7 --api Fetch   only APIs that match this regular expression
+ *   pnpm fuzz --seed 7 --verbose     with the cost of each request
+ */
+import { randomInt } from 'node:crypto'
+import { fuzzRequests } from '../test/fuzz/requests/fuzz-requests.ts'
+import { refuseArguments, scriptArguments } from '../test/rig/script-arguments.ts'
+
+const { values } = scriptArguments(import.meta.filename, {
+  options: {
+    minutes: { type: 'string', default: '0' },
+    seed: { type: 'string' },
+    api: { type: 'string', default: '.' },
+    verbose: { type: 'boolean' },
+  },
+})
+const minutes = Number(values.minutes)
+let seed = values.seed === undefined ? randomInt(2 ** 31) : Number(values.seed)
+if (!(minutes >= 0)) refuseArguments(import.meta.filename, '--minutes takes a number from 0 on')
+if (!Number.isInteger(seed) || seed < 0)
+  refuseArguments(import.meta.filename, '--seed takes a whole number from 0 on')
+
+const endMs = performance.now() + minutes * 60_000
+do {
+  const { requests, answered, longestPauseMs, findings } = await fuzzRequests(
+    seed,
+    new RegExp(values.api),
+    values.verbose ? console.log : undefined,
+  )
+  if (requests === 0) refuseArguments(import.meta.filename, `no API matches ${values.api}`)
+  for (const finding of findings) console.log(`FOUND ${finding}`)
+  const pause = `longest pause ${Math.round(longestPauseMs)} ms`
+  console.log(`seed ${seed}: ${requests} requests, ${answered} answered, ${pause}, ${findings.length} found`)
+  if (findings.length > 0) process.exitCode = 1
+  seed += 1
+} while (performance.now() < endMs)

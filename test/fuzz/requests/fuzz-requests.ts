@@ -1,0 +1,135 @@
+/** One seed of the request fuzzer: an extreme request for every API, on each wire and each kind of port, and the verdict on each. */
+import { once } from 'node:events'
+import { connect } from 'node:net'
+import { messageOf, seededRng } from '@millrace/base'
+import { type ApiName, apiNames, apiOf, NATIVE_PREAMBLE } from '@millrace/protocol'
+import { type Aim, extremeRequest } from './extreme-request.ts'
+import { createRealThings, type RealThings } from './real-things.ts'
+import { type Cost, Target, TargetDeath } from './target.ts'
+
+export interface SeedResult {
+  readonly requests: number
+  readonly answered: number
+  readonly longestPauseMs: number
+  /** Each says what was sent, what came of it, and the command that replays it. */
+  readonly findings: readonly string[]
+}
+
+const PAUSE_MS_MAX = 1000
+const COST_FACTOR = 50
+const COST_BYTES_FREE = 16e6
+/** These change the topic or the group, so later requests get new ones. */
+const RUINING: readonly ApiName[] = [
+  'JoinGroup',
+  'LeaveGroup',
+  'DeleteTopics',
+  'DeleteRecords',
+  'AlterPartitionReassignments',
+]
+/** Nodes trust each other, so these may rightly take the cluster out of service. They come last. */
+const OF_NODES = /Raft|Vote|QuorumEpoch|Broker|^AlterPartition$/
+
+const AIMS: readonly Aim[] = apiNames
+  .toSorted((a, b) => Number(OF_NODES.test(a)) - Number(OF_NODES.test(b)))
+  .flatMap((api) => {
+    const { listeners } = apiOf(api)
+    return (listeners.length === 0 ? (['broker'] as const) : listeners).flatMap((listener) =>
+      (['kafka', 'native'] as const).map((wire) => ({ api, listener, wire })),
+    )
+  })
+
+/** @param only the APIs to try; a request is the same with and without it @param trace hears what each request cost */
+export async function fuzzRequests(
+  seed: number,
+  only: RegExp = /./,
+  trace?: (line: string) => void,
+): Promise<SeedResult> {
+  const result = { requests: 0, answered: 0, longestPauseMs: 0, findings: [] as string[] }
+  const aims = AIMS.filter(({ api }) => only.test(api))
+  // A finding may leave the nodes in any state, so the rest goes to new ones.
+  while (aims.length > 0) {
+    await using target = new Target()
+    const ports = await target.ports
+    let things = await createRealThings(ports, 'real')
+    for (let aim = aims.shift(); aim !== undefined; aim = aims.shift()) {
+      const label = `${aim.api} to the ${aim.listener} on the ${aim.wire} wire`
+      const { frame, text } = extremeRequest(aim, things, seededRng(seed).fork(label))
+      const problems: string[] = []
+      result.requests += 1
+      try {
+        const { cost, answerBytes } = await measure(target, ports[aim.listener], aim, frame)
+        trace?.(
+          `${label} (${text}): ${frame.length} bytes in, ${answerBytes} out, ${Math.round(cost.bytes / 1e6)} MB, ${Math.round(cost.pauseMs)} ms`,
+        )
+        result.answered += Number(answerBytes > 0)
+        result.longestPauseMs = Math.max(result.longestPauseMs, cost.pauseMs)
+        problems.push(...judge(aim, cost, frame.length, answerBytes))
+      } catch (error) {
+        if (!(error instanceof TargetDeath)) throw error
+        problems.push(error.message)
+      }
+      if (problems.length === 0 && RUINING.includes(aim.api))
+        things = await createRealThings(ports, `real${result.requests}-`).catch(
+          (error: unknown): RealThings => {
+            problems.push(`afterwards a new topic and group fail: ${messageOf(error)}`)
+            return things
+          },
+        )
+      if (problems.length === 0) continue
+      const replay = `pnpm fuzz --seed ${seed}${only.source === '.' ? '' : ` --api '${only.source}'`}`
+      result.findings.push(
+        `${label} (${text}; ${frame.length} bytes): ${problems.join('; ')}. Replay: ${replay}`,
+      )
+      break
+    }
+  }
+  return result
+}
+
+/** Waits until the answer has come, or until the nodes are idle without one: a request may wait, or want no answer. */
+async function measure(
+  target: Target,
+  port: number,
+  { wire }: Aim,
+  frame: Buffer,
+): Promise<{ cost: Cost; answerBytes: number }> {
+  await target.ask('begin')
+  const socket = connect({ port, host: '127.0.0.1', noDelay: true })
+  try {
+    let answerBytes = 0
+    const answered = new Promise<void>((resolve) => {
+      socket.on('data', (chunk: Buffer) => {
+        if (answerBytes === 0) answerBytes = 4 + chunk.readInt32BE(0)
+        if (socket.bytesRead >= answerBytes) resolve()
+      })
+      // Closing the connection is a way to refuse a request.
+      socket.on('error', () => resolve()).on('close', () => resolve())
+    })
+    await Promise.race([once(socket, 'ready').then(undefined, () => answered), answered])
+    if (wire === 'native') socket.write(NATIVE_PREAMBLE)
+    const written = new Promise((resolve) => socket.write(frame, resolve))
+    await Promise.race([answered, target.ask('rest')])
+    await Promise.race([answered, written])
+    return { cost: await target.ask('end'), answerBytes }
+  } finally {
+    socket.destroy()
+  }
+}
+
+function judge(
+  { api }: Aim,
+  { pauseMs, bytes, failures }: Cost,
+  requestBytes: number,
+  answerBytes: number,
+): string[] {
+  const fetchedBytes = api === 'Fetch' || api === 'FetchSnapshot' ? answerBytes : 0
+  const allowedBytes = COST_FACTOR * requestBytes + COST_BYTES_FREE + fetchedBytes
+  const costBytes = Math.max(bytes, answerBytes)
+  return [
+    ...(pauseMs > PAUSE_MS_MAX ? [`a pause of ${Math.round(pauseMs)} ms`] : []),
+    ...(costBytes > allowedBytes
+      ? [`it cost ${Math.round(costBytes / 1e6)} MB, and may cost ${Math.round(allowedBytes / 1e6)}`]
+      : []),
+    ...failures.slice(0, 1),
+  ]
+}

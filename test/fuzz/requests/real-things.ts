@@ -1,0 +1,70 @@
+/** What exists in the fuzzer's cluster, so that requests get past the first look-up: a topic with records, a group with a member and offsets. */
+import { offset, type Uuid } from '@millrace/base'
+import { Admin } from '@millrace/client'
+import { encodeConsumerSubscription, ErrorCode } from '@millrace/protocol'
+import { RecordBatchBuilder } from '@millrace/record'
+import { RawConnection } from '../../rig/raw-connection.ts'
+import type { Ports } from './target.ts'
+
+export interface RealThings {
+  readonly ports: Ports
+  readonly clusterId: string
+  readonly topic: string
+  readonly topicId: Uuid
+  readonly groupId: string
+  readonly memberId: string
+  readonly generationId: number
+  readonly subscription: Uint8Array
+  readonly batch: Uint8Array
+}
+
+export const PARTITIONS = 16
+
+/** @param name for the topic and the group: new ones each time, because requests ruin the old */
+export async function createRealThings(ports: Ports, name: string): Promise<RealThings> {
+  await using admin = new Admin({ bootstrap: `127.0.0.1:${ports.broker}`, apiTimeoutMs: 15_000 })
+  const [created] = await admin.createTopics([{ name, partitions: PARTITIONS }])
+  const { clusterId } = await admin.describeCluster()
+  // This waits for the group's coordinator.
+  await admin.listGroupOffsets(name)
+  using connection = await RawConnection.open(ports.broker, 'kafka')
+  const builder = new RecordBatchBuilder({ maxBytes: 1000 })
+  builder.tryAppend(Date.now(), 'key', 'value')
+  const batch = builder.build()
+  const indexes = Array.from({ length: PARTITIONS }, (_, index) => index)
+  const topicData = [{ name, partitionData: indexes.map((index) => ({ index, records: batch })) }]
+  await connection.request('Produce', 7, { transactionalId: null, acks: 1, timeoutMs: 10_000, topicData })
+  const subscription = encodeConsumerSubscription({ topics: [name] })
+  const { memberId, generationId } = await connection.request('JoinGroup', 3, {
+    groupId: name,
+    memberId: '',
+    sessionTimeoutMs: 300_000,
+    rebalanceTimeoutMs: 300_000,
+    protocolType: 'consumer',
+    protocols: [{ name: 'range', metadata: subscription }],
+  })
+  const member = { groupId: name, memberId }
+  const assignments = [{ memberId, assignment: Buffer.alloc(10_000) }]
+  const { errorCode } = await connection.request('SyncGroup', 2, { ...member, generationId, assignments })
+  if (errorCode !== ErrorCode.NONE) throw new Error(`a new group got the error ${errorCode}`)
+  const partitions = indexes.map((partitionIndex) => ({
+    partitionIndex,
+    committedOffset: offset(1),
+    committedMetadata: 'm'.repeat(4000),
+  }))
+  await connection.request('OffsetCommit', 7, {
+    ...member,
+    generationIdOrMemberEpoch: generationId,
+    topics: [{ name, partitions }],
+  })
+  return {
+    ports,
+    clusterId: clusterId ?? '',
+    topic: name,
+    topicId: created!.topicId,
+    ...member,
+    generationId,
+    subscription,
+    batch,
+  }
+}

@@ -1,0 +1,93 @@
+/** Starts the fuzzer's own broker and controller, under a cap on memory and time, and asks their meter. */
+import { type ChildProcess, fork } from 'node:child_process'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+export type Command = 'begin' | 'rest' | 'end'
+
+export interface Ports {
+  readonly broker: number
+  readonly controller: number
+}
+
+export interface Cost {
+  /** The longest turn of the event loop, in CPU time. */
+  readonly pauseMs: number
+  /** How far heap and buffers grew at most. */
+  readonly bytes: number
+  /** Handlers that threw. */
+  readonly failures: readonly string[]
+}
+
+/** The process has ended, or was ended because it did not come to rest. */
+export class TargetDeath extends Error {}
+
+const HEAP_MB = 512
+/** Small, because the meter can't tell young garbage from what is needed. */
+const YOUNG_MB = 4
+const ANSWER_MS_MAX = 60_000
+
+export class Target implements AsyncDisposable {
+  readonly ports: Promise<Ports>
+  readonly #data = mkdtempSync(join(tmpdir(), 'millrace-fuzz-'))
+  readonly #child: ChildProcess
+  readonly #death: Promise<TargetDeath>
+  readonly #waiting = new Map<number, (value: unknown) => void>()
+  #lastId = 0
+  #output = ''
+
+  constructor() {
+    const limits = [`--max-old-space-size=${HEAP_MB}`, `--max-semi-space-size=${YOUNG_MB}`]
+    this.#child = fork(join(import.meta.dirname, 'target-main.ts'), [this.#data], {
+      execArgv: ['--conditions=source', '--expose-gc', ...limits],
+      stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+    })
+    this.#child.stderr!.on(
+      'data',
+      (text: Buffer) => (this.#output = (this.#output + String(text)).slice(-10_000)),
+    )
+    this.#child.on('message', ({ id, value }: { id: number; value: unknown }) =>
+      this.#waiting.get(id)?.(value),
+    )
+    this.#death = new Promise((resolve) =>
+      this.#child.on('close', (code, signal) => {
+        const words = /FATAL ERROR.*/.exec(this.#output)?.[0] ?? this.#output.slice(-700).trim()
+        resolve(new TargetDeath(`the process ended (${code ?? signal}): ${words}`))
+      }),
+    )
+    this.ports = this.#answer(0)
+  }
+
+  /** `begin` starts the meter. `rest` resolves when the nodes are idle. `end` gives the cost since `begin`. @throws TargetDeath */
+  ask<C extends Command>(command: C): Promise<C extends 'end' ? Cost : null> {
+    const id = ++this.#lastId
+    // A message to a dead process fails, and `#answer` reports the death.
+    this.#child.send({ id, command }, () => {})
+    return this.#answer(id)
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#child.kill('SIGKILL')
+    await this.#death
+    rmSync(this.#data, { recursive: true, force: true })
+  }
+
+  async #answer<T>(id: number): Promise<T> {
+    const timer = setTimeout(() => {
+      this.#output = `killed after ${ANSWER_MS_MAX / 1000} s without rest`
+      this.#child.kill('SIGKILL')
+    }, ANSWER_MS_MAX)
+    try {
+      const answer = await Promise.race([
+        new Promise((resolve) => this.#waiting.set(id, resolve)),
+        this.#death,
+      ])
+      if (answer instanceof TargetDeath) throw answer
+      return answer as T
+    } finally {
+      clearTimeout(timer)
+      this.#waiting.delete(id)
+    }
+  }
+}
