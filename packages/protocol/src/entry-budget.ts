@@ -22,6 +22,14 @@ const ENTRIES_MAX_BY_API: Partial<Record<ApiName, number>> = {
   OffsetFetch: 150_000,
   AlterPartition: 150_000,
 }
+/** The broker passes these on, so that it decodes and encodes each entry and its error message twice. */
+const COSTLY_APIS: ReadonlySet<ApiName> = new Set([
+  'ElectLeaders',
+  'DeleteTopics',
+  'CreatePartitions',
+  'AlterConfigs',
+  'IncrementalAlterConfigs',
+])
 /** Lists of replicas get no answer for each entry. */
 const REPLICA_LISTS = /^(brokerIds|replicas|newIsr|newIsrWithEpochs)$/
 
@@ -43,7 +51,8 @@ export class EntryBudget {
   }
 
   static ofRequest(api: ApiName, frameBytes: number): EntryBudget {
-    const paidFor = FREE_ENTRIES + Math.floor(frameBytes / BYTES_PER_ENTRY)
+    const share = COSTLY_APIS.has(api) ? 1 / 2 : 1
+    const paidFor = Math.floor(share * (FREE_ENTRIES + frameBytes / BYTES_PER_ENTRY))
     return new EntryBudget(Math.min(paidFor, ENTRIES_MAX_BY_API[api] ?? ENTRIES_MAX))
   }
 

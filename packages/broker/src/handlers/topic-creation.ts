@@ -43,22 +43,25 @@ export class TopicCreation {
       resolve(ErrorCode.LEADER_NOT_AVAILABLE),
     )
     const refused = new Map<string, number>()
-    await Promise.all(
-      names.map(async (name) => {
-        refused.set(name, await Promise.race([this.#createOne(name, context.requester), tooLate]))
-      }),
-    )
+    const waits: Promise<unknown>[] = []
+    for (const name of names) {
+      const outcome = this.#createOne(name, context.requester)
+      // No promise for a name that is refused at once: a request may have tens of thousands.
+      if (typeof outcome === 'number') refused.set(name, outcome)
+      else waits.push(Promise.race([outcome, tooLate]).then((errorCode) => refused.set(name, errorCode)))
+    }
+    await Promise.all(waits)
     this.#deadlines.cancel(deadline)
     return refused
   }
 
-  #createOne(name: string, requester: Requester): Promise<number> {
+  #createOne(name: string, requester: Requester): number | Promise<number> {
     // Kafka's producers hear the same: told that it is unknown they would wait for it until their time is up.
-    if (isInternalTopic(name)) return Promise.resolve(ErrorCode.INVALID_TOPIC_EXCEPTION)
+    if (isInternalTopic(name)) return ErrorCode.INVALID_TOPIC_EXCEPTION
     const underWay = this.#underWay.get(name)
     if (underWay !== undefined) return underWay
     // Clients ask again until they have them all.
-    if (this.#underWay.size >= UNDER_WAY_MAX) return Promise.resolve(ErrorCode.LEADER_NOT_AVAILABLE)
+    if (this.#underWay.size >= UNDER_WAY_MAX) return ErrorCode.LEADER_NOT_AVAILABLE
     const creation = this.#request(name, requester).finally(() => this.#underWay.delete(name))
     this.#underWay.set(name, creation)
     return creation

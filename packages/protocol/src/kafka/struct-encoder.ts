@@ -6,6 +6,7 @@
 import { assert, isBytes } from '@millrace/base'
 import { EncodeError, UnsupportedFieldError } from '../message.ts'
 import { defaultMaker, defaultTest } from '../schema/default-value.ts'
+import { isErrorMessage, shortened } from '../schema/error-message.ts'
 import type { FieldSpec, ScalarKind, TypeSpec } from '../schema/field.ts'
 import { includesVersion } from '../schema/version-range.ts'
 import type { WireFormat } from './struct-decoder.ts'
@@ -82,6 +83,8 @@ function fieldEncoder(field: FieldSpec, format: WireFormat): Encoder {
   const nullable = includesVersion(field.nullable, format.version)
   const encode = typeEncoder(field.type, format, nullable, field.name)
   const defaultValue = defaultMaker(field)()
+  if (isErrorMessage(field))
+    return (writer, value) => encode(writer, value === undefined ? defaultValue : shortened(value))
   return (writer, value) => encode(writer, value === undefined ? defaultValue : value)
 }
 

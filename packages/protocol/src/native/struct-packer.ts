@@ -7,6 +7,7 @@
 import { isBytes, ZERO_UUID } from '@millrace/base'
 import { EncodeError } from '../message.ts'
 import { defaultMaker, defaultTest } from '../schema/default-value.ts'
+import { isErrorMessage, shortened } from '../schema/error-message.ts'
 import { isNullable, type FieldSpec, type TypeSpec } from '../schema/field.ts'
 import { isUuid, valueCheck } from './value-check.ts'
 
@@ -44,7 +45,10 @@ function fieldPacker(field: FieldSpec): Packer {
   const { name, type } = field
   const nullable = isNullable(field)
   const defaultValue = defaultMaker(field)()
-  const pack = typePacker(type, name)
+  const packType = typePacker(type, name)
+  const pack: Packer = isErrorMessage(field)
+    ? (value, attachments) => packType(shortened(value), attachments)
+    : packType
   return (given, attachments) => {
     const value = given === undefined ? defaultValue : given
     if (value !== null) return pack(value, attachments)

@@ -1,0 +1,15 @@
+/** An error message may quote a name from the request, and so outgrow what a string on the wire can hold. Both encoders cut it. */
+import type { FieldSpec } from './field.ts'
+
+/** In UTF-16 units, of which each takes three bytes at most. */
+const LENGTH_MAX = 4000
+
+export function isErrorMessage({ name }: FieldSpec): boolean {
+  return name === 'errorMessage'
+}
+
+export function shortened(message: unknown): unknown {
+  if (typeof message !== 'string' || message.length <= LENGTH_MAX) return message
+  // The end often says what is wrong.
+  return `${message.slice(0, LENGTH_MAX / 2)}…${message.slice(-LENGTH_MAX / 2)}`.toWellFormed()
+}
