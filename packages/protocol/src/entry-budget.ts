@@ -22,14 +22,15 @@ const ENTRIES_MAX_BY_API: Partial<Record<ApiName, number>> = {
   OffsetFetch: 150_000,
   AlterPartition: 150_000,
 }
-/** The broker passes these on, so that it decodes and encodes each entry and its error message twice. */
-const COSTLY_APIS: ReadonlySet<ApiName> = new Set([
-  'ElectLeaders',
-  'DeleteTopics',
-  'CreatePartitions',
-  'AlterConfigs',
-  'IncrementalAlterConfigs',
-])
+/** These get fewer entries: the broker passes them on, so each entry and its error message are encoded twice. */
+const SHARE_BY_API: Partial<Record<ApiName, number>> = {
+  ElectLeaders: 1 / 2,
+  DeleteTopics: 1 / 2,
+  CreatePartitions: 1 / 2,
+  AlterConfigs: 1 / 2,
+  IncrementalAlterConfigs: 1 / 2,
+  AlterPartitionReassignments: 3 / 4,
+}
 /** Lists of replicas get no answer for each entry. */
 const REPLICA_LISTS = /^(brokerIds|replicas|newIsr|newIsrWithEpochs)$/
 
@@ -51,7 +52,7 @@ export class EntryBudget {
   }
 
   static ofRequest(api: ApiName, frameBytes: number): EntryBudget {
-    const share = COSTLY_APIS.has(api) ? 1 / 2 : 1
+    const share = SHARE_BY_API[api] ?? 1
     const paidFor = Math.floor(share * (FREE_ENTRIES + frameBytes / BYTES_PER_ENTRY))
     return new EntryBudget(Math.min(paidFor, ENTRIES_MAX_BY_API[api] ?? ENTRIES_MAX))
   }
