@@ -197,6 +197,12 @@ describe('DeleteRecords', () => {
     expect(answered).toEqual([{ partitionIndex: 0, errorCode: 0, lowWatermark: 2 }])
   })
 
+  it('refuses an internal topic, whatever its policy', async () => {
+    await using fixture = await ShardFixture.open()
+    fixture.broker.metadata.createTopic('__consumer_offsets', 1, { 'cleanup.policy': 'delete' })
+    expect((await deleteBelow(fixture, 0, '__consumer_offsets')).errorCode).toBe(ErrorCode.POLICY_VIOLATION)
+  })
+
   it('refuses topics that keep their records for compaction', async () => {
     await using fixture = await ShardFixture.open()
     fixture.broker.metadata.createTopic('compacted', 1, { 'cleanup.policy': 'compact' })
