@@ -134,6 +134,7 @@ describe('a fetch over several shards', () => {
     sessionEpoch: -1,
     forgottenTopicsData: [],
     rackId: '',
+    readableFeatureLevel: 0,
     topics: [
       {
         topic: 't0',

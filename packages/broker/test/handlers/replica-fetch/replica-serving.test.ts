@@ -82,6 +82,7 @@ const REQUEST: FetchRequest = {
   topics: [],
   forgottenTopicsData: [],
   rackId: '',
+  readableFeatureLevel: 0,
 }
 
 const ASKED: Asked = {
