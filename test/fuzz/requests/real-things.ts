@@ -25,8 +25,8 @@ export async function createRealThings(ports: Ports, name: string): Promise<Real
   await using admin = new Admin({ bootstrap: `127.0.0.1:${ports.broker}`, apiTimeoutMs: 15_000 })
   const [created] = await admin.createTopics([{ name, partitions: PARTITIONS }])
   const { clusterId } = await admin.describeCluster()
-  // This waits for the group's coordinator.
-  await admin.listGroupOffsets(name)
+  // A commit waits until the group's coordinator can write.
+  await admin.alterGroupOffsets(name, [{ topic: name, partition: 0, offset: 0 }])
   using connection = await RawConnection.open(ports.broker, 'kafka')
   const builder = new RecordBatchBuilder({ maxBytes: 1000 })
   builder.tryAppend(Date.now(), 'key', 'value')

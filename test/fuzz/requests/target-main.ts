@@ -73,7 +73,9 @@ async function end(): Promise<Cost> {
   return { pauseMs: meter.pauseMs, bytes: Math.max(0, peakBytes - meter.startBytes), failures }
 }
 
-const cluster = await startCluster({ brokers: 1, controllers: 1, data: process.argv[2]!, log })
+// A crowded machine must not get the broker fenced.
+const settings = { 'broker.session.timeout.ms': 120_000 }
+const cluster = await startCluster({ brokers: 1, controllers: 1, settings, data: process.argv[2]!, log })
 setInterval(tick, TICK_MS)
 process.on('disconnect', () => process.exit())
 process.on('message', ({ id, command }: { id: number; command: Command }) => {

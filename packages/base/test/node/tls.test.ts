@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server } from 'node:net'
-import { createServer as createTlsServer, type TLSSocket } from 'node:tls'
+import { createServer as createTlsServer } from 'node:tls'
 import { expect, it } from 'vitest'
 import { Authority } from '../../../../test/rig/certificates.ts'
 import { nodeNet } from '../../src/node/net.ts'
@@ -26,7 +26,8 @@ it.each([
   )
   const endpoint = { host, port: await portOf(server) }
   const tls = { ca: authority.cert, servername }
-  const nextName = async () => ((await once(server, 'secureConnection')) as [TLSSocket])[0].servername
+  const nextName = async () =>
+    ((await once(server, 'secureConnection')) as [{ servername: unknown }])[0].servername
   const conn = nodeNet().withTls!(tls).dial(endpoint, { onData() {}, onClose() {} })
   const names = [await nextName()]
   conn.destroy()

@@ -13,6 +13,9 @@ import type { CallScope } from '../retry/call-scope.ts'
 import { mayBeDone } from '../retry/retry-policy.ts'
 import { requireSuccess } from './quorum-operations.ts'
 
+/** Keeps a request within the entries that Millrace's brokers always accept. */
+const REQUEST_PARTITIONS_MAX = 5000
+
 export interface PartitionReassignment extends TopicPartition {
   /** The brokers that are to have it, the preferred leader first; null: cancel the reassignment that is going on. */
   readonly replicas: readonly number[] | null
@@ -40,8 +43,7 @@ export async function alterPartitionReassignments(
   const what = 'reassign partitions'
   const byName = new Map(reassignments.map((reassignment) => [partitionName(reassignment), reassignment]))
   let wasTried = false
-  await settle(cluster, { what, keys: [...byName.keys()] }, scope, async (pending, signal) => {
-    const isRepeated = wasTried
+  const ask = async (pending: readonly string[], isRepeated: boolean, signal: AbortSignal) => {
     const request = {
       timeoutMs: brokerTimeoutMs(cluster.options.requestTimeoutMs),
       topics: byTopic(pending.map((name) => byName.get(name)!)).map(([name, asked]) => ({
@@ -75,6 +77,13 @@ export async function alterPartitionReassignments(
       }
     }
     return outcomes
+  }
+  await settle(cluster, { what, keys: [...byName.keys()] }, scope, async (pending, signal) => {
+    const isRepeated = wasTried
+    const outcomes: [string, Outcome<true>][] = []
+    for (let start = 0; start < pending.length; start += REQUEST_PARTITIONS_MAX)
+      outcomes.push(...(await ask(pending.slice(start, start + REQUEST_PARTITIONS_MAX), isRepeated, signal)))
+    return new Map(outcomes)
   })
 }
 

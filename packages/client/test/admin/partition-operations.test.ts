@@ -249,3 +249,22 @@ describe('deleteRecords', () => {
     expect(fake.requests('DeleteRecords')).toEqual([])
   })
 })
+
+it('many reassignments are sent in several requests', async () => {
+  fake.intercept('AlterPartitionReassignments', ({ topics }) => ({
+    errorCode: 0,
+    errorMessage: null,
+    responses: topics.map(({ name, partitions }) => ({
+      name,
+      partitions: partitions.map(({ partitionIndex }) => ({
+        partitionIndex,
+        errorCode: 0,
+        errorMessage: null,
+      })),
+    })),
+  }))
+  const moves = Array.from({ length: 5001 }, (_, partition) => ({ topic: 't', partition, replicas: [1] }))
+  await fake.until(admin.alterPartitionReassignments(moves))
+  const sizes = fake.requests('AlterPartitionReassignments').map(({ topics }) => topics[0]!.partitions.length)
+  expect(sizes).toEqual([5000, 1])
+})

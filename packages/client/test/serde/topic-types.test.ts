@@ -18,12 +18,13 @@ const anySchema = {
 describe('typed topics', () => {
   it('carry the types of their serdes, input and output apart', () => {
     const flights = topic('flights', { key: string(), value: json(anySchema) })
-    expectTypeOf(flights).toEqualTypeOf<Topic<string, Output, string, Input>>()
+    expectTypeOf(flights).toEqualTypeOf<Topic<string, Output, string, Input, 'flights'>>()
+    expectTypeOf(flights).toExtend<Topic<string, Output, string, Input>>()
     expect(flights.name).toBe('flights')
   })
 
   it('are bytes where no serde is given', () => {
-    expectTypeOf(topic('flights')).toEqualTypeOf<RawTopic>()
+    expectTypeOf(topic('flights' as string)).toEqualTypeOf<RawTopic>()
     expect(topic('flights').value.decode(null)).toBeNull()
   })
 
