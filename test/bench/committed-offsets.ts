@@ -61,7 +61,7 @@ const verify: Ask = async (client, coordinator, group) => {
 async function askUntilAnswered(client: ClientCluster, group: number, ask: Ask): Promise<void> {
   for (const endMs = performance.now() + PATIENCE_MS; performance.now() < endMs; await delay(100)) {
     try {
-      const errorCode = await ask(client, await findCoordinator(client, `group-${group}`), group)
+      const errorCode = await ask(client, await findCoordinator(client, `group-${group}`, undefined), group)
       if (errorCode === 0) return
       if (!RETRIED.has(errorCode)) throw new Error(`group-${group} got error ${errorCode}`)
     } catch (error) {
@@ -73,7 +73,7 @@ async function askUntilAnswered(client: ClientCluster, group: number, ask: Ask):
 }
 
 async function secondsForAll(bootstrap: string, groups: number, ask: Ask): Promise<number> {
-  const client = new ClientCluster({ bootstrap })
+  const client = new ClientCluster({ bootstrap, allowAutoTopicCreation: false })
   const startedMs = performance.now()
   let next = 0
   const work = async (): Promise<void> => {

@@ -116,7 +116,7 @@ export class GroupDriver {
   appendError: AppendError | null = null
   hasAskedForReload = false
   /** The used part of the shard's budget. */
-  shardFill = 0
+  budgetFill = 0
   /** Records in the longest append. */
   longestAppend = 0
   readonly #sent = new Map<number, Sent<GroupApiName>>()
@@ -125,7 +125,7 @@ export class GroupDriver {
   constructor(config: Partial<GroupCoordinatorConfig> = {}, topics = topicsNamed(['t', 'u'])) {
     this.config = { ...CONFIG, ...config }
     this.topics = topics
-    this.core = new GroupCoordinator({ config: this.config, topics, shardFill: () => this.shardFill })
+    this.core = new GroupCoordinator({ config: this.config, topics, shardFill: () => this.budgetFill })
     this.load()
   }
 

@@ -7,7 +7,7 @@ describe("when the shard's budget is used up", () => {
   it('new state is refused and old state is served', () => {
     const driver = new GroupDriver()
     commit(driver, 1)
-    driver.shardFill = 1
+    driver.budgetFill = 1
     expect(commit(driver, 2)).toBe(0)
     for (const options of [{ partitionIndex: 1 }, { groupId: 'new' }, { metadata: 'm'.repeat(100) }])
       expect(commit(driver, 3, options)).toBe(ErrorCode.INVALID_COMMIT_OFFSET_SIZE)
@@ -15,7 +15,7 @@ describe("when the shard's budget is used up", () => {
     expect(driver.core.live!.quiet.size).toBe(1)
     expect(join(driver, { groupId: 'new' }).response!.errorCode).toBe(ErrorCode.GROUP_MAX_SIZE_REACHED)
     const { memberIds } = stableGroup(driver, 1)
-    driver.shardFill = 1.25
+    driver.budgetFill = 1.25
     expect(join(driver).response!.errorCode).toBe(ErrorCode.GROUP_MAX_SIZE_REACHED)
     expect(join(driver, { memberId: memberIds[0]! }).response!.errorCode).toBe(0)
   })
