@@ -21,6 +21,9 @@ export interface GroupsTopicOptions {
 /** A client is held up for so long at most; it asks again anyway. */
 const CREATION_TIMEOUT_MS = 5000
 
+/** A group is one record, which can't be split. Kafka's 1 MiB is too little for 500 members with 60 topics each. */
+const BATCH_BYTES_MAX = 4 * 1024 * 1024
+
 export class GroupsTopic {
   readonly #options: GroupsTopicOptions
   #underWay: Promise<void> | null = null
@@ -47,6 +50,7 @@ export class GroupsTopic {
       configs: [
         { name: 'cleanup.policy', value: 'compact' },
         { name: 'segment.bytes', value: String(config.segmentBytes) },
+        { name: 'max.message.bytes', value: String(Math.min(BATCH_BYTES_MAX, config.segmentBytes)) },
         // No more than there are replicas is asked for.
         { name: 'min.insync.replicas', value: '2' },
       ],
