@@ -7,6 +7,7 @@
  *   pnpm fuzz --seed 7               one seed; with --minutes, that seed and those after it
  *   pnpm fuzz --seed 7 --api Fetch   only APIs that match this regular expression
  *   pnpm fuzz --seed 7 --verbose     with the cost of each request
+ *   pnpm fuzz --entries 20000        no request has more entries in its lists, which is faster
  */
 import { randomInt } from 'node:crypto'
 import { fuzzRequests } from '../test/fuzz/requests/fuzz-requests.ts'
@@ -17,10 +18,14 @@ const { values } = scriptArguments(import.meta.filename, {
     minutes: { type: 'string', default: '0' },
     seed: { type: 'string' },
     api: { type: 'string', default: '.' },
+    entries: { type: 'string', default: '490000' },
     verbose: { type: 'boolean' },
   },
 })
 const minutes = Number(values.minutes)
+const entriesMax = Number(values.entries)
+if (!Number.isInteger(entriesMax) || entriesMax < 1)
+  refuseArguments(import.meta.filename, '--entries takes a whole number from 1 on')
 let seed = values.seed === undefined ? randomInt(2 ** 31) : Number(values.seed)
 if (!(minutes >= 0)) refuseArguments(import.meta.filename, '--minutes takes a number from 0 on')
 if (!Number.isInteger(seed) || seed < 0)
@@ -28,11 +33,11 @@ if (!Number.isInteger(seed) || seed < 0)
 
 const endMs = performance.now() + minutes * 60_000
 do {
-  const { requests, answered, longestPauseMs, findings } = await fuzzRequests(
-    seed,
-    new RegExp(values.api),
-    values.verbose ? console.log : undefined,
-  )
+  const { requests, answered, longestPauseMs, findings } = await fuzzRequests(seed, {
+    only: new RegExp(values.api),
+    entriesMax,
+    trace: values.verbose ? console.log : undefined,
+  })
   if (requests === 0) refuseArguments(import.meta.filename, `no API matches ${values.api}`)
   for (const finding of findings) console.log(`FOUND ${finding}`)
   const pause = `longest pause ${Math.round(longestPauseMs)} ms`

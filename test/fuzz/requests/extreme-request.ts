@@ -36,7 +36,6 @@ type Maker = (index: number) => unknown
 
 /** Several are just below the limits of `entry-budget.ts`, where a request costs most. */
 const LENGTHS = [0, 30, 1000, 9000, 19_000, 19_000, 26_000, 39_000, 49_000, 49_000, 149_000, 490_000]
-const ELEMENTS_MAX = 490_000
 /** For each field, over all its repetitions. */
 const FIELD_BYTES_MAX = 8_000_000
 const INTEGER_BITS: Partial<Record<Type['kind'], number>> = {
@@ -47,10 +46,10 @@ const INTEGER_BITS: Partial<Record<Type['kind'], number>> = {
   clampedInt64: 53,
 }
 
-export function extremeRequest(aim: Aim, things: RealThings, rng: Rng): ExtremeRequest {
+export function extremeRequest(aim: Aim, things: RealThings, rng: Rng, entriesMax: number): ExtremeRequest {
   const { served, request } = apiOf(aim.api)
   const version = rng.below(2) === 0 ? served.max : served.min + rng.below(served.max - served.min + 1)
-  const plan = new RequestPlan(aim, version, things, rng)
+  const plan = new RequestPlan(aim, version, things, rng, entriesMax)
   const body = plan.maker({ kind: 'struct', fields: request }, '', 1, null)(0)
   const encode = aim.wire === 'kafka' ? encodeKafkaRequest : encodeNativeRequest
   const frame = Buffer.concat(
@@ -68,9 +67,10 @@ class RequestPlan {
   readonly #usual: ReturnType<typeof usualValues>
   /** Paths of the long lists and of the extreme fields. */
   readonly #chosen = new Set<string>()
-  #elementsLeft = ELEMENTS_MAX
+  #elementsLeft: number
 
-  constructor(aim: Aim, version: number, things: RealThings, rng: Rng) {
+  constructor(aim: Aim, version: number, things: RealThings, rng: Rng, entriesMax: number) {
+    this.#elementsLeft = entriesMax
     this.#aim = aim
     this.#version = version
     this.#things = things

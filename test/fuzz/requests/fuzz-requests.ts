@@ -7,6 +7,15 @@ import { type Aim, extremeRequest } from './extreme-request.ts'
 import { createRealThings, type RealThings } from './real-things.ts'
 import { type Cost, Target, TargetDeath } from './target.ts'
 
+export interface FuzzOptions {
+  /** The APIs to try. A request is the same with and without it. */
+  readonly only?: RegExp
+  /** For all lists of one request together. */
+  readonly entriesMax: number
+  /** Hears what each request cost. */
+  readonly trace?: ((line: string) => void) | undefined
+}
+
 export interface SeedResult {
   readonly requests: number
   readonly answered: number
@@ -38,11 +47,9 @@ const AIMS: readonly Aim[] = apiNames
     )
   })
 
-/** @param only the APIs to try; a request is the same with and without it @param trace hears what each request cost */
 export async function fuzzRequests(
   seed: number,
-  only: RegExp = /./,
-  trace?: (line: string) => void,
+  { only = /./, entriesMax, trace }: FuzzOptions,
 ): Promise<SeedResult> {
   const result = { requests: 0, answered: 0, longestPauseMs: 0, findings: [] as string[] }
   const aims = AIMS.filter(({ api }) => only.test(api))
@@ -53,7 +60,7 @@ export async function fuzzRequests(
     let things = await createRealThings(ports, 'real')
     for (let aim = aims.shift(); aim !== undefined; aim = aims.shift()) {
       const label = `${aim.api} to the ${aim.listener} on the ${aim.wire} wire`
-      const { frame, text } = extremeRequest(aim, things, seededRng(seed).fork(label))
+      const { frame, text } = extremeRequest(aim, things, seededRng(seed).fork(label), entriesMax)
       const problems: string[] = []
       result.requests += 1
       try {
@@ -76,7 +83,7 @@ export async function fuzzRequests(
           },
         )
       if (problems.length === 0) continue
-      const replay = `pnpm fuzz --seed ${seed}${only.source === '.' ? '' : ` --api '${only.source}'`}`
+      const replay = `pnpm fuzz --seed ${seed} --entries ${entriesMax}${only.source === '.' ? '' : ` --api '${only.source}'`}`
       result.findings.push(
         `${label} (${text}; ${frame.length} bytes): ${problems.join('; ')}. Replay: ${replay}`,
       )
