@@ -18,7 +18,7 @@ export interface RealThings {
   readonly batch: Uint8Array
 }
 
-export const PARTITIONS = 16
+const PARTITIONS = 16
 
 /** @param name for the topic and the group: new ones each time, because requests ruin the old */
 export async function createRealThings(ports: Ports, name: string): Promise<RealThings> {
