@@ -56,7 +56,7 @@ export class Flow {
     this.#lastArriveMs = Math.max(this.#lastArriveMs, arriveMs)
     this.#inFlight.push({ segment, arriveMs: this.#lastArriveMs })
     if (this.#lostSinceMs !== null) return
-    if (this.#passes()) this.#expect()
+    if (this.passes()) this.#expect()
     else this.#lose()
   }
 
@@ -86,7 +86,12 @@ export class Flow {
     return true
   }
 
-  #passes(): boolean {
+  /** Whether segments are on their way, or wait to be sent again. */
+  get isBusy(): boolean {
+    return this.#inFlight.length > 0
+  }
+
+  passes(): boolean {
     return !this.#link.isCut && this.#ends.receiverIsUp()
   }
 
@@ -99,7 +104,7 @@ export class Flow {
   #arrive(): void {
     this.#arrival = null
     const { nowMs } = this.#scheduler
-    if (!this.#passes()) return this.#lose()
+    if (!this.passes()) return this.#lose()
     this.#found()
     if (this.#link.clogUntilMs > nowMs) {
       this.#inFlight[0]!.arriveMs = this.#link.clogUntilMs

@@ -12,6 +12,7 @@ import type { Scheduler } from '../kernel/scheduler.ts'
 import { EventKind } from '../kernel/trace.ts'
 import type { Flow } from './flow.ts'
 import { Inbox } from './inbox.ts'
+import { KeepAlive, type ProbeOutcome } from './keep-alive.ts'
 import type { NetworkProfile } from './network-profile.ts'
 import { Outbox } from './outbox.ts'
 import type { Segment } from './segment.ts'
@@ -41,6 +42,7 @@ export class SimConn implements Conn {
   /** The other end, once there is one. */
   #peer: SimConn | null = null
   #out: Flow | null = null
+  #keepAlive: KeepAlive | null = null
   readonly #outbox = new Outbox()
   readonly #inbox = new Inbox()
   /** Taken by this kernel and not yet consumed by the reader at the other end. */
@@ -125,6 +127,20 @@ export class SimConn implements Conn {
   connect(peer: SimConn, out: Flow): void {
     this.#peer = peer
     this.#out = out
+    this.#keepAlive = new KeepAlive(this.#scheduler, {
+      probe: () => probe(out, peer),
+      onDead: (reason) => (reason === 'reset' ? this.#reset() : this.fail(reason)),
+    })
+  }
+
+  /** Whether this end's packets reach the other machine now. */
+  get reachesPeer(): boolean {
+    return this.#out?.passes() ?? false
+  }
+
+  /** Whether this end's kernel still has something to deliver, such as the last bytes and the FIN of a closed socket. */
+  get isSending(): boolean {
+    return this.#out?.isBusy ?? false
   }
 
   /** The process took a connection from its listener. */
@@ -144,6 +160,7 @@ export class SimConn implements Conn {
   }
 
   onArrive(segment: Segment): void {
+    this.#keepAlive?.onHeard()
     switch (segment.kind) {
       case 'syn-ack':
         return this.#opened()
@@ -178,6 +195,7 @@ export class SimConn implements Conn {
   /** The machine is gone: nobody says good-bye. */
   onPowerCut(): void {
     this.#closed = true
+    this.#keepAlive?.stop()
     this.#dialEnded()
     this.#out?.abandon()
     this.#options.onClosed(this)
@@ -317,6 +335,7 @@ export class SimConn implements Conn {
   #finish(reason: CloseReason): void {
     if (this.#closed) return
     this.#closed = true
+    this.#keepAlive?.stop()
     this.#reason ??= reason
     this.#dialEnded()
     this.#inbox.clear()
@@ -353,3 +372,9 @@ export class SimConn implements Conn {
 }
 
 const POISON = 0xdb
+
+function probe(out: Flow, peer: SimConn): ProbeOutcome {
+  if (out.isBusy) return 'retransmitting'
+  if (!out.passes() || !peer.reachesPeer) return 'lost'
+  return peer.isClosed && !peer.isSending ? 'reset' : 'answered'
+}

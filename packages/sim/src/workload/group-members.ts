@@ -31,11 +31,6 @@ const GROUPS_TOPIC = '__consumer_offsets'
 /** Kafka's least. */
 const SESSION_TIMEOUT_MS = 6000
 const HEARTBEAT_INTERVAL_MS = 500
-/**
- * This bounds the wait for a join whose coordinator lost power. TCP's keep-alive ends that wait on real sockets, and the simulated
- * network has none.
- */
-const REBALANCE_TIMEOUT_MS = 60_000
 const KILLS_PER_MEMBER = 4
 const ABSENCE_MS_MAX = 8000
 /** Before a member that was refused tries again. */
@@ -119,7 +114,6 @@ export class GroupMembers {
         group: GROUP,
         sessionTimeoutMs: SESSION_TIMEOUT_MS,
         heartbeatIntervalMs: HEARTBEAT_INTERVAL_MS,
-        maxPollIntervalMs: REBALANCE_TIMEOUT_MS,
       })
       try {
         await this.#read(consumer)

@@ -311,7 +311,7 @@ describe('a connection ends', () => {
       expect([both.client.closes, both.server.closes]).toEqual([['reset'], ['reset']])
       const half = connected()
       world.network.resetOneSide('a', 'b')
-      world.runFor(60_000)
+      world.runFor(29_000)
       expect([half.client.closes, half.server.closes]).toEqual([['reset'], []])
       as(b, () => void half.server.conn.write([pattern(1)]))
       world.runFor(5)
@@ -358,7 +358,32 @@ describe('a connection ends', () => {
       world.runFor(920_000)
       expect(client.closes).toEqual([])
       world.runFor(10_000)
-      expect([client.closes, server.closes]).toEqual([['timeout'], []])
+      expect([client.closes, server.closes]).toEqual([['timeout'], ['timeout']])
+    })
+  })
+
+  it('keep-alive: a quiet connection stays while its peer is there, and ends 40 s after the last answer', async () => {
+    await withRig(({ world, b, connected }) => {
+      const { client } = connected()
+      b.pause()
+      world.runFor(600_100)
+      b.powerCut('none')
+      world.runFor(39_000)
+      expect(client.closes).toEqual([])
+      world.runFor(2000)
+      expect(client.closes).toEqual(['timeout'])
+    })
+  })
+
+  it('keep-alive: a machine that started again resets the connections that it has forgotten', async () => {
+    await withRig(({ world, b, connected }) => {
+      const { client } = connected()
+      b.powerCut('none')
+      b.restart()
+      world.runFor(29_000)
+      expect(client.closes).toEqual([])
+      world.runFor(2000)
+      expect(client.closes).toEqual(['reset'])
     })
   })
 
