@@ -8,6 +8,7 @@
  *   pnpm sim --scripted [ID…]          scenarios written by hand
  *   pnpm sim --check --seconds 200     for CI: kept and written scenarios, 50 seeds twice, some bugs put back, and seeds for
  *                                      the rest of the time: fresh ones, or of --seeds 1..500 as many as there is time for
+ *   with --rude                        --seed, --seeds or --minutes of applications that misbehave, against the consumer
  *   with --workers N (2)               processes for batches
  *   with --keep DIR, --no-shrink       where the first violation's scenario is kept, made small; not at all
  *
@@ -27,6 +28,7 @@ import { combinedHash, runBatch, type SeedLine, summary } from './sim/batch.ts'
 import { checkKnown, checkRepeatable } from './sim/check-parts.ts'
 import { huntSample } from './sim/hunt.ts'
 import { keepShrunk, printViolation, readScenario, REGRESSIONS } from './sim/report.ts'
+import { huntRude } from './sim/rude.ts'
 
 const SEED_LIMIT = 2 ** 31
 /** Of a check: on a busy machine the parts before them may have taken all of its time. */
@@ -45,6 +47,7 @@ const { values, positionals } = scriptArguments(import.meta.filename, {
     check: { type: 'boolean', default: false },
     chart: { type: 'boolean', default: false },
     scripted: { type: 'boolean', default: false },
+    rude: { type: 'boolean', default: false },
     'no-shrink': { type: 'boolean', default: false },
     keep: { type: 'string', default: REGRESSIONS },
   },
@@ -60,6 +63,7 @@ async function main(): Promise<boolean> {
     usageError(`only one of ${asked.map((mode) => `--${mode}`).join(' and ')} can be done`)
   if (positionals.length > 0 && !values.scripted) usageError(`what is ${positionals.join(' ')}?`)
   const range = values.seeds === undefined ? null : seedRangeOf('--seeds', values.seeds)
+  if (values.rude) return await rude(range)
   if (values.check) return await check(durationOf('--seconds', values.seconds), range)
   if (values.scripted) return await runWritten(positionals)
   if (values.replay !== undefined) return await runOne(readScenario(values.replay), false)
@@ -68,6 +72,16 @@ async function main(): Promise<boolean> {
   if (minutes !== null) return await batch({ from: freshSeed(), seconds: minutes * 60 })
   const seed = values.seed === undefined ? freshSeed() : seedOf('--seed', values.seed)
   return await runOne(drawScenario(seed), !values['no-shrink'])
+}
+
+function rude(range: SeedRange | null): Promise<boolean> {
+  if (values.check || values.scripted || values.replay !== undefined)
+    usageError('--rude goes with --seed, --seeds or --minutes')
+  if (range !== null) return huntRude(range)
+  if (values.minutes !== undefined)
+    return huntRude({ from: freshSeed(), seconds: durationOf('--minutes', values.minutes) * 60 })
+  const seed = values.seed === undefined ? freshSeed() : seedOf('--seed', values.seed)
+  return huntRude({ from: seed, to: seed })
 }
 
 async function runOne(scenario: Scenario, shrink: boolean): Promise<boolean> {

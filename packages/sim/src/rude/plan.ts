@@ -1,0 +1,100 @@
+/** What the misbehaving applications of one run do, as data drawn from a seed. It knows nothing of the simulator. */
+import { type Rng, seededRng } from '@millrace/base'
+import type { AssignorName } from '@millrace/consumer-client'
+
+/** One process, from its start to its orderly stop. */
+export interface Life {
+  /** Lives in the same slot share a machine and follow each other. */
+  readonly slot: number
+  readonly pauseBeforeMs: number
+  readonly durationMs: number
+  readonly stop: 'signal' | 'reader' | 'consumer' | 'twice' | 'callback'
+  readonly isStatic: boolean
+  readonly loops: number
+  readonly byBatches: boolean
+  readonly workMsMax: number
+  /** It calls the reader's methods from timers and callbacks. */
+  readonly meddles: boolean
+  /** Its loops break or throw now and then, and begin again. */
+  readonly leaves: boolean
+  readonly seed: number
+}
+
+export interface RudeFault {
+  readonly kind: 'broker-crash' | 'outage' | 'cut-off'
+  readonly pauseBeforeMs: number
+  readonly durationMs: number
+  /** The broker or the slot, modulo their number. */
+  readonly target: number
+}
+
+export interface RudePlan {
+  readonly seed: number
+  readonly assignor: AssignorName
+  readonly commit: 'processed' | 'manual'
+  readonly unfinished: 'done' | 'again'
+  readonly partitions: number
+  readonly topicChange: 'none' | 'grow' | 'recreate'
+  readonly changeAtMs: number
+  readonly seeks: boolean
+  /** Some handlers take longer than `maxPollIntervalMs`. */
+  readonly hangs: boolean
+  readonly lives: readonly Life[]
+  readonly faults: readonly RudeFault[]
+}
+
+export const SLOTS = 3
+/** The least that brokers take. */
+export const SESSION_MS = 6000
+/** `maxPollIntervalMs` in plans whose handlers hang; all others have the default. */
+export const HANG_LIMIT_MS = 15_000
+
+const ASSIGNORS: readonly AssignorName[] = ['cooperative-sticky', 'range', 'roundrobin']
+
+/** @param isBrief for real time: about ten seconds of lives, no faults and no hanging */
+export function drawRudePlan(seed: number, isBrief = false): RudePlan {
+  const rng = seededRng(seed).fork('rude')
+  const topicChange = pick(rng, ['none', 'none', 'grow', 'recreate'] as const)
+  const hasFaults = rng.below(3) === 0 && !isBrief
+  const lives = SLOTS * (isBrief ? 2 : 2 + rng.below(3))
+  return {
+    seed,
+    assignor: pick(rng, ASSIGNORS),
+    commit: pick(rng, ['processed', 'manual'] as const),
+    unfinished: pick(rng, ['done', 'again'] as const),
+    partitions: 1 + rng.below(5),
+    topicChange,
+    changeAtMs: 1000 + rng.below(isBrief ? 4000 : 15_000),
+    // An offset that was safe to seek to means nothing in the next topic of that name.
+    seeks: rng.below(4) === 0 && topicChange !== 'recreate',
+    hangs: rng.below(6) === 0 && !isBrief,
+    lives: Array.from({ length: lives }, (_, i) => drawLife(rng, i % SLOTS, isBrief ? 4000 : 12_000)),
+    faults: Array.from({ length: hasFaults ? 1 + rng.below(3) : 0 }, () => drawFault(rng)),
+  }
+}
+
+function drawLife(rng: Rng, slot: number, durationMsMax: number): Life {
+  return {
+    slot,
+    pauseBeforeMs: rng.below(1500),
+    durationMs: rng.below(rng.below(4) === 0 ? 700 : durationMsMax),
+    stop: pick(rng, ['signal', 'reader', 'consumer', 'twice', 'callback'] as const),
+    isStatic: rng.below(5) === 0,
+    loops: pick(rng, [1, 1, 2, 3]),
+    byBatches: rng.below(3) === 0,
+    workMsMax: pick(rng, [0, 5, 60]),
+    meddles: rng.below(2) === 0,
+    leaves: rng.below(3) === 0,
+    seed: rng.u32(),
+  }
+}
+
+function drawFault(rng: Rng): RudeFault {
+  const kind = pick(rng, ['broker-crash', 'outage', 'cut-off'] as const)
+  const durationMs = kind === 'outage' ? 20_000 + rng.below(160_000) : 500 + rng.below(25_000)
+  return { kind, pauseBeforeMs: 1000 + rng.below(8000), durationMs, target: rng.below(SLOTS) }
+}
+
+export function pick<T>(rng: Rng, choices: readonly T[]): T {
+  return choices[rng.below(choices.length)]!
+}

@@ -1,0 +1,31 @@
+/** Where misbehaving applications run: a simulated cluster, or real brokers in real time. */
+import type { Env } from '@millrace/base'
+import type { RudeFault } from './plan.ts'
+
+export interface Stage {
+  readonly bootstrap: string
+  readonly replicationFactor: number
+  /** Runs `main` on the machine of that name. Machines share the judge's data, but never a promise. */
+  run(machine: string, main: (env: Env) => void): void
+  /** The machine's event loop gets no turn for about so long. */
+  compute(machine: string, durationMs: number): void
+  /** Begins a fault. @returns ends it */
+  strike(fault: RudeFault): () => void
+}
+
+const POLL_MS = 100
+
+export function sleep(env: Env, durationMs: number): Promise<void> {
+  return new Promise((resolve) => void env.timers.after(durationMs, resolve))
+}
+
+/** @returns whether `holds` came true within the limit */
+export async function within(env: Env, limitMs: number, holds: () => boolean): Promise<boolean> {
+  const endMs = env.clock.monoMs() + limitMs
+  while (!holds() && env.clock.monoMs() < endMs) await sleep(env, POLL_MS)
+  return holds()
+}
+
+export function slotMachine(slot: number): string {
+  return `app${slot}`
+}
