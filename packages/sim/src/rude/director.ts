@@ -71,7 +71,7 @@ class Director {
       plan.seed % 8 === 0 && plan.faults.length === 0 ? bystander.checkImpossibleName() : null
     for (let slot = 0; slot < SLOTS; slot++) stage.run(slotMachine(slot), (env) => void this.#live(slot, env))
     await Promise.all([this.#writeAndChange(), this.#strike(bystander), impossible])
-    if (await within(this.#env, SETTLE_MS, () => this.#busySlots === 0)) await this.#finish()
+    if (await within(this.#env, 2 * SETTLE_MS, () => this.#busySlots === 0)) await this.#finish()
     else judge.violate('C6', `never settled: ${judge.openCalls.join('; ')}`)
     await bystander.checkAndClose()
     if (!(await within(this.#env, SETTLE_MS, () => judge.openCalls.length === 0)))
@@ -170,15 +170,28 @@ class Director {
   async #finish(): Promise<void> {
     const { judge, plan } = this.#run
     const member = new RudeMember(this.#run, this.#env, POLITE, 'the last member')
-    const orphans = () =>
-      Array.from({ length: this.#partitions }, (_, i) => i).filter((i) => judge.ownersOf(i).size === 0)
-    const ownerMs = OWNER_MS + (plan.hangs ? HANG_LIMIT_MS : 0) + (plan.faults.length > 0 ? 60_000 : 0)
-    if (!(await within(this.#env, ownerMs, () => orphans().length === 0)))
-      judge.violate('C5', `partitions ${orphans().join()} have no owner after ${ownerMs} ms`)
-    else if (!(await within(this.#env, 60_000, () => judge.unhandled.length === 0)))
+    let isWhole = await this.#checkOwners()
+    if (isWhole && plan.topicChange === 'grow') {
+      // Once more, now that no join or stop brings the new partitions to light.
+      await this.#changeTopic()
+      await this.#write(1)
+      isWhole = await this.#checkOwners()
+    }
+    if (isWhole && !(await within(this.#env, 60_000, () => judge.unhandled.length === 0)))
       judge.violate('C1', `${judge.unhandled.length} were skipped, first ${nameOf(judge.unhandled[0]!)}`)
-    else if (plan.faults.length === 0) await this.#checkPausedLag(member)
+    else if (isWhole && plan.faults.length === 0) await this.#checkPausedLag(member)
     await member.stop()
+  }
+
+  /** @returns whether every partition got an owner in time */
+  async #checkOwners(): Promise<boolean> {
+    const { judge, plan } = this.#run
+    const all = Array.from({ length: this.#partitions }, (_, partition) => partition)
+    const orphans = () => all.filter((partition) => judge.ownersOf(partition).size === 0)
+    const ownerMs = OWNER_MS + (plan.hangs ? HANG_LIMIT_MS : 0) + (plan.faults.length > 0 ? 60_000 : 0)
+    if (await within(this.#env, ownerMs, () => orphans().length === 0)) return true
+    judge.violate('C5', `partitions ${orphans().join()} have no owner after ${ownerMs} ms`)
+    return false
   }
 
   async #checkPausedLag({ reader }: RudeMember): Promise<void> {

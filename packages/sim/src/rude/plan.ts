@@ -68,7 +68,9 @@ export function drawRudePlan(seed: number, isBrief = false): RudePlan {
     // An offset that was safe to seek to means nothing in the next topic of that name.
     seeks: rng.below(4) === 0 && topicChange !== 'recreate',
     hangs: rng.below(6) === 0 && !isBrief,
-    lives: Array.from({ length: lives }, (_, i) => drawLife(rng, i % SLOTS, isBrief ? 4000 : 12_000)),
+    lives: Array.from({ length: lives }, (_, i) =>
+      drawLife(rng, i % SLOTS, isBrief ? 4000 : hasFaults ? 40_000 : 12_000),
+    ),
     faults: Array.from({ length: hasFaults ? 1 + rng.below(3) : 0 }, () => drawFault(rng)),
   }
 }
@@ -82,7 +84,7 @@ function drawLife(rng: Rng, slot: number, durationMsMax: number): Life {
     isStatic: rng.below(5) === 0,
     loops: pick(rng, [1, 1, 2, 3]),
     byBatches: rng.below(3) === 0,
-    workMsMax: pick(rng, [0, 5, 60]),
+    workMsMax: pick(rng, [0, 5, 60, 600]),
     meddles: rng.below(2) === 0,
     leaves: rng.below(3) === 0,
     seed: rng.u32(),
