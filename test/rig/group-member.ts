@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { existsSync } from 'node:fs'
-import { findKafkaPython, findTool } from './tool.ts'
+import { findGo, findKafkaPython, findTool } from './tool.ts'
 
 export interface GroupClient {
   readonly name: string
@@ -113,7 +113,7 @@ export class GroupMember implements AsyncDisposable {
 export const kafkaGo: GroupClient = {
   name: 'kafka-go',
   command(...args) {
-    const go = findTool('go', 'golang-go')
+    const go = findGo()
     if (go === null) return null
     const program = new URL('../../.cache/kafka-go-member', import.meta.url).pathname
     execFileSync(go, ['build', '-buildvcs=false', '-o', program, '.'], { cwd: script('kafka-go') })

@@ -40,3 +40,11 @@ export function findKafkaPython(): string | null {
   console.warn('NOT TESTED: kafka-python is missing (Debian: apt-get install python3-kafka)')
   return null
 }
+
+/** A Go that is new enough to compile kafka-go. Debian 12's is not. */
+export function findGo(): string | null {
+  const { stdout } = spawnSync('sh', ['-c', 'go env GOVERSION'], { encoding: 'utf8' })
+  if (Number(/^go1\.(\d+)/.exec(stdout)?.[1]) >= 23) return 'go'
+  console.warn(`NOT TESTED: kafka-go needs Go 1.23 or newer; found: ${stdout.trim() || 'none'}`)
+  return null
+}
