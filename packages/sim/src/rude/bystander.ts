@@ -5,8 +5,6 @@ import { codeOf, nameOf } from './judge.ts'
 import { placeOf, quietLog, type Run } from './rude-member.ts'
 import { sleep, within } from './stage.ts'
 
-const CATCH_UP_MS = 60_000
-
 export class Bystander {
   warnings = 0
   readonly reader: Reader<Buffer | null, Buffer | null>
@@ -35,7 +33,7 @@ export class Bystander {
     const unread = () => judge.acknowledged.find(({ value }) => !this.#seen.has(value))
     const absent = () => judge.acknowledged.find(({ value }) => !this.#table.has(value))
     try {
-      await within(this.#env, CATCH_UP_MS, () => (unread() ?? absent()) === undefined)
+      await within(this.#env, this.#run.stage.patienceMs, () => (unread() ?? absent()) === undefined)
       const missing = unread() ?? absent()
       if (missing !== undefined)
         judge.violate(
@@ -48,7 +46,7 @@ export class Bystander {
     } catch (error) {
       judge.violate('C7', `the table threw ${String(error)}`)
     }
-    await judge.call('close() of the bystander', this.#consumer.close())
+    void judge.call('close() of the bystander', this.#consumer.close())
   }
 
   /** A name that no topic can have must end the loop with an error. */
@@ -61,7 +59,7 @@ export class Bystander {
     first().catch(() => (hasThrown = true))
     if (!(await within(this.#env, 15_000, () => hasThrown)))
       judge.violate('C8', 'subscribe waits for a topic with an impossible name')
-    await judge.call('close() after an impossible name', consumer.close())
+    void judge.call('close() after an impossible name', consumer.close())
   }
 
   async #read(): Promise<void> {

@@ -25,7 +25,6 @@ const POLITE: Life = {
   seed: 0,
 }
 const WRITE_EVERY_MS = 150
-const SETTLE_MS = 120_000
 /** The age that `lag()` may have, and a margin. */
 const LAG_AGE_MS = 8000
 /** A new partition is noticed within ten seconds; a rebalance follows. */
@@ -71,10 +70,10 @@ class Director {
       plan.seed % 8 === 0 && plan.faults.length === 0 ? bystander.checkImpossibleName() : null
     for (let slot = 0; slot < SLOTS; slot++) stage.run(slotMachine(slot), (env) => void this.#live(slot, env))
     await Promise.all([this.#writeAndChange(), this.#strike(bystander), impossible])
-    if (await within(this.#env, 2 * SETTLE_MS, () => this.#busySlots === 0)) await this.#finish()
+    if (await within(this.#env, stage.patienceMs, () => this.#busySlots === 0)) await this.#finish()
     else judge.violate('C6', `never settled: ${judge.openCalls.join('; ')}`)
     await bystander.checkAndClose()
-    if (!(await within(this.#env, SETTLE_MS, () => judge.openCalls.length === 0)))
+    if (!(await within(this.#env, stage.patienceMs, () => judge.openCalls.length === 0)))
       judge.violate('C6', `never settled: ${judge.openCalls.join('; ')}`)
     return judge
   }
@@ -97,11 +96,12 @@ class Director {
 
   /** The only writer, so that no record is on its way while the topic changes. */
   async #writeAndChange(): Promise<void> {
-    const { plan } = this.#run
+    const { plan, stage } = this.#run
     const { clock } = this.#env
     const startMs = clock.monoMs()
     let isChanged = false
-    const isWanted = () => this.#isStriking || (this.#busySlots > 0 && clock.monoMs() < startMs + SETTLE_MS)
+    const isWanted = () =>
+      this.#isStriking || (this.#busySlots > 0 && clock.monoMs() < startMs + stage.patienceMs)
     while (!isChanged || isWanted()) {
       await this.#write(1 + (this.#written % 3))
       await sleep(this.#env, WRITE_EVERY_MS)
@@ -168,7 +168,7 @@ class Director {
   }
 
   async #finish(): Promise<void> {
-    const { judge, plan } = this.#run
+    const { judge, plan, stage } = this.#run
     const member = new RudeMember(this.#run, this.#env, POLITE, 'the last member')
     let isWhole = await this.#checkOwners()
     if (isWhole && plan.topicChange === 'grow') {
@@ -177,10 +177,10 @@ class Director {
       await this.#write(1)
       isWhole = await this.#checkOwners()
     }
-    if (isWhole && !(await within(this.#env, 60_000, () => judge.unhandled.length === 0)))
+    if (isWhole && !(await within(this.#env, stage.patienceMs, () => judge.unhandled.length === 0)))
       judge.violate('C1', `${judge.unhandled.length} were skipped, first ${nameOf(judge.unhandled[0]!)}`)
     else if (isWhole && plan.faults.length === 0) await this.#checkPausedLag(member)
-    await member.stop()
+    void judge.call('the stop of the last member', member.stop())
   }
 
   /** @returns whether every partition got an owner in time */

@@ -38,6 +38,7 @@ function stageOf(cluster: SimCluster): Stage {
   return {
     bootstrap,
     replicationFactor: brokers.length,
+    patienceMs: 240_000,
     run: (machine, main) => world.node(machine).run(main),
     compute(machine, durationMs) {
       later(0, () => world.node(machine).pause())

@@ -5,6 +5,8 @@ import type { RudeFault } from './plan.ts'
 export interface Stage {
   readonly bootstrap: string
   readonly replicationFactor: number
+  /** How long the judge waits for a call to settle, or for a reader to catch up. */
+  readonly patienceMs: number
   /** Runs `main` on the machine of that name. Machines share the judge's data, but never a promise. */
   run(machine: string, main: (env: Env) => void): void
   /** The machine's event loop gets no turn for about so long. */
