@@ -96,12 +96,13 @@ class Director {
 
   /** The only writer, so that no record is on its way while the topic changes. */
   async #writeAndChange(): Promise<void> {
-    const { plan, stage } = this.#run
+    const { plan } = this.#run
     const { clock } = this.#env
     const startMs = clock.monoMs()
+    // A member that never stops must not keep the writer going.
+    const plannedMs = plan.lives.reduce((sum, life) => sum + life.pauseBeforeMs + life.durationMs, 0)
     let isChanged = false
-    const isWanted = () =>
-      this.#isStriking || (this.#busySlots > 0 && clock.monoMs() < startMs + stage.patienceMs)
+    const isWanted = () => this.#isStriking || (this.#busySlots > 0 && clock.monoMs() < startMs + plannedMs)
     while (!isChanged || isWanted()) {
       await this.#write(1 + (this.#written % 3))
       await sleep(this.#env, WRITE_EVERY_MS)
