@@ -345,6 +345,9 @@ importers:
       '@millrace/client':
         specifier: workspace:*
         version: link:../client
+      '@millrace/member':
+        specifier: workspace:*
+        version: link:../member
       '@millrace/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -396,6 +399,15 @@ importers:
       vega-datasets:
         specifier: 'catalog:'
         version: 3.2.1
+
+  packages/member:
+    dependencies:
+      '@millrace/base':
+        specifier: workspace:*
+        version: link:../base
+      '@millrace/protocol':
+        specifier: workspace:*
+        version: link:../protocol
 
   packages/metadata:
     dependencies:

@@ -110,3 +110,4 @@ export {
   encodeConsumerSubscription,
 } from './consumer-protocol/consumer-protocol.ts'
 export type { ConsumerAssignment, ConsumerSubscription } from './consumer-protocol/consumer-protocol.ts'
+export { DecodeError } from './decode-error.ts'

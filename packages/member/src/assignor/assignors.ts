@@ -1,0 +1,14 @@
+/** The assignors that there are, by their names on the wire. */
+import type { Assignor } from './assignor.ts'
+import { cooperativeStickyAssignor } from './cooperative-sticky.ts'
+import { rangeAssignor } from './range.ts'
+import { roundRobinAssignor } from './round-robin.ts'
+
+/** Kafka's names of the strategies. */
+export type AssignorName = 'cooperative-sticky' | 'range' | 'roundrobin'
+
+export const assignors: Readonly<Record<AssignorName, Assignor>> = {
+  'cooperative-sticky': cooperativeStickyAssignor,
+  range: rangeAssignor,
+  roundrobin: roundRobinAssignor,
+}

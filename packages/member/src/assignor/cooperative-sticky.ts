@@ -1,0 +1,177 @@
+/**
+ * `cooperative-sticky`: members keep what they have as far as that is even, and a partition that moves is given to nobody until
+ * its owner has let go of it: the next generation, which follows at once, hands it on (KIP-429).
+ */
+import { compareText, inAssignmentOrder } from './assignor.ts'
+import type { Assignor, GroupMember, PartitionsByTopic } from './assignor.ts'
+
+export const cooperativeStickyAssignor: Assignor = {
+  name: 'cooperative-sticky',
+  rebalance: 'cooperative',
+  assign(members, partitionCounts) {
+    const owners = currentOwners(members, partitionCounts)
+    const shares = new Shares(members, partitionCounts)
+    const unowned: [topic: string, partition: number][] = []
+    for (const [topic, partitions] of owners) {
+      partitions.forEach((owner, partition) => {
+        if (owner !== null && shares.isSubscribed(owner, topic)) shares.give(owner, topic, partition)
+        else unowned.push([topic, partition])
+      })
+    }
+    // Topics with few subscribers first, as long as these have room.
+    unowned.sort(([one], [other]) => shares.subscribers(one).length - shares.subscribers(other).length)
+    for (const [topic, partition] of unowned) {
+      const [receiver] = shares.leastLoaded(topic)
+      if (receiver !== undefined) shares.give(receiver, topic, partition)
+    }
+    shares.balance()
+    return shares.withoutMoving(owners)
+  },
+}
+
+/**
+ * Whose each partition is now, by topic and partition; null: nobody's. Where two members claim one, the newer generation counts;
+ * of the same generation, neither can be believed.
+ */
+function currentOwners(
+  members: readonly GroupMember[],
+  partitionCounts: ReadonlyMap<string, number>,
+): Map<string, (string | null)[]> {
+  const owners = new Map<string, (string | null)[]>()
+  const generations = new Map<string, number[]>()
+  for (const [topic, count] of partitionCounts) {
+    owners.set(
+      topic,
+      Array.from({ length: count }, () => null),
+    )
+    generations.set(
+      topic,
+      Array.from({ length: count }, () => -Infinity),
+    )
+  }
+  for (const { memberId, ownedPartitions, generationId } of members) {
+    for (const [topic, partitions] of ownedPartitions) {
+      const known = owners.get(topic)
+      if (known === undefined) continue
+      const since = generations.get(topic)!
+      for (const partition of partitions) {
+        if (partition >= known.length || generationId < since[partition]!) continue
+        known[partition] = generationId === since[partition] ? null : memberId
+        since[partition] = generationId
+      }
+    }
+  }
+  return owners
+}
+
+/** A pass moves partitions until nobody can give any more; gifts of others may make more possible. */
+const PASSES_MAX = 16
+
+/** Who gets what, while it is being decided. */
+class Shares {
+  readonly #members: readonly GroupMember[]
+  readonly #subscribers = new Map<string, string[]>()
+  readonly #topics = new Map<string, ReadonlySet<string>>()
+  readonly #partitions = new Map<string, Map<string, number[]>>()
+  readonly #loads = new Map<string, number>()
+
+  constructor(members: readonly GroupMember[], partitionCounts: ReadonlyMap<string, number>) {
+    this.#members = inAssignmentOrder(members)
+    for (const topic of [...partitionCounts.keys()].sort(compareText)) this.#subscribers.set(topic, [])
+    for (const { memberId, topics } of this.#members) {
+      this.#topics.set(memberId, new Set(topics))
+      this.#partitions.set(memberId, new Map())
+      this.#loads.set(memberId, 0)
+      for (const topic of topics) this.#subscribers.get(topic)?.push(memberId)
+    }
+  }
+
+  subscribers(topic: string): readonly string[] {
+    return this.#subscribers.get(topic) ?? []
+  }
+
+  isSubscribed(memberId: string, topic: string): boolean {
+    return this.#topics.get(memberId)?.has(topic) === true
+  }
+
+  give(memberId: string, topic: string, partition: number): void {
+    const topics = this.#partitions.get(memberId)!
+    const partitions = topics.get(topic)
+    if (partitions === undefined) topics.set(topic, [partition])
+    else partitions.push(partition)
+    this.#loads.set(memberId, this.#loads.get(memberId)! + 1)
+  }
+
+  /** @returns nobody and Infinity where nobody subscribed */
+  leastLoaded(topic: string): readonly [memberId: string | undefined, load: number] {
+    let least: string | undefined
+    let leastLoad = Infinity
+    for (const memberId of this.subscribers(topic)) {
+      const load = this.#loads.get(memberId)!
+      if (load < leastLoad) [least, leastLoad] = [memberId, load]
+    }
+    return [least, leastLoad]
+  }
+
+  /** Whoever has most gives first, one at a time, so that no more partitions move than must. */
+  balance(): void {
+    for (let pass = 0; pass < PASSES_MAX; pass++) {
+      const givers = new Set(this.#members.map(({ memberId }) => memberId))
+      let hasMoved = false
+      while (givers.size > 0) {
+        const giver = this.#mostLoaded(givers)
+        if (this.#giveAway(giver)) hasMoved = true
+        else givers.delete(giver)
+      }
+      if (!hasMoved) return
+    }
+  }
+
+  /** What members may have at once: all but what others still hold. */
+  withoutMoving(owners: ReadonlyMap<string, readonly (string | null)[]>): Map<string, PartitionsByTopic> {
+    const free = new Map<string, PartitionsByTopic>()
+    for (const [memberId, topics] of this.#partitions) {
+      const own = new Map<string, number[]>()
+      for (const [topic, partitions] of topics) {
+        const holders = owners.get(topic)!
+        const kept = partitions.filter((partition) => (holders[partition] ?? memberId) === memberId)
+        if (kept.length > 0)
+          own.set(
+            topic,
+            kept.sort((one, other) => one - other),
+          )
+      }
+      free.set(memberId, own)
+    }
+    return free
+  }
+
+  #mostLoaded(among: ReadonlySet<string>): string {
+    let most = ''
+    let mostLoad = -1
+    for (const memberId of among) {
+      const load = this.#loads.get(memberId)!
+      if (load > mostLoad) [most, mostLoad] = [memberId, load]
+    }
+    return most
+  }
+
+  #giveAway(giver: string): boolean {
+    const load = this.#loads.get(giver)!
+    let best: [topic: string, receiver: string] | null = null
+    let leastLoad = load - 1
+    for (const [topic, partitions] of this.#partitions.get(giver)!) {
+      if (partitions.length === 0) continue
+      const [receiver, receiverLoad] = this.leastLoaded(topic)
+      if (receiver !== undefined && receiverLoad < leastLoad) {
+        best = [topic, receiver]
+        leastLoad = receiverLoad
+      }
+    }
+    if (best === null) return false
+    const [topic, receiver] = best
+    this.give(receiver, topic, this.#partitions.get(giver)!.get(topic)!.pop()!)
+    this.#loads.set(giver, load - 1)
+    return true
+  }
+}

@@ -1,0 +1,407 @@
+/**
+ * The classic way into a group: JoinGroup, SyncGroup and heartbeats, with eager or cooperative rebalances (KIP-429).
+ *
+ * Owns: member id and generation. Must not know: offsets, callbacks, the states of partitions.
+ * Invariants: the member joins only when it has let go of all that it must. A round that has begun is finished while the member
+ * closes, so that its last commit has a generation and its followers get their assignments.
+ */
+import { ErrorCode } from '@millrace/protocol'
+import type { ResponseOf } from '@millrace/protocol'
+import type { Assignor, GroupMember } from '../assignor/assignor.ts'
+import { assignors } from '../assignor/assignors.ts'
+import type { Problem } from '../effect.ts'
+import type { JoinHost, JoinProtocol, MemberIdentity } from '../join-protocol.ts'
+import { isRetriableCode, Retry } from '../outbox.ts'
+import type { Completion, Outbox } from '../outbox.ts'
+import type { TopicWatch } from '../topic-watch.ts'
+import { assignedCounts, assignedPartitions, dealOut, membersOf, protocolsOf } from './deal-out.ts'
+import type { Deal } from './deal-out.ts'
+import { Heartbeats } from './heartbeats.ts'
+
+type Joined = ResponseOf<'JoinGroup'>
+
+type Round =
+  /** No request of a round is on its way. */
+  | { readonly step: 'none' }
+  | { readonly step: 'joining' | 'syncing'; readonly requestId: number }
+  /** The leader waits for metadata. */
+  | {
+      readonly step: 'dealing'
+      readonly joined: Joined
+      readonly members: GroupMember[]
+      readonly look: number
+    }
+
+interface Leaving {
+  readonly reason: string
+  readonly deadlineMs: number
+  requestId: number | null
+}
+
+const NO_ROUND: Round = { step: 'none' }
+const PROTOCOL_TYPE = 'consumer'
+const NO_GENERATION = -1
+/** Beyond the rebalance timeout, for the broker to finish the generation. */
+const JOIN_GRACE_MS = 5_000
+/** After this, a member that could not leave lets its session end by itself. */
+const LEAVE_TIMEOUT_MS = 5_000
+/** How long a leaving member waits for the answer that tells it its id. */
+const LAST_ANSWER_MS = 2_000
+/** The leader starts the second round of a cooperative rebalance when no member has by then. */
+const SECOND_ROUND_MS = 5_000
+
+const LOSING_ERRORS: ReadonlySet<number> = new Set([
+  ErrorCode.ILLEGAL_GENERATION,
+  ErrorCode.UNKNOWN_MEMBER_ID,
+  ErrorCode.FENCED_INSTANCE_ID,
+])
+
+export class ClassicProtocol implements JoinProtocol {
+  rebalancingSinceMs: number | null = null
+  hasLeft = true
+  readonly #outbox: Outbox
+  readonly #topics: TopicWatch
+  readonly #host: JoinHost
+  readonly #heartbeats: Heartbeats
+  readonly #retry: Retry
+  readonly #isCooperative: boolean
+  #memberId = ''
+  #generationId = NO_GENERATION
+  #round: Round = NO_ROUND
+  #mustJoin = false
+  #mayJoin = false
+  #leaving: Leaving | null = null
+  /** The topics of the last join. */
+  #joinedTopics: readonly string[] = []
+  /** The partition counts that the assignment was made for, as far as this member knows. */
+  #dealtCounts: ReadonlyMap<string, number> = new Map()
+  /** A follower takes its counts from this look. */
+  #countsLook: number | null = null
+  #secondRoundAtMs = Infinity
+  /** A coordinator has said that another member took this one's place, and no join has succeeded since. */
+  #wasFenced = false
+
+  constructor(outbox: Outbox, topics: TopicWatch, host: JoinHost) {
+    this.#outbox = outbox
+    this.#topics = topics
+    this.#host = host
+    this.#retry = new Retry(outbox, `join group ${outbox.config.group}`)
+    // With an eager assignor on offer, the leader might not wait for what this member has kept.
+    this.#isCooperative = outbox.config.assignors.every((name) => assignors[name].rebalance === 'cooperative')
+    this.#heartbeats = new Heartbeats(outbox, {
+      onAnswer: (errorCode, sentAs) => this.#onHeartbeat(errorCode, sentAs),
+      onFailure: (problem, isRetriable) => {
+        // A held request would wait for minutes at a coordinator that is gone.
+        if (!isRetriable || this.#round.step !== 'none') this.#onRoundFailure(problem, isRetriable)
+      },
+    })
+  }
+
+  get identity(): MemberIdentity {
+    const { groupInstanceId } = this.#outbox.config
+    return { memberId: this.#memberId, generationId: this.#generationId, groupInstanceId }
+  }
+
+  /** Between JoinGroup's answer and SyncGroup's, coordinators refuse every commit. */
+  get canCommit(): boolean {
+    const { step } = this.#round
+    return this.#generationId !== NO_GENERATION && step !== 'dealing' && step !== 'syncing'
+  }
+
+  get renewedAtMs(): number {
+    return this.#heartbeats.renewedAtMs
+  }
+
+  enter(): void {
+    this.hasLeft = false
+    this.#mayJoin = true
+    this.#needJoin()
+  }
+
+  windDown(): void {
+    this.#mayJoin = false
+  }
+
+  leave(reason: string, isUnreachable: boolean): void {
+    if (this.hasLeft) return
+    this.windDown()
+    if (isUnreachable) return this.#onLeft()
+    if (this.#leaving !== null) return
+    this.#leaving = { reason, deadlineMs: this.#outbox.nowMs + LEAVE_TIMEOUT_MS, requestId: null }
+    this.#retry.reset()
+    if (this.#memberId !== '') this.#outbox.notice({ name: 'leave', reason })
+  }
+
+  onExpired(): void {
+    this.#abandonRound()
+    this.#generationId = NO_GENERATION
+    this.#outbox.emit({ kind: 'pulse', identity: null })
+    this.#needJoin()
+  }
+
+  onCommitRefused(errorCode: number, sentAs: MemberIdentity): boolean {
+    if (errorCode !== ErrorCode.REBALANCE_IN_PROGRESS && !LOSING_ERRORS.has(errorCode)) return false
+    if (this.#isCurrent(sentAs)) this.#onRefused(errorCode, 'commit offsets')
+    return true
+  }
+
+  advance(): void {
+    if (this.hasLeft) return
+    const round = this.#round
+    if (round.step === 'dealing' && round.look <= this.#topics.answeredLook)
+      this.#deal(round.joined, round.members)
+    if (this.#leaving !== null) return this.#advanceLeaving(this.#leaving)
+    if (!this.#mustJoin && round.step === 'none' && this.#isOutdated()) this.#needJoin()
+    if (this.#mustJoin && this.#mayJoin && round.step === 'none') this.#maybeJoin()
+    this.#heartbeats.advance(this.identity)
+  }
+
+  /* ------------------------------------------------ joining */
+
+  #needJoin(): void {
+    this.#mustJoin = true
+    if (this.rebalancingSinceMs !== null || !this.#mayJoin) return
+    this.rebalancingSinceMs = this.#outbox.nowMs
+    this.#outbox.notice({ name: 'rebalance' })
+  }
+
+  /** Whether topics have come, gone or grown since the assignment, or resting partitions wait in vain for their round. */
+  #isOutdated(): boolean {
+    const topics = this.#topics
+    if (this.#countsLook !== null && this.#countsLook <= topics.answeredLook) {
+      this.#countsLook = null
+      this.#dealtCounts = this.#countsOf(this.#joinedTopics)
+    }
+    const { subscribed } = topics
+    const joined = this.#joinedTopics
+    if (subscribed.length !== joined.length || subscribed.some((topic, at) => topic !== joined[at]))
+      return true
+    for (const [topic, count] of this.#dealtCounts) if (topics.partitionCount(topic) !== count) return true
+    return this.#outbox.isDue(this.#secondRoundAtMs)
+  }
+
+  #maybeJoin(): void {
+    if (!this.#isCooperative) this.#host.releaseAll()
+    if (this.#host.isReleasing() || this.#topics.answeredLook === 0 || !this.#retry.isDue) return
+    const { config } = this.#outbox
+    const { group: groupId, groupInstanceId, sessionTimeoutMs, maxPollIntervalMs } = config
+    this.#joinedTopics = this.#topics.subscribed
+    const body = {
+      groupId,
+      sessionTimeoutMs,
+      rebalanceTimeoutMs: maxPollIntervalMs,
+      memberId: this.#memberId,
+      groupInstanceId,
+      protocolType: PROTOCOL_TYPE,
+      protocols: protocolsOf(config, this.#joinedTopics, this.#host.owned(), this.#generationId),
+    }
+    const completion = this.#inRound((joined: Joined) => this.#onJoined(joined))
+    if (this.#generationId === NO_GENERATION) this.#heartbeats.postpone()
+    this.#round = { step: 'joining', requestId: this.#outbox.send('JoinGroup', body, completion, this.#held) }
+  }
+
+  #onJoined(joined: Joined): void {
+    const { errorCode, memberId, generationId } = joined
+    if (errorCode === ErrorCode.MEMBER_ID_REQUIRED) {
+      // The id keeps a join that is sent twice from making two members (KIP-394).
+      this.#memberId = memberId
+      return
+    }
+    if (errorCode !== ErrorCode.NONE) return this.#onRefused(errorCode, 'join')
+    this.#memberId = memberId
+    this.#generationId = generationId
+    this.#wasFenced = false
+    this.#dealtCounts = new Map()
+    this.#countsLook = null
+    this.#secondRoundAtMs = Infinity
+    if (joined.leader !== memberId) {
+      this.#topics.forgetOthers()
+      return this.#sync(joined, null)
+    }
+    const members = membersOf(joined, (other) =>
+      this.#outbox.warn(
+        'subscription',
+        `the subscription of member ${other} can't be read: it gets no partitions`,
+      ),
+    )
+    this.#round = { step: 'dealing', joined, members, look: this.#topics.lookSoon(topicsOf(members)) }
+  }
+
+  #deal(joined: Joined, members: readonly GroupMember[]): void {
+    const counts = (this.#dealtCounts = this.#countsOf(topicsOf(members)))
+    if (joined.skipAssignment) return this.#describe(joined, [...counts.keys()])
+    const assignor: Assignor | undefined = assignors[joined.protocolName as keyof typeof assignors]
+    if (assignor !== undefined) return this.#sync(joined, dealOut(assignor, members, counts))
+    this.#round = NO_ROUND
+    const message = `the coordinator chose ${joined.protocolName}, which was not offered`
+    this.#host.onFatal({ kind: 'bad-answer', message })
+  }
+
+  /** A static leader has restarted, and the group keeps its assignment (KIP-814). Partitions may be newer than that. */
+  #describe(joined: Joined, topics: readonly string[]): void {
+    const completion = this.#inRound((response: ResponseOf<'DescribeGroups'>) => {
+      const errorCode = response.groups[0]?.errorCode ?? ErrorCode.NONE
+      if (errorCode !== ErrorCode.NONE) return this.#onRefused(errorCode, 'look at the assignment')
+      const assigned = assignedCounts(response)
+      this.#dealtCounts = new Map(topics.map((topic) => [topic, assigned.get(topic) ?? 0]))
+      this.#sync(joined, { assignments: [], isPartial: false })
+    })
+    const body = { groups: [this.#outbox.config.group] }
+    this.#round = { step: 'syncing', requestId: this.#outbox.send('DescribeGroups', body, completion) }
+  }
+
+  /** @param deal null for a follower */
+  #sync({ protocolName }: Joined, deal: Deal | null): void {
+    const outbox = this.#outbox
+    const { identity } = this
+    const assignments = deal?.assignments ?? []
+    const body = {
+      groupId: outbox.config.group,
+      ...identity,
+      protocolType: PROTOCOL_TYPE,
+      protocolName,
+      assignments,
+    }
+    const sentAtMs = outbox.nowMs
+    const completion = this.#inRound(({ errorCode, assignment }: ResponseOf<'SyncGroup'>) => {
+      if (errorCode !== ErrorCode.NONE) return this.#onRefused(errorCode, 'get an assignment')
+      const partitions = assignedPartitions(assignment)
+      if (partitions === null)
+        return this.#host.onFatal({
+          kind: 'bad-answer',
+          message: "the group's leader sent an unreadable assignment",
+        })
+      this.#mustJoin = false
+      this.rebalancingSinceMs = null
+      this.#retry.reset()
+      this.#heartbeats.renew(sentAtMs, identity)
+      if (deal === null) this.#countsLook = this.#topics.lookSoon()
+      if (deal?.isPartial === true) this.#secondRoundAtMs = outbox.nowMs + SECOND_ROUND_MS
+      outbox.notice({ name: 'join', memberId: identity.memberId, generationId: identity.generationId })
+      this.#host.onAssignment(partitions)
+      // Other members wait for what this one gives up.
+      if (this.#host.isReleasing()) this.#needJoin()
+    })
+    this.#round = { step: 'syncing', requestId: outbox.send('SyncGroup', body, completion, this.#held) }
+  }
+
+  get #held(): { timeoutMs: number; isHeld: true } {
+    const { requestTimeoutMs, maxPollIntervalMs } = this.#outbox.config
+    return {
+      timeoutMs: Math.min(2 ** 31 - 1, requestTimeoutMs + maxPollIntervalMs + JOIN_GRACE_MS),
+      isHeld: true,
+    }
+  }
+
+  #inRound<Response>(onAnswer: (response: Response) => void): Completion<Response> {
+    return {
+      onAnswer: (response) => {
+        this.#round = NO_ROUND
+        onAnswer(response)
+      },
+      onFailure: (problem, isRetriable) => this.#onRoundFailure(problem, isRetriable),
+    }
+  }
+
+  #onRoundFailure(problem: Problem, isRetriable: boolean): void {
+    this.#abandonRound()
+    this.#retry.onFailure(problem)
+    if (!isRetriable) this.#host.onFatal(problem)
+  }
+
+  #abandonRound(): void {
+    const round = this.#round
+    this.#round = NO_ROUND
+    if (round.step !== 'joining' && round.step !== 'syncing') return
+    this.#outbox.cancel(round.requestId)
+    this.#outbox.emit({ kind: 'hang-up' })
+  }
+
+  #countsOf(topics: readonly string[]): Map<string, number> {
+    return new Map(topics.map((topic) => [topic, this.#topics.partitionCount(topic)]))
+  }
+
+  /* ------------------------------------------------ what the coordinator says */
+
+  /** While a round is under way, or since it has ended, answers to other requests say nothing about the membership. */
+  #isCurrent({ memberId, generationId }: MemberIdentity): boolean {
+    const isSame = memberId === this.#memberId && generationId === this.#generationId
+    return isSame && generationId !== NO_GENERATION && this.#round.step === 'none' && this.#leaving === null
+  }
+
+  #onHeartbeat(errorCode: number, sentAs: MemberIdentity): void {
+    if (this.#generationId !== NO_GENERATION) this.#outbox.emit({ kind: 'pulse', identity: this.identity })
+    if (errorCode !== ErrorCode.NONE && this.#isCurrent(sentAs)) this.#onRefused(errorCode, 'heartbeat')
+  }
+
+  #onRefused(errorCode: number, what: string): void {
+    const outbox = this.#outbox
+    const problem = outbox.refusal(errorCode, what)
+    if (errorCode === ErrorCode.REBALANCE_IN_PROGRESS) return this.#needJoin()
+    if (!LOSING_ERRORS.has(errorCode))
+      return this.#onRoundFailure(explained(problem, outbox), isRetriableCode(errorCode))
+    this.#host.onLost()
+    this.onExpired()
+    if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID) this.#memberId = ''
+    if (errorCode !== ErrorCode.FENCED_INSTANCE_ID) return
+    if (this.#wasFenced) {
+      this.#onLeft()
+      return this.#host.onFatal(problem)
+    }
+    // A coordinator that was replaced and has not noticed knows this member by an older id, so a second one must agree.
+    this.#wasFenced = true
+    outbox.emit({ kind: 'forget-coordinator', distrust: true })
+  }
+
+  /* ------------------------------------------------ leaving */
+
+  #advanceLeaving(leaving: Leaving): void {
+    const outbox = this.#outbox
+    const { group: groupId, groupInstanceId } = outbox.config
+    if (outbox.isDue(leaving.deadlineMs)) return this.#onLeft()
+    if (leaving.requestId !== null) return
+    const memberId = this.#memberId
+    const isInRound = this.#round.step !== 'none'
+    // Kafka would wait a whole session for an id that it has handed out. A static member keeps its place by finishing the round.
+    const needsAnswer = isInRound && (memberId === '' || groupInstanceId !== null)
+    if (needsAnswer && !outbox.isDue(leaving.deadlineMs - LEAVE_TIMEOUT_MS + LAST_ANSWER_MS)) return
+    // A static member stays for its successor, unless the group would wait for it to join.
+    const stays = groupInstanceId !== null && !this.#mustJoin
+    if (stays || (memberId === '' && (groupInstanceId === null || !isInRound))) return this.#onLeft()
+    if (!this.#retry.isDue) return
+    const onFailure = (problem: Problem, isRetriable: boolean): void => {
+      leaving.requestId = null
+      if (isRetriable) this.#retry.onFailure(problem)
+      else this.#onLeft()
+    }
+    const onAnswer = ({ errorCode }: ResponseOf<'LeaveGroup'>): void => {
+      if (errorCode === ErrorCode.NONE) this.#onLeft()
+      else onFailure(outbox.refusal(errorCode, 'leave'), isRetriableCode(errorCode))
+    }
+    const body = { groupId, memberId, members: [{ memberId, groupInstanceId, reason: leaving.reason }] }
+    leaving.requestId = outbox.send('LeaveGroup', body, { onAnswer, onFailure })
+  }
+
+  #onLeft(): void {
+    this.windDown()
+    this.onExpired()
+    const requestId = this.#leaving?.requestId ?? null
+    if (requestId !== null) this.#outbox.cancel(requestId)
+    // A static member that comes back after a pause shows its id, so that it can't take a successor's place.
+    if (this.#outbox.config.groupInstanceId === null) this.#memberId = ''
+    this.#leaving = null
+    this.rebalancingSinceMs = null
+    this.hasLeft = true
+  }
+}
+
+function topicsOf(members: readonly GroupMember[]): string[] {
+  return [...new Set(members.flatMap(({ topics }) => topics))]
+}
+
+function explained(problem: Problem, { config }: Outbox): Problem {
+  if (problem.kind !== 'refused' || problem.errorCode !== ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
+    return problem
+  const advice = `the members have no assignor in common: this one offers ${config.assignors.join(', ')}. Name what the other members of ${config.group} use in \`assignors\`, such as ['range', 'roundrobin']`
+  return { ...problem, advice }
+}

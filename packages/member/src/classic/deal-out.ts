@@ -1,0 +1,92 @@
+/** The leader's part of the classic protocol: what members tell it, and what it gives them. */
+import {
+  decodeConsumerAssignment,
+  decodeConsumerSubscription,
+  DecodeError,
+  encodeConsumerAssignment,
+  encodeConsumerSubscription,
+} from '@millrace/protocol'
+import type { ResponseOf } from '@millrace/protocol'
+import type { Assignor, GroupMember } from '../assignor/assignor.ts'
+import type { MemberConfig } from '../config.ts'
+import { fromList, toList, topicPartitions } from '../partitions-by-topic.ts'
+import type { TopicPartition } from '../partitions-by-topic.ts'
+
+export interface Deal {
+  readonly assignments: { memberId: string; assignment: Uint8Array }[]
+  /** Whether some partitions rest until their owners have let go, which takes another round (KIP-429). */
+  readonly isPartial: boolean
+}
+
+/** What a member offers in JoinGroup. */
+export function protocolsOf(
+  { assignors, rack }: MemberConfig,
+  topics: readonly string[],
+  owned: readonly TopicPartition[],
+  generationId: number,
+): { name: string; metadata: Uint8Array }[] {
+  // Java's sticky assignor before 3.4 looks for the generation in its own data.
+  const generation = new Uint8Array(4)
+  new DataView(generation.buffer).setInt32(0, generationId)
+  const subscription = { topics: [...topics], ownedPartitions: toList(owned), generationId, rackId: rack }
+  return assignors.map((name) => ({
+    name,
+    metadata: encodeConsumerSubscription({
+      ...subscription,
+      userData: name === 'cooperative-sticky' ? generation : null,
+    }),
+  }))
+}
+
+/** A member whose subscription can't be read gets nothing, and does not stop the others. */
+export function membersOf(
+  { members }: ResponseOf<'JoinGroup'>,
+  onUnreadable: (memberId: string) => void,
+): GroupMember[] {
+  return members.map(({ memberId, groupInstanceId, metadata }) => {
+    const subscription = decoded(decodeConsumerSubscription, metadata)
+    if (subscription === null) onUnreadable(memberId)
+    const { topics = [], ownedPartitions = [], generationId = -1 } = subscription ?? {}
+    return { memberId, groupInstanceId, topics, ownedPartitions: fromList(ownedPartitions), generationId }
+  })
+}
+
+/** @returns null for bytes that are no assignment */
+export function assignedPartitions(assignment: Uint8Array): TopicPartition[] | null {
+  const found = decoded(decodeConsumerAssignment, assignment)
+  return found && topicPartitions(fromList(found.assignedPartitions))
+}
+
+/** @param partitionCounts 0 for a topic that does not exist */
+export function dealOut(
+  assignor: Assignor,
+  members: readonly GroupMember[],
+  partitionCounts: ReadonlyMap<string, number>,
+): Deal {
+  const existing = new Map([...partitionCounts].filter(([, count]) => count > 0))
+  let resting = [...existing.values()].reduce((sum, count) => sum + count, 0)
+  const assignments = [...assignor.assign(members, existing)].map(([memberId, byTopic]) => {
+    const partitions = topicPartitions(byTopic)
+    resting -= partitions.length
+    return { memberId, assignment: encodeConsumerAssignment({ assignedPartitions: toList(partitions) }) }
+  })
+  return { assignments, isPartial: resting > 0 }
+}
+
+/** How many partitions of each topic some member has. */
+export function assignedCounts({ groups }: ResponseOf<'DescribeGroups'>): Map<string, number> {
+  const counts = new Map<string, number>()
+  for (const { memberAssignment } of groups.flatMap(({ members }) => members))
+    for (const { topic } of assignedPartitions(memberAssignment) ?? [])
+      counts.set(topic, (counts.get(topic) ?? 0) + 1)
+  return counts
+}
+
+function decoded<T>(decode: (bytes: Uint8Array) => T, bytes: Uint8Array): T | null {
+  try {
+    return decode(bytes)
+  } catch (error) {
+    if (error instanceof DecodeError) return null
+    throw error
+  }
+}

@@ -1,0 +1,77 @@
+/**
+ * Keeps a member's session alive. Heartbeats go on during a rebalance, too: a cooperative member reads meanwhile, and must know for
+ * how long it may.
+ */
+import { ErrorCode } from '@millrace/protocol'
+import type { Problem } from '../effect.ts'
+import type { MemberIdentity } from '../join-protocol.ts'
+import { isRetriableCode } from '../outbox.ts'
+import type { Outbox } from '../outbox.ts'
+
+export interface HeartbeatListener {
+  /** The answer is about the membership: NONE, or an error that no retry cures. */
+  onAnswer(errorCode: number, sentAs: MemberIdentity): void
+  /** The coordinator could not be reached, or is another broker now. */
+  onFailure(problem: Problem, isRetriable: boolean): void
+}
+
+/** A busy broker gets this long, however short the session is. */
+const TIMEOUT_MS_MIN = 3_000
+
+export class Heartbeats {
+  /** When the last request that renewed the session was sent. */
+  renewedAtMs = -Infinity
+  readonly #outbox: Outbox
+  readonly #listener: HeartbeatListener
+  #atMs = -Infinity
+  #isSending = false
+  #failures = 0
+
+  constructor(outbox: Outbox, listener: HeartbeatListener) {
+    this.#outbox = outbox
+    this.#listener = listener
+  }
+
+  /** The next heartbeat is due one interval from now. */
+  postpone(): void {
+    this.#atMs = this.#outbox.nowMs + this.#outbox.config.heartbeatIntervalMs
+  }
+
+  renew(sentAtMs: number, identity: MemberIdentity): void {
+    this.renewedAtMs = Math.max(this.renewedAtMs, sentAtMs)
+    this.#outbox.emit({ kind: 'pulse', identity })
+  }
+
+  advance(identity: MemberIdentity): void {
+    const outbox = this.#outbox
+    if (this.#isSending || identity.memberId === '' || !outbox.isDue(this.#atMs)) return
+    const { group: groupId, requestTimeoutMs, sessionTimeoutMs } = outbox.config
+    // A coordinator that has fallen silent must be given up in time to reach its successor within the session.
+    const timeoutMs = Math.min(requestTimeoutMs, Math.max(TIMEOUT_MS_MIN, Math.ceil(sessionTimeoutMs / 3)))
+    const sentAtMs = outbox.nowMs
+    this.#isSending = true
+    this.postpone()
+    const completion = {
+      onAnswer: ({ errorCode }: { errorCode: number }) => this.#onAnswer(errorCode, identity, sentAtMs),
+      onFailure: (problem: Problem, isRetriable: boolean) => this.#onFailure(problem, isRetriable),
+    }
+    outbox.send('Heartbeat', { groupId, ...identity }, completion, { timeoutMs })
+  }
+
+  #onAnswer(errorCode: number, sentAs: MemberIdentity, sentAtMs: number): void {
+    const isAlive = errorCode === ErrorCode.NONE || errorCode === ErrorCode.REBALANCE_IN_PROGRESS
+    if (!isAlive && isRetriableCode(errorCode))
+      return this.#onFailure(this.#outbox.refusal(errorCode, 'heartbeat'), true)
+    this.#isSending = false
+    this.#failures = 0
+    if (isAlive) this.renewedAtMs = Math.max(this.renewedAtMs, sentAtMs)
+    this.#listener.onAnswer(errorCode, sentAs)
+  }
+
+  #onFailure(problem: Problem, isRetriable: boolean): void {
+    const { config, nowMs } = this.#outbox
+    this.#isSending = false
+    this.#atMs = nowMs + Math.min(config.heartbeatIntervalMs, Math.max(1, config.backoffMs(++this.#failures)))
+    this.#listener.onFailure(problem, isRetriable)
+  }
+}

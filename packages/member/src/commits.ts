@@ -1,0 +1,263 @@
+/**
+ * Stores the offsets that are due, and answers the application's calls of `commit`.
+ *
+ * Invariants: one request is on its way at a time, so an older offset never replaces a newer one. Only partitions that the member
+ * has are committed. Every call is settled: when its offsets are stored, when a partition of it is gone, or at its deadline.
+ */
+import type { Offset } from '@millrace/base'
+import { ErrorCode } from '@millrace/protocol'
+import type { ResponseOf } from '@millrace/protocol'
+import type { Problem } from './effect.ts'
+import type { CommitPoint } from './event.ts'
+import type { JoinProtocol, MemberIdentity } from './join-protocol.ts'
+import { isRetriableCode, Retry } from './outbox.ts'
+import type { Outbox } from './outbox.ts'
+import type { OffsetToCommit, OwnedPartition } from './owned-partition.ts'
+import { nameOf, placeOf } from './partitions-by-topic.ts'
+import { answeredName, topicMark } from './topic-mark.ts'
+import type { TopicWatch } from './topic-watch.ts'
+
+interface CommitCall {
+  readonly commitId: number
+  readonly askedAtMs: number
+  /** The sequence that each partition must have stored. */
+  readonly needs: Map<OwnedPartition, number>
+}
+
+type Sent = ReadonlyMap<OwnedPartition, OffsetToCommit>
+
+export class Commits {
+  /** When the group last stored offsets of this member; null: never. */
+  storedAtMs: number | null = null
+  /** Since when commits have failed; null: the last one did not. */
+  trouble: { readonly sinceMs: number; readonly problem: Problem } | null = null
+  readonly #outbox: Outbox
+  readonly #owned: ReadonlyMap<string, OwnedPartition>
+  readonly #protocol: JoinProtocol
+  readonly #topics: TopicWatch
+  readonly #retry: Retry
+  /** Oldest first. */
+  readonly #calls = new Set<CommitCall>()
+  #isSending = false
+  #periodicAtMs: number | null = null
+
+  constructor(
+    outbox: Outbox,
+    owned: ReadonlyMap<string, OwnedPartition>,
+    protocol: JoinProtocol,
+    topics: TopicWatch,
+  ) {
+    this.#outbox = outbox
+    this.#owned = owned
+    this.#protocol = protocol
+    this.#topics = topics
+    this.#retry = new Retry(outbox, 'commit offsets')
+  }
+
+  /** The application commits everything that was handed out, or up to one message. */
+  onAsked(commitId: number, upTo: CommitPoint | null): void {
+    const needs = new Map<OwnedPartition, number>()
+    if (upTo === null) {
+      for (const partition of this.#owned.values()) {
+        if (!partition.isStarted) continue
+        partition.ask(partition.position)
+        needs.set(partition, partition.markDue(false))
+      }
+    } else if (upTo.ending === null || upTo.ending.storedOffset < upTo.endOffset) {
+      const partition = this.#ownerOf(upTo)
+      if (partition === undefined)
+        return this.#settle(commitId, { kind: 'partition-lost', partition: placeOf(upTo) })
+      partition.ask(upTo.endOffset)
+      needs.set(partition, partition.markDue(false))
+    }
+    for (const [partition, sequence] of needs)
+      if (sequence <= partition.settledSequence) needs.delete(partition)
+    if (needs.size === 0) this.#settle(commitId, null)
+    else this.#calls.add({ commitId, askedAtMs: this.#outbox.nowMs, needs })
+  }
+
+  /** What was refused between two generations can go at once. */
+  onAssignment(): void {
+    this.#retry.reset()
+  }
+
+  /** The partition is not the member's any more. */
+  onGone(partition: OwnedPartition): void {
+    this.#rejectCalls(partition, Infinity, { kind: 'partition-lost', partition: placeOf(partition) })
+  }
+
+  /** Stops trying to store what is due for the partition. */
+  giveUp(partition: OwnedPartition, problem: Problem): void {
+    if (partition.due !== null) this.#fail(partition, partition.due, problem)
+  }
+
+  /** Why a commit that began at that time is given up now; null: it still has time. */
+  timeoutAfter(sinceMs: number): Problem | null {
+    const { commitTimeoutMs: afterMs } = this.#outbox.config
+    if (!this.#outbox.isDue(sinceMs + afterMs)) return null
+    return { kind: 'timeout', what: 'commit offsets', afterMs, last: this.#retry.last }
+  }
+
+  advance(): void {
+    for (const call of this.#calls) {
+      const problem = this.timeoutAfter(call.askedAtMs)
+      if (problem === null) break
+      this.#calls.delete(call)
+      this.#settle(call.commitId, problem)
+    }
+    this.#markPeriodic()
+    if (this.#isSending || !this.#protocol.canCommit) return
+    const sent = new Map<OwnedPartition, OffsetToCommit>()
+    for (const partition of this.#owned.values())
+      if (partition.due !== null) sent.set(partition, partition.due)
+    if (sent.size > 0 && this.#retry.isDue) this.#send(sent)
+  }
+
+  /** A message of an earlier ownership counts where the partition has come back, unless something before it was unfinished. */
+  #ownerOf(upTo: CommitPoint): OwnedPartition | undefined {
+    const partition = this.#owned.get(nameOf(upTo))
+    if (partition?.isStarted !== true) return undefined
+    const { ending, endOffset } = upTo
+    if (ending === null) return partition
+    return ending.topicId === partition.topicId && ending.unfinishedOffset >= endOffset - 1
+      ? partition
+      : undefined
+  }
+
+  #markPeriodic(): void {
+    const outbox = this.#outbox
+    const { commit, commitIntervalMs } = outbox.config
+    this.#periodicAtMs ??= outbox.nowMs + commitIntervalMs
+    const isTime = outbox.isDue(this.#periodicAtMs)
+    if (isTime) outbox.isDue((this.#periodicAtMs = outbox.nowMs + commitIntervalMs))
+    for (const partition of this.#owned.values()) {
+      if (partition.state !== 'reading' && partition.state !== 'draining') continue
+      const isStart = partition.mustCommitStart && partition.position >= 0
+      if (isStart) partition.mustCommitStart = false
+      if (isStart && commit === 'manual') partition.ask(0)
+      if (isTime || isStart) partition.markDue(commit === 'processed')
+    }
+  }
+
+  #send(sent: Sent): void {
+    const { identity } = this.#protocol
+    const { generationId, memberId, groupInstanceId } = identity
+    const topics = [...Map.groupBy(sent, ([{ topic }]) => topic)].map(([name, entries]) => ({
+      name,
+      topicId: entries[0]![0].topicId,
+      partitions: entries.map(([{ partition, topicId }, { offset, leaderEpoch }]) => ({
+        partitionIndex: partition,
+        committedOffset: offset as Offset,
+        committedLeaderEpoch: leaderEpoch,
+        committedMetadata: topicMark(this.#topics.clusterId, topicId),
+      })),
+    }))
+    const groupId = this.#outbox.config.group
+    const body = { groupId, generationIdOrMemberEpoch: generationId, memberId, groupInstanceId, topics }
+    this.#isSending = true
+    this.#outbox.send('OffsetCommit', body, {
+      onAnswer: (response) => {
+        this.#isSending = false
+        this.#onAnswer(sent, errorCodesOf(response, topics), identity)
+      },
+      onFailure: (problem, isRetriable) => {
+        this.#isSending = false
+        if (isRetriable) return this.#tryAgain(problem)
+        for (const [partition, due] of sent) this.#fail(partition, due, problem)
+      },
+    })
+  }
+
+  #onAnswer(sent: Sent, errorCodes: ReadonlyMap<string, number>, sentAs: MemberIdentity): void {
+    const stored = []
+    let passing: Problem | null = null
+    for (const [partition, due] of sent) {
+      const errorCode = errorCodes.get(nameOf(partition)) ?? ErrorCode.UNKNOWN_SERVER_ERROR
+      if (errorCode === ErrorCode.NONE) {
+        partition.settle(due, true)
+        stored.push({ ...placeOf(partition), offset: due.offset })
+      } else if (partition.state !== 'gone') {
+        const problem = this.#outbox.refusal(errorCode, `commit the offset of ${nameOf(partition)}`)
+        if (this.#mayPass(partition, errorCode, sentAs)) passing = problem
+        else this.#fail(partition, due, problem)
+      }
+    }
+    if (passing === null) this.#retry.reset()
+    else this.#tryAgain(passing)
+    if (stored.length === 0) return
+    this.storedAtMs = this.#outbox.nowMs
+    this.#outbox.notice({ name: 'commit', offsets: stored })
+    if (stored.length === sent.size && this.trouble !== null) {
+      this.trouble = null
+      this.#outbox.clear('commit')
+    }
+    this.#resolveCalls()
+  }
+
+  #mayPass(partition: OwnedPartition, errorCode: number, sentAs: MemberIdentity): boolean {
+    if (this.#protocol.onCommitRefused(errorCode, sentAs)) return true
+    if (errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && errorCode !== ErrorCode.UNKNOWN_TOPIC_ID)
+      return isRetriableCode(errorCode)
+    // Either the topic was deleted, or the coordinator has not heard of it yet.
+    this.#topics.lookSoon()
+    return this.#topics.exists(partition)
+  }
+
+  #tryAgain(problem: Problem): void {
+    this.trouble = { sinceMs: this.trouble?.sinceMs ?? this.#outbox.nowMs, problem }
+    this.#retry.onFailure(problem)
+  }
+
+  #fail(partition: OwnedPartition, due: OffsetToCommit, problem: Problem): void {
+    const outbox = this.#outbox
+    partition.settle(due, false)
+    if (this.#rejectCalls(partition, due.sequence, problem)) return
+    outbox.notice({ name: 'commit-error', problem })
+    // The offsets of a deleted topic are of no use to anybody.
+    if (!this.#topics.exists(partition)) return
+    this.trouble = { sinceMs: this.trouble?.sinceMs ?? outbox.nowMs, problem }
+    const message = `group ${outbox.config.group} could not commit offsets, so their messages may come again`
+    outbox.warn('commit', message, problem)
+  }
+
+  #resolveCalls(): void {
+    for (const call of this.#calls) {
+      for (const [partition, sequence] of call.needs)
+        if (sequence <= partition.settledSequence) call.needs.delete(partition)
+      if (call.needs.size > 0) continue
+      this.#calls.delete(call)
+      this.#settle(call.commitId, null)
+    }
+  }
+
+  /** @returns whether a call waited for the partition */
+  #rejectCalls(partition: OwnedPartition, lastSequence: number, problem: Problem): boolean {
+    let hasRejected = false
+    for (const call of this.#calls) {
+      const sequence = call.needs.get(partition)
+      if (sequence === undefined || sequence > lastSequence) continue
+      this.#calls.delete(call)
+      this.#settle(call.commitId, problem)
+      hasRejected = true
+    }
+    return hasRejected
+  }
+
+  #settle(commitId: number, problem: Problem | null): void {
+    if (problem !== null) this.#outbox.notice({ name: 'commit-error', problem })
+    this.#outbox.emit({ kind: 'settle', commitId, problem })
+  }
+}
+
+function errorCodesOf(
+  response: ResponseOf<'OffsetCommit'>,
+  asked: Parameters<typeof answeredName>[0],
+): Map<string, number> {
+  const errorCodes = new Map<string, number>()
+  for (const answered of response.topics) {
+    const topic = answeredName(asked, answered)
+    for (const { partitionIndex: partition, errorCode } of answered.partitions)
+      errorCodes.set(nameOf({ topic, partition }), errorCode)
+  }
+  return errorCodes
+}

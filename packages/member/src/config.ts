@@ -1,0 +1,26 @@
+/** What a member is told at its start. */
+import type { AssignorName } from './assignor/assignors.ts'
+
+export interface MemberConfig {
+  readonly group: string
+  /** Null: the member is not static (KIP-345). */
+  readonly groupInstanceId: string | null
+  readonly rack: string | null
+  /** The topics that were named. */
+  readonly topics: readonly string[]
+  /** Says which other topics belong to the subscription; null: none. */
+  readonly pattern: ((topic: string) => boolean) | null
+  readonly assignors: readonly AssignorName[]
+  readonly commit: 'processed' | 'manual'
+  readonly sessionTimeoutMs: number
+  readonly heartbeatIntervalMs: number
+  readonly maxPollIntervalMs: number
+  readonly commitIntervalMs: number
+  readonly requestTimeoutMs: number
+  /** How long a commit is tried. */
+  readonly commitTimeoutMs: number
+  /** How long the coordinator may be unreachable before the loop gets an error; Infinity: for ever. */
+  readonly outageTimeoutMs: number
+  /** The wait before a retry. The driver supplies it, because it has jitter. */
+  readonly backoffMs: (failures: number) => number
+}

@@ -1,0 +1,116 @@
+/** Everything that a member asks of its driver, to be done in this order. */
+import type { LeaderEpoch, Uuid } from '@millrace/base'
+import type { RequestInputOf } from '@millrace/protocol'
+import type { MemberIdentity } from './join-protocol.ts'
+import type { TopicPartition } from './partitions-by-topic.ts'
+
+export type GroupApi =
+  | 'DescribeGroups'
+  | 'JoinGroup'
+  | 'SyncGroup'
+  | 'Heartbeat'
+  | 'LeaveGroup'
+  | 'OffsetCommit'
+  | 'OffsetFetch'
+
+/** One try at the group's coordinator. */
+export interface MemberRequest<Api extends GroupApi = GroupApi> {
+  readonly api: Api
+  readonly body: RequestInputOf<Api>
+  readonly timeoutMs: number
+  /** The coordinator holds it until other members have come, so it must not keep heartbeats and commits waiting. */
+  readonly isHeld: boolean
+}
+
+export type Callback = 'onAssigned' | 'onRevoked' | 'onLost'
+
+export type MemberEffect =
+  | { readonly kind: 'send'; readonly requestId: number; readonly request: MemberRequest }
+  /** Fetch fresh metadata of these topics, and with `withPattern` of all that match. */
+  | {
+      readonly kind: 'look-up'
+      readonly requestId: number
+      readonly topics: readonly string[]
+      readonly withPattern: boolean
+    }
+  /** The next request looks for the coordinator again. With `distrust`, it asks another broker first. */
+  | { readonly kind: 'forget-coordinator'; readonly distrust: boolean }
+  /** Nobody waits for the held request any more: close its connection. */
+  | { readonly kind: 'hang-up' }
+  /** Replaces the timer before; Infinity: none. */
+  | { readonly kind: 'timer'; readonly atMs: number }
+  /** The reader has the partition from now on, and delivers nothing of it before `go`. */
+  | {
+      readonly kind: 'start'
+      readonly partition: TopicPartition
+      readonly topicId: Uuid
+      /** `default`: where the subscription says. */
+      readonly at: 'default' | 'beginning' | { readonly offset: number; readonly leaderEpoch: LeaderEpoch }
+    }
+  | { readonly kind: 'go' | 'stop'; readonly partition: TopicPartition }
+  /** The reader forgets the partition, and aborts its signal. */
+  | { readonly kind: 'drop'; readonly partition: TopicPartition; readonly ending: Ending }
+  | {
+      readonly kind: 'call'
+      readonly callId: number
+      readonly callback: Callback
+      readonly partitions: readonly TopicPartition[]
+    }
+  /** `problem` is null when the commit is stored. */
+  | { readonly kind: 'settle'; readonly commitId: number; readonly problem: Problem | null }
+  /** The first assignment has been taken over. */
+  | { readonly kind: 'ready' }
+  /** What another thread sends heartbeats with while this one computes; null: it stops. */
+  | { readonly kind: 'pulse'; readonly identity: MemberIdentity | null }
+  /** Loops throw this. After one that is not final, a new loop goes on. */
+  | { readonly kind: 'throw'; readonly problem: Problem; readonly isFinal: boolean }
+  /** The last effect but for `settle`. `thrown` is what a callback threw while the member was closing. */
+  | { readonly kind: 'closed'; readonly thrown: Problem | null }
+  /** `cause` tells warnings apart: each is said once, until it is cleared. */
+  | {
+      readonly kind: 'warn'
+      readonly cause: string
+      readonly message: string
+      readonly problem: Problem | null
+    }
+  | { readonly kind: 'clear'; readonly cause: string }
+  | { readonly kind: 'notice'; readonly notice: MemberNotice }
+
+/** How a member's ownership of a partition ended. It decides about commits that come afterwards. */
+export interface Ending {
+  readonly topicId: Uuid
+  /** What the group had; −1: nothing, or not known. */
+  readonly storedOffset: number
+  /** The first offset that was handed out and not finished; Infinity: none. */
+  readonly unfinishedOffset: number
+}
+
+/** Why something failed. The driver makes an error of it. */
+export type Problem =
+  | { readonly kind: 'refused'; readonly errorCode: number; readonly what: string; readonly advice?: string }
+  /** An error of the driver or the application, passed on as it is. */
+  | { readonly kind: 'thrown'; readonly error: unknown }
+  | { readonly kind: 'partition-lost'; readonly partition: TopicPartition }
+  | {
+      readonly kind: 'timeout'
+      readonly what: string
+      readonly afterMs: number
+      readonly last: Problem | null
+    }
+  | { readonly kind: 'bad-answer'; readonly message: string }
+
+/** What the client's events tell. */
+export type MemberNotice =
+  | { readonly name: 'rebalance' }
+  | { readonly name: 'join'; readonly memberId: string; readonly generationId: number }
+  | { readonly name: 'assign' | 'revoke' | 'lose'; readonly partitions: readonly TopicPartition[] }
+  | { readonly name: 'commit'; readonly offsets: readonly (TopicPartition & { readonly offset: number })[] }
+  | { readonly name: 'commit-error'; readonly problem: Problem }
+  | { readonly name: 'leave'; readonly reason: string }
+  | {
+      readonly name: 'retry'
+      readonly operation: string
+      readonly attempts: number
+      readonly delayMs: number
+      readonly problem: Problem
+    }

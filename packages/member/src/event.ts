@@ -1,0 +1,78 @@
+/** Everything that can happen to a member. It hears of ranges of messages, never of each one. */
+import type { LeaderEpoch, Uuid } from '@millrace/base'
+import type { Ending } from './effect.ts'
+import type { TopicPartition } from './partitions-by-topic.ts'
+
+export type MemberEvent =
+  /** The application wants messages. A second one changes nothing. */
+  | { readonly kind: 'subscribe' }
+  /** The response to a `send`, whatever error code it holds. */
+  | { readonly kind: 'answer'; readonly requestId: number; readonly response: unknown }
+  /** The response to a `look-up`. */
+  | {
+      readonly kind: 'metadata'
+      readonly requestId: number
+      readonly clusterId: string | null
+      readonly topics: ReadonlyMap<string, TopicState>
+    }
+  /** A `send` or a `look-up` got no response. */
+  | {
+      readonly kind: 'failure'
+      readonly requestId: number
+      readonly isRetriable: boolean
+      readonly error: unknown
+    }
+  /** The last `timer` is due. One that comes early does no harm. */
+  | { readonly kind: 'timer' }
+  /** A fetch has met a topic with another id. */
+  | { readonly kind: 'metadata-changed' }
+  /** What was handed out, finished and left. It precedes every other event, and follows a `stop` and each drained message. */
+  | {
+      readonly kind: 'progress'
+      readonly partitions: readonly Progress[]
+      /** How long the application has been busy with one message; 0 while it waits for more. */
+      readonly busyMs: number
+    }
+  /** The application asks for a commit. `upTo` is null for all partitions. */
+  | { readonly kind: 'commit'; readonly commitId: number; readonly upTo: CommitPoint | null }
+  /** A `call` has ended. `thrown` is null when it returned. */
+  | {
+      readonly kind: 'returned'
+      readonly callId: number
+      readonly thrown: { readonly error: unknown } | null
+    }
+  /** `waitMs` is how long messages in hand may still take. A later event may shorten it. */
+  | { readonly kind: 'close'; readonly waitMs: number }
+
+export interface TopicState {
+  /** Zero where brokers give no ids, or the topic does not exist. */
+  readonly topicId: Uuid
+  /** 0: the topic does not exist, or can't be seen. */
+  readonly partitionCount: number
+  readonly errorCode: number
+}
+
+export interface Progress extends TopicPartition {
+  /** The offset of the next message to hand out; −1 while it is being looked up. */
+  readonly position: number
+  /** The first offset of each range that was handed out and is not finished, in any order. */
+  readonly unfinished: readonly number[]
+  /** Whether a loop is working on one of its messages. */
+  readonly isInHand: boolean
+  /** Rises with every seek, reset and truncation. */
+  readonly seekCount: number
+  /** The leader epochs of the latest messages, oldest first. */
+  readonly epochs: readonly EpochStart[]
+}
+
+/** Commits from this offset on carry this epoch. */
+export interface EpochStart {
+  readonly offset: number
+  readonly leaderEpoch: LeaderEpoch
+}
+
+export interface CommitPoint extends TopicPartition {
+  readonly endOffset: number
+  /** How the ownership ended in which the message was delivered; null: it lasts. */
+  readonly ending: Ending | null
+}

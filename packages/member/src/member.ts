@@ -1,0 +1,327 @@
+/**
+ * One member of a consumer group. An event changes a few facts, and then every part looks at the state and does what is due. So no
+ * part waits for another, and the order in which events come needs no cases of its own.
+ *
+ * Owns: the member's life from `subscribe` to `closed`, and the decision that its partitions are lost.
+ * Must not know: sockets, messages, promises, wall time.
+ */
+import { ClassicProtocol } from './classic/classic-protocol.ts'
+import { Commits } from './commits.ts'
+import type { MemberConfig } from './config.ts'
+import type { MemberEffect, Problem } from './effect.ts'
+import type { MemberEvent } from './event.ts'
+import type { JoinHost, JoinProtocol, MemberIdentity } from './join-protocol.ts'
+import { Outbox } from './outbox.ts'
+import type { OwnedPartition } from './owned-partition.ts'
+import { Ownership } from './ownership.ts'
+import { StartOffsets } from './start-offsets.ts'
+import { TopicWatch } from './topic-watch.ts'
+
+export interface MemberWait {
+  readonly for: 'coordinator' | 'rebalance' | 'topic' | 'handler' | 'callback' | 'commit'
+  readonly sinceMs: number
+  readonly message: string
+  readonly topic?: string
+  readonly problem?: Problem
+}
+
+export interface MemberStatus {
+  /** Whether the member is in a generation, and its session is known to last. */
+  readonly isJoined: boolean
+  readonly identity: MemberIdentity
+  readonly answeredAtMs: number | null
+  readonly committedAtMs: number | null
+  readonly waits: readonly MemberWait[]
+}
+
+type MakeProtocol = (outbox: Outbox, topics: TopicWatch, host: JoinHost) => JoinProtocol
+
+/** `aside`: the application is stuck, and the member has left until it is back. */
+type Phase = 'new' | 'active' | 'aside' | 'closing' | 'closed'
+
+/** A wait that lasts longer is warned of. */
+const PATIENCE_MS = 5_000
+/** Joining often takes some seconds: Kafka delays a new group, and other members finish their messages. */
+const REBALANCE_PATIENCE_MS = 30_000
+/** A timer that is later than this shows that the process stood still. */
+const STALL_MS = 1_000
+
+export class Member {
+  readonly #outbox: Outbox
+  readonly #owned = new Map<string, OwnedPartition>()
+  readonly #topics: TopicWatch
+  readonly #protocol: JoinProtocol
+  readonly #commits: Commits
+  readonly #ownership: Ownership
+  #phase: Phase = 'new'
+  #hasAssignment = false
+  #isReady = false
+  #busyMs = 0
+  #timerAtMs = Infinity
+  #stalledAtMs = -Infinity
+  #outageThrownAtMs = -Infinity
+  #hasFailed = false
+  /** What a callback threw while the member was closing. */
+  #thrown: Problem | null = null
+  /** The look at the metadata that tells a closing member whether any broker is there. */
+  #probe: number | null = null
+
+  constructor(
+    config: MemberConfig,
+    makeProtocol: MakeProtocol = (...parts) => new ClassicProtocol(...parts),
+  ) {
+    const outbox = (this.#outbox = new Outbox(config))
+    const owned = this.#owned
+    const onFatal = (problem: Problem): void => this.#fail(problem)
+    const topics = (this.#topics = new TopicWatch(outbox, onFatal))
+    this.#protocol = makeProtocol(outbox, topics, {
+      owned: () => [...owned.values()],
+      isReleasing: () => this.#ownership.isReleasing,
+      onAssignment: (partitions) => {
+        this.#commits.onAssignment()
+        outbox.clear('rebalance')
+        outbox.clear('lost')
+        if (this.#phase !== 'active') return
+        this.#hasAssignment = true
+        this.#ownership.assign(partitions)
+      },
+      releaseAll: () => this.#ownership.assign([]),
+      onLost: () => this.#lose('the group has gone on without this member'),
+      onFatal,
+    })
+    const commits = (this.#commits = new Commits(outbox, owned, this.#protocol, topics))
+    const starts = new StartOffsets(outbox, topics, onFatal)
+    this.#ownership = new Ownership({ outbox, owned, topics, starts, commits })
+  }
+
+  /** @param events happened at the same moment, in this order */
+  step(nowMs: number, ...events: readonly MemberEvent[]): MemberEffect[] {
+    this.#outbox.nowMs = nowMs
+    if (nowMs - this.#timerAtMs > STALL_MS) this.#stalledAtMs = nowMs
+    for (const event of events) this.#handle(event)
+    if (this.#phase !== 'new' && this.#phase !== 'closed') this.#advance()
+    const { effects, wakeAtMs } = this.#outbox.take()
+    const atMs = this.#phase === 'closed' ? Infinity : wakeAtMs
+    if (atMs !== this.#timerAtMs || events.some(({ kind }) => kind === 'timer'))
+      effects.push({ kind: 'timer', atMs })
+    this.#timerAtMs = atMs
+    return effects
+  }
+
+  status(nowMs: number): MemberStatus {
+    const { identity, renewedAtMs } = this.#protocol
+    const isLive = this.#phase === 'active' || this.#phase === 'closing'
+    const hasSession = nowMs < renewedAtMs + this.#outbox.config.sessionTimeoutMs
+    return {
+      isJoined: isLive && hasSession && identity.generationId >= 0,
+      identity,
+      answeredAtMs: this.#outbox.answeredAtMs,
+      committedAtMs: this.#commits.storedAtMs,
+      waits: this.#phase === 'closed' ? [] : this.#waits(),
+    }
+  }
+
+  #handle(event: MemberEvent): void {
+    switch (event.kind) {
+      case 'subscribe':
+        if (this.#phase === 'new') this.#enter()
+        return
+      case 'answer':
+      case 'metadata':
+      case 'failure':
+        if (this.#phase !== 'closed') this.#outbox.complete(event)
+        return
+      case 'timer':
+        return
+      case 'metadata-changed':
+        this.#topics.lookSoon()
+        return
+      case 'progress':
+        this.#busyMs = event.busyMs
+        return this.#ownership.onProgress(event.partitions)
+      case 'commit':
+        return this.#commits.onAsked(event.commitId, event.upTo)
+      case 'returned':
+        return this.#onReturned(event.callId, event.thrown && { kind: 'thrown', error: event.thrown.error })
+      case 'close':
+        return this.#close(event.waitMs)
+    }
+  }
+
+  #advance(): void {
+    this.#checkApplication()
+    this.#checkSession()
+    this.#checkOutage()
+    const unreachable = this.#unreachable()
+    const ownership = this.#ownership
+    // The protocol may ask for all partitions back, and joins as soon as they are gone: each part sees what the other did.
+    for (let round = 0; round < 2; round++) {
+      ownership.advance(unreachable)
+      if (this.#phase === 'closing' && ownership.isSettled)
+        this.#protocol.leave(
+          this.#hasFailed ? 'the consumer has failed' : 'the consumer was closed',
+          unreachable !== null,
+        )
+      this.#protocol.advance()
+    }
+    if (this.#phase === 'closing' && ownership.isSettled && this.#protocol.hasLeft) return this.#finish()
+    this.#commits.advance()
+    this.#topics.advance()
+    if (ownership.call !== null)
+      this.#outbox.isDue(ownership.call.sinceMs + this.#outbox.config.maxPollIntervalMs)
+    if (this.#isReady || !this.#hasAssignment || this.#phase !== 'active' || !ownership.isSettled) return
+    this.#isReady = true
+    this.#outbox.emit({ kind: 'ready' })
+  }
+
+  /* ------------------------------------------------ life cycle */
+
+  #enter(): void {
+    this.#phase = 'active'
+    this.#protocol.enter()
+  }
+
+  #close(waitMs: number): void {
+    if (this.#phase === 'closed') return
+    if (this.#phase === 'new') return this.#finish()
+    this.#phase = 'closing'
+    this.#ownership.hurryAtMs = Math.min(this.#ownership.hurryAtMs, this.#outbox.nowMs + waitMs)
+    this.#ownership.assign([])
+    this.#protocol.windDown()
+  }
+
+  #finish(): void {
+    this.#phase = 'closed'
+    this.#outbox.emit({ kind: 'closed', thrown: this.#thrown })
+  }
+
+  /** The member gives its partitions up in good order, as far as it still can, and does not come back. */
+  #fail(problem: Problem): void {
+    if (this.#phase === 'closing' || this.#phase === 'closed') return
+    this.#hasFailed = true
+    this.#outbox.emit({ kind: 'throw', problem, isFinal: true })
+    this.#close(Infinity)
+  }
+
+  #onReturned(callId: number, thrown: Problem | null): void {
+    const isCurrent = this.#ownership.onReturned(callId, thrown !== null)
+    if (thrown === null) return
+    if (!isCurrent || this.#hasFailed || this.#thrown !== null)
+      return this.#outbox.warn('callback', `a callback of group ${this.#outbox.config.group} failed`, thrown)
+    if (this.#phase !== 'closing') return this.#fail(thrown)
+    this.#thrown = thrown
+    this.#outbox.emit({ kind: 'throw', problem: thrown, isFinal: true })
+  }
+
+  #lose(reason: string): void {
+    const { group } = this.#outbox.config
+    if (this.#owned.size > 0) {
+      const message = `a member of group ${group} has lost its partitions, because ${reason}: what it has not committed will be delivered again`
+      this.#outbox.warn('lost', message)
+    }
+    this.#ownership.loseAll()
+  }
+
+  /* ------------------------------------------------ deadlines */
+
+  /** An application that is stuck must not keep partitions from members that work. */
+  #checkApplication(): void {
+    const outbox = this.#outbox
+    const { group, maxPollIntervalMs, heartbeatIntervalMs } = outbox.config
+    const { call } = this.#ownership
+    if (call !== null && outbox.isDue(call.sinceMs + maxPollIntervalMs)) {
+      outbox.warn('callback', `${call.callback} of group ${group} has not returned within maxPollIntervalMs`)
+      this.#lose(`${call.callback} has not returned`)
+      this.#ownership.onReturned(call.callId, false)
+      this.#protocol.onExpired()
+    }
+    const isStuck = this.#busyMs > maxPollIntervalMs
+    if (this.#phase === 'active' && isStuck) {
+      this.#phase = 'aside'
+      const message = `the application has been busy with one message or batch for longer than maxPollIntervalMs: its partitions of group ${group} go to other members until it asks for the next`
+      outbox.warn('handler', message)
+      this.#ownership.loseAll()
+      this.#protocol.leave('maxPollIntervalMs passed', false)
+    } else if (this.#phase === 'aside' && !isStuck && this.#protocol.hasLeft) {
+      outbox.clear('handler')
+      this.#enter()
+    }
+    if (this.#phase === 'aside') outbox.isDue(outbox.nowMs + heartbeatIntervalMs)
+  }
+
+  /**
+   * Once a session's length has passed without an answer, others may have the partitions. A process that stood still has not been
+   * able to ask, and another thread may have kept its session: it delivers nothing until it has asked, and loses nothing before.
+   */
+  #checkSession(): void {
+    const outbox = this.#outbox
+    const { sessionTimeoutMs } = outbox.config
+    const isInDoubt = this.#owned.size > 0 && outbox.isDue(this.#protocol.renewedAtMs + sessionTimeoutMs)
+    this.#ownership.mayDeliver = !isInDoubt
+    if (!isInDoubt || !outbox.isDue(this.#stalledAtMs + sessionTimeoutMs / 2)) return
+    this.#lose('its coordinator has not answered for sessionTimeoutMs')
+    this.#protocol.onExpired()
+  }
+
+  #checkOutage(): void {
+    const outbox = this.#outbox
+    const { outage, nowMs, config } = outbox
+    const { rebalancingSinceMs } = this.#protocol
+    if (outage === null) {
+      if (rebalancingSinceMs !== null && nowMs - rebalancingSinceMs >= REBALANCE_PATIENCE_MS)
+        outbox.warn(
+          'rebalance',
+          `group ${config.group} has been rebalancing for 30 s: a member is slow or gone`,
+        )
+      return
+    }
+    if (nowMs - outage.sinceMs >= PATIENCE_MS)
+      outbox.warn('coordinator', `group ${config.group} is waiting for its coordinator`, outage.problem)
+    const afterMs = config.outageTimeoutMs
+    if (this.#phase !== 'active' || !outbox.isDue(Math.max(outage.sinceMs, this.#outageThrownAtMs) + afterMs))
+      return
+    this.#outageThrownAtMs = nowMs
+    const what = `reach the coordinator of group ${config.group}`
+    outbox.emit({
+      kind: 'throw',
+      problem: { kind: 'timeout', what, afterMs, last: outage.problem },
+      isFinal: false,
+    })
+  }
+
+  /** A closing member does not wait when no broker at all answers: they may have been stopped first, as at the end of a test. */
+  #unreachable(): Problem | null {
+    const { outage } = this.#outbox
+    if (this.#phase !== 'closing' || outage === null) return (this.#probe = null)
+    if (this.#probe === null || this.#topics.answeredLook >= this.#probe)
+      this.#probe = this.#topics.lookSoon()
+    return this.#topics.failedLook >= this.#probe ? outage.problem : null
+  }
+
+  #waits(): MemberWait[] {
+    const { outage, nowMs } = this.#outbox
+    const { rebalancingSinceMs } = this.#protocol
+    const { call } = this.#ownership
+    const { trouble } = this.#commits
+    const waits: MemberWait[] = []
+    if (outage !== null)
+      waits.push({ for: 'coordinator', message: 'the coordinator does not answer', ...outage })
+    if (rebalancingSinceMs !== null)
+      waits.push({ for: 'rebalance', sinceMs: rebalancingSinceMs, message: 'the group is rebalancing' })
+    for (const [topic, sinceMs] of this.#topics.missingSinceMs) {
+      if (topic === '') waits.push({ for: 'topic', sinceMs, message: 'no topic matches the pattern' })
+      else waits.push({ for: 'topic', sinceMs, topic, message: `topic ${topic} does not exist` })
+    }
+    if (this.#busyMs >= PATIENCE_MS)
+      waits.push({
+        for: 'handler',
+        sinceMs: nowMs - this.#busyMs,
+        message: 'a loop has not asked for the next message',
+      })
+    if (call !== null)
+      waits.push({ for: 'callback', sinceMs: call.sinceMs, message: `${call.callback} is running` })
+    if (trouble !== null && this.#owned.size > 0)
+      waits.push({ for: 'commit', message: 'commits fail', ...trouble })
+    return waits
+  }
+}

@@ -1,0 +1,153 @@
+/**
+ * What the parts of a member share during a step: the time, the effects so far, and the requests that wait for an answer.
+ *
+ * Invariant: a request is completed once at most, and never after it was cancelled. Late answers are dropped here alone.
+ */
+import { ErrorCode, errorInfo } from '@millrace/protocol'
+import type { RequestInputOf, ResponseOf } from '@millrace/protocol'
+import type { MemberConfig } from './config.ts'
+import type { GroupApi, MemberEffect, MemberNotice, MemberRequest, Problem } from './effect.ts'
+import type { MemberEvent } from './event.ts'
+
+export type Metadata = Extract<MemberEvent, { kind: 'metadata' }>
+
+export interface Completion<Response> {
+  onAnswer(response: Response): void
+  onFailure(problem: Problem, isRetriable: boolean): void
+}
+
+export interface SendLimits {
+  readonly timeoutMs?: number
+  readonly isHeld?: boolean
+}
+
+export class Outbox {
+  readonly config: MemberConfig
+  nowMs = 0
+  /** When the coordinator last answered; null: never. */
+  answeredAtMs: number | null = null
+  /** Since when requests to the coordinator have failed without an answer; null: the last one got one. */
+  outage: { readonly sinceMs: number; readonly problem: Problem } | null = null
+  #effects: MemberEffect[] = []
+  #wakeAtMs = Infinity
+  #nextId = 1
+  readonly #pending = new Map<number, Completion<never> & { readonly sentAtMs: number | null }>()
+
+  constructor(config: MemberConfig) {
+    this.config = config
+  }
+
+  emit(effect: MemberEffect): void {
+    this.#effects.push(effect)
+  }
+
+  notice(notice: MemberNotice): void {
+    this.emit({ kind: 'notice', notice })
+  }
+
+  warn(cause: string, message: string, problem: Problem | null = null): void {
+    this.emit({ kind: 'warn', cause: `${this.config.group}:${cause}`, message, problem })
+  }
+
+  clear(cause: string): void {
+    this.emit({ kind: 'clear', cause: `${this.config.group}:${cause}` })
+  }
+
+  /** Whether that time has come. If not, the member is woken then. */
+  isDue(atMs: number): boolean {
+    if (atMs <= this.nowMs) return true
+    this.#wakeAtMs = Math.min(this.#wakeAtMs, atMs)
+    return false
+  }
+
+  send<Api extends GroupApi>(
+    api: Api,
+    body: RequestInputOf<Api>,
+    completion: Completion<ResponseOf<Api>>,
+    { timeoutMs = this.config.requestTimeoutMs, isHeld = false }: SendLimits = {},
+  ): number {
+    const requestId = this.#nextId++
+    this.#pending.set(requestId, { ...completion, sentAtMs: this.nowMs })
+    this.emit({ kind: 'send', requestId, request: { api, body, timeoutMs, isHeld } as MemberRequest })
+    return requestId
+  }
+
+  lookUp(topics: readonly string[], withPattern: boolean, completion: Completion<Metadata>): number {
+    const requestId = this.#nextId++
+    this.#pending.set(requestId, { ...completion, sentAtMs: null })
+    this.emit({ kind: 'look-up', requestId, topics, withPattern })
+    return requestId
+  }
+
+  cancel(requestId: number): void {
+    this.#pending.delete(requestId)
+  }
+
+  complete(event: Extract<MemberEvent, { requestId: number }>): void {
+    const pending = this.#pending.get(event.requestId)
+    if (pending === undefined) return
+    this.#pending.delete(event.requestId)
+    if (event.kind === 'metadata') return pending.onAnswer(event as never)
+    if (event.kind === 'answer') {
+      this.answeredAtMs = this.nowMs
+      if (this.outage !== null) this.clear('coordinator')
+      this.outage = null
+      return pending.onAnswer(event.response as never)
+    }
+    const problem: Problem = { kind: 'thrown', error: event.error }
+    if (pending.sentAtMs !== null) this.outage = { sinceMs: this.outage?.sinceMs ?? this.nowMs, problem }
+    pending.onFailure(problem, event.isRetriable)
+  }
+
+  /** The coordinator said no. Where it says that it is none, the next request looks for it again. */
+  refusal(errorCode: number, what: string): Problem {
+    if (errorCode === ErrorCode.NOT_COORDINATOR || errorCode === ErrorCode.COORDINATOR_NOT_AVAILABLE)
+      this.emit({ kind: 'forget-coordinator', distrust: false })
+    return { kind: 'refused', errorCode, what: `${what} of group ${this.config.group}` }
+  }
+
+  /** Ends a step. */
+  take(): { readonly effects: MemberEffect[]; readonly wakeAtMs: number } {
+    const taken = { effects: this.#effects, wakeAtMs: this.#wakeAtMs }
+    this.#effects = []
+    this.#wakeAtMs = Infinity
+    return taken
+  }
+}
+
+export function isRetriableCode(errorCode: number): boolean {
+  return errorInfo(errorCode).retriable
+}
+
+/** The waits between the tries of one kind of request. */
+export class Retry {
+  readonly #outbox: Outbox
+  readonly #operation: string
+  #failures = 0
+  #atMs = -Infinity
+  /** Why the last try failed; null: it did not. */
+  last: Problem | null = null
+
+  constructor(outbox: Outbox, operation: string) {
+    this.#outbox = outbox
+    this.#operation = operation
+  }
+
+  get isDue(): boolean {
+    return this.#outbox.isDue(this.#atMs)
+  }
+
+  onFailure(problem: Problem): void {
+    const attempts = ++this.#failures
+    const delayMs = Math.max(1, this.#outbox.config.backoffMs(attempts))
+    this.#atMs = this.#outbox.nowMs + delayMs
+    this.last = problem
+    this.#outbox.notice({ name: 'retry', operation: this.#operation, attempts, delayMs, problem })
+  }
+
+  reset(): void {
+    this.#failures = 0
+    this.#atMs = -Infinity
+    this.last = null
+  }
+}

@@ -1,0 +1,134 @@
+/**
+ * One partition of a member, from its assignment until it is gone or lost, with the offsets that may be committed for it.
+ *
+ * Invariant: `due` never passes a message that was handed out and is not finished, in whatever order the others finish.
+ */
+import { NO_LEADER_EPOCH, ZERO_UUID } from '@millrace/base'
+import type { LeaderEpoch, Uuid } from '@millrace/base'
+import type { Ending } from './effect.ts'
+import type { Progress } from './event.ts'
+import type { TopicPartition } from './partitions-by-topic.ts'
+
+/**
+ * assigned (its offset is being fetched) → announcing (`onAssigned`) → reading → draining (a message is in hand) → revoking
+ * (`onRevoked`) → releasing (the last commit) → gone. It may be lost, and so be gone, in any state.
+ */
+export type PartitionState =
+  | 'assigned'
+  | 'announcing'
+  | 'reading'
+  | 'draining'
+  | 'revoking'
+  | 'releasing'
+  | 'gone'
+
+export interface OffsetToCommit {
+  readonly offset: number
+  readonly leaderEpoch: LeaderEpoch
+  /** Rises with each offset that becomes due for this partition. */
+  readonly sequence: number
+}
+
+export class OwnedPartition implements TopicPartition {
+  readonly topic: string
+  readonly partition: number
+  state: PartitionState = 'assigned'
+  /** When the state began; kept for the states that have a deadline. */
+  sinceMs = 0
+  /** The topic that the offsets belong to. */
+  topicId: Uuid = ZERO_UUID
+  /** The look at the metadata that must be answered before its offset is fetched. */
+  look: number
+  isDelivering = false
+  /** Taken as true from a stop until the reader has said otherwise. */
+  isInHand = false
+  /** What the group has; −1: nothing, or not known. */
+  storedOffset = -1
+  /** What is to be stored and is not yet. */
+  due: OffsetToCommit | null = null
+  /** The sequence of the last offset that was stored or given up. */
+  settledSequence = 0
+  /** Its start is committed as soon as it is known: the next owner might begin elsewhere otherwise. */
+  mustCommitStart = false
+  #sequence = 0
+  #progress: Progress | null = null
+  #seekCount = 0
+  /** The application has asked to commit up to here; −1: it has not since the last seek. */
+  #askedOffset = -1
+
+  constructor({ topic, partition }: TopicPartition, look: number) {
+    this.topic = topic
+    this.partition = partition
+    this.look = look
+  }
+
+  /** Whether the reader has it. */
+  get isStarted(): boolean {
+    return this.state !== 'assigned' && this.state !== 'gone'
+  }
+
+  /** Behind the last message that was handed out; −1: not known. */
+  get position(): number {
+    return this.#progress?.position ?? -1
+  }
+
+  get ending(): Ending {
+    return {
+      topicId: this.topicId,
+      storedOffset: this.storedOffset,
+      unfinishedOffset: this.#unfinishedOffset,
+    }
+  }
+
+  /** @param storedOffset −1: the group has none */
+  onStarted(storedOffset: number): void {
+    this.state = 'announcing'
+    this.storedOffset = storedOffset
+    this.#askedOffset = storedOffset
+  }
+
+  onProgress(progress: Progress): void {
+    this.isInHand = progress.isInHand
+    // While the target of a seek is looked up, what was finished before the seek still counts.
+    if (progress.position < 0) return
+    if (progress.seekCount !== this.#seekCount) this.#askedOffset = -1
+    this.#seekCount = progress.seekCount
+    this.#progress = progress
+  }
+
+  /** The application says that it has processed what lies below, apart from what its loops have not finished. */
+  ask(endOffset: number): void {
+    this.#askedOffset = Math.max(this.#askedOffset, endOffset)
+  }
+
+  /**
+   * Makes the finished prefix due: as far as the application has asked, or with `isAutomatic` all of it.
+   * @returns the sequence that must be settled for the group to have it
+   */
+  markDue(isAutomatic: boolean): number {
+    const wanted = isAutomatic ? Math.max(this.position, this.#askedOffset) : this.#askedOffset
+    const offset = Math.min(wanted, this.#unfinishedOffset)
+    if (offset >= 0 && offset !== (this.due?.offset ?? this.storedOffset))
+      this.due = { offset, leaderEpoch: this.#epochAt(offset), sequence: ++this.#sequence }
+    return this.due?.sequence ?? this.settledSequence
+  }
+
+  /** @param isStored false: it was given up, and an earlier try may have stored it */
+  settle({ offset, sequence }: OffsetToCommit, isStored: boolean): void {
+    this.storedOffset = isStored ? offset : -1
+    this.settledSequence = Math.max(this.settledSequence, sequence)
+    if (this.due?.sequence === sequence) this.due = null
+  }
+
+  get #unfinishedOffset(): number {
+    let first = Infinity
+    for (const offset of this.#progress?.unfinished ?? []) first = Math.min(first, offset)
+    return first
+  }
+
+  /** The epoch of the message before the offset, by which the next owner notices a truncated log (KIP-320). */
+  #epochAt(offset: number): LeaderEpoch {
+    if (offset > this.position) return NO_LEADER_EPOCH
+    return this.#progress?.epochs.findLast((start) => start.offset <= offset)?.leaderEpoch ?? NO_LEADER_EPOCH
+  }
+}

@@ -1,0 +1,105 @@
+/** Fetches the group's offsets of partitions that were assigned, and says where each starts. */
+import type { Uuid } from '@millrace/base'
+import { ErrorCode } from '@millrace/protocol'
+import type { ResponseOf } from '@millrace/protocol'
+import type { MemberEffect, Problem } from './effect.ts'
+import { isRetriableCode, Retry } from './outbox.ts'
+import type { Outbox } from './outbox.ts'
+import type { OwnedPartition } from './owned-partition.ts'
+import { nameOf, placeOf, toList } from './partitions-by-topic.ts'
+import { answeredName, marksOtherTopic } from './topic-mark.ts'
+import type { TopicWatch } from './topic-watch.ts'
+
+type Start = Extract<MemberEffect, { kind: 'start' }>['at']
+type Committed = ResponseOf<'OffsetFetch'>['topics'][number]['partitions'][number]
+
+const WHAT = 'fetch the offsets'
+
+export class StartOffsets {
+  readonly #outbox: Outbox
+  readonly #topics: TopicWatch
+  readonly #onFatal: (problem: Problem) => void
+  readonly #retry: Retry
+  #isFetching = false
+
+  constructor(outbox: Outbox, topics: TopicWatch, onFatal: (problem: Problem) => void) {
+    this.#outbox = outbox
+    this.#topics = topics
+    this.#onFatal = onFatal
+    this.#retry = new Retry(outbox, `${WHAT} of group ${outbox.config.group}`)
+  }
+
+  /** @param assigned partitions in that state; one whose topic is missing waits, and holds up no other */
+  advance(assigned: readonly OwnedPartition[]): void {
+    const watch = this.#topics
+    const ready = assigned.filter((each) => each.look <= watch.answeredLook && watch.exists(each))
+    if (this.#isFetching || ready.length === 0 || !this.#retry.isDue) return
+    // The id is taken before the question, so that the answer is never applied to a later topic of the same name.
+    for (const partition of ready) partition.topicId = watch.topicId(partition.topic)
+    const topics = toList(ready).map(({ topic, partitions }) => ({
+      name: topic,
+      topicId: watch.topicId(topic),
+      partitionIndexes: partitions,
+    }))
+    const groupId = this.#outbox.config.group
+    // A transaction that is still open may be about to commit offsets of this group.
+    const body = { groupId, topics, groups: [{ groupId, topics }], requireStable: true }
+    this.#isFetching = true
+    this.#outbox.send('OffsetFetch', body, {
+      onAnswer: (response) => {
+        this.#isFetching = false
+        this.#onAnswer(ready, topics, response)
+      },
+      onFailure: (problem, isRetriable) => {
+        this.#isFetching = false
+        this.#onFailure(problem, isRetriable)
+      },
+    })
+  }
+
+  #onAnswer(
+    asked: readonly OwnedPartition[],
+    topics: readonly { readonly name: string; readonly topicId: Uuid }[],
+    response: ResponseOf<'OffsetFetch'>,
+  ): void {
+    // Versions from 8 on answer with a list of groups.
+    const answer = response.groups[0] ?? response
+    const found = new Map<string, Committed>()
+    for (const answered of answer.topics) {
+      const topic = answeredName(topics, answered)
+      for (const committed of answered.partitions)
+        found.set(nameOf({ topic, partition: committed.partitionIndex }), committed)
+    }
+    let refused: number = answer.errorCode
+    for (const partition of refused === ErrorCode.NONE ? asked : []) {
+      const committed = found.get(nameOf(partition))
+      if (committed !== undefined && committed.errorCode !== ErrorCode.NONE) refused = committed.errorCode
+      else if (partition.state === 'assigned') this.#start(partition, committed)
+    }
+    if (refused === ErrorCode.NONE) this.#retry.reset()
+    else this.#onFailure(this.#outbox.refusal(refused, WHAT), isRetriableCode(refused))
+  }
+
+  #onFailure(problem: Problem, isRetriable: boolean): void {
+    this.#retry.onFailure(problem)
+    if (!isRetriable) this.#onFatal(problem)
+  }
+
+  #start(partition: OwnedPartition, committed: Committed | undefined): void {
+    const { topic, topicId } = partition
+    const { group, commit } = this.#outbox.config
+    let at: Start
+    if (committed === undefined || committed.committedOffset < 0) {
+      at = this.#topics.isNew(partition) ? 'beginning' : 'default'
+      partition.mustCommitStart = commit === 'processed'
+    } else if (marksOtherTopic(committed.metadata, this.#topics.clusterId, topicId)) {
+      at = 'beginning'
+      // Other clients would believe the old offset.
+      partition.mustCommitStart = true
+      const message = `group ${group} has offsets of an earlier topic ${topic}, and reads the new one from its beginning`
+      this.#outbox.warn(`replaced:${topicId}`, message)
+    } else at = { offset: committed.committedOffset, leaderEpoch: committed.committedLeaderEpoch }
+    partition.onStarted(typeof at === 'object' ? at.offset : -1)
+    this.#outbox.emit({ kind: 'start', partition: placeOf(partition), topicId, at })
+  }
+}

@@ -1,0 +1,158 @@
+/**
+ * What a member knows of topics: which belong to its subscription, their ids and their sizes. It looks again every few seconds, so
+ * that new topics and partitions get an owner soon.
+ */
+import { ZERO_UUID } from '@millrace/base'
+import type { Uuid } from '@millrace/base'
+import { ErrorCode } from '@millrace/protocol'
+import type { Problem } from './effect.ts'
+import type { TopicState } from './event.ts'
+import { isRetriableCode, Retry } from './outbox.ts'
+import type { Metadata, Outbox } from './outbox.ts'
+import type { TopicPartition } from './partitions-by-topic.ts'
+
+const LOOK_MS = 5_000
+const LOOK_FOR_MISSING_MS = 1_000
+/** A broker that is behind may still name an id that was replaced. So many are remembered. */
+const REPLACED_IDS_MAX = 1_000
+
+export class TopicWatch {
+  /** The topics of the subscription, in a stable order. */
+  subscribed: readonly string[]
+  clusterId: string | null = null
+  /** The number of the last look that was answered; 0: none. */
+  answeredLook = 0
+  /** The number of the last look that no broker answered. */
+  failedLook = 0
+  /** Since when each named topic has been missing. */
+  readonly missingSinceMs = new Map<string, number>()
+  readonly #outbox: Outbox
+  readonly #onFatal: (problem: Problem) => void
+  readonly #retry: Retry
+  /** The topics of other members, which the leader deals out. */
+  #others: readonly string[] = []
+  #states = new Map<string, TopicState>()
+  /** The topics as the first look found them. */
+  #first: ReadonlyMap<string, TopicState> | null = null
+  readonly #replacedIds = new Set<Uuid>()
+  #sentLooks = 0
+  #isLooking = false
+  #isUrgent = true
+  #lookAtMs = -Infinity
+
+  constructor(outbox: Outbox, onFatal: (problem: Problem) => void) {
+    this.#outbox = outbox
+    this.#onFatal = onFatal
+    this.#retry = new Retry(outbox, 'look up topics')
+    this.subscribed = outbox.config.topics
+  }
+
+  partitionCount(topic: string): number {
+    return this.#states.get(topic)?.partitionCount ?? 0
+  }
+
+  /** Zero where the topic is missing, or brokers give no ids. */
+  topicId(topic: string): Uuid {
+    return this.#states.get(topic)?.topicId ?? ZERO_UUID
+  }
+
+  exists({ topic, partition }: TopicPartition): boolean {
+    return partition < this.partitionCount(topic)
+  }
+
+  /** Whether the topic with this id was deleted and created again. */
+  isReplaced(topic: string, topicId: Uuid): boolean {
+    const current = this.topicId(topic)
+    return topicId !== ZERO_UUID && current !== ZERO_UUID && current !== topicId
+  }
+
+  /** Whether the partition appeared after the subscription began, so that all its records are newer than that. */
+  isNew({ topic, partition }: TopicPartition): boolean {
+    const first = this.#first?.get(topic)
+    return first === undefined || partition >= first.partitionCount || this.isReplaced(topic, first.topicId)
+  }
+
+  /** Asks for a look at once. @returns its number: `answeredLook` reaches it with metadata that is newer than this call */
+  lookSoon(others: readonly string[] = this.#others): number {
+    this.#others = others
+    this.#isUrgent = true
+    return this.#sentLooks + 1
+  }
+
+  /** The member does not lead the group any more. */
+  forgetOthers(): void {
+    this.#others = []
+  }
+
+  advance(): void {
+    const outbox = this.#outbox
+    if (this.#isLooking || !(this.#isUrgent || outbox.isDue(this.#lookAtMs)) || !this.#retry.isDue) return
+    const look = ++this.#sentLooks
+    this.#isLooking = true
+    this.#isUrgent = false
+    const topics = [...new Set([...this.subscribed, ...this.#others])]
+    outbox.lookUp(topics, outbox.config.pattern !== null, {
+      onAnswer: (metadata) => {
+        this.#isLooking = false
+        this.#retry.reset()
+        this.#onMetadata(metadata)
+        this.answeredLook = look
+      },
+      onFailure: (problem, isRetriable) => {
+        this.#isLooking = false
+        this.#isUrgent = true
+        this.failedLook = look
+        this.#retry.onFailure(problem)
+        if (!isRetriable) this.#onFatal(problem)
+      },
+    })
+  }
+
+  #onMetadata({ topics, clusterId }: Metadata): void {
+    const { config, nowMs } = this.#outbox
+    const states = new Map<string, TopicState>()
+    for (const [topic, state] of topics) states.set(topic, this.#newer(this.#states.get(topic), state))
+    this.#states = states
+    this.#first ??= states
+    this.clusterId = clusterId
+    const named = new Set(config.topics)
+    const matching = [...states.keys()].filter(
+      (topic) => !named.has(topic) && this.partitionCount(topic) > 0 && config.pattern?.(topic) === true,
+    )
+    this.subscribed = [...named, ...matching.sort()]
+    for (const topic of named) this.#checkNamed(topic)
+    if (this.subscribed.length === 0) this.#onMissing('', 'no topic matches its pattern')
+    else this.#onPresent('')
+    const lacksTopic = [...states.values()].some(({ partitionCount }) => partitionCount === 0)
+    this.#lookAtMs = nowMs + (lacksTopic && config.pattern === null ? LOOK_FOR_MISSING_MS : LOOK_MS)
+  }
+
+  #newer(known: TopicState | undefined, told: TopicState): TopicState {
+    if (known === undefined || known.topicId === ZERO_UUID || told.topicId === ZERO_UUID) return told
+    if (known.topicId === told.topicId) return told
+    if (this.#replacedIds.has(told.topicId)) return known
+    if (this.#replacedIds.size >= REPLACED_IDS_MAX) this.#replacedIds.clear()
+    this.#replacedIds.add(known.topicId)
+    return told
+  }
+
+  #checkNamed(topic: string): void {
+    const errorCode = this.#states.get(topic)?.errorCode ?? ErrorCode.NONE
+    if (errorCode !== ErrorCode.NONE && !isRetriableCode(errorCode))
+      return this.#onFatal({ kind: 'refused', errorCode, what: `topic ${topic}` })
+    if (this.partitionCount(topic) > 0) this.#onPresent(topic)
+    else this.#onMissing(topic, `topic ${topic} does not exist`)
+  }
+
+  #onPresent(topic: string): void {
+    if (this.missingSinceMs.delete(topic)) this.#outbox.clear(`topic:${topic}`)
+  }
+
+  #onMissing(topic: string, reason: string): void {
+    const { config, nowMs } = this.#outbox
+    const sinceMs = this.missingSinceMs.get(topic) ?? nowMs
+    this.missingSinceMs.set(topic, sinceMs)
+    if (nowMs - sinceMs >= LOOK_MS)
+      this.#outbox.warn(`topic:${topic}`, `group ${config.group} is waiting: ${reason}`)
+  }
+}
