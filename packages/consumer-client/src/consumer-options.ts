@@ -1,5 +1,11 @@
 /** How a consumer fetches, and where a reader starts and stops. */
-import { ConfigError, isolationLevelId, requireBetween, withDefaults } from '@millrace/client'
+import {
+  CLIENT_OPTION_NAMES,
+  ConfigError,
+  isolationLevelId,
+  requireBetween,
+  withDefaults,
+} from '@millrace/client'
 import type { ClientOptions, IsolationLevel, TracingOptions } from '@millrace/client'
 import type { GroupOptions } from './group/group-options.ts'
 import type { PartitionOffsets } from './start-offsets.ts'
@@ -17,8 +23,9 @@ export interface ConsumerOptions extends ClientOptions, GroupOptions, TracingOpt
   /** Memory of a reader for what was fetched ahead or is being fetched. Default 8,388,608. */
   readonly prefetchBytes?: number | undefined
   /**
-   * Where to go on when the next offset is not there. Default `error`: iteration throws an OffsetOutOfRangeError. With
-   * `earliest` or `latest`, a log that was cut back after a failure is read on from there.
+   * Where to go on when the next offset is not there. With `error`, iteration throws an OffsetOutOfRangeError. With `earliest` or
+   * `latest`, a log that was cut back after a failure is read on from there. Default: `error` for `read` and `assign`; for
+   * `subscribe`, `latest` with `from: 'end'`, else `earliest`.
    */
   readonly offsetReset?: OffsetReset | undefined
   /**
@@ -36,6 +43,9 @@ export interface ConsumerOptions extends ClientOptions, GroupOptions, TracingOpt
   /** A compressed batch that unpacks to more is refused. Default 134,217,728. */
   readonly decompressedBytesMax?: number | undefined
 }
+
+/** What becomes of the message that a loop had when it was left, by `break` or by an error. */
+export type Unfinished = 'done' | 'again'
 
 export type OffsetReset = 'earliest' | 'latest' | 'error'
 
@@ -74,6 +84,8 @@ export interface ReadOptions {
    * offset or a time; the default without `until`. `error`: iteration throws after `unknownTopicTimeoutMs`.
    */
   readonly missingTopic?: MissingTopic | undefined
+  /** The message that a loop had when it was left: with `done`, the default, a new loop goes on behind it; `again` delivers it again. */
+  readonly unfinished?: Unfinished | undefined
   /** Aborting makes iteration throw the signal's reason. */
   readonly signal?: AbortSignal | undefined
 }
@@ -101,6 +113,23 @@ const DEFAULTS: ResolvedConsumerOptions = {
   checkCrc: true,
   decompressedBytesMax: 128 * 1024 * 1024,
 }
+
+/** Without those of groups. */
+export const CONSUMER_OPTION_NAMES: readonly string[] = [
+  ...CLIENT_OPTION_NAMES,
+  'tracing',
+  ...Object.keys(DEFAULTS),
+]
+
+export const READ_OPTION_NAMES: readonly string[] = Object.keys({
+  tracing: true,
+  from: true,
+  until: true,
+  partitions: true,
+  missingTopic: true,
+  unfinished: true,
+  signal: true,
+} satisfies Record<keyof ReadOptions, true>)
 
 const INT32_MAX = 2 ** 31 - 1
 
@@ -139,4 +168,10 @@ export function waitsForTopics(missingTopic: MissingTopic | undefined, isEndless
   if (missingTopic === undefined) return isEndless
   if (missingTopic === 'wait' || missingTopic === 'error') return missingTopic === 'wait'
   throw new ConfigError(`missingTopic must be 'wait' or 'error', not ${JSON.stringify(missingTopic)}`)
+}
+
+/** @throws ConfigError for another value */
+export function requireUnfinished(unfinished: Unfinished | undefined): void {
+  if (unfinished === undefined || unfinished === 'done' || unfinished === 'again') return
+  throw new ConfigError(`unfinished must be 'done' or 'again', not ${JSON.stringify(unfinished)}`)
 }

@@ -1,13 +1,35 @@
 /** The consumer: connections that its readers share, and the options that they have in common. */
-import { ClosedError, Cluster, ConfigError, MessagingTracer, rawTopic } from '@millrace/client'
-import type { CallOptions, Topic } from '@millrace/client'
-import { requirePosition, resolveConsumerOptions, waitsForTopics } from './consumer-options.ts'
-import type { Assignment, ConsumerOptions, ReadOptions, ResolvedConsumerOptions } from './consumer-options.ts'
+import { isRegExp } from 'node:util/types'
+import {
+  ClosedError,
+  Cluster,
+  ConfigError,
+  MessagingTracer,
+  rawTopic,
+  warnOfUnknownOptions,
+} from '@millrace/client'
+import type { CallOptions } from '@millrace/client'
+import {
+  CONSUMER_OPTION_NAMES,
+  READ_OPTION_NAMES,
+  requirePosition,
+  requireUnfinished,
+} from './consumer-options.ts'
+import { resolveConsumerOptions, waitsForTopics } from './consumer-options.ts'
+import type {
+  Assignment,
+  ConsumerOptions,
+  OffsetReset,
+  ReadOptions,
+  ResolvedConsumerOptions,
+} from './consumer-options.ts'
 import { PartitionCursor } from './fetch/partition-cursor.ts'
-import { requireSubscribeOptions, resolveGroupOptions } from './group/group-options.ts'
+import { commitModeOf, GROUP_OPTION_NAMES, requireSubscribeOptions } from './group/group-options.ts'
+import { resolveGroupOptions, SUBSCRIBE_OPTION_NAMES } from './group/group-options.ts'
 import type { ResolvedGroupOptions, SubscribeOptions } from './group/group-options.ts'
 import { GroupReader } from './group/group-reader.ts'
-import { GroupSession } from './group/group-session.ts'
+import { MemberDriver } from './group/member-driver.ts'
+import { Patience } from './patience.ts'
 import { ProcessSpans } from './process-spans.ts'
 import type { Processable } from './process-spans.ts'
 import { Reader } from './reader.ts'
@@ -15,9 +37,7 @@ import type { ReaderPlan } from './reader.ts'
 import { Table } from './table.ts'
 import type { TableOptions, TableTopic } from './table.ts'
 import { startsOf } from './start-offsets.ts'
-
-/** A topic to read: what its serdes take from producers does not matter here. */
-type ConsumedTopic<Key, Value> = Topic<Key, Value, never, never>
+import type { BatchOf, ConsumedTopic, KeyOf, MessageOf, SeveralTopics, ValueOf } from './topic-types.ts'
 
 type OneOrMore<T> = T | readonly T[]
 
@@ -40,9 +60,14 @@ export class Consumer {
   /** Closes the tables. */
   readonly #closing = new AbortController()
   /** Members of groups, which leave when the consumer is closed. */
-  readonly #members = new Map<{ close(): Promise<void> }, GroupSession>()
+  readonly #members = new Map<{ close(): Promise<void> }, MemberDriver>()
   readonly #group: ResolvedGroupOptions | null
   readonly #spans: ProcessSpans | null
+  /** What the application has set itself, where that makes a difference. */
+  readonly #given: {
+    readonly apiTimeoutMs: number | undefined
+    readonly offsetReset: OffsetReset | undefined
+  }
   #nextLane = 1
 
   /** @throws ConfigError for options that cannot work */
@@ -50,6 +75,8 @@ export class Consumer {
     this.#options = resolveConsumerOptions(options)
     this.#group = options.group === undefined ? null : resolveGroupOptions(options)
     this.#cluster = new Cluster({ ...options, kind: 'consumer', allowAutoTopicCreation: false })
+    this.#given = { apiTimeoutMs: options.apiTimeoutMs, offsetReset: options.offsetReset }
+    this.#checkNames('Consumer', options, [...CONSUMER_OPTION_NAMES, ...GROUP_OPTION_NAMES])
     const tracer = MessagingTracer.of(options, this.#cluster.options.clientId)
     this.#spans = tracer && new ProcessSpans(tracer, options.group)
   }
@@ -72,6 +99,15 @@ export class Consumer {
    * ```
    */
   read(topics: string | readonly string[], options: ReadOptions): Reader<Buffer | null, Buffer | null>
+  read<const Topics extends SeveralTopics>(
+    topics: Topics,
+    options: ReadOptions,
+  ): Reader<
+    KeyOf<Topics[number]>,
+    ValueOf<Topics[number]>,
+    MessageOf<Topics[number]>,
+    BatchOf<Topics[number]>
+  >
   read<Key, Value>(
     topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[],
     options: ReadOptions,
@@ -82,25 +118,8 @@ export class Consumer {
   ): Reader<Key, Value> {
     if (options === undefined)
       throw new ConfigError("read needs a start: read('orders', { from: 'beginning' })")
-    const { from, until, partitions, missingTopic, signal, tracing } = options
-    const serdes = serdesByTopic('read', topics)
-    const names = [...serdes.keys()]
-    if (until !== undefined) requirePosition('until', until)
-    const starts = startsOf(from, names)
-    if (partitions !== undefined && names.length > 1)
-      throw new ConfigError('partitions are those of one topic: use assign for some of several topics')
-    const places = partitions?.map((partition) => ({ topic: names[0]!, partition })) ?? starts.named
-    return this.#open({
-      ...serdes.get(names[0]!)!,
-      serdesOf: (topic) => serdes.get(topic)!,
-      cursors: places.map(({ topic, partition }) =>
-        newCursor(topic, partition, { from: starts.of(topic, partition), until }),
-      ),
-      wholeTopics: partitions === undefined ? { names, starts, until } : null,
-      waitsForTopics: waitsForTopics(missingTopic, until === undefined),
-      signal,
-      tracing,
-    })
+    this.#checkNames('read', options, READ_OPTION_NAMES)
+    return this.#open(planOfRead(topics, options, this.#patience(options.until === undefined)))
   }
 
   /**
@@ -118,9 +137,17 @@ export class Consumer {
     options: TableOptions = {},
   ): Table<Key, Value, KeyInput> {
     const signal = AbortSignal.any([this.#closing.signal, ...(options.signal ? [options.signal] : [])])
-    return new Table(topic, (read, readOptions) => this.read(read, { ...readOptions, tracing: false }), {
-      signal,
-    })
+    this.#checkNames('table', options, ['signal'])
+    // Nobody awaits a table's updates, so nobody could act on a time-out.
+    const open = <K, V>(stored: ConsumedTopic<K, V>, readOptions: ReadOptions): Reader<K, V> =>
+      this.#open(planOfRead(stored, { ...readOptions, tracing: false }, new Patience(Infinity)), {
+        offsetReset: 'error',
+      })
+    return new Table(
+      topic,
+      { open, warnings: this.#cluster.warnings, clock: this.#cluster.env.clock },
+      { signal },
+    )
   }
 
   /**
@@ -133,8 +160,11 @@ export class Consumer {
    */
   assign(
     assignments: readonly Assignment[],
-    { missingTopic, signal }: Pick<ReadOptions, 'missingTopic' | 'signal'> = {},
+    options: Pick<ReadOptions, 'missingTopic' | 'unfinished' | 'signal'> = {},
   ): Reader<Buffer | null, Buffer | null> {
+    const { missingTopic, unfinished, signal } = options
+    this.#checkNames('assign', options, ['missingTopic', 'unfinished', 'signal'])
+    requireUnfinished(unfinished)
     const cursors = assignments.map(({ topic, partition, from, until }) => {
       requirePosition('from', from)
       if (until !== undefined) requirePosition('until', until)
@@ -148,6 +178,8 @@ export class Consumer {
       cursors,
       wholeTopics: null,
       waitsForTopics: waitsForTopics(missingTopic, isEndless),
+      patience: this.#patience(isEndless),
+      unfinished,
       signal,
     })
   }
@@ -156,7 +188,7 @@ export class Consumer {
    * Reads topics as a member of the consumer's `group`, which shares their partitions out. Goes on where the group has got to, and
    * commits what was processed. Topics that don't exist yet are waited for.
    *
-   * @param topics one or several: typed topics, or names for keys and values of `Buffer | null`
+   * @param topics one or several: typed topics, or names and patterns for keys and values of `Buffer | null`
    * @throws ConfigError for options that cannot work
    * @example
    * ```ts
@@ -165,53 +197,71 @@ export class Consumer {
    * ```
    */
   subscribe(
-    topics: string | readonly string[],
+    topics: OneOrMore<string | RegExp>,
     options?: SubscribeOptions,
   ): GroupReader<Buffer | null, Buffer | null>
+  subscribe<const Topics extends SeveralTopics>(
+    topics: Topics,
+    options?: SubscribeOptions,
+  ): GroupReader<
+    KeyOf<Topics[number]>,
+    ValueOf<Topics[number]>,
+    MessageOf<Topics[number]>,
+    BatchOf<Topics[number]>
+  >
   subscribe<Key, Value>(
     topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[],
     options?: SubscribeOptions,
   ): GroupReader<Key, Value>
   subscribe<Key, Value>(
-    topics: OneOrMore<string | ConsumedTopic<Key, Value>>,
+    topics: OneOrMore<string | RegExp | ConsumedTopic<Key, Value>>,
     options: SubscribeOptions = {},
   ): GroupReader<Key, Value> {
     const group = this.#group
     if (group === null)
       throw new ConfigError("subscribe needs a group: new Consumer({ bootstrap, group: 'billing' })")
     requireSubscribeOptions(options)
-    const serdes = serdesByTopic('subscribe', topics)
-    const names = new Set(serdes.keys())
-    for (const [member, earlier] of this.#members) {
-      // What a callback throws is in the log, and ends the loop of the earlier one.
-      if (earlier.giveWay(names)) member.close().catch(() => undefined)
-    }
-    const session = new GroupSession({
+    this.#checkNames('subscribe', options, SUBSCRIBE_OPTION_NAMES)
+    const { serdes, pattern } = subscriptionOf(topics)
+    const { rack } = this.#options
+    const patience = this.#patience(true)
+    const driver = new MemberDriver({
       cluster: this.#cluster,
       group,
-      topics: [...names],
+      subscription: {
+        topics: [...serdes.keys()],
+        pattern,
+        rack: rack === '' ? null : rack,
+        commit: commitModeOf(group, options),
+      },
       subscribe: options,
+      patience,
       lane: `group-${this.#nextLane++}`,
     })
-    const [first] = serdes.values()
-    const { key, value } = first!
+    const untyped = rawTopic('') as unknown as ConsumedTopic<Key, Value>
     const plan = {
-      key,
-      value,
-      serdesOf: (topic: string) => serdes.get(topic)!,
+      ...untyped,
+      serdesOf: (topic: string) => serdes.get(topic) ?? untyped,
       cursors: [],
       wholeTopics: null,
       waitsForTopics: true,
-      source: session,
+      patience,
+      unfinished: options.unfinished,
+      source: driver,
       signal: undefined,
     }
-    // Where the group's offset is gone, too, or the log was cut back.
-    const offsetReset = options.from === 'end' ? 'latest' : 'earliest'
-    const member = new GroupReader(this.#open(plan, { offsetReset }), session, {
+    const offsetReset = this.#given.offsetReset ?? (options.from === 'end' ? 'latest' : 'earliest')
+    const reader = this.#open(plan, { offsetReset })
+    for (const [member, earlier] of this.#members) {
+      // What a callback throws is in the log, and ends the loop of the earlier one.
+      if (earlier.giveWay(driver)) member.close().catch(() => undefined)
+    }
+    const member = new GroupReader(reader, driver, {
+      clock: this.#cluster.env.clock,
       signal: options.signal,
       onClosed: () => this.#members.delete(member),
     })
-    this.#members.set(member, session)
+    this.#members.set(member, driver)
     return member
   }
 
@@ -225,10 +275,26 @@ export class Consumer {
     return await (this.#spans === null ? work() : this.#spans.run(message, work))
   }
 
-  /** Ends all readers, leaves groups, and closes the connections. */
-  async close(): Promise<void> {
+  /** Ends all readers, leaves groups, and closes the connections. Inside a group's callback it begins that, and returns at once. */
+  close(): Promise<void> {
+    const isInCallback = [...this.#members.values()].some(({ callback }) => callback.isCaller)
+    const closing = this.#close()
+    if (!isInCallback) return closing
+    // What a callback throws ends the loop.
+    closing.catch(() => undefined)
+    return Promise.resolve()
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  async #close(): Promise<void> {
     this.#closing.abort()
-    const leaving = [...this.#members.keys()].map((member) => member.close())
+    const leaving = [...this.#members].map(async ([member, driver]) => {
+      await member.close()
+      await driver.closed
+    })
     await Promise.allSettled(leaving)
     for (const reader of this.#readers) await reader.deref()?.close()
     this.#cluster.close()
@@ -236,15 +302,21 @@ export class Consumer {
     await Promise.all(leaving)
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.close()
+  #patience(isEndless: boolean): Patience {
+    return new Patience(
+      this.#given.apiTimeoutMs ?? (isEndless ? Infinity : this.#cluster.options.apiTimeoutMs),
+    )
+  }
+
+  #checkNames(what: string, options: object, known: readonly string[]): void {
+    warnOfUnknownOptions(this.#cluster.warnings, what, options, known)
   }
 
   #open<Key, Value>(
     plan: ReaderPlan<Key, Value>,
     options: Partial<ResolvedConsumerOptions> = {},
   ): Reader<Key, Value> {
-    if (this.#cluster.isClosed) throw new ClosedError('consumer')
+    if (this.#closing.signal.aborted) throw new ClosedError('consumer')
     for (const other of this.#readers) if (other.deref() === undefined) this.#readers.delete(other)
     const reader = new Reader(plan, {
       cluster: this.#cluster,
@@ -276,6 +348,24 @@ function serdesByTopic<Key, Value>(
   return new Map(typed.map((topic) => [topic.name, topic]))
 }
 
+/** The topics that are named, and a test for those that patterns add. */
+function subscriptionOf<Key, Value>(
+  topics: OneOrMore<string | RegExp | ConsumedTopic<Key, Value>>,
+): {
+  readonly serdes: ReadonlyMap<string, ConsumedTopic<Key, Value>>
+  readonly pattern: ((topic: string) => boolean) | null
+} {
+  const given = [topics].flat() as (string | RegExp | ConsumedTopic<Key, Value>)[]
+  const patterns = given.filter((topic) => isRegExp(topic))
+  const named = given.filter((topic): topic is string | ConsumedTopic<Key, Value> => !isRegExp(topic))
+  if (patterns.length === 0) return { serdes: serdesByTopic('subscribe', named), pattern: null }
+  return {
+    serdes: named.length === 0 ? new Map() : serdesByTopic('subscribe', named),
+    // Unlike `test`, `search` keeps no state in a pattern with the flag g.
+    pattern: (topic) => patterns.some((pattern) => topic.search(pattern) >= 0),
+  }
+}
+
 function newCursor(
   topic: string,
   partition: number,
@@ -283,4 +373,33 @@ function newCursor(
 ): PartitionCursor {
   if (Number.isInteger(partition) && partition >= 0) return new PartitionCursor(topic, partition, from, until)
   throw new ConfigError(`the partition must be 0 or greater, not ${String(partition)}`)
+}
+
+/** @throws ConfigError for options that cannot work */
+function planOfRead<Key, Value>(
+  topics: OneOrMore<string | ConsumedTopic<Key, Value>>,
+  { from, until, partitions, missingTopic, unfinished, signal, tracing }: ReadOptions,
+  patience: Patience,
+): ReaderPlan<Key, Value> {
+  requireUnfinished(unfinished)
+  const serdes = serdesByTopic('read', topics)
+  const names = [...serdes.keys()]
+  if (until !== undefined) requirePosition('until', until)
+  const starts = startsOf(from, names)
+  if (partitions !== undefined && names.length > 1)
+    throw new ConfigError('partitions are those of one topic: use assign for some of several topics')
+  const places = partitions?.map((partition) => ({ topic: names[0]!, partition })) ?? starts.named
+  return {
+    ...serdes.get(names[0]!)!,
+    serdesOf: (topic) => serdes.get(topic)!,
+    cursors: places.map(({ topic, partition }) =>
+      newCursor(topic, partition, { from: starts.of(topic, partition), until }),
+    ),
+    wholeTopics: partitions === undefined ? { names, starts, until } : null,
+    waitsForTopics: waitsForTopics(missingTopic, until === undefined),
+    patience,
+    unfinished,
+    signal,
+    tracing,
+  }
 }

@@ -6,16 +6,19 @@ export type {
   OffsetReset,
   Position,
   ReadOptions,
+  Unfinished,
 } from './consumer-options.ts'
 export type { PartitionOffset, PartitionOffsets } from './start-offsets.ts'
-export type { AssignorName } from './group/assignor/assignors.ts'
+export type { AssignorName } from '@millrace/member'
 export type { GroupOptions, SubscribeOptions } from './group/group-options.ts'
 export { GroupReader } from './group/group-reader.ts'
 export { CorruptBatchError, OffsetOutOfRangeError, UnreadableBatchError } from './errors.ts'
 export { MessageBatch } from './message-batch.ts'
 export { Message } from './message.ts'
-export type { MessageHeader } from './message.ts'
+export type { MessageHeader, RawMessage } from './message.ts'
 export { Reader } from './reader.ts'
+export type { GroupReaderStatus, ReaderReset, ReaderStatus, ReaderWait } from './reader-status.ts'
+export type { BatchOf, MessageOf } from './topic-types.ts'
 export { Table } from './table.ts'
 export type { TableOptions } from './table.ts'
 export type { TableChange } from './table-changes.ts'

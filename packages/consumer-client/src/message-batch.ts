@@ -4,13 +4,16 @@
  */
 import type { Offset } from '@millrace/base'
 import type { OpenBatch } from './delivery/open-batch.ts'
+import { NEVER_LOST } from './message.ts'
 import type { Message } from './message.ts'
 
 /** @example `for await (const batch of reader.batches()) for (const { value } of batch) sum += value.delay` */
-export class MessageBatch<Key, Value> implements Iterable<Message<Key, Value>> {
-  readonly topic: string
+export class MessageBatch<Key, Value, Name extends string = string> implements Iterable<
+  Message<Key, Value, Name>
+> {
+  readonly topic: Name
   readonly partition: number
-  /** Of the first message; offsets may have gaps in compacted topics. */
+  /** The offset of the first message; offsets may have gaps in compacted topics. */
   readonly firstOffset: Offset
   /** Behind the last message: where reading goes on. */
   readonly endOffset: Offset
@@ -22,19 +25,29 @@ export class MessageBatch<Key, Value> implements Iterable<Message<Key, Value>> {
 
   constructor(batch: OpenBatch<Key, Value>) {
     this.#batch = batch
-    this.topic = batch.cursor.topic
+    this.topic = batch.cursor.topic as Name
     this.partition = batch.cursor.partition
-    this.firstOffset = Math.max(batch.firstOffset, batch.cursor.position) as Offset
+    this.firstOffset = batch.nextOffset as Offset
     this.endOffset = batch.endOffset as Offset
     this.sizeInBytes = batch.sizeInBytes
     this.highWatermark = batch.cursor.readableEnd as Offset
   }
 
+  /** The same as its messages' `signal`. */
+  get signal(): AbortSignal {
+    return this.#batch.source.lost ?? NEVER_LOST
+  }
+
+  /** @internal The batch's messages once more, without taking them out of it. */
+  static peek(batch: MessageBatch<unknown, unknown>): MessageBatch<unknown, unknown> {
+    return new MessageBatch(batch.#batch.slice(batch.firstOffset, batch.endOffset))
+  }
+
   /** @throws CorruptBatchError when a record turns out to be broken */
-  [Symbol.iterator](): Iterator<Message<Key, Value>, undefined> {
+  [Symbol.iterator](): Iterator<Message<Key, Value, Name>, undefined> {
     return {
       next: () => {
-        const value = this.#batch.next()
+        const value = this.#batch.next() as Message<Key, Value, Name> | null
         return value === null ? { done: true, value: undefined } : { done: false, value }
       },
     }

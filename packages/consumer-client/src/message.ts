@@ -2,7 +2,7 @@
  * One record as applications see it. Key, value and headers are decoded when they are asked for, so that a record
  * which cannot be decoded throws where it is used, and reading can go on behind it.
  */
-import { asBuffer } from '@millrace/base'
+import { asBuffer, messageOf } from '@millrace/base'
 import type { Offset, TimestampMs } from '@millrace/base'
 import { SerdeError } from '@millrace/client'
 import type { Serde } from '@millrace/client'
@@ -18,7 +18,7 @@ export interface MessageSource<Key, Value> {
   readonly lost?: AbortSignal | undefined
 }
 
-const NEVER_LOST = new AbortController().signal
+export const NEVER_LOST: AbortSignal = new AbortController().signal
 
 export interface MessageHeader {
   readonly key: string
@@ -27,7 +27,13 @@ export interface MessageHeader {
 
 const NOT_DECODED: unique symbol = Symbol('not decoded')
 
-export class Message<Key, Value> {
+/** Key and value as they are stored. */
+export interface RawMessage {
+  readonly key: Buffer | null
+  readonly value: Buffer | null
+}
+
+export class Message<Key, Value, Name extends string = string> {
   readonly #source: MessageSource<Key, Value>
   readonly #record: RecordView
   #key: Key | typeof NOT_DECODED = NOT_DECODED
@@ -38,8 +44,8 @@ export class Message<Key, Value> {
     this.#record = record
   }
 
-  get topic(): string {
-    return this.#source.topic
+  get topic(): Name {
+    return this.#source.topic as Name
   }
 
   get partition(): number {
@@ -76,6 +82,11 @@ export class Message<Key, Value> {
     return this.#value
   }
 
+  /** The bytes of key and value, also when they can't be decoded. */
+  get raw(): RawMessage {
+    return { key: this.#record.keyBuffer(), value: this.#record.valueBuffer() }
+  }
+
   /** In the producer's order; keys may repeat. */
   get headers(): MessageHeader[] {
     return this.#record.headers.map(({ key, value }) => ({
@@ -90,21 +101,30 @@ export class Message<Key, Value> {
     return header === undefined ? undefined : (header.value?.toString('utf8') ?? null)
   }
 
-  /** A plain object with everything decoded. */
+  /**
+   * A plain object with everything decoded. It never throws: a field that can't be decoded is `{ error, base64 }`, and one that JSON
+   * has no form for, such as a bigint, has its bigints as strings, or is shown in the same way.
+   */
   toJSON(): object {
-    const { topic, partition, offset, timestamp, key, value, headers } = this
-    const texts = headers.map((header) => [header.key, header.value?.toString('utf8') ?? null])
-    return { topic, partition, offset, timestamp, key, value, headers: texts }
+    return this.#shown((field) => jsonSafe(this[field]))
   }
 
-  /** What `console.log` shows; bytes that cannot be decoded must not keep anybody from looking. */
+  /** What `console.log` shows. */
   [Symbol.for('nodejs.util.inspect.custom')](): object {
-    try {
-      return this.toJSON()
-    } catch (error) {
-      const { topic, partition, offset, timestamp } = this
-      return { topic, partition, offset, timestamp, error }
-    }
+    return this.#shown((field) => this[field])
+  }
+
+  #shown(read: (field: keyof RawMessage) => unknown): object {
+    const { topic, partition, offset, timestamp } = this
+    const [key, value] = (['key', 'value'] as const).map((field) => {
+      try {
+        return read(field)
+      } catch (error) {
+        return { error: messageOf(error), base64: this.raw[field]?.toString('base64') ?? null }
+      }
+    })
+    const headers = this.headers.map((header) => [header.key, header.value?.toString('utf8') ?? null])
+    return { topic, partition, offset, timestamp, key, value, headers }
   }
 
   #decode<T>(field: 'key' | 'value', serde: Serde<T, never>, stored: Buffer | null): T {
@@ -118,4 +138,16 @@ export class Message<Key, Value> {
       )
     }
   }
+}
+
+/** @returns the same value unless it holds a bigint @throws TypeError for one that contains itself */
+function jsonSafe(decoded: unknown): unknown {
+  if (decoded instanceof Uint8Array) return decoded
+  let hasBigint = false
+  const text = JSON.stringify(decoded, (_name, value: unknown) => {
+    if (typeof value !== 'bigint') return value
+    hasBigint = true
+    return String(value)
+  })
+  return hasBigint ? JSON.parse(text) : decoded
 }

@@ -3,10 +3,14 @@
  * or is left. `run` takes the span over from the loop, and ends it with the work that it is given.
  */
 import type { MessagingSpan, MessagingTracer } from '@millrace/client'
-import type { MessageBatch } from './message-batch.ts'
-import type { Message } from './message.ts'
+import { CorruptBatchError } from './errors.ts'
+import { MessageBatch } from './message-batch.ts'
+import type { Message, MessageHeader } from './message.ts'
 
 export type Processable = Message<unknown, unknown> | MessageBatch<unknown, unknown>
+
+/** OpenTelemetry's SDK keeps no more links than this by default. */
+const LINKS_MAX = 128
 
 export class ProcessSpans {
   readonly #tracer: MessagingTracer
@@ -57,12 +61,19 @@ export class ProcessSpans {
   }
 
   #start(item: Processable): MessagingSpan {
-    const [headers, offset] = 'firstOffset' in item ? [[], item.firstOffset] : [item.headers, item.offset]
-    return this.#tracer.startProcess(item.topic, headers, {
-      partition: item.partition,
-      offset,
-      group: this.#group,
-    })
+    const { topic, partition } = item
+    const group = this.#group
+    if (!('firstOffset' in item)) {
+      const facts = { partition, group, offset: item.offset, isTombstone: item.raw.value === null }
+      return this.#tracer.startProcess(topic, item.headers, facts)
+    }
+    const { linked, recordCount } = headersOf(item)
+    return this.#tracer.startProcess(
+      topic,
+      [],
+      { partition, group, offset: item.firstOffset, recordCount },
+      linked,
+    )
   }
 
   #take(item: Processable): MessagingSpan | undefined {
@@ -70,4 +81,21 @@ export class ProcessSpans {
     this.#open.delete(item)
     return span
   }
+}
+
+/** The headers of a batch's first messages, and how many messages it has. */
+function headersOf(batch: MessageBatch<unknown, unknown>): {
+  linked: MessageHeader[][]
+  recordCount: number
+} {
+  const linked: MessageHeader[][] = []
+  let recordCount = 0
+  try {
+    for (const message of MessageBatch.peek(batch))
+      if (recordCount++ < LINKS_MAX) linked.push(message.headers)
+  } catch (error) {
+    // The application meets the same error when it reads the batch.
+    if (!(error instanceof CorruptBatchError)) throw error
+  }
+  return { linked, recordCount }
 }

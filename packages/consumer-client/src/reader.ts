@@ -2,24 +2,34 @@
  * Reads some partitions: the whole of a topic, or those that were assigned. Fetching ahead begins with the first
  * request for a message and rests while nobody iterates.
  */
+import { ZERO_UUID } from '@millrace/base'
 import { abortable, ClosedError, ConfigError, partitionName } from '@millrace/client'
-import type { CallScope, Cluster, Serde, TopicPartition } from '@millrace/client'
-import type { Position, ResolvedConsumerOptions } from './consumer-options.ts'
+import type { Cluster, Serde, TopicPartition } from '@millrace/client'
+import type { Position, ResolvedConsumerOptions, Unfinished } from './consumer-options.ts'
 import { requirePosition } from './consumer-options.ts'
 import { Delivery } from './delivery/delivery.ts'
 import { batchIterator, messageIterator } from './delivery/iterators.ts'
 import type { IterationHooks } from './delivery/iterators.ts'
 import { MessagesInHand } from './delivery/messages-in-hand.ts'
-import { SharedPartition } from './shared-partition.ts'
-import type { PartitionSource } from './shared-partition.ts'
+import type { OpenBatch } from './delivery/open-batch.ts'
+import { EndWatch } from './fetch/end-watch.ts'
+import { FetchTroubles } from './fetch/fetch-troubles.ts'
 import { Fetcher } from './fetch/fetcher.ts'
 import { PartitionCursor } from './fetch/partition-cursor.ts'
 import { PrefetchQueue } from './fetch/prefetch-queue.ts'
 import type { MessageBatch } from './message-batch.ts'
 import type { Message, MessageSource } from './message.ts'
+import type { PartitionSource, PartitionStart, ReaderControls } from './partition-source.ts'
+import type { Patience } from './patience.ts'
 import type { ProcessSpans } from './process-spans.ts'
+import { ReaderPartitions } from './reader-partitions.ts'
+import { wallTimeOf } from './reader-status.ts'
+import type { ReaderStatus } from './reader-status.ts'
 import type { PartitionOffset, Starts } from './start-offsets.ts'
 import { topicArrival } from './topic-arrival.ts'
+
+/** A busy reader of whole topics looks for new partitions this often. An idle one does so more often anyway. */
+const NEW_PARTITIONS_MS = 10_000
 
 /** A partition by number where the reader has one topic, else with its topic. */
 export type PartitionRef = number | TopicPartition
@@ -42,7 +52,9 @@ export interface ReaderPlan<Key, Value> {
   } | null
   /** Topics that do not exist yet are waited for. */
   readonly waitsForTopics: boolean
-  /** Who says which partitions are read, where that changes; null: those above. */
+  readonly patience: Patience
+  readonly unfinished: Unfinished | undefined
+  /** The group that says which partitions are read; left out: those above. */
   readonly source?: PartitionSource | undefined
   readonly signal: AbortSignal | undefined
   readonly tracing?: false | undefined
@@ -62,8 +74,10 @@ export interface ReaderContext {
  * - `OffsetOutOfRangeError` when the next record is gone and `offsetReset` is `error`,
  * - `CorruptBatchError` for a batch whose checksum or structure is wrong,
  * - `UnreadableBatchError` for a batch whose compression or format this version cannot read,
- * - `BrokerError` when a broker refuses, such as for a deleted topic, or a partition cannot be read for
- *   `apiTimeoutMs`; iterating again tries again.
+ * - `BrokerError` when a broker refuses for good; iterating again tries again.
+ *
+ * A reader without `until` outlasts outages and waits for deleted topics. One with `until`, or whose consumer was given
+ * `apiTimeoutMs`, throws when a partition cannot be read for that long.
  *
  * @example
  * ```ts
@@ -71,33 +85,45 @@ export interface ReaderContext {
  * for await (const { key, value, offset } of reader) console.log(offset, key, value.delay)
  * ```
  */
-export class Reader<Key, Value> implements AsyncIterable<Message<Key, Value>> {
+export class Reader<
+  Key,
+  Value,
+  Item = Message<Key, Value>,
+  Batch = MessageBatch<Key, Value>,
+> implements AsyncIterable<Item> {
   readonly #cluster: Cluster
   readonly #plan: ReaderPlan<Key, Value>
   readonly #spans: ProcessSpans | null
   readonly #onClosed: () => void
-  readonly #cursors = new Map<string, PartitionCursor>()
+  readonly #cursors = new ReaderPartitions()
   readonly #sources = new Map<PartitionCursor, MessageSource<Key, Value>>()
   readonly #queue = new PrefetchQueue()
+  readonly #troubles: FetchTroubles
   readonly #fetcher: Fetcher
+  readonly #ends: EndWatch
   readonly #delivery: Delivery<Key, Value>
   readonly #inHand: MessagesInHand
   readonly #onAbort = (): void => this.#delivery.wake()
+  #wholeTopics: ReaderPlan<Key, Value>['wholeTopics']
   #starting: Promise<void> | null = null
   readonly #closing = new AbortController()
   #isReady = false
-  /** All partitions are, those as well that are found later. */
-  #isPaused = false
-  /** What ends iteration, though no partition has failed. */
-  #failure: Error | null = null
+  #wasAskedForLag = false
+  #lookedAtMs: number
+  /** What ends iteration, though no partition has failed. One that is not final ends a single loop. */
+  #failure: { readonly error: Error; readonly isFinal: boolean } | null = null
 
   /** @internal Use `Consumer.read` or `Consumer.assign`. */
   constructor(plan: ReaderPlan<Key, Value>, { cluster, options, lane, spans, onClosed }: ReaderContext) {
+    const { source } = plan
     this.#cluster = cluster
     this.#plan = plan
     this.#spans = spans
     this.#onClosed = onClosed
-    for (const cursor of plan.cursors) this.#cursors.set(partitionName(cursor), cursor)
+    this.#wholeTopics = plan.wholeTopics
+    this.#lookedAtMs = cluster.env.clock.monoMs()
+    for (const cursor of plan.cursors) this.#cursors.add(cursor)
+    this.#troubles = new FetchTroubles(cluster, source !== undefined)
     this.#fetcher = new Fetcher({
       cluster,
       options,
@@ -105,6 +131,20 @@ export class Reader<Key, Value> implements AsyncIterable<Message<Key, Value>> {
       lane,
       cursors: () => this.#currentCursors(),
       onArrival: () => this.#delivery.wake(),
+      troubles: this.#troubles,
+      giveUpMs: plan.patience.giveUpMs,
+      waitsForTopics: plan.waitsForTopics,
+      onOtherTopic: source === undefined ? null : () => source.onOtherTopic(),
+    })
+    this.#ends = new EndWatch({
+      cluster,
+      isolationLevel: options.isolationLevel,
+      cursors: () => this.#cursors.values(),
+      // A reader that the application has merely let go of must not keep its process running.
+      isNeeded: () =>
+        source === undefined
+          ? this.#fetcher.isWanted && (this.#wasAskedForLag || this.#delivery.isAwaited)
+          : this.#cursors.size > 0,
     })
     this.#delivery = new Delivery({
       env: cluster.env,
@@ -114,18 +154,26 @@ export class Reader<Key, Value> implements AsyncIterable<Message<Key, Value>> {
       sourceOf: (cursor) => this.#sourceOf(cursor),
       onDelivered: () => this.#fetcher.pump(),
       isFinished: () => this.#isFinished(),
+      onTurn: () => source?.onTurn(),
     })
-    this.#inHand = new MessagesInHand(cluster.env.clock)
-    plan.source?.attach({
-      add: (partition, start, lost) => this.#share(partition, start, lost),
-      fail: (error) => {
-        this.#failure = error
-        this.#delivery.wake()
-      },
-      isLeft: () => this.#inHand.isLeft,
-      busyMs: () => this.#inHand.busyMs(this.#delivery.isAwaited),
-      whenAsked: (signal) => abortable(this.#inHand.next(), signal),
+    this.#inHand = new MessagesInHand({
+      clock: cluster.env.clock,
+      unfinished: plan.unfinished ?? 'done',
+      isShared: source !== undefined,
+      repeat: (batch, offset, endOffset) =>
+        this.#delivery.repeat(batch as OpenBatch<Key, Value>, offset, endOffset),
+      repeatsOf: (cursor) => this.#delivery.repeatsOf(cursor),
+      onPassed: (cursor, offset) => this.#onPassed(cursor, offset),
+      onDrained: () => source?.onProgress(),
     })
+    source?.attach(this.#controls())
+  }
+
+  /** @internal A reader of whole topics that has come to its `until` goes on without an end. */
+  static readOn(reader: Reader<unknown, unknown>): void {
+    reader.#wholeTopics &&= { ...reader.#wholeTopics, until: undefined }
+    for (const cursor of reader.#cursors.values()) cursor.readOn()
+    reader.#onChanged()
   }
 
   /** Partitions as known so far: all of them after `connect` or the first message. */
@@ -150,45 +198,48 @@ export class Reader<Key, Value> implements AsyncIterable<Message<Key, Value>> {
   }
 
   /** The same as iterating over the reader. */
-  messages(): AsyncIterableIterator<Message<Key, Value>> {
+  messages(): AsyncIterableIterator<Item> {
     const messages = messageIterator(this.#delivery, this.#hooks())
-    return this.#spans?.around(messages) ?? messages
+    return (this.#spans?.around(messages) ?? messages) as AsyncIterableIterator<Item>
   }
 
   /** Messages as they were stored together: quicker than one by one. */
-  batches(): AsyncIterableIterator<MessageBatch<Key, Value>> {
+  batches(): AsyncIterableIterator<Batch> {
     const batches = batchIterator(this.#delivery, this.#hooks())
-    return this.#spans?.around(batches) ?? batches
+    return (this.#spans?.around(batches) ?? batches) as AsyncIterableIterator<Batch>
   }
 
-  [Symbol.asyncIterator](): AsyncIterator<Message<Key, Value>> {
+  [Symbol.asyncIterator](): AsyncIterator<Item> {
     return this.messages()
   }
 
   /** Goes on from another position; what was fetched ahead of the partition is dropped. */
   seek(partition: PartitionRef, to: Position): void {
     requirePosition('to', to)
-    this.#change([this.#cursor(partition)], (cursor) => cursor.seek(to))
+    const isInGroup = this.#plan.source !== undefined
+    if (!isInGroup) this.#requireOpen()
+    const place = this.#placeOf(partition)
+    if (!this.#cursors.seek(place, to) && !this.#isClosed) this.#onSeekDropped(partitionName(place))
+    this.#onChanged()
   }
 
   /** Delivers nothing of these partitions until `resume`; all partitions when left out. */
   pause(partitions?: readonly PartitionRef[]): void {
-    if (partitions === undefined) this.#isPaused = true
-    this.#change(this.#selected(partitions), (cursor) => cursor.pause())
+    this.#setPaused(partitions, true)
   }
 
   resume(partitions?: readonly PartitionRef[]): void {
-    if (partitions === undefined) this.#isPaused = false
-    this.#change(this.#selected(partitions), (cursor) => cursor.resume())
+    this.#setPaused(partitions, false)
   }
 
   isPaused(partition: PartitionRef): boolean {
-    return this.#cursor(partition).isPaused
+    return this.#cursors.isPaused(this.#placeOf(partition))
   }
 
   /** Offset of the next message of a partition; null until it was looked up. */
   position(partition: PartitionRef): number | null {
-    const { position } = this.#cursor(partition)
+    const cursor = this.#cursors.get(this.#placeOf(partition))
+    const position = cursor === undefined ? -1 : this.#inHand.nextOffset(cursor)
     return position < 0 ? null : position
   }
 
@@ -197,20 +248,39 @@ export class Reader<Key, Value> implements AsyncIterable<Message<Key, Value>> {
    * looked up yet are left out.
    */
   get positions(): Required<PartitionOffset>[] {
-    return [...this.#cursors.values()].flatMap(({ topic, partition, position }) =>
-      position < 0 ? [] : [{ topic, partition, offset: position }],
-    )
+    return [...this.#cursors.values()].flatMap((cursor) => {
+      const offset = this.#inHand.nextOffset(cursor)
+      return offset < 0 ? [] : [{ topic: cursor.topic, partition: cursor.partition, offset }]
+    })
   }
 
-  /** Messages between here and the end of a partition, or of all, as of the last fetch; null before that. */
+  /** Messages between here and the end of a partition, or of all. Null unless a broker has told the end in the last seconds. */
   lag(partition?: PartitionRef): number | null {
-    if (partition !== undefined) return this.#cursor(partition).lag
+    this.#wasAskedForLag = true
+    if (this.#fetcher.isWanted) this.#ends.start()
+    const nowMs = this.#cluster.env.clock.monoMs()
+    const cursors =
+      partition === undefined ? this.#cursors.values() : [this.#cursors.get(this.#placeOf(partition))]
     let total = 0
-    for (const { lag } of this.#cursors.values()) {
+    for (const cursor of cursors) {
+      const lag = cursor?.lagFrom(this.#inHand.nextOffset(cursor), nowMs) ?? null
       if (lag === null) return null
       total += lag
     }
     return this.#isReady ? total : null
+  }
+
+  /** How the reader is, for a health check. It asks no broker. */
+  status(): ReaderStatus {
+    const { clock } = this.#cluster.env
+    const { answeredAtMs, lastReset } = this.#troubles
+    const waiting = this.#isClosed ? [] : this.#troubles.waits(this.#cursors.values())
+    if (this.#plan.patience.wait !== null) {
+      const { sinceMs, ...wait } = this.#plan.patience.wait
+      waiting.push({ ...wait, since: wallTimeOf(clock, sinceMs) })
+    }
+    const lastAnswerAt = answeredAtMs === null ? null : wallTimeOf(clock, answeredAtMs)
+    return { lastAnswerAt, lag: this.lag(), waiting, lastReset }
   }
 
   /** Ends iteration and drops what was fetched ahead. */
@@ -219,6 +289,7 @@ export class Reader<Key, Value> implements AsyncIterable<Message<Key, Value>> {
     this.#closing.abort(new ClosedError('reader'))
     this.#plan.signal?.removeEventListener('abort', this.#onAbort)
     this.#fetcher.stop()
+    this.#ends.stop()
     this.#queue.clear()
     this.#delivery.stop()
     this.#onClosed()
@@ -235,22 +306,29 @@ export class Reader<Key, Value> implements AsyncIterable<Message<Key, Value>> {
       hand,
       prepare: () => {
         this.#plan.signal?.addEventListener('abort', this.#onAbort)
+        if (this.#isReady && this.#failure === null) this.#ends.start()
         return this.#isReady || this.#isClosed ? null : this.#connectUnlessClosed()
       },
       onNext: () => {
         this.#inHand.onNext(hand)
         this.#plan.signal?.throwIfAborted()
-        if (this.#failure !== null) throw this.#failure
+        if (this.#failure !== null) throw this.#takeFailure(this.#failure)
         if (this.#isReady) this.#fetcher.resume()
       },
       onEnd: () => {
         this.#inHand.close(hand)
         this.#plan.signal?.removeEventListener('abort', this.#onAbort)
         this.#fetcher.rest()
-        // Whoever else still waits for a message asks for more again.
+        if (this.#plan.source === undefined) this.#ends.rest()
+        // Other loops that wait for a message ask for more again.
         this.#delivery.wake()
       },
     }
+  }
+
+  #takeFailure({ error, isFinal }: { readonly error: Error; readonly isFinal: boolean }): Error {
+    if (!isFinal) this.#failure = null
+    return error
   }
 
   /** Closing the reader ends iteration, it does not make it fail. */
@@ -258,37 +336,44 @@ export class Reader<Key, Value> implements AsyncIterable<Message<Key, Value>> {
     try {
       await this.connect()
     } catch (error) {
-      if (!this.#isClosed) throw error
+      // A member that is closing still has to leave its group, and its loop ends after that.
+      if (error instanceof ClosedError && this.#plan.source !== undefined) this.#isReady = true
+      else if (!this.#isClosed) throw error
     }
   }
 
   async #start(): Promise<void> {
-    const { wholeTopics, waitsForTopics, signal, source } = this.#plan
+    const { wholeTopics, waitsForTopics, patience, source } = this.#plan
+    const cluster = this.#cluster
     if (source !== undefined) {
       await source.join()
       this.#isReady = true
       return
     }
-    if (wholeTopics !== null || this.#lacksPartition()) await this.#lookUp(this.#cluster.scope({ signal }))
+    const signal = AbortSignal.any([this.#closing.signal, ...(this.#plan.signal ? [this.#plan.signal] : [])])
+    const topics = [...this.#topics]
+    // What this consumer learned of a topic earlier lacks the partitions that were added since.
+    if (wholeTopics !== null || this.#lacksPartition())
+      await patience.outlast(cluster, signal, (scope) =>
+        cluster.retrying(`look up ${topics.join(', ')}`, scope, () => cluster.refresh(topics)),
+      )
     const arrived = new Set<string>()
-    if (waitsForTopics) {
-      const signals = { signal, closing: this.#closing.signal }
-      for (const name of this.#topics) if (await topicArrival(this.#cluster, name, signals)) arrived.add(name)
-    }
-    const scope = this.#cluster.scope({ signal })
+    for (const name of waitsForTopics ? topics : [])
+      if (await topicArrival(cluster, name, patience, signal)) arrived.add(name)
+    const scope = cluster.scope({ signal })
     for (const name of wholeTopics?.names ?? []) {
-      const { partitions } = await this.#cluster.topic(name, scope)
+      const { partitions } = await cluster.topic(name, scope)
       for (const { partition } of partitions) {
         const start = wholeTopics!.starts.of(name, partition)
         // All of its records are newer than the question.
         this.#addCursor(name, partition, start === 'end' && arrived.has(name) ? 'beginning' : start)
       }
     }
-    for (const [name, cursor] of this.#cursors) {
-      const { partitions } = await this.#cluster.topic(cursor.topic, scope)
+    for (const cursor of this.#cursors.values()) {
+      const { partitions } = await cluster.topic(cursor.topic, scope)
       if (cursor.partition < partitions.length) continue
-      // Somebody has just named it, as for a seek: the reader is there for the others.
-      if (wholeTopics !== null) this.#cursors.delete(name)
+      // The application has just named it, as for a seek: the reader is there for the others.
+      if (wholeTopics !== null) this.#cursors.remove(cursor)
       const range = `0 to ${partitions.length - 1}`
       throw new ConfigError(`topic ${cursor.topic} has no partition ${cursor.partition}: it has ${range}`)
     }
@@ -302,12 +387,6 @@ export class Reader<Key, Value> implements AsyncIterable<Message<Key, Value>> {
     )
   }
 
-  /** What this consumer learned of a topic earlier lacks the partitions that were added since. */
-  async #lookUp(scope: CallScope): Promise<void> {
-    const topics = [...this.#topics]
-    await this.#cluster.retrying(`look up ${topics.join(', ')}`, scope, () => this.#cluster.refresh(topics))
-  }
-
   get #topics(): ReadonlySet<string> {
     const ofCursors = [...this.#cursors.values()].map(({ topic }) => topic)
     return new Set([...(this.#plan.wholeTopics?.names ?? []), ...ofCursors])
@@ -315,44 +394,97 @@ export class Reader<Key, Value> implements AsyncIterable<Message<Key, Value>> {
 
   /** Takes in partitions that were added to the topics. */
   #currentCursors(): Iterable<PartitionCursor> {
-    const { wholeTopics } = this.#plan
+    const wholeTopics = this.#wholeTopics
     if (wholeTopics === null || wholeTopics.until !== undefined) return this.#cursors.values()
-    const counts = wholeTopics.names.map((name) => this.#cluster.metadata.topic(name)?.partitions.length ?? 0)
-    if (counts.reduce((sum, count) => sum + count, 0) > this.#cursors.size) {
-      for (const [index, name] of wholeTopics.names.entries())
-        for (let partition = 0; partition < counts[index]!; partition++)
-          this.#addCursor(name, partition, 'beginning')
+    const { env, metadata } = this.#cluster
+    if (env.clock.monoMs() - this.#lookedAtMs >= NEW_PARTITIONS_MS) {
+      this.#lookedAtMs = env.clock.monoMs()
+      void this.#cluster.refreshSoon()
+    }
+    for (const topic of wholeTopics.names) {
+      const count = metadata.topic(topic)?.partitions.length ?? 0
+      if (count === 0 || this.#cursors.get({ topic, partition: count - 1 }) !== undefined) continue
+      for (let partition = 0; partition < count; partition++) this.#addCursor(topic, partition, 'beginning')
     }
     return this.#cursors.values()
   }
 
-  #addCursor(topic: string, partition: number, from: Position): PartitionCursor {
-    const name = partitionName({ topic, partition })
-    const known = this.#cursors.get(name)
-    if (known !== undefined) return known
-    const cursor = new PartitionCursor(topic, partition, from, this.#plan.wholeTopics?.until)
-    if (this.#isPaused) cursor.pause()
-    this.#cursors.set(name, cursor)
-    return cursor
+  #addCursor(topic: string, partition: number, from: Position): void {
+    if (this.#cursors.get({ topic, partition }) === undefined)
+      this.#cursors.add(new PartitionCursor(topic, partition, from, this.#wholeTopics?.until))
   }
 
-  /** Reads a partition until its owner takes it back. */
-  #share({ topic, partition }: TopicPartition, start: Position, lost: AbortSignal): SharedPartition {
-    const name = partitionName({ topic, partition })
-    const cursor = new PartitionCursor(topic, partition, start, undefined)
-    if (this.#isPaused) cursor.pause()
-    this.#cursors.set(name, cursor)
-    this.#sources.set(cursor, { ...this.#newSource(cursor), lost })
-    if (this.#isReady) this.#fetcher.pump()
-    return new SharedPartition(cursor, this.#inHand, {
-      onStopped: () => this.#queue.prune(),
-      onResumed: () => this.#fetcher.pump(),
-      onRemoved: () => {
-        if (this.#cursors.get(name) === cursor) this.#cursors.delete(name)
-        this.#sources.delete(cursor)
+  /* ------------------------------------------------ in a group */
+
+  #controls(): ReaderControls {
+    const fail = (error: Error, isFinal: boolean): void => {
+      if (this.#failure?.isFinal !== true && (isFinal || this.#isReady)) this.#failure = { error, isFinal }
+      this.#delivery.wake()
+    }
+    // A rebalance changes many partitions at once, and they are to share their requests.
+    let isChanged = false
+    const change = (): void => {
+      if (isChanged) return
+      isChanged = true
+      void Promise.resolve().then(() => {
+        isChanged = false
+        this.#onChanged()
+      })
+    }
+    return {
+      inHand: this.#inHand,
+      add: (partition, start) => this.#share(partition, start),
+      go: (cursor) => {
+        cursor.go()
+        change()
       },
+      stop: (cursor) => {
+        cursor.stop()
+        change()
+      },
+      remove: (cursor) => {
+        this.#cursors.remove(cursor)
+        this.#sources.delete(cursor)
+        if (this.#cursors.size === 0) this.#ends.rest()
+        change()
+      },
+      onFirstAssignment: () => {
+        for (const name of this.#cursors.endEarlySeeks()) this.#onSeekDropped(name)
+      },
+      fail: (error) => fail(error, true),
+      interrupt: (error) => fail(error, false),
+      busyMs: () => this.#inHand.busyMs(this.#delivery.isAwaited || this.#starting !== null),
+    }
+  }
+
+  #share({ topic, partition }: TopicPartition, { start, topicId, lost }: PartitionStart): PartitionCursor {
+    const cursor = new PartitionCursor(topic, partition, start, undefined)
+    if (typeof start === 'object' && 'leaderEpoch' in start) cursor.resumeAt(start.offset, start.leaderEpoch)
+    if (topicId !== ZERO_UUID) cursor.topicId = topicId
+    cursor.stop()
+    this.#sources.set(cursor, { ...this.#newSource(cursor), lost })
+    this.#ends.start()
+    return this.#cursors.add(cursor)
+  }
+
+  #onSeekDropped(name: string): void {
+    this.#cluster.warnings.warn(
+      `seek:${name}`,
+      `a seek of ${name} is ignored: this member does not have the partition`,
+    )
+  }
+
+  #onPassed({ topic, partition }: PartitionCursor, offset: number): void {
+    if (this.#plan.source === undefined || this.#plan.unfinished !== undefined) return
+    const message = `a loop was left at offset ${offset} of ${partitionName({ topic, partition })}, and a new loop goes on behind it, so that message counts as processed. Subscribe with unfinished: 'again' to get it again, or with unfinished: 'done' to end this warning`
+    this.#cluster.warnings.warn(`unfinished:${partitionName({ topic, partition })}:${offset}`, message, {
+      topic,
+      partition,
+      offset,
     })
   }
+
+  /* ------------------------------------------------ partitions */
 
   #sourceOf(cursor: PartitionCursor): MessageSource<Key, Value> {
     let source = this.#sources.get(cursor)
@@ -375,28 +507,33 @@ export class Reader<Key, Value> implements AsyncIterable<Message<Key, Value>> {
     return this.#isReady && [...this.#cursors.values()].every((cursor) => cursor.isFinished)
   }
 
-  /** Of all together, so that those of one leader stay in one request. */
-  #change(cursors: Iterable<PartitionCursor>, act: (cursor: PartitionCursor) => void): void {
-    this.#requireOpen()
-    for (const cursor of cursors) act(cursor)
+  #setPaused(partitions: readonly PartitionRef[] | undefined, isPaused: boolean): void {
+    this.#cursors.setPaused(
+      partitions?.map((ref) => this.#placeOf(ref)),
+      isPaused,
+    )
+    this.#onChanged()
+  }
+
+  /** Called once for a change of several partitions, so that those of one leader stay in one request. */
+  #onChanged(): void {
+    if (this.#isClosed) return
     this.#queue.prune()
     if (this.#isReady) this.#fetcher.pump()
     this.#delivery.wake()
   }
 
-  #selected(partitions: readonly PartitionRef[] | undefined): Iterable<PartitionCursor> {
-    return partitions === undefined ? this.#cursors.values() : partitions.map((ref) => this.#cursor(ref))
-  }
-
-  #cursor(ref: PartitionRef): PartitionCursor {
-    const { topic, partition } = typeof ref === 'number' ? { topic: this.#onlyTopic(), partition: ref } : ref
-    const cursor = this.#cursors.get(partitionName({ topic, partition }))
-    if (cursor !== undefined) return cursor
-    const { wholeTopics } = this.#plan
+  /** @throws ConfigError for a partition that this reader can never have */
+  #placeOf(ref: PartitionRef): TopicPartition {
+    const place = typeof ref === 'number' ? { topic: this.#onlyTopic(), partition: ref } : ref
+    const { topic, partition } = place
+    const { wholeTopics, source } = this.#plan
+    if (this.#cursors.get(place) !== undefined || source?.includes(topic) === true) return place
+    if (this.#isReady || wholeTopics?.names.includes(topic) !== true)
+      throw new ConfigError(`this reader does not read ${partitionName(place)}`)
     // Whether the topic has this partition is checked when it is looked up.
-    if (!this.#isReady && wholeTopics?.names.includes(topic) === true)
-      return this.#addCursor(topic, partition, wholeTopics.starts.of(topic, partition))
-    throw new ConfigError(`this reader does not read ${partitionName({ topic, partition })}`)
+    this.#addCursor(topic, partition, wholeTopics.starts.of(topic, partition))
+    return place
   }
 
   #onlyTopic(): string {

@@ -2,8 +2,10 @@
 
 export interface TableChange<Key, Value> {
   readonly key: Key
-  /** Undefined: deleted. */
+  /** Undefined: deleted, or it can't be decoded. */
   readonly value: Value | undefined
+  /** Why the key's new value can't be decoded. */
+  readonly error?: Error
 }
 
 class Follower<Key, Value> implements AsyncIterableIterator<TableChange<Key, Value>> {

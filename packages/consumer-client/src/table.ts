@@ -1,11 +1,14 @@
 /** A topic as a table: the current value of every key, in memory, kept up to date. */
-import { MillraceError } from '@millrace/client'
-import type { Serde, Topic } from '@millrace/client'
+import type { Clock } from '@millrace/base'
+import { MillraceError, SerdeError } from '@millrace/client'
+import type { Cluster, Serde, Topic } from '@millrace/client'
 import { TableChanges } from './table-changes.ts'
 import type { TableChange } from './table-changes.ts'
 import type { Message } from './message.ts'
-import type { Reader } from './reader.ts'
+import { Reader } from './reader.ts'
+import type { ReaderReset, ReaderStatus } from './reader-status.ts'
 import type { ReadOptions } from './consumer-options.ts'
+import { OffsetOutOfRangeError } from './errors.ts'
 
 /** A topic whose keys can be looked up: what its values take from producers does not matter here. */
 export type TableTopic<Key, Value, KeyInput> = Topic<Key, Value, KeyInput, never>
@@ -15,26 +18,32 @@ export interface TableOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** A key with the bytes that it is stored as, by which it is told apart. */
-interface StoredKey<Key> {
-  readonly bytes: string
-  readonly key: Key
-}
-
 interface Entry<Key, Value> {
   readonly key: Key
   readonly value: Value
 }
 
-/** Opens readers; the consumer's part. */
-export type OpenReader = <Key, Value>(
-  topic: Topic<Key, Value, never, never>,
-  options: ReadOptions,
-) => Reader<Key, Value>
+/** What a topic says, by the stored bytes of each key. A key is in one of the maps at most. */
+class Contents<Key, Value> {
+  readonly entries = new Map<string, Entry<Key, Value>>()
+  /** The keys whose last record can't be decoded. */
+  readonly errors = new Map<string, SerdeError>()
+}
+
+/** What a table needs of its consumer. */
+export interface TableContext {
+  readonly open: <Key, Value>(
+    topic: Topic<Key, Value, never, never>,
+    options: ReadOptions,
+  ) => Reader<Key, Value>
+  readonly warnings: Cluster['warnings']
+  readonly clock: Clock
+}
 
 /**
  * Made for compacted topics, and right for all: the last record of a key is its value, and one without a value deletes it.
- * After an error has ended its updates, such as a value that can't be decoded, every look-up throws that error.
+ * It outlasts outages, and keeps serving its last values meanwhile. When its topic is created again, it empties. After an error that
+ * can't get better has ended its updates, such as a missing permission, every look-up throws that error.
  *
  * @example
  * ```ts
@@ -48,14 +57,18 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
   /** Resolves when everything is there that the topic had at the start; rejects where it can't be read. */
   readonly caughtUp: Promise<void>
   readonly #topic: TableTopic<Key, Value, KeyInput>
-  readonly #entries = new Map<string, Entry<Key, Value>>()
+  readonly #context: TableContext
   readonly #changes = new TableChanges<Key, Value>()
   readonly #closing = new AbortController()
   readonly #running: Promise<void>
+  #contents = new Contents<Key, Value>()
+  #reader: Reader<unknown, unknown> | null = null
+  #lastReset: ReaderReset | null = null
   #failure: Error | null = null
 
   /** @internal Use `Consumer.table`. */
-  constructor(topic: TableTopic<Key, Value, KeyInput>, open: OpenReader, { signal }: TableOptions) {
+  constructor(topic: TableTopic<Key, Value, KeyInput>, context: TableContext, { signal }: TableOptions) {
+    this.#context = context
     this.#topic = topic
     const filled = Promise.withResolvers<void>()
     this.caughtUp = filled.promise
@@ -63,7 +76,7 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
     filled.promise.catch(() => undefined)
     const ended =
       signal === undefined ? this.#closing.signal : AbortSignal.any([signal, this.#closing.signal])
-    this.#running = this.#run(open, ended, filled.resolve).catch((error: unknown) => {
+    this.#running = this.#run(ended, filled.resolve).catch((error: unknown) => {
       const reason = ended.aborted ? null : (error as Error)
       this.#failure = reason
       filled.reject(reason ?? new MillraceError('CLOSED', 'the table was closed before it had caught up'))
@@ -76,13 +89,25 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
     return this.#current.size
   }
 
-  has(key: KeyInput): boolean {
-    return this.#current.has(this.#bytesOf(key))
+  /** The errors of the keys whose last record can't be decoded. Iteration and `size` leave these keys out. */
+  get errors(): readonly SerdeError[] {
+    return [...this.#contents.errors.values()]
   }
 
-  /** Undefined where the key has no value. */
+  /** @throws SerdeError as `get` does */
+  has(key: KeyInput): boolean {
+    return this.#entryOf(key) !== undefined
+  }
+
+  /** Undefined where the key has no value. @throws SerdeError while the key's last record can't be decoded */
   get(key: KeyInput): Value | undefined {
-    return this.#current.get(this.#bytesOf(key))?.value
+    return this.#entryOf(key)?.value
+  }
+
+  /** How the table's updates are, for a health check. It asks no broker. */
+  status(): ReaderStatus {
+    const status = this.#reader?.status() ?? { lastAnswerAt: null, lag: null, waiting: [] }
+    return { ...status, lastReset: this.#lastReset }
   }
 
   *keys(): IterableIterator<Key> {
@@ -118,32 +143,111 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
   /** @throws the error that ended the updates: the values may be stale */
   get #current(): ReadonlyMap<string, Entry<Key, Value>> {
     if (this.#failure !== null) throw this.#failure
-    return this.#entries
+    return this.#contents.entries
   }
 
-  async #run(open: OpenReader, signal: AbortSignal, onCaughtUp: () => void): Promise<void> {
-    const topic = storedIn(this.#topic)
-    await using present = open(topic, { from: 'beginning', until: 'end', missingTopic: 'wait', signal })
-    for await (const message of present) this.#apply(message)
+  #entryOf(key: KeyInput): Entry<Key, Value> | undefined {
+    const bytes = this.#bytesOf(key)
+    const entry = this.#current.get(bytes)
+    const error = entry === undefined ? this.#contents.errors.get(bytes) : undefined
+    if (error !== undefined) throw error
+    return entry
+  }
+
+  async #run(signal: AbortSignal, onCaughtUp: () => void): Promise<void> {
+    for (let filling = this.#contents; ; filling = new Contents()) {
+      try {
+        return await this.#follow(filling, signal, onCaughtUp)
+      } catch (error) {
+        if (signal.aborted) throw error
+        this.#onPositionGone(error)
+      }
+    }
+  }
+
+  /** @param filling the table's own contents, or new ones that replace them when they have caught up */
+  async #follow(filling: Contents<Key, Value>, signal: AbortSignal, onCaughtUp: () => void): Promise<void> {
+    const options = { from: 'beginning', until: 'end', missingTopic: 'wait', signal } as const
+    await using reader = this.#context.open(storedIn(this.#topic), options)
+    this.#reader = reader
+    for await (const message of reader) this.#apply(message, filling)
     signal.throwIfAborted()
+    if (filling !== this.#contents) this.#replace(filling)
+    const [error] = filling.errors.values()
+    if (error !== undefined) this.#warnOf(error)
     onCaughtUp()
-    const from = present.positions
-    await using future = open(topic, { from, signal })
-    for await (const message of future) this.#apply(message)
+    Reader.readOn(reader)
+    for await (const message of reader) {
+      const failure = this.#apply(message, filling)
+      if (failure !== null) this.#warnOf(failure)
+    }
     this.#changes.end(null)
   }
 
-  #apply(message: Message<StoredKey<Key> | null, Value | null>): void {
-    const { key: stored, value, topic, partition, offset } = message
+  /** What the table holds may not be what the topic says any more, so it is read again. @throws any other error */
+  #onPositionGone(error: unknown): void {
+    const isNewTopic = error instanceof MillraceError && error.code === 'INCONSISTENT_TOPIC_ID'
+    if (!isNewTopic && !(error instanceof OffsetOutOfRangeError)) throw error
+    const { warnings, clock } = this.#context
+    const topic = this.#topic.name
+    const { partition, offset } =
+      error instanceof OffsetOutOfRangeError ? error : { partition: 0, offset: -1 }
+    this.#lastReset = { at: clock.wallMs(), topic, partition, offset, to: 'earliest' }
+    const reason = isNewTopic
+      ? 'was deleted and created again'
+      : `has lost offset ${offset} of partition ${partition}`
+    warnings.clear(`table-reset:${topic}`)
+    warnings.warn(
+      `table-reset:${topic}`,
+      `topic ${topic} ${reason}: its table is read again`,
+      this.#lastReset,
+    )
+    if (isNewTopic) this.#replace(new Contents())
+  }
+
+  #replace(next: Contents<Key, Value>): void {
+    const before = this.#contents
+    this.#contents = next
+    for (const [bytes, { key }] of before.entries)
+      if (!next.entries.has(bytes)) this.#changes.add(bytes, { key, value: undefined })
+    for (const [bytes, entry] of next.entries) this.#changes.add(bytes, entry)
+  }
+
+  /** @returns why the record can't be decoded; null: it can */
+  #apply(message: Message<Key | null, Value | null>, contents: Contents<Key, Value>): SerdeError | null {
+    const { topic, partition, offset } = message
+    const stored = message.raw.key
     if (stored === null)
       throw new MillraceError(
         'NO_KEY',
         `${topic}-${partition} has a record without a key at offset ${offset}: it has no place in a table`,
       )
-    const { bytes, key } = stored
-    if (value === null) this.#entries.delete(bytes)
-    else this.#entries.set(bytes, { key, value })
-    this.#changes.add(bytes, { key, value: value ?? undefined })
+    const bytes = textOf(stored)
+    const changes = contents === this.#contents ? this.#changes : null
+    let decoded: { readonly key: Key } | null = null
+    try {
+      const { key } = (decoded = { key: message.key as Key })
+      const { value } = message
+      contents.errors.delete(bytes)
+      if (value === null) contents.entries.delete(bytes)
+      else contents.entries.set(bytes, { key, value })
+      changes?.add(bytes, { key, value: value ?? undefined })
+      return null
+    } catch (error) {
+      if (!(error instanceof SerdeError)) throw error
+      contents.entries.delete(bytes)
+      // A tombstone also clears a key that itself can't be decoded.
+      if (message.raw.value === null) contents.errors.delete(bytes)
+      else contents.errors.set(bytes, error)
+      if (decoded !== null) changes?.add(bytes, { key: decoded.key, value: undefined, error })
+      return contents.errors.get(bytes) ?? null
+    }
+  }
+
+  #warnOf(error: SerdeError): void {
+    const topic = this.#topic.name
+    const message = `the table of ${topic} leaves a key out until a later record replaces it: ${error.message}`
+    this.#context.warnings.warn(`table-value:${topic}`, message, { topic, error })
   }
 
   #bytesOf(key: KeyInput): string {
@@ -159,30 +263,22 @@ function textOf(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
 }
 
-/** The same topic with keys as they are stored, and null for values that are not there, whatever the serde makes of them. */
+/** The same topic with null for keys and values that are not there, whatever the serde makes of them. */
 function storedIn<Key, Value, KeyInput>({ name, key, value }: TableTopic<Key, Value, KeyInput>) {
-  return {
-    name,
-    key: kept(key, (decoded, bytes): StoredKey<Key> => ({ bytes: textOf(bytes), key: decoded })),
-    value: kept(value, (decoded) => decoded),
-  }
+  return { name, key: kept(key), value: kept(value) }
 }
 
 /** Decodes a copy of the bytes: a view would keep the whole batch in memory for as long as the key has this value. */
-function kept<T, Kept>(
-  serde: Serde<T, never>,
-  keep: (decoded: T, bytes: Buffer) => Kept,
-): Serde<Kept | null, never> {
+function kept<T>(serde: Serde<T, never>): Serde<T | null, never> {
   const { validation } = serde
   return {
     encode: refuseToSend,
-    decode: (bytes) => (bytes === null ? null : keep(serde.decode(Buffer.from(bytes)), bytes)),
+    decode: (bytes) => (bytes === null ? null : serde.decode(Buffer.from(bytes))),
     validation: validation && {
       mayBeAsync: () => validation.mayBeAsync(),
       check: refuseToSend,
       encode: refuseToSend,
-      decode: async (bytes) =>
-        bytes === null ? null : keep(await validation.decode(Buffer.from(bytes)), bytes),
+      decode: async (bytes) => (bytes === null ? null : await validation.decode(Buffer.from(bytes))),
     },
   }
 }

@@ -1,42 +1,52 @@
 /** Waits for a topic that somebody will create. */
-import { abortable, BrokerError, delay } from '@millrace/client'
+import { BrokerError, delay } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
+import type { Patience } from './patience.ts'
 
-/** Between two questions. The first seconds, in which most topics appear, `Cluster.topic` asks more often. */
+/** Between two questions. In the first seconds, in which most topics appear, `Cluster.topic` asks more often. */
 const ASK_AGAIN_MS = 500
-
-export interface ArrivalSignals {
-  /** Of the application. */
-  readonly signal: AbortSignal | undefined
-  /** The reader was closed. */
-  readonly closing: AbortSignal
-}
 
 /**
  * @returns whether it had to be waited for: all of its records are newer than the question
- * @throws what `Cluster.topic` throws, but for a topic that does not exist; the signals' reasons
+ * @throws what `Cluster.topic` throws, but for a topic that does not exist; the signal's reason
  */
 export async function topicArrival(
   cluster: Cluster,
   topic: string,
-  { signal, closing }: ArrivalSignals,
+  patience: Patience,
+  signal: AbortSignal,
 ): Promise<boolean> {
+  if (cluster.metadata.topic(topic) !== undefined) return false
+  const message = `topic ${topic} does not exist`
+  patience.wait = { for: 'topic', sinceMs: cluster.env.clock.monoMs(), topic, message }
   try {
-    await cluster.topic(topic, cluster.scope({ signal }))
-    return false
-  } catch (error) {
-    if (!isUnknownTopic(error)) throw error
+    if (await exists(cluster, topic, patience, signal)) return false
+    cluster.warnings.warn(`topic:${topic}`, `the consumer is waiting: ${message}`, { topic })
+    while (cluster.metadata.topic(topic) === undefined) {
+      await delay(cluster.env.timers, ASK_AGAIN_MS, signal)
+      await patience.outlast(cluster, signal, (scope) =>
+        cluster.retrying(`look up topic ${topic}`, scope, () => cluster.refresh([topic])),
+      )
+    }
+    cluster.warnings.clear(`topic:${topic}`)
+    return true
+  } finally {
+    patience.wait = null
   }
-  cluster.env.log.info({ topic }, 'the topic does not exist yet: waiting for it')
-  while (cluster.metadata.topic(topic) === undefined) {
-    await abortable(delay(cluster.env.timers, ASK_AGAIN_MS, closing), signal)
-    const scope = cluster.scope({ signal })
-    await cluster.retrying(`look up topic ${topic}`, scope, () => cluster.refresh([topic]))
-  }
-  return true
 }
 
-function isUnknownTopic(error: unknown): boolean {
-  return error instanceof BrokerError && error.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+async function exists(
+  cluster: Cluster,
+  topic: string,
+  patience: Patience,
+  signal: AbortSignal,
+): Promise<boolean> {
+  try {
+    await patience.outlast(cluster, signal, (scope) => cluster.topic(topic, scope))
+    return true
+  } catch (error) {
+    if (error instanceof BrokerError && error.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return false
+    throw error
+  }
 }

@@ -29,6 +29,8 @@ class Application {
   #messages: AsyncIterableIterator<Message<Raw, Raw>> | null = null
   #batches: AsyncIterableIterator<MessageBatch<Raw, Raw>> | null = null
   #isWaiting = false
+  #unread: { partition: number; from: number; to: number } | null = null
+  readonly #mayRepeat = new Set<string>()
   readonly problems: string[] = []
 
   constructor(cluster: FakeCluster, rng: Rng, reader: Reader<Raw, Raw>) {
@@ -59,10 +61,11 @@ class Application {
             if (done === true) return
             const all = this.#rng.below(3) > 0
             for (const message of value) {
-              this.#onMessage(message)
+              const isRepeat = this.#onMessage(message)
               if (!all && this.#rng.below(3) === 0) {
-                // Taken as a whole, whatever was looked at.
-                this.#next[value.partition] = value.endOffset
+                // It is finished when the loop asks for the next. If the loop is left instead, its rest comes again.
+                this.#unread = { partition: value.partition, from: message.offset + 1, to: value.endOffset }
+                if (!isRepeat) this.#next[value.partition] = value.endOffset
                 break
               }
             }
@@ -89,6 +92,9 @@ class Application {
   }
 
   leave(): void {
+    const { partition, from, to } = this.#unread ?? { partition: 0, from: 0, to: 0 }
+    for (let offset = from; offset < to; offset++) this.#mayRepeat.add(`${partition} ${offset}`)
+    this.#unread = null
     void this.#messages?.return!()
     void this.#batches?.return!()
     this.#messages = this.#batches = null
@@ -131,14 +137,17 @@ class Application {
     return this.#cluster.partition('flights', partition).endOffset
   }
 
-  #onMessage({ partition, offset, value }: Message<Raw, Raw>): void {
+  #onMessage({ partition, offset, value }: Message<Raw, Raw>): boolean {
     const expected = this.#next[partition]!
+    if (expected !== null && offset < expected && this.#mayRepeat.delete(`${partition} ${offset}`))
+      return true
     const isSkip = expected !== null && offset > expected && this.#starts[partition]!.has(offset)
     if (expected !== null && expected !== offset && !isSkip)
       this.problems.push(`partition ${partition}: ${offset} instead of ${expected}`)
     if (this.#paused.has(partition)) this.problems.push(`partition ${partition} is paused`)
     if (value!.toString() !== String(offset)) this.problems.push(`${offset} has ${value!.toString()}`)
     this.#next[partition] = offset + 1
+    return false
   }
 }
 

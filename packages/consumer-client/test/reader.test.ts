@@ -1226,7 +1226,7 @@ describe('failures', () => {
     const missing = cluster.until(all(consumer.read('nope', { from: 'beginning', until: 'end' })))
     await expect(missing).rejects.toMatchObject({ code: 'UNKNOWN_TOPIC_OR_PARTITION' })
     fill(cluster, 10)
-    const iterator = consumer.read('flights', { from: 'beginning' }).messages()
+    const iterator = consumer.read('flights', { from: 'beginning', missingTopic: 'error' }).messages()
     await cluster.until(take(iterator, 10))
     cluster.topics.delete('flights')
     await expect(cluster.until(iterator.next())).rejects.toThrow('the topic was deleted')

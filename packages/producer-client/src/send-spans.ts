@@ -12,7 +12,7 @@ export async function tracedSend<Key, Value>(
   send: (record: ProducerRecord<Key, Value>) => Promise<RecordResult>,
 ): Promise<RecordResult> {
   const headers = encodeHeaders(record.headers ?? [], topic)
-  const span = tracer.startSend(topic, headers)
+  const span = tracer.startSend(topic, headers, { isTombstone: record.value === null })
   try {
     const result = await send(withHeaders(record, replaceContext(headers, span.headers())))
     span.end(result)

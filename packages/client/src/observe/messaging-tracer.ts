@@ -21,6 +21,8 @@ interface SpanFacts {
   readonly offset?: number | undefined
   readonly recordCount?: number | undefined
   readonly group?: string | undefined
+  /** The record has no value. */
+  readonly isTombstone?: boolean | undefined
 }
 
 export interface MessagingSpan {
@@ -71,19 +73,31 @@ export class MessagingTracer {
   }
 
   /** The parent is the active span. Without one, a record that is passed on stays in the trace that its headers name. */
-  startSend(topic: string, headers: readonly Header[]): MessagingSpan {
+  startSend(topic: string, headers: readonly Header[], facts: SpanFacts = {}): MessagingSpan {
     const { context, propagation, trace } = this.#api
     const active = context.active()
     const parent =
       trace.getSpan(active) === undefined ? propagation.extract(active, headers, HEADER_GETTER) : active
-    return this.#start('send', topic, {}, parent)
+    return this.#start('send', topic, facts, parent)
   }
 
-  /** The parent is the span that the headers name, never the active one: a loop would add to that trace for days. */
-  startProcess(topic: string, headers: readonly Header[], facts: SpanFacts): MessagingSpan {
+  /**
+   * The parent is the span that the headers name, never the active one: a loop would add to that trace for days.
+   * @param linked the headers of a batch's messages, whose spans it links to
+   */
+  startProcess(
+    topic: string,
+    headers: readonly Header[],
+    facts: SpanFacts,
+    linked: readonly (readonly Header[])[] = [],
+  ): MessagingSpan {
     const { context, propagation, trace } = this.#api
     const outside = propagation.deleteBaggage(trace.deleteSpan(context.active()))
-    return this.#start('process', topic, facts, propagation.extract(outside, headers, HEADER_GETTER))
+    const links = linked.flatMap((each) => {
+      const sent = trace.getSpanContext(propagation.extract(outside, each, HEADER_GETTER))
+      return sent === undefined ? [] : { context: sent }
+    })
+    return this.#start('process', topic, facts, propagation.extract(outside, headers, HEADER_GETTER), links)
   }
 
   #start(
@@ -91,6 +105,7 @@ export class MessagingTracer {
     topic: string,
     facts: SpanFacts,
     parent: Otel.Context,
+    links: Otel.Link[] = [],
   ): MessagingSpan {
     const attributes = {
       'messaging.system': 'kafka',
@@ -102,7 +117,7 @@ export class MessagingTracer {
     }
     const span = this.#tracer.startSpan(
       `${operation} ${topic}`,
-      { kind: SPAN_KINDS[operation], attributes },
+      { kind: SPAN_KINDS[operation], attributes, links },
       parent,
     )
     return messagingSpan(this.#api, span, this.#api.trace.setSpan(parent, span))
@@ -126,12 +141,19 @@ function messagingSpan({ context, propagation }: Api, span: Otel.Span, within: O
   }
 }
 
-function attributesOf({ partition, offset = -1, recordCount, group }: SpanFacts): Otel.Attributes {
+function attributesOf({
+  partition,
+  offset = -1,
+  recordCount,
+  group,
+  isTombstone,
+}: SpanFacts): Otel.Attributes {
   const attributes: Otel.Attributes = {}
   if (partition !== undefined) attributes['messaging.destination.partition.id'] = String(partition)
   if (offset >= 0) attributes['messaging.kafka.offset'] = offset
   if (recordCount !== undefined) attributes['messaging.batch.message_count'] = recordCount
   if (group !== undefined) attributes['messaging.consumer.group.name'] = group
+  if (isTombstone === true) attributes['messaging.kafka.message.tombstone'] = true
   return attributes
 }
 

@@ -1,6 +1,6 @@
 /**
  * Turns what was fetched into batches for the application, in the order of arrival, and makes those who ask too early
- * wait. Shared by the iterators of one reader: who stops iterating inside a batch goes on there.
+ * wait. Shared by the iterators of one reader: after a loop was left inside a batch, the next goes on there.
  *
  * Invariants: `poll` never waits; the event loop runs every few milliseconds, however much has been fetched ahead.
  */
@@ -22,6 +22,8 @@ export interface DeliveryOptions<Key, Value> extends OpenOptions {
   readonly onDelivered: () => void
   /** Whether nothing will arrive any more. */
   readonly isFinished: () => boolean
+  /** A wait is over, and messages are about to be delivered. */
+  readonly onTurn: () => void
 }
 
 export class Delivery<Key, Value> {
@@ -29,7 +31,12 @@ export class Delivery<Key, Value> {
   #current: OpenBatch<Key, Value> | null = null
   /** The batch that becomes current when its validators have answered. */
   #validating: OpenBatch<Key, Value> | null = null
+  /** What loops have left and is delivered again before anything else, by offset. It outlives a pause. */
+  #repeats: OpenBatch<Key, Value>[] = []
+  /** The batch that was being read when a repeat came in between. */
+  #interrupted: OpenBatch<Key, Value> | null = null
   readonly #turn: LoopTurn
+  #isStopped = false
   #waiters: (() => void)[] = []
 
   constructor(options: DeliveryOptions<Key, Value>) {
@@ -43,8 +50,8 @@ export class Delivery<Key, Value> {
     if (current !== null && current.isWanted) return this.#turn.isOverAfterItem() ? null : current
     this.#current = null
     if (this.#isValidating || this.#turn.isOver()) return null
-    const batch = this.#open()
-    if (batch !== null && needsValidation(batch.source)) void this.#validate(batch)
+    const batch = this.#nextRepeat() ?? this.#takeInterrupted() ?? this.#open()
+    if (batch !== null && !batch.isBegun && needsValidation(batch.source)) void this.#validate(batch)
     else this.#current = batch
     return this.#current
   }
@@ -53,6 +60,25 @@ export class Delivery<Key, Value> {
   finish(batch: OpenBatch<Key, Value>): void {
     if (batch.isWanted) batch.cursor.advanceTo(batch.endOffset, batch.leaderEpoch)
     if (this.#current === batch) this.#current = null
+    if (this.#repeats.length > 0) this.#repeats = this.#repeats.filter((repeat) => repeat !== batch)
+  }
+
+  /** Delivers a part of a batch again, to the next loop that asks. */
+  repeat(batch: OpenBatch<Key, Value>, offset: number, endOffset: number): void {
+    if (offset >= endOffset || batch.isSuperseded || this.#isStopped) return
+    const current = this.#current ?? this.#validating
+    if (current !== null && !this.#repeats.includes(current)) this.#interrupted = current
+    this.#current = null
+    this.#repeats.push(batch.slice(offset, endOffset))
+    this.#repeats.sort((one, other) => one.nextOffset - other.nextOffset)
+    this.wake()
+  }
+
+  /** The first offsets of what is to be delivered again of a partition. */
+  repeatsOf(cursor: PartitionCursor): number[] {
+    return this.#repeats.flatMap((repeat) =>
+      repeat.cursor === cursor && isDue(repeat) ? repeat.nextOffset : [],
+    )
   }
 
   /** Resolves when polling makes sense again; false: there will be nothing any more. */
@@ -60,20 +86,23 @@ export class Delivery<Key, Value> {
     const { env, queue, isFinished } = this.#options
     if (this.#turn.isOver()) {
       await new Promise<void>((resolve) => env.timers.endOfTurn(resolve))
-      this.#turn.begin()
-      return true
+      return this.#beginTurn()
     }
-    if (!this.#isValidating && queue.peek() !== null) return true
-    if (isFinished()) return false
+    const hasMore =
+      queue.peek() !== null || this.#interrupted?.isWanted === true || this.#nextRepeat() !== null
+    if (!this.#isValidating && hasMore) return true
+    if (this.#repeats.length === 0 && isFinished()) return false
     await new Promise<void>((resolve) => this.#waiters.push(resolve))
-    this.#turn.begin()
-    return true
+    return this.#beginTurn()
   }
 
   /** Nothing is delivered any more, not even the rest of the current batch. */
   stop(): void {
     this.#current = null
     this.#validating = null
+    this.#interrupted = null
+    this.#repeats = []
+    this.#isStopped = true
     this.wake()
   }
 
@@ -94,11 +123,32 @@ export class Delivery<Key, Value> {
     return this.#validating?.isWanted === true
   }
 
+  #beginTurn(): true {
+    this.#options.onTurn()
+    this.#turn.begin()
+    return true
+  }
+
+  #nextRepeat(): OpenBatch<Key, Value> | null {
+    if (this.#repeats.length === 0) return null
+    const repeats = (this.#repeats = this.#repeats.filter(isDue))
+    const index = repeats.findIndex(({ cursor }) => !cursor.isPaused)
+    const repeat = repeats[index]
+    if (repeat === undefined || repeat.isWanted) return repeat ?? null
+    return (repeats[index] = repeat.slice(repeat.nextOffset, repeat.endOffset))
+  }
+
+  #takeInterrupted(): OpenBatch<Key, Value> | null {
+    const batch = this.#interrupted
+    this.#interrupted = null
+    return batch?.isWanted === true ? batch : null
+  }
+
   async #validate(batch: OpenBatch<Key, Value>): Promise<void> {
     this.#validating = batch
     const isNeeded = (): boolean => this.#validating === batch && batch.isWanted
     await batch.validate(isNeeded)
-    if (isNeeded()) this.#current = batch
+    if (isNeeded() && this.#interrupted !== batch) this.#current = batch
     if (this.#validating === batch) this.#validating = null
     this.wake()
   }
@@ -193,4 +243,8 @@ export class Delivery<Key, Value> {
     this.#options.onDelivered()
     return error
   }
+}
+
+function isDue(repeat: OpenBatch<unknown, unknown>): boolean {
+  return repeat.nextOffset < repeat.endOffset && !repeat.isSuperseded
 }

@@ -51,7 +51,7 @@ function takeBatch<Key, Value>(
   delivery: Delivery<Key, Value>,
 ): MessageBatch<Key, Value> | null {
   // Its messages may have been taken one by one, some or all.
-  const taken = batch.cursor.position < batch.endOffset ? new MessageBatch(batch) : null
+  const taken = batch.nextOffset < batch.endOffset ? new MessageBatch(batch) : null
   delivery.finish(batch)
   return taken
 }
@@ -102,11 +102,12 @@ class DeliveryIterator<Key, Value, Item> implements AsyncIterableIterator<Item> 
     for (;;) {
       const batch = this.#delivery.poll()
       if (batch === null) return null
-      const { position } = batch.cursor
+      const { nextOffset } = batch
       const item = this.#take(batch, this.#delivery)
       if (item === null) continue
-      hand.cursor = batch.cursor
-      hand.offset = position
+      hand.batch = batch
+      hand.offset = nextOffset
+      hand.endOffset = item instanceof MessageBatch ? batch.endOffset : batch.nextOffset
       return item
     }
   }

@@ -1,58 +1,61 @@
 /**
- * What the application has been given and has not finished: a message, or a batch, is in hand until the loop that got it asks
- * for the next one. Only what lies below is processed, however many loops share a reader.
+ * What the application has been given and has not finished. A message or batch is in hand until the loop that got it asks for the
+ * next one. What a loop leaves behind stays unfinished until it is delivered again, or a later loop goes on behind it.
  */
 import type { Clock } from '@millrace/base'
+import type { TopicPartition } from '@millrace/client'
+import type { Unfinished } from '../consumer-options.ts'
 import type { PartitionCursor } from '../fetch/partition-cursor.ts'
+import type { OpenBatch } from './open-batch.ts'
 
-/** Of one loop. Written for each message, so it is two fields and no calls. */
+const PASSED_ON_MAX = 1_000
+
+type AnyBatch = OpenBatch<unknown, unknown>
+
+/** One loop's message or batch. It is written for each message, so it has plain fields and no methods. */
 export interface Hand {
-  /** Null: empty. */
-  cursor: PartitionCursor | null
-  /** Everything below was given out before, or committed by the application itself. */
+  /** Null: the hand is empty. */
+  batch: AnyBatch | null
+  /** The first offset that is not finished. A commit by hand moves it. */
   offset: number
+  endOffset: number
+  /** How often the loop has asked for more. */
+  asked: number
+  /** The value of `asked` at the last look, and since when it has had that value. */
+  seen: number
+  seenAtMs: number
+}
+
+export interface InHandOptions {
+  readonly clock: Clock
+  readonly unfinished: Unfinished
+  /** Whether what one of several loops leaves goes to another, also under `done`. */
+  readonly isShared: boolean
+  /** Delivers this part of a batch again. */
+  readonly repeat: (batch: AnyBatch, offset: number, endOffset: number) => void
+  /** The first offsets of what is to be delivered again. */
+  readonly repeatsOf: (cursor: PartitionCursor) => number[]
+  /** A later loop goes on behind a message that was left. */
+  readonly onPassed: (cursor: PartitionCursor, offset: number) => void
+  /** A message of a stopped partition is not in hand any more. */
+  readonly onDrained: () => void
 }
 
 export class MessagesInHand {
-  readonly #clock: Clock
+  readonly #options: InHandOptions
   readonly #hands = new Set<Hand>()
-  /**
-   * Hands of loops that were left: a loop that begins later says that their message was dealt with. One that was there already
-   * says nothing: it doesn't know that another has failed.
-   */
-  readonly #leftBehind = new Set<Hand>()
+  /** The hands of loops that were left. */
+  #left: Hand[] = []
+  /** The offsets that have gone from one loop to another. */
+  readonly #passedOn = new WeakMap<PartitionCursor, Set<number>>()
   #wasOpened = false
-  #whenFree: (() => void)[] = []
-  /** Times that the application asked for more, and since when that number stands still. */
+  /** How often any loop has asked for more, and since when that number stands still. */
   #asked = 0
   #seen = -1
   #seenAtMs = 0
 
-  constructor(clock: Clock) {
-    this.#clock = clock
-  }
-
-  /** A loop begins. */
-  open(): Hand {
-    const hand: Hand = { cursor: null, offset: -1 }
-    this.#hands.add(hand)
-    this.#wasOpened = true
-    this.#leftBehind.clear()
-    return hand
-  }
-
-  /** The loop asks for more, so that it has finished what it had. */
-  onNext(hand: Hand): void {
-    hand.cursor = null
-    this.#asked++
-    if (this.#whenFree.length > 0) this.#wake()
-  }
-
-  /** The loop was left, perhaps by an error: its message may not have been processed. */
-  close(hand: Hand): void {
-    this.#hands.delete(hand)
-    if (hand.cursor !== null) this.#leftBehind.add(hand)
-    this.#wake()
+  constructor(options: InHandOptions) {
+    this.#options = options
   }
 
   /** Whether there was a loop, and is none any more. */
@@ -60,44 +63,139 @@ export class MessagesInHand {
     return this.#hands.size === 0 && this.#wasOpened
   }
 
-  /** @returns the offset up to which all messages of a partition were processed */
-  processed(cursor: PartitionCursor): number {
-    let offset = cursor.position
-    for (const hands of [this.#hands, this.#leftBehind])
-      for (const hand of hands) if (hand.cursor === cursor) offset = Math.min(offset, hand.offset)
-    return offset
+  /** What the only loop holds; null where it holds nothing, or there are several. */
+  get only():
+    | (TopicPartition & { readonly endOffset: number; readonly signal: AbortSignal | undefined })
+    | null {
+    const [hand, other] = this.#hands
+    if (other !== undefined || hand === undefined || hand.batch === null) return null
+    const { topic, partition, lost: signal } = hand.batch.source
+    return { topic, partition, endOffset: hand.endOffset, signal }
   }
 
-  /** The application says itself that everything below the offset was processed. */
-  confirm(cursor: PartitionCursor, offset: number): void {
-    for (const hands of [this.#hands, this.#leftBehind])
-      for (const hand of hands) if (hand.cursor === cursor) hand.offset = Math.max(hand.offset, offset)
+  /** A loop begins. */
+  open(): Hand {
+    const hand: Hand = { batch: null, offset: -1, endOffset: -1, asked: 0, seen: -1, seenAtMs: 0 }
+    this.#hands.add(hand)
+    this.#wasOpened = true
+    return hand
   }
 
-  /** Whether a loop works on a message of the partition. */
+  /** The loop asks for more, so it has finished what it had. */
+  onNext(hand: Hand): void {
+    const { batch } = hand
+    hand.batch = null
+    hand.asked++
+    this.#asked++
+    if (batch !== null && batch.cursor.isStopped) this.#options.onDrained()
+    if (this.#left.length > 0) this.#goOn()
+  }
+
+  /** The loop was left, perhaps by an error: an iterator can't tell. */
+  close(hand: Hand): void {
+    if (!this.#hands.delete(hand) || hand.batch === null) return
+    const { isShared, repeat, onDrained } = this.#options
+    const hasOthers = isShared && [...this.#hands].some(({ asked }) => asked > 0)
+    if (hasOthers && !this.#isLeftTwice(hand)) repeat(hand.batch, hand.offset, hand.endOffset)
+    else this.#left.push(hand)
+    if (hand.batch.cursor.isStopped) onDrained()
+  }
+
+  /** The first offset of each range of a partition that was handed out and is not finished. */
+  unfinished(cursor: PartitionCursor): number[] {
+    const offsets = this.#options.repeatsOf(cursor)
+    for (const hand of this.#hands) if (isOpenIn(hand, cursor)) offsets.push(hand.offset)
+    for (const hand of this.#left)
+      if (isOpenIn(hand, cursor) && !hand.batch!.isSuperseded) offsets.push(hand.offset)
+    return offsets
+  }
+
+  /** The offset of the next message that a loop gets of a partition; −1: not known. */
+  nextOffset(cursor: PartitionCursor): number {
+    let next = Math.min(cursor.position, ...this.#options.repeatsOf(cursor))
+    for (const hand of this.#left) {
+      const offset = hand.batch!.cursor === cursor ? this.#repeatFrom(hand) : Infinity
+      if (offset < hand.endOffset && !hand.batch!.isSuperseded) next = Math.min(next, offset)
+    }
+    return next
+  }
+
+  /**
+   * The application says that it has finished the message before `endOffset`. That speaks for the loop that had this message, and
+   * for no other.
+   * @param isCurrent false for a message from an earlier time in which the member had the partition
+   */
+  confirm(cursor: PartitionCursor, endOffset: number, isCurrent: boolean): void {
+    const hands = [...this.#hands, ...this.#left]
+    for (const hand of hands) {
+      if (!isOpenIn(hand, cursor) || endOffset <= hand.offset) continue
+      if (hands.length === 1 || (isCurrent && endOffset <= hand.endOffset))
+        hand.offset = Math.min(endOffset, hand.endOffset)
+    }
+  }
+
+  /** The application says that it has finished what it was given. With several loops nobody can tell which of them says so. */
+  confirmAll(): void {
+    const [hand, other] = [...this.#hands, ...this.#left]
+    if (hand === undefined || hand.batch === null || other !== undefined) return
+    const isLeft = this.#left.length > 0
+    hand.offset = Math.max(
+      hand.offset,
+      isLeft ? Math.min(hand.endOffset, hand.batch.nextOffset) : hand.endOffset,
+    )
+  }
+
+  /** Whether a loop is working on a message of the partition. */
   isHolding(cursor: PartitionCursor): boolean {
-    for (const hand of this.#hands) if (hand.cursor === cursor) return true
+    for (const hand of this.#hands) if (hand.batch?.cursor === cursor) return true
     return false
   }
 
-  /** Resolves when a loop has asked for more, or was left. */
-  next(): Promise<void> {
-    return new Promise((resolve) => this.#whenFree.push(resolve))
-  }
-
-  /** How long nobody has asked for more; as exact as the calls of this are frequent. */
+  /** How long no loop has asked for more, or one has held the same message. It is as exact as its calls are frequent. */
   busyMs(isAwaited: boolean): number {
-    const nowMs = this.#clock.monoMs()
+    const nowMs = this.#options.clock.monoMs()
     if (isAwaited || this.#asked !== this.#seen) {
       this.#seen = this.#asked
       this.#seenAtMs = nowMs
     }
-    return nowMs - this.#seenAtMs
+    let sinceMs = this.#seenAtMs
+    for (const hand of this.#hands) {
+      if (hand.batch === null || hand.asked !== hand.seen) {
+        hand.seen = hand.batch === null ? -1 : hand.asked
+        hand.seenAtMs = nowMs
+      } else if (!hand.batch.cursor.isRemoved) sinceMs = Math.min(sinceMs, hand.seenAtMs)
+    }
+    return nowMs - sinceMs
   }
 
-  #wake(): void {
-    const waiting = this.#whenFree
-    this.#whenFree = []
-    for (const resolve of waiting) resolve()
+  /** Under `done`, a message gets one more loop and no third: it would otherwise end them all, one after the other. */
+  #isLeftTwice({ batch, offset }: Hand): boolean {
+    if (this.#options.unfinished === 'again') return false
+    const offsets = this.#passedOn.get(batch!.cursor) ?? new Set()
+    if (offsets.delete(offset)) return true
+    if (offsets.size >= PASSED_ON_MAX) offsets.clear()
+    this.#passedOn.set(batch!.cursor, offsets.add(offset))
+    return false
   }
+
+  /** A later loop asks. This is decided as late as now, because a batch may be read after its loop was left. */
+  #goOn(): void {
+    for (const hand of this.#left.splice(0)) {
+      const batch = hand.batch!
+      if (batch.isSuperseded) continue
+      const offset = this.#repeatFrom(hand)
+      if (offset > hand.offset) this.#options.onPassed(batch.cursor, offset - 1)
+      this.#options.repeat(batch, offset, hand.endOffset)
+    }
+  }
+
+  /** Under `done`, only those messages of a batch come again that were never taken out of it. */
+  #repeatFrom({ batch, offset, endOffset }: Hand): number {
+    if (this.#options.unfinished === 'again') return offset
+    return Math.max(offset, Math.min(endOffset, batch!.nextOffset))
+  }
+}
+
+function isOpenIn({ batch, offset, endOffset }: Hand, cursor: PartitionCursor): boolean {
+  return batch?.cursor === cursor && offset < endOffset
 }

@@ -2,6 +2,7 @@
  * One batch on its way to the application: hands out its records as messages, without those before the reader's
  * position and those behind its end.
  */
+import { asBuffer, assert } from '@millrace/base'
 import type { LeaderEpoch } from '@millrace/base'
 import {
   batchSizeAt,
@@ -26,6 +27,14 @@ export interface OpenOptions {
   readonly decompressedBytesMax: number
 }
 
+/** What it takes to read a batch again. */
+interface StoredBatch {
+  readonly bytes: Buffer
+  readonly maxDecompressedBytes: number
+  /** As the broker stores it. */
+  readonly sizeInBytes: number
+}
+
 export class OpenBatch<Key, Value> {
   readonly cursor: PartitionCursor
   readonly source: MessageSource<Key, Value>
@@ -36,28 +45,52 @@ export class OpenBatch<Key, Value> {
   /** Behind the last offset of interest. */
   readonly endOffset: number
   readonly leaderEpoch: LeaderEpoch
+  /** Behind the last message that was taken out of it. */
+  nextOffset: number
   readonly #generation: number
+  readonly #seekCount: number
   readonly #records: RecordReader
+  readonly #stored: StoredBatch
   #validated: ValidatedMessages<Key, Value> | null = null
 
-  /** @param sizeInBytes as it is stored */
   constructor(
-    chunk: FetchedChunk,
+    cursor: PartitionCursor,
     source: MessageSource<Key, Value>,
     records: RecordReader,
-    sizeInBytes: number,
+    stored: StoredBatch,
+    offset = cursor.position,
+    endOffset = cursor.endOffset,
   ) {
     const { batch } = records
-    const { cursor, generation } = chunk
     this.cursor = cursor
     this.source = source
-    this.sizeInBytes = sizeInBytes
+    this.sizeInBytes = stored.sizeInBytes
     this.isControl = batch.isControl
-    this.firstOffset = Math.max(batch.baseOffset, cursor.position)
-    this.endOffset = Math.min(batch.lastOffset + 1, cursor.endOffset)
+    this.firstOffset = this.nextOffset = Math.max(batch.baseOffset, offset)
+    this.endOffset = Math.min(batch.lastOffset + 1, endOffset)
     this.leaderEpoch = batch.partitionLeaderEpoch
-    this.#generation = generation
+    this.#generation = cursor.generation
+    this.#seekCount = cursor.seekCount
     this.#records = records
+    this.#stored = stored
+  }
+
+  /** Whether its messages are being taken out, or have been validated. */
+  get isBegun(): boolean {
+    return this.#validated !== null || this.nextOffset > this.firstOffset
+  }
+
+  /** True after a seek, or when the partition has gone: nothing of the batch has to be finished any more. */
+  get isSuperseded(): boolean {
+    return this.cursor.seekCount !== this.#seekCount || this.cursor.isRemoved
+  }
+
+  /** The same records once more, from `offset` up to `endOffset`. */
+  slice(offset: number, endOffset: number): OpenBatch<Key, Value> {
+    const { bytes, maxDecompressedBytes } = this.#stored
+    const records = readRecords(bytes, { checkCrc: false, maxDecompressedBytes })
+    assert(!isBatchError(records), 'a batch that was opened before can be opened again')
+    return new OpenBatch(this.cursor, this.source, records, this.#stored, offset, endOffset)
   }
 
   /** False after a seek or pause: the rest of the batch is of no interest. */
@@ -67,15 +100,20 @@ export class OpenBatch<Key, Value> {
 
   /** @returns null behind the last message @throws CorruptBatchError */
   next(): Message<Key, Value> | null {
-    if (this.#validated !== null) return this.#validated.next()
-    const record = this.#nextRecord()
-    return record === null ? null : new Message(this.source, record)
+    const message = this.#validated === null ? this.#nextMessage() : this.#validated.next()
+    this.nextOffset = message === null ? this.endOffset : message.offset + 1
+    return message
   }
 
   /** Decodes all messages before the first `next`, for as long as they are needed. Never rejects. */
   validate(isNeeded: () => boolean): Promise<void> {
     this.#validated = new ValidatedMessages()
     return this.#validated.fill(this.source, () => (isNeeded() ? this.#nextRecord() : null))
+  }
+
+  #nextMessage(): Message<Key, Value> | null {
+    const record = this.#nextRecord()
+    return record === null ? null : new Message(this.source, record)
   }
 
   #nextRecord(): RecordView | null {
@@ -124,7 +162,9 @@ export function openBatch<Key, Value>(
   // The application may keep messages for as long as it likes: they get memory of their own, and no more than their batch.
   const batch = Buffer.from(bytes.subarray(at, at + (batchSizeAt(bytes, at) ?? bytes.length)))
   const records = readRecords(batch, { checkCrc, maxDecompressedBytes: decompressedBytesMax })
-  return 'kind' in records ? failureOf(chunk, records) : new OpenBatch(chunk, source, records, batch.length)
+  if ('kind' in records) return failureOf(chunk, records)
+  const stored = { bytes: batch, maxDecompressedBytes: decompressedBytesMax, sizeInBytes: batch.length }
+  return new OpenBatch(chunk.cursor, source, records, stored)
 }
 
 /** A batch of the messages at `chunk.at`, which are older than record batches, and where the next ones stand. */
@@ -142,7 +182,8 @@ export function openMessages<Key, Value>(
   const { batch, end } = upgraded
   const records = readRecords(batch, { checkCrc: false, maxDecompressedBytes: batch.length })
   if (isBatchError(records)) return failureOf(chunk, records)
-  return { batch: new OpenBatch(chunk, source, records, end - position), end }
+  const stored = { bytes: asBuffer(batch), maxDecompressedBytes: batch.length, sizeInBytes: end - position }
+  return { batch: new OpenBatch(chunk.cursor, source, records, stored), end }
 }
 
 function failureOf(

@@ -26,6 +26,7 @@ import type { OffsetReset, Position, ResolvedConsumerOptions } from '../consumer
 import { CorruptBatchError, OffsetOutOfRangeError } from '../errors.ts'
 import { AbortedTransactions } from './aborted-transactions.ts'
 import { AnswerMemory } from './answer-memory.ts'
+import type { FetchTroubles } from './fetch-troubles.ts'
 import { FetchAnswers, fetchRequest, wholeBatches } from './fetch-request.ts'
 import type { FetchedPartition, FetchTarget } from './fetch-request.ts'
 import type { PartitionCursor } from './partition-cursor.ts'
@@ -42,6 +43,13 @@ export interface FetcherOptions {
   readonly cursors: () => Iterable<PartitionCursor>
   /** Called when the queue got something, or a partition turned out to be finished. */
   readonly onArrival: () => void
+  readonly troubles: FetchTroubles
+  /** How long a partition may fail before the application gets the error; Infinity: for ever. */
+  readonly giveUpMs: number
+  /** Whether a topic that was deleted is waited for. */
+  readonly waitsForTopics: boolean
+  /** Hears that a topic was created again, and replaces its partitions; null: that is the fetcher's own concern. */
+  readonly onOtherTopic: (() => void) | null
 }
 
 interface LeaderGroup {
@@ -68,6 +76,10 @@ const NOBODY = { leader: NO_NODE, leaderEpoch: NO_LEADER_EPOCH }
 
 /** Longer than most elections take. */
 const TOGETHER_MS = 3000
+/** An endless reader asks again after this, and can tell meanwhile that it is waiting. */
+const ALONE_MS = 10_000
+/** Between two questions whether a deleted topic is back. */
+const MISSING_MS = 1000
 /** A leader that has been cut off from the others goes on to answer, and never has anything new. */
 const QUIET_MS = 5000
 
@@ -84,6 +96,8 @@ export class Fetcher {
   readonly #lane: string
   readonly #cursors: () => Iterable<PartitionCursor>
   readonly #onArrival: () => void
+  readonly #policy: Pick<FetcherOptions, 'giveUpMs' | 'waitsForTopics' | 'onOtherTopic'>
+  readonly #troubles: FetchTroubles
   readonly #stopping = new AbortController()
   /** Those that have partitions to fetch now or soon, or requests in flight, by address. */
   readonly #leaders = new Map<string, LeaderRequests>()
@@ -94,7 +108,9 @@ export class Fetcher {
   #isWanted = false
   #timer: TimerId | null = null
 
-  constructor({ cluster, options, queue, lane, cursors, onArrival }: FetcherOptions) {
+  constructor({ cluster, options, queue, lane, cursors, onArrival, troubles, ...policy }: FetcherOptions) {
+    this.#troubles = troubles
+    this.#policy = policy
     this.#env = cluster.env
     this.#cluster = cluster
     this.#options = options
@@ -102,6 +118,10 @@ export class Fetcher {
     this.#lane = lane
     this.#cursors = cursors
     this.#onArrival = onArrival
+  }
+
+  get isWanted(): boolean {
+    return this.#isWanted
   }
 
   /** Somebody iterates: fetches as far ahead as memory allows. */
@@ -156,6 +176,7 @@ export class Fetcher {
     })
     for (const cursor of cursors) cursor.request = targets
     requests.lookups++
+    const askedAtMs = this.#env.clock.monoMs()
     try {
       const scope = this.#lookupScope(cursors)
       const queries = cursors.flatMap(({ topic, partition, start }) =>
@@ -172,6 +193,7 @@ export class Fetcher {
         const end = until === null ? undefined : ends.shift()
         if (end !== undefined) this.#onEnd(cursor, end)
         if (cursor.generation === generation) {
+          this.#onSuccess(cursor)
           if (offset !== undefined) cursor.onStart(offset)
           // Taken for finished, it would look as if everything had been read.
           if (until === 'end' && end !== undefined && cursor.position > end) this.#onOutOfRange(cursor)
@@ -184,7 +206,8 @@ export class Fetcher {
       } else if (!this.#stopping.signal.aborted) {
         for (const { cursor, generation } of targets) {
           const failure = failureOf(cursor, error as Error)
-          if (failure !== null && cursor.generation === generation) this.#report(cursor, failure)
+          if (failure !== null && cursor.generation === generation)
+            this.#onLookupFailed(cursor, failure, askedAtMs)
         }
       }
     } finally {
@@ -197,9 +220,19 @@ export class Fetcher {
 
   /** A leader that cannot tell the end of one partition yet knows it of others: those are then asked about apart. */
   #lookupScope(cursors: readonly PartitionCursor[]): CallScope {
-    const { apiTimeoutMs } = this.#cluster.options
-    const timeoutMs = cursors.length === 1 ? apiTimeoutMs : Math.min(apiTimeoutMs, TOGETHER_MS)
+    const { giveUpMs } = this.#policy
+    const isBrief = cursors.length > 1 || giveUpMs === Infinity
+    const timeoutMs = isBrief ? Math.min(giveUpMs, cursors.length > 1 ? TOGETHER_MS : ALONE_MS) : giveUpMs
     return this.#cluster.scope({ timeoutMs, signal: this.#stopping.signal })
+  }
+
+  /** The look-up has retried by itself, so only a reader that waits for longer tries again. */
+  #onLookupFailed(cursor: PartitionCursor, error: Error, askedAtMs: number): void {
+    const { giveUpMs, waitsForTopics } = this.#policy
+    const isMissing = this.#cluster.metadata.isMissing(cursor.topic, cursor.partition)
+    if (isMissing ? !waitsForTopics : giveUpMs !== Infinity) return this.#report(cursor, error)
+    cursor.onFailure(askedAtMs)
+    this.#onFailed(cursor, error)
   }
 
   /** A leader tells its end only once it is sure of it (KIP-207), so that a lower one than before is no passing state. */
@@ -207,7 +240,12 @@ export class Fetcher {
     const { topic, partition, endOffset: known } = cursor
     if (!cursor.onUntil(endOffset)) return
     const message = 'the log ends before the end that was to be read up to: its records were lost'
-    this.#env.log.warn({ topic, partition, endOffset, formerEndOffset: known }, message)
+    this.#cluster.warnings.warn(`end:${partitionName(cursor)}:${known}`, message, {
+      topic,
+      partition,
+      endOffset,
+      formerEndOffset: known,
+    })
   }
 
   /* ------------------------------------------------ fetching */
@@ -335,6 +373,7 @@ export class Fetcher {
     memory: AnswerMemory,
   ): void {
     this.#cluster.metadata.addBrokers(response.nodeEndpoints)
+    this.#troubles.answeredAtMs = this.#env.clock.monoMs()
     for (const { cursor, generation } of targets) {
       // After a seek or a pause, the answer is to a question that nobody asks any more.
       if (cursor.generation !== generation) continue
@@ -369,8 +408,8 @@ export class Fetcher {
     memory: AnswerMemory,
   ): void {
     const { divergingEpoch, records, abortedTransactions } = answer
-    cursor.onSuccess()
-    cursor.readableEnd = this.#readableEnd(answer)
+    this.#onSuccess(cursor)
+    cursor.onReadableEnd(this.#readableEnd(answer), this.#env.clock.monoMs())
     if (this.#maybeFollow(cursor, answer)) return
     if (divergingEpoch.endOffset >= 0) return this.#onParted(cursor, divergingEpoch)
     if (records === null || records.length === 0) return cursor.askForEndAgain()
@@ -444,6 +483,11 @@ export class Fetcher {
     if (cursor.readReplica.isFollower) return this.#onError(cursor, ErrorCode.OFFSET_OUT_OF_RANGE)
     if (this.#options.offsetReset === 'error') return this.#onOutOfRange(cursor)
     // What follows there is new, and all of it: a reset would miss it, or repeat what came before (KIP-320).
+    this.#troubles.onReset(
+      cursor,
+      Math.min(cursor.position, endOffset),
+      `was cut back to offset ${endOffset} after a failure`,
+    )
     cursor.goBackTo(endOffset, epoch)
     // Its memory is needed for what replaces it.
     this.#queue.prune()
@@ -460,13 +504,17 @@ export class Fetcher {
 
   /** What was fetched may be all that is left of these records: the application gets it first. */
   #reset(cursor: PartitionCursor, to: keyof typeof RESET_POSITION): void {
-    const { topic, partition, fetchOffset: offset } = cursor
-    this.#cluster.events.publish('offset-reset', { topic, partition, offset, to })
+    this.#troubles.onReset(cursor, to, `has no offset ${cursor.fetchOffset} (any more)`)
     cursor.fail()
     this.#queue.push({ kind: 'reset', cursor, generation: cursor.generation, to: RESET_POSITION[to] })
   }
 
   /* ------------------------------------------------ failures */
+
+  #onSuccess(cursor: PartitionCursor): void {
+    this.#troubles.onSuccess(cursor)
+    cursor.onSuccess()
+  }
 
   #onError(cursor: PartitionCursor, errorCode: number): void {
     const error = new BrokerError(errorCode, fetchFrom(cursor))
@@ -484,10 +532,13 @@ export class Fetcher {
   #onFailed(cursor: PartitionCursor, error: Error): void {
     const nowMs = this.#env.clock.monoMs()
     cursor.onFailure(nowMs)
-    const { apiTimeoutMs, retryBackoffMs: initialMs, retryBackoffMaxMs: maxMs } = this.#cluster.options
+    const { giveUpMs, waitsForTopics } = this.#policy
+    const { retryBackoffMs: initialMs, retryBackoffMaxMs: maxMs } = this.#cluster.options
     const failingMs = nowMs - cursor.failingSinceMs
-    if (!isRetriable(error) || failingMs >= apiTimeoutMs) return this.#report(cursor, error)
-    if (this.#isGone(cursor, nowMs)) {
+    const isGone = this.#isGone(cursor, nowMs)
+    const isAwaited = isGone && waitsForTopics
+    if (!isRetriable(error) || (failingMs >= giveUpMs && !isAwaited)) return this.#report(cursor, error)
+    if (isGone && !isAwaited) {
       const detail = 'the topic was deleted'
       return this.#report(
         cursor,
@@ -498,7 +549,9 @@ export class Fetcher {
     if (hasNoLeader) this.#refresh([cursor.topic])
     // An election may be over at any moment, and who asks for its outcome burdens no leader.
     const failures = hasNoLeader ? 1 : cursor.failures
-    cursor.retryAtMs = nowMs + Math.max(1, backoffMs({ initialMs, maxMs }, failures, this.#env.rng.u32()))
+    const delayMs = isGone ? MISSING_MS : backoffMs({ initialMs, maxMs }, failures, this.#env.rng.u32())
+    cursor.retryAtMs = nowMs + Math.max(1, delayMs)
+    this.#troubles.onFailure(cursor, error, nowMs)
     const retry = { attempts: cursor.failures, delayMs: cursor.retryAtMs - nowMs, error }
     this.#cluster.events.publish('retry', { operation: fetchFrom(cursor), ...retry })
   }
@@ -515,8 +568,21 @@ export class Fetcher {
   #isAnotherTopic(cursor: PartitionCursor): boolean {
     const topicId = this.#learnTopicId(cursor)
     if (topicId === null || topicId === cursor.topicId) return false
-    const text = `${fetchFrom(cursor)}: the topic was deleted and created again. Start a new reader`
-    this.#report(cursor, new MillraceError('INCONSISTENT_TOPIC_ID', text))
+    const { onOtherTopic } = this.#policy
+    if (onOtherTopic !== null) {
+      cursor.retryAtMs = this.#env.clock.monoMs() + MISSING_MS
+      onOtherTopic()
+    } else if (this.#policy.waitsForTopics && this.#options.offsetReset !== 'error') {
+      // All of its records are newer than the reader, also under `latest`.
+      this.#troubles.onReset(cursor, 'earliest', 'was deleted and created again')
+      cursor.topicId = topicId
+      cursor.seek('beginning')
+      cursor.retryAtMs = this.#env.clock.monoMs() + 1
+      this.#queue.prune()
+    } else {
+      const text = `${fetchFrom(cursor)}: the topic was deleted and created again. Start a new reader`
+      this.#report(cursor, new MillraceError('INCONSISTENT_TOPIC_ID', text))
+    }
     return true
   }
 

@@ -7,10 +7,16 @@
  */
 import { NO_LEADER_EPOCH, NO_NODE } from '@millrace/base'
 import type { LeaderEpoch, NodeId, Uuid } from '@millrace/base'
+import type { EpochStart } from '@millrace/member'
 import type { Position } from '../consumer-options.ts'
 import { ReadReplica } from './read-replica.ts'
 
 const UNKNOWN = -1
+/** An end that was told longer ago gives no lag, */
+const END_AGE_MS_MAX = 6_000
+/** nor does one of a partition whose fetches have failed for longer than this. */
+const FAILING_MS_MAX = 1_000
+const EPOCHS_MAX = 8
 
 export class PartitionCursor {
   readonly topic: string
@@ -18,6 +24,14 @@ export class PartitionCursor {
   readonly readReplica = new ReadReplica()
   /** Rises with every seek, pause and failure. */
   generation = 0
+  /** Rises whenever the position is set anew: by a seek, a reset or a truncated log. */
+  seekCount = 0
+  /** The leader epochs of what was delivered lately, oldest first. */
+  epochs: readonly EpochStart[] = []
+  /** Whether the position has ever moved over a record. */
+  hasDelivered = false
+  /** The reader does not have the partition any more. */
+  isRemoved = false
   /** Offset of the next record to deliver; −1 until the start is known. */
   position = UNKNOWN
   /** Where the next fetch starts. */
@@ -26,6 +40,8 @@ export class PartitionCursor {
   endOffset = Infinity
   /** Behind the last record that may be read, as of the last fetch: high watermark or last stable offset. −1 until a broker told. */
   readableEnd = UNKNOWN
+  /** When that was true. */
+  readableEndAtMs = -Infinity
   /** Of the last batch that was fetched: the broker compares it with its own history (KIP-595). */
   lastFetchedEpoch: LeaderEpoch = NO_LEADER_EPOCH
   /** Of the topic that the offsets belong to; null where brokers give no ids. */
@@ -44,10 +60,11 @@ export class PartitionCursor {
   failures = 0
   failingSinceMs = 0
   retryAtMs = 0
+  lastError: Error | null = null
   /** Since when brokers say that there is no such partition; Infinity: they do not. */
   missingSinceMs = Infinity
   #start: Position | null
-  readonly #askedUntil: Position | null
+  #askedUntil: Position | null
   #until: Position | null
   /** By the application. */
   #isPaused = false
@@ -75,9 +92,9 @@ export class PartitionCursor {
     return this.#until
   }
 
-  /** Leader epoch of the last record that was delivered; −1: there was none since the last seek. */
-  get deliveredEpoch(): LeaderEpoch {
-    return this.#deliveredEpoch
+  /** Whether its group has stopped it. */
+  get isStopped(): boolean {
+    return this.#isStopped
   }
 
   /** Nothing of it is delivered for now. */
@@ -90,10 +107,17 @@ export class PartitionCursor {
     return this.#until === null && this.position !== UNKNOWN && this.position >= this.endOffset
   }
 
-  /** Records between here and the end of what may be read; null while either is unknown. */
-  get lag(): number | null {
-    if (this.position === UNKNOWN || this.readableEnd === UNKNOWN) return null
-    return Math.max(0, this.readableEnd - this.position)
+  /** Records between an offset and the end of what may be read; null while either is unknown, or the end is old. */
+  lagFrom(offset: number, nowMs: number): number | null {
+    const isFailing = this.failures > 0 && !this.isPaused && nowMs - this.failingSinceMs > FAILING_MS_MAX
+    if (offset === UNKNOWN || isFailing || nowMs - this.readableEndAtMs > END_AGE_MS_MAX) return null
+    return Math.max(0, this.readableEnd - offset)
+  }
+
+  onReadableEnd(offset: number, atMs: number): void {
+    if (atMs < this.readableEndAtMs) return
+    this.readableEnd = offset
+    this.readableEndAtMs = atMs
   }
 
   canFetch(nowMs: number): boolean {
@@ -154,8 +178,29 @@ export class PartitionCursor {
   /** Everything below `offset` has been delivered or was nothing to deliver. @param epoch of the last record before it */
   advanceTo(offset: number, epoch: LeaderEpoch): void {
     if (offset <= this.position) return
+    if (epoch !== this.#deliveredEpoch) this.#beginEpoch(this.position + 1, epoch)
     this.position = offset
-    this.#deliveredEpoch = epoch
+    this.hasDelivered = true
+  }
+
+  /** Starts at a committed offset. The leader compares the epoch with its history, and tells of a truncation (KIP-320). */
+  resumeAt(offset: number, epoch: LeaderEpoch): void {
+    this.onStart(offset)
+    this.#beginEpoch(offset, epoch)
+    this.lastFetchedEpoch = epoch
+  }
+
+  /** There is no end to stop at any more. */
+  readOn(): void {
+    this.#askedUntil = null
+    this.#until = null
+    this.endOffset = Infinity
+    this.#rewind()
+  }
+
+  remove(): void {
+    this.isRemoved = true
+    this.stop()
   }
 
   seek(to: Position): void {
@@ -164,8 +209,10 @@ export class PartitionCursor {
 
   /** What was fetched or delivered from `offset` on is no part of the log any more. @param epoch of the last record before it */
   goBackTo(offset: number, epoch: LeaderEpoch): void {
+    if (offset < this.position) this.seekCount++
     this.position = Math.min(this.position, offset)
-    this.#deliveredEpoch = epoch
+    this.epochs = []
+    this.#beginEpoch(this.position, epoch)
     this.#rewind()
   }
 
@@ -238,6 +285,11 @@ export class PartitionCursor {
     this.missingSinceMs = Infinity
   }
 
+  #beginEpoch(offset: number, leaderEpoch: LeaderEpoch): void {
+    this.epochs = [...this.epochs.slice(1 - EPOCHS_MAX), { offset, leaderEpoch }]
+    this.#deliveredEpoch = leaderEpoch
+  }
+
   #rest(isPaused: boolean, isStopped: boolean): void {
     const wasPaused = this.isPaused
     this.#isPaused = isPaused
@@ -263,6 +315,8 @@ export class PartitionCursor {
     this.request = null
     const isOffset = typeof start === 'object' && 'offset' in start
     this.position = isOffset ? start.offset : UNKNOWN
+    this.seekCount++
+    this.epochs = []
     this.#deliveredEpoch = NO_LEADER_EPOCH
     this.failures = 0
     this.retryAtMs = 0

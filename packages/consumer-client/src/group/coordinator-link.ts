@@ -1,29 +1,21 @@
 /**
- * The way to the broker that coordinates a group: finds it, asks it, and finds the next one when it is another's turn.
+ * The way to the broker that coordinates a group: finds it, asks it, and finds the next one when it has gone.
  *
- * Long waits have a connection of their own: Kafka answers the requests of one in their order, so that heartbeats and commits
- * would wait behind a JoinGroup until the rebalance is over.
+ * Held requests have a connection of their own. Kafka answers the requests of a connection in order, so heartbeats and commits would
+ * wait behind a JoinGroup until the rebalance is over.
  */
 import type { Endpoint } from '@millrace/base'
-import { BrokerError, ConnectionError, findCoordinator, TimeoutError } from '@millrace/client'
+import { ConnectionError, findCoordinator, TimeoutError } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
-import { ErrorCode } from '@millrace/protocol'
-import type { RequestInputOf, ResponseOf } from '@millrace/protocol'
-
-/** The APIs that go to a group's coordinator. */
-export type GroupApi =
-  | 'DescribeGroups'
-  | 'JoinGroup'
-  | 'SyncGroup'
-  | 'Heartbeat'
-  | 'LeaveGroup'
-  | 'OffsetCommit'
-  | 'OffsetFetch'
+import type { MemberRequest } from '@millrace/member'
 
 export class CoordinatorLink {
   readonly #cluster: Cluster
   readonly #group: string
   readonly #lane: string
+  readonly #closing = new AbortController()
+  /** Ends the held request, also one that is still looking for the coordinator. */
+  #held = new AbortController()
   #endpoint: Endpoint | null = null
 
   constructor(cluster: Cluster, group: string, lane: string) {
@@ -37,38 +29,38 @@ export class CoordinatorLink {
     return this.#endpoint
   }
 
-  /** One try. What says that the coordinator is elsewhere, or gone, has it looked for again by the next one. */
-  async request<Api extends GroupApi>(
-    api: Api,
-    body: RequestInputOf<Api>,
-    { signal, waitMs }: { readonly signal: AbortSignal | undefined; readonly waitMs?: number },
-  ): Promise<ResponseOf<Api>> {
+  /** One try. After one without an answer, the next looks for the coordinator again. */
+  async request({ api, body, timeoutMs, isHeld }: MemberRequest): Promise<unknown> {
+    const { signal } = isHeld ? this.#held : this.#closing
     const endpoint = (this.#endpoint ??= await findCoordinator(this.#cluster, this.#group, signal))
-    const { requestTimeoutMs } = this.#cluster.options
-    const lane = waitMs === undefined ? this.#lane : `${this.#lane}-wait`
-    const timeoutMs = requestTimeoutMs + (waitMs ?? 0)
+    signal.throwIfAborted()
+    const lane = isHeld ? this.#heldLane : this.#lane
     try {
       return await this.#cluster.request(endpoint, api, body, { lane, timeoutMs, signal })
     } catch (error) {
-      if (error instanceof ConnectionError || error instanceof TimeoutError) this.forget(endpoint)
+      const isGone = error instanceof ConnectionError || error instanceof TimeoutError
+      if (isGone && this.#endpoint === endpoint) this.forget()
       throw error
     }
   }
 
-  /** @throws BrokerError unless the code is NONE; the coordinator is looked for again where the code asks for it */
-  requireNone(errorCode: number, what: string): void {
-    if (errorCode === ErrorCode.NONE) return
-    if (errorCode === ErrorCode.NOT_COORDINATOR || errorCode === ErrorCode.COORDINATOR_NOT_AVAILABLE)
-      this.forget(this.#endpoint)
-    throw new BrokerError(errorCode, `${what} of group ${this.#group}`)
+  forget(): void {
+    this.#endpoint = null
   }
 
-  forget(endpoint: Endpoint | null): void {
-    if (this.#endpoint === endpoint) this.#endpoint = null
+  hangUp(): void {
+    this.#held.abort()
+    this.#held = new AbortController()
+    this.#cluster.closeLane(this.#heldLane)
   }
 
   close(): void {
+    this.#closing.abort()
+    this.hangUp()
     this.#cluster.closeLane(this.#lane)
-    this.#cluster.closeLane(`${this.#lane}-wait`)
+  }
+
+  get #heldLane(): string {
+    return `${this.#lane}-wait`
   }
 }

@@ -1,10 +1,10 @@
 /** How a consumer takes part in a group. */
 import { ConfigError, requireBetween, withDefaults } from '@millrace/client'
 import type { TopicPartition } from '@millrace/client'
-import { requirePosition } from '../consumer-options.ts'
-import type { Position } from '../consumer-options.ts'
-import { assignors } from './assignor/assignors.ts'
-import type { AssignorName } from './assignor/assignors.ts'
+import { assignors } from '@millrace/member'
+import type { AssignorName } from '@millrace/member'
+import { requirePosition, requireUnfinished } from '../consumer-options.ts'
+import type { Position, Unfinished } from '../consumer-options.ts'
 
 /** Options of a consumer that shares the work of a group. Only `group` is required. */
 export interface GroupOptions {
@@ -32,12 +32,14 @@ export interface GroupOptions {
   readonly assignors?: readonly AssignorName[] | undefined
   /** How often the offsets of processed messages are committed, besides when a partition is given up. Default 5,000. */
   readonly commitIntervalMs?: number | undefined
+  /** `false` makes `commit: 'manual'` the default of `subscribe`. Default true. */
+  readonly autoCommit?: boolean | undefined
 }
 
 export interface SubscribeOptions {
   /**
-   * Where a partition starts for which the group has no offset, or one that is gone. Default `beginning`, so that nothing is
-   * skipped: neither by a new group, nor in partitions that are added later.
+   * Where a partition starts for which the group has no offset. Default `beginning`, so that a new group skips
+   * nothing. Topics and partitions that appear while the member runs always start at their beginning.
    */
   readonly from?: Position | undefined
   /**
@@ -45,6 +47,13 @@ export interface SubscribeOptions {
    * commits.
    */
   readonly commit?: 'processed' | 'manual' | undefined
+  /** `false` is another way to say `commit: 'manual'`. */
+  readonly autoCommit?: boolean | undefined
+  /**
+   * The message that a loop had when it was left, by `break` or by an error. `done`, the default: it counts as processed once a new
+   * loop on this reader goes on behind it. `again`: the new loop gets it again.
+   */
+  readonly unfinished?: Unfinished | undefined
   /** Aborting ends the loop after the message in hand; what was processed is committed, and the group knows at once. */
   readonly signal?: AbortSignal | undefined
   /** These partitions are this member's from now on. */
@@ -71,7 +80,21 @@ const DEFAULTS = {
   maxPollIntervalMs: 300_000,
   assignors: ['cooperative-sticky'] as readonly AssignorName[],
   commitIntervalMs: 5_000,
+  autoCommit: true as boolean,
 }
+
+export const GROUP_OPTION_NAMES: readonly string[] = ['group', 'groupInstanceId', ...Object.keys(DEFAULTS)]
+
+export const SUBSCRIBE_OPTION_NAMES: readonly string[] = Object.keys({
+  from: true,
+  commit: true,
+  autoCommit: true,
+  unfinished: true,
+  signal: true,
+  onAssigned: true,
+  onRevoked: true,
+  onLost: true,
+} satisfies Record<keyof SubscribeOptions, true>)
 
 const INT32_MAX = 2 ** 31 - 1
 
@@ -102,8 +125,16 @@ export function resolveGroupOptions(options: GroupOptions): ResolvedGroupOptions
 }
 
 /** @throws ConfigError for options that cannot work */
-export function requireSubscribeOptions({ from, commit }: SubscribeOptions): void {
+export function requireSubscribeOptions({ from, commit, unfinished }: SubscribeOptions): void {
+  requireUnfinished(unfinished)
   if (from !== undefined) requirePosition('from', from)
   if (commit !== undefined && commit !== 'processed' && commit !== 'manual')
     throw new ConfigError(`commit must be 'processed' or 'manual', not ${JSON.stringify(commit)}`)
+}
+
+/** `commit` counts first, then the subscription's `autoCommit`, then the consumer's. */
+export function commitModeOf(group: ResolvedGroupOptions, options: SubscribeOptions): 'processed' | 'manual' {
+  // Programs without types pass anything here: only `false` turns commits off.
+  const autoCommit: unknown = options.autoCommit ?? group.autoCommit
+  return options.commit ?? (autoCommit === false ? 'manual' : 'processed')
 }

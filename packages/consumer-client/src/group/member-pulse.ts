@@ -1,10 +1,10 @@
 /** Heartbeats that don't depend on the application's event loop: another thread sends them while this one computes. */
 import type { Endpoint, Pulse } from '@millrace/base'
 import type { Cluster } from '@millrace/client'
+import type { MemberIdentity } from '@millrace/member'
 import { encodeKafkaRequest } from '@millrace/protocol'
 import type { CoordinatorLink } from './coordinator-link.ts'
 import type { ResolvedGroupOptions } from './group-options.ts'
-import type { MemberIdentity } from './membership.ts'
 
 /** The first that every broker since Kafka 0.9 reads, and the first with a name for static members. */
 const HEARTBEAT_VERSION = { dynamic: 0, static: 3 }
@@ -43,8 +43,8 @@ export class MemberPulse {
     const frame = Buffer.concat(
       encodeKafkaRequest('Heartbeat', version, { correlationId: 1, clientId }, body),
     )
-    // Every second would be more than a session needs.
-    const intervalMs = Math.max(heartbeatIntervalMs, Math.floor(this.#options.sessionTimeoutMs / 10))
+    // A coordinator that sees the main connection close waits little longer than one interval for a sign of life.
+    const intervalMs = heartbeatIntervalMs
     this.#pulse.begin({ endpoint, frame, intervalMs, lastsMs: maxPollIntervalMs })
   }
 

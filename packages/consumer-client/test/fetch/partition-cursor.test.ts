@@ -70,8 +70,9 @@ describe('partition cursor', () => {
 
   it('knows its lag once a broker has told the end', () => {
     const cursor = started()
-    expect(cursor.lag).toBeNull()
-    cursor.readableEnd = 25
-    expect(cursor.lag).toBe(15)
+    expect(cursor.lagFrom(cursor.position, 0)).toBeNull()
+    cursor.onReadableEnd(25, 0)
+    expect(cursor.lagFrom(cursor.position, 1000)).toBe(15)
+    expect(cursor.lagFrom(cursor.position, 60_000)).toBeNull()
   })
 })

@@ -79,7 +79,7 @@ describe('partitions that are given up', () => {
 })
 
 describe('what a loop failed at', () => {
-  it('is not committed by another loop that goes on', async () => {
+  it('goes to another loop, and is not committed before that has finished it', async () => {
     const rig = await GroupRig.start()
     fill(rig.cluster, 10)
     const consumer = rig.consumer()
@@ -88,9 +88,12 @@ describe('what a loop failed at', () => {
     expect(await rig.cluster.until(take(failing, 4))).toEqual(numbers(0, 4))
     expect(await rig.cluster.until(take(other, 1))).toEqual(['4'])
     await failing.return!()
-    expect(await rig.cluster.until(take(other, 3))).toEqual(numbers(5, 8))
-    await rig.cluster.until(consumer.close())
+    expect(await rig.cluster.until(take(other, 1))).toEqual(['3'])
+    await rig.cluster.advance(6000)
     expect(rig.committed()).toBe(3)
+    expect(await rig.cluster.until(take(other, 2))).toEqual(['5', '6'])
+    await rig.cluster.until(consumer.close())
+    expect(rig.committed()).toBe(6)
   })
 
   it('counts as dealt with when a later loop goes on behind it', async () => {

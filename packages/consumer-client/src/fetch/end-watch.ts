@@ -1,0 +1,83 @@
+/**
+ * Keeps `lag()` true. Fetches tell where a partition ends, but one that is paused, or far ahead of the application, is not fetched:
+ * its leader is asked for the end every few seconds instead.
+ */
+import type { TimerId } from '@millrace/base'
+import { formatEndpoint, listOffsets } from '@millrace/client'
+import type { Cluster, IsolationLevel } from '@millrace/client'
+import type { PartitionCursor } from './partition-cursor.ts'
+
+const ASK_MS = 2_000
+
+export interface EndWatchOptions {
+  readonly cluster: Cluster
+  readonly isolationLevel: IsolationLevel
+  readonly cursors: () => Iterable<PartitionCursor>
+  /** Whether anybody may be interested. When not, the watch rests until the next `start`. */
+  readonly isNeeded: () => boolean
+}
+
+export class EndWatch {
+  readonly #options: EndWatchOptions
+  readonly #stopping = new AbortController()
+  readonly #asked = new Set<PartitionCursor>()
+  #timer: TimerId | null = null
+
+  constructor(options: EndWatchOptions) {
+    this.#options = options
+  }
+
+  start(): void {
+    if (this.#timer !== null || this.#stopping.signal.aborted) return
+    this.#timer = this.#options.cluster.env.timers.after(ASK_MS, () => {
+      this.#timer = null
+      if (!this.#options.isNeeded()) return
+      this.#askLeaders()
+      this.start()
+    })
+  }
+
+  rest(): void {
+    if (this.#timer !== null) this.#options.cluster.env.timers.cancel(this.#timer)
+    this.#timer = null
+  }
+
+  stop(): void {
+    this.#stopping.abort()
+    this.rest()
+  }
+
+  /** Each leader is asked apart, so that one that is gone hides nothing of the others. */
+  #askLeaders(): void {
+    const { cluster, cursors } = this.#options
+    const nowMs = cluster.env.clock.monoMs()
+    const stale = [...cursors()].filter(
+      (cursor) =>
+        nowMs - cursor.readableEndAtMs >= ASK_MS &&
+        (cursor.failures === 0 || cursor.isPaused) &&
+        !this.#asked.has(cursor),
+    )
+    const byLeader = Map.groupBy(stale, ({ topic, partition }) => {
+      const leader = cluster.route(topic, partition)
+      return leader && formatEndpoint(leader)
+    })
+    for (const [leader, led] of byLeader)
+      void (leader === undefined ? cluster.refreshSoon() : this.#ask(led, nowMs))
+  }
+
+  async #ask(cursors: readonly PartitionCursor[], askedAtMs: number): Promise<void> {
+    const { cluster, isolationLevel } = this.#options
+    for (const cursor of cursors) this.#asked.add(cursor)
+    try {
+      const queries = cursors.map(({ topic, partition }) => ({ topic, partition, at: 'end' as const }))
+      const scope = cluster.scope({ timeoutMs: ASK_MS, signal: this.#stopping.signal })
+      const ends = await listOffsets(cluster, queries, scope, isolationLevel)
+      for (const [index, cursor] of cursors.entries()) cursor.onReadableEnd(ends[index]!.offset, askedAtMs)
+    } catch (error) {
+      // The lag of these partitions becomes null, which says that nobody has answered.
+      cluster.env.log.debug({ error }, 'the ends of partitions could not be looked up')
+    } finally {
+      for (const cursor of cursors) this.#asked.delete(cursor)
+    }
+  }
+}

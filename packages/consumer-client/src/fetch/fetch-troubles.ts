@@ -1,0 +1,75 @@
+/** Makes a fetcher's waits and resets known: each is warned of once, and `status()` has it for as long as it lasts. */
+import { messageOf } from '@millrace/base'
+import { BrokerError, partitionName } from '@millrace/client'
+import type { Cluster } from '@millrace/client'
+import { WARN_AFTER_MS } from '../patience.ts'
+import { wallTimeOf } from '../reader-status.ts'
+import type { ReaderReset, ReaderWait } from '../reader-status.ts'
+import type { PartitionCursor } from './partition-cursor.ts'
+
+export class FetchTroubles {
+  /** When a broker last answered a fetch; null: never. */
+  answeredAtMs: number | null = null
+  lastReset: ReaderReset | null = null
+  readonly #cluster: Cluster
+  /** Whether missing topics are another's to warn of. */
+  readonly #isInGroup: boolean
+
+  constructor(cluster: Cluster, isInGroup: boolean) {
+    this.#cluster = cluster
+    this.#isInGroup = isInGroup
+  }
+
+  /** The partition is tried again. */
+  onFailure(cursor: PartitionCursor, error: Error, nowMs: number): void {
+    cursor.lastError = error
+    if (nowMs - cursor.failingSinceMs < WARN_AFTER_MS) return
+    const wait = this.#waitOf(cursor, error)
+    if (wait.for === 'topic' && this.#isInGroup) return
+    const { topic, partition } = cursor
+    const cause = wait.for === 'broker' ? 'outage' : `${wait.for}:${topic}`
+    this.#cluster.warnings.warn(cause, `the consumer is waiting: ${wait.message}`, {
+      topic,
+      partition,
+      error,
+    })
+  }
+
+  /** Call it before the cursor forgets its failures. */
+  onSuccess(cursor: PartitionCursor): void {
+    if (cursor.failures === 0) return
+    const { warnings } = this.#cluster
+    for (const cause of ['outage', `topic:${cursor.topic}`, `leader:${cursor.topic}`]) warnings.clear(cause)
+  }
+
+  /** @param reason why the position is gone */
+  onReset(cursor: PartitionCursor, to: ReaderReset['to'], reason: string): void {
+    const { env, events, warnings } = this.#cluster
+    const { topic, partition, fetchOffset: offset } = cursor
+    this.lastReset = { at: env.clock.wallMs(), topic, partition, offset, to }
+    if (typeof to === 'string') events.publish('offset-reset', { topic, partition, offset, to })
+    const name = partitionName(cursor)
+    const target = typeof to === 'string' ? `the ${to} offset` : `offset ${to}`
+    warnings.warn(
+      `reset:${name}:${offset}`,
+      `${name} ${reason}: reading goes on at ${target}`,
+      this.lastReset,
+    )
+  }
+
+  waits(cursors: Iterable<PartitionCursor>): ReaderWait[] {
+    return [...cursors].flatMap((cursor) =>
+      cursor.failures === 0 || cursor.lastError === null || cursor.isPaused
+        ? []
+        : this.#waitOf(cursor, cursor.lastError),
+    )
+  }
+
+  #waitOf({ topic, partition, failingSinceMs }: PartitionCursor, error: Error): ReaderWait {
+    const { env, metadata } = this.#cluster
+    const place = { since: wallTimeOf(env.clock, failingSinceMs), topic, partition }
+    if (metadata.isMissing(topic, partition))
+      return { for: 'topic', ...place, message: `${partitionName(place)} does not exist` }
+    return { for: error instanceof BrokerError ? 'leader' : 'broker', ...place, message: messageOf(error) }
+  }
+}

@@ -1,0 +1,32 @@
+/** Makes the errors that applications see from the problems that a member reports. */
+import { messageOf } from '@millrace/base'
+import { BrokerError, MillraceError, partitionName, TimeoutError } from '@millrace/client'
+import type { Problem } from '@millrace/member'
+
+export function errorOf(problem: Problem): Error {
+  switch (problem.kind) {
+    case 'refused':
+      return new BrokerError(problem.errorCode, problem.what, problem.advice)
+    case 'thrown':
+      return problem.error as Error
+    case 'partition-lost': {
+      const text = `the commit was not stored: this member no longer has ${partitionName(problem.partition)}, and its next owner gets the uncommitted messages again. To commit before a handover or a close, do so in onRevoked`
+      return new MillraceError('PARTITION_LOST', text)
+    }
+    case 'timeout': {
+      const last = problem.last && errorOf(problem.last)
+      const reason = last === null ? 'No answer has come' : `Last: ${messageOf(last)}`
+      return new TimeoutError(
+        `${problem.what} did not succeed in ${problem.afterMs} ms. ${reason}`,
+        last ?? undefined,
+      )
+    }
+    case 'bad-answer':
+      return new MillraceError('BAD_ANSWER', problem.message)
+  }
+}
+
+/** The message, followed by its cause where it has one. */
+export function withCause(message: string, problem: Problem | null | undefined): string {
+  return problem === null || problem === undefined ? message : `${message}: ${messageOf(errorOf(problem))}`
+}

@@ -1,0 +1,31 @@
+/** Fetches the metadata that a member asks for. One try. */
+import { ZERO_UUID } from '@millrace/base'
+import type { Cluster } from '@millrace/client'
+import type { TopicState } from '@millrace/member'
+
+/** @param pattern says which other topics are wanted; null: none */
+export async function lookUpTopics(
+  cluster: Cluster,
+  named: readonly string[],
+  pattern: ((topic: string) => boolean) | null,
+): Promise<Map<string, TopicState>> {
+  const topics = [...new Set([...named, ...(pattern === null ? [] : await matching(cluster, pattern))])]
+  await cluster.refresh(topics)
+  const { metadata } = cluster
+  return new Map(
+    topics.map((topic) => {
+      const { topicId = ZERO_UUID, partitions = [] } = metadata.topic(topic) ?? {}
+      return [topic, { topicId, partitionCount: partitions.length, errorCode: metadata.topicError(topic) }]
+    }),
+  )
+}
+
+async function matching(cluster: Cluster, pattern: (topic: string) => boolean): Promise<string[]> {
+  const { topics } = await cluster.requestAny('Metadata', {
+    topics: null,
+    allowAutoTopicCreation: false,
+    includeClusterAuthorizedOperations: false,
+    includeTopicAuthorizedOperations: false,
+  })
+  return topics.flatMap(({ name, isInternal }) => (name !== null && !isInternal && pattern(name) ? name : []))
+}

@@ -1,0 +1,47 @@
+/** How a reader works together with a consumer group, which deals out its partitions. */
+import type { LeaderEpoch, Uuid } from '@millrace/base'
+import type { TopicPartition } from '@millrace/client'
+import type { Position } from './consumer-options.ts'
+import type { MessagesInHand } from './delivery/messages-in-hand.ts'
+import type { PartitionCursor } from './fetch/partition-cursor.ts'
+
+/** Says which partitions a reader reads, and when. */
+export interface PartitionSource {
+  /** Called once, before anything else. */
+  attach(controls: ReaderControls): void
+  /** Whether partitions of this topic may come. */
+  includes(topic: string): boolean
+  /** Called before the first message. Partitions may come and go at any time afterwards. */
+  join(): Promise<void>
+  /** Messages are about to be delivered after a wait. Timers that are overdue may not have run yet. */
+  onTurn(): void
+  /** A loop has finished or left a message of a partition that was stopped. */
+  onProgress(): void
+  /** A partition's topic has another id now. */
+  onOtherTopic(): void
+}
+
+export interface PartitionStart {
+  readonly start: Position | { readonly offset: number; readonly leaderEpoch: LeaderEpoch }
+  /** The topic that the start belongs to; zero where brokers give no ids. */
+  readonly topicId: Uuid
+  /** Aborts when another member may read the partition. */
+  readonly lost: AbortSignal
+}
+
+export interface ReaderControls {
+  readonly inHand: MessagesInHand
+  /** Reads a partition from its first `go` on. */
+  add(partition: TopicPartition, start: PartitionStart): PartitionCursor
+  go(cursor: PartitionCursor): void
+  /** Delivers nothing more of it, whatever the application pauses and resumes. */
+  stop(cursor: PartitionCursor): void
+  remove(cursor: PartitionCursor): void
+  onFirstAssignment(): void
+  /** Ends this loop and every later one with the error. */
+  fail(error: Error): void
+  /** Ends the next loop that asks with the error. */
+  interrupt(error: Error): void
+  /** How long the application has been busy with one message, or has not asked for more; 0 while it waits. */
+  busyMs(): number
+}

@@ -1,0 +1,54 @@
+/** How long a reader waits when brokers don't answer. An endless reader waits for as long as it takes, and says so. */
+import { messageOf } from '@millrace/base'
+import { TimeoutError } from '@millrace/client'
+import type { CallScope, Cluster } from '@millrace/client'
+import type { ReaderWait } from './reader-status.ts'
+
+/** A wait that lasts longer is warned of. */
+export const WARN_AFTER_MS = 5_000
+
+export class Patience {
+  /** After this long, a loop gets the error; Infinity: never. */
+  readonly giveUpMs: number
+  /** What the start of the reader waits for; null: nothing. */
+  wait: (Omit<ReaderWait, 'since'> & { readonly sinceMs: number }) | null = null
+
+  constructor(giveUpMs: number) {
+    this.giveUpMs = giveUpMs
+  }
+
+  /** Runs a call of the reader's start, again and again while it runs out of time and the reader may wait. */
+  async outlast<T>(
+    cluster: Cluster,
+    signal: AbortSignal,
+    call: (scope: CallScope) => Promise<T>,
+  ): Promise<T> {
+    const { clock, timers } = cluster.env
+    const sinceMs = clock.monoMs()
+    const before = this.wait
+    let message = 'no broker has answered'
+    const timer = timers.after(WARN_AFTER_MS + 1_000, () => {
+      this.wait = { for: 'broker', sinceMs, message }
+      cluster.warnings.warn('outage', `the consumer is waiting: ${message}`)
+    })
+    try {
+      for (;;) {
+        try {
+          return await call(cluster.scope({ signal }))
+        } catch (error) {
+          if (!(error instanceof TimeoutError) || this.giveUpMs !== Infinity || signal.aborted) throw error
+          message = messageOf(error.cause ?? error)
+          this.wait = { for: 'broker', sinceMs, message }
+        }
+      }
+    } finally {
+      timers.cancel(timer)
+      this.wait = before
+    }
+  }
+}
+
+/** A client that has never reached a broker still gives up after `noBrokerTimeoutMs`: its address is likely wrong. */
+export function connectPatiently(cluster: Cluster, patience: Patience, signal: AbortSignal): Promise<void> {
+  return patience.outlast(cluster, signal, (scope) => cluster.connect(scope))
+}

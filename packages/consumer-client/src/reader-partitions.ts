@@ -1,0 +1,74 @@
+/** The partitions that a reader has, and what the application has said about them, also about those that it does not have now. */
+import { partitionName } from '@millrace/client'
+import type { TopicPartition } from '@millrace/client'
+import type { Position } from './consumer-options.ts'
+import type { PartitionCursor } from './fetch/partition-cursor.ts'
+
+export class ReaderPartitions {
+  readonly #cursors = new Map<string, PartitionCursor>()
+  /** Whether all partitions are paused, those that come later too. */
+  #isPaused = false
+  /** The exceptions from that, by name. They outlive rebalances. */
+  readonly #pauses = new Map<string, boolean>()
+  /** Seeks that came before a member's first assignment, by name; null: it has come. */
+  #earlySeeks: Map<string, Position> | null = new Map()
+
+  get size(): number {
+    return this.#cursors.size
+  }
+
+  values(): MapIterator<PartitionCursor> {
+    return this.#cursors.values()
+  }
+
+  get(partition: TopicPartition): PartitionCursor | undefined {
+    return this.#cursors.get(partitionName(partition))
+  }
+
+  add(cursor: PartitionCursor): PartitionCursor {
+    const name = partitionName(cursor)
+    this.#cursors.set(name, cursor)
+    if (this.isPaused(cursor)) cursor.pause()
+    const to = this.#earlySeeks?.get(name)
+    if (to !== undefined) cursor.seek(to)
+    return cursor
+  }
+
+  remove(cursor: PartitionCursor): void {
+    cursor.remove()
+    this.#cursors.delete(partitionName(cursor))
+  }
+
+  isPaused(partition: TopicPartition): boolean {
+    return this.#pauses.get(partitionName(partition)) ?? this.#isPaused
+  }
+
+  /** @param partitions undefined: all */
+  setPaused(partitions: readonly TopicPartition[] | undefined, isPaused: boolean): void {
+    if (partitions === undefined) {
+      this.#isPaused = isPaused
+      this.#pauses.clear()
+    }
+    for (const partition of partitions ?? this.#cursors.values()) {
+      if (isPaused === this.#isPaused) this.#pauses.delete(partitionName(partition))
+      else this.#pauses.set(partitionName(partition), isPaused)
+      if (isPaused) this.get(partition)?.pause()
+      else this.get(partition)?.resume()
+    }
+  }
+
+  /** @returns false where the seek is dropped: applied at some later time, it could skip what others have not read */
+  seek(partition: TopicPartition, to: Position): boolean {
+    const cursor = this.get(partition)
+    if (cursor === undefined) this.#earlySeeks?.set(partitionName(partition), to)
+    else cursor.seek(to)
+    return cursor !== undefined || this.#earlySeeks !== null
+  }
+
+  /** @returns the names of partitions whose seeks were waiting for them in vain */
+  endEarlySeeks(): string[] {
+    const names = [...(this.#earlySeeks?.keys() ?? [])].filter((name) => !this.#cursors.has(name))
+    this.#earlySeeks = null
+    return names
+  }
+}

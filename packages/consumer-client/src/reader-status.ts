@@ -1,0 +1,53 @@
+/** What `status()` tells of a reader, for health checks. Times are milliseconds since 1970, and all of it can be sent as JSON. */
+import type { Clock } from '@millrace/base'
+
+export interface ReaderStatus {
+  /** When a broker last answered a fetch, or the coordinator a request; null: never. */
+  readonly lastAnswerAt: number | null
+  /** The same as `lag()`. */
+  readonly lag: number | null
+  /** What the reader is waiting for, other than new records. Empty when all is well. */
+  readonly waiting: readonly ReaderWait[]
+  /** The last time that a position was gone and reading went on elsewhere; null: never. */
+  readonly lastReset: ReaderReset | null
+}
+
+export interface GroupReaderStatus extends ReaderStatus {
+  /** Whether the member is in a generation of its group, and its session is known to last. */
+  readonly joined: boolean
+  /** Null while it has none. */
+  readonly memberId: string | null
+  /** When the group last stored offsets of this member; null: never. */
+  readonly lastCommitAt: number | null
+}
+
+export interface ReaderWait {
+  readonly for:
+    | 'broker'
+    | 'leader'
+    | 'topic'
+    | 'coordinator'
+    | 'rebalance'
+    | 'handler'
+    | 'callback'
+    | 'commit'
+  readonly since: number
+  readonly message: string
+  readonly topic?: string | undefined
+  readonly partition?: number | undefined
+}
+
+export interface ReaderReset {
+  readonly at: number
+  readonly topic: string
+  readonly partition: number
+  /** The position that was gone. */
+  readonly offset: number
+  /** An end of the log, or the offset that a truncated log was read on from. */
+  readonly to: 'earliest' | 'latest' | number
+}
+
+/** A time of the monotonic clock as milliseconds since 1970. */
+export function wallTimeOf(clock: Clock, monoMs: number): number {
+  return Math.round(clock.wallMs() - (clock.monoMs() - monoMs))
+}
