@@ -366,7 +366,7 @@ type Simplify<T> = { [K in keyof T]: T[K]; } & {};
 type TypesOf<F extends AnyField> = NonNullable<F[typeof types]>;
 type OptionalKeys<F extends Fields> = { [K in keyof F]: TypesOf<F[K]>['optional'] extends true ? K : never; }[keyof F];
 /** A decoded struct: every field is there. */
-type ValueOf<F extends Fields> = { -readonly [K in keyof F]: TypesOf<F[K]>['value']; } & {};
+type ValueOf$1<F extends Fields> = { -readonly [K in keyof F]: TypesOf<F[K]>['value']; } & {};
 /** A struct to encode: fields with a default may be left out. */
 type InputOf<F extends Fields> = Simplify<{ readonly [K in Exclude<keyof F, OptionalKeys<F>>]: TypesOf<F[K]>['input']; } & { readonly [K in OptionalKeys<F>]?: TypesOf<F[K]>['input'] | undefined; }>;
 /** Kinds of ports: brokers serve clients and each other, controllers serve the quorum and the brokers. */
@@ -385,9 +385,9 @@ interface Api<Name extends string = string, Bodies = unknown, Listener extends L
   readonly [bodies]?: Bodies;
 }
 interface BodiesOf<Request extends Fields, Response extends Fields> {
-  readonly request: ValueOf<Request>;
+  readonly request: ValueOf$1<Request>;
   readonly requestInput: InputOf<Request>;
-  readonly response: ValueOf<Response>;
+  readonly response: ValueOf$1<Response>;
   readonly responseInput: InputOf<Response>;
 }
 type Bodies<A extends Api> = NonNullable<A[typeof bodies]>;
@@ -3399,6 +3399,8 @@ interface SpanFacts {
   readonly offset?: number | undefined;
   readonly recordCount?: number | undefined;
   readonly group?: string | undefined;
+  /** The record has no value. */
+  readonly isTombstone?: boolean | undefined;
 }
 interface MessagingSpan {
   /** The headers that carry this span to a consumer; none while no SDK is registered. */
@@ -3418,9 +3420,12 @@ declare class MessagingTracer {
   static of({ tracing }: TracingOptions, clientId: string): MessagingTracer | null;
   private constructor();
   /** The parent is the active span. Without one, a record that is passed on stays in the trace that its headers name. */
-  startSend(topic: string, headers: readonly Header[]): MessagingSpan;
-  /** The parent is the span that the headers name, never the active one: a loop would add to that trace for days. */
-  startProcess(topic: string, headers: readonly Header[], facts: SpanFacts): MessagingSpan;
+  startSend(topic: string, headers: readonly Header[], facts?: SpanFacts): MessagingSpan;
+  /**
+   * The parent is the span that the headers name, never the active one: a loop would add to that trace for days.
+   * @param linked the headers of a batch's messages, whose spans it links to
+   */
+  startProcess(topic: string, headers: readonly Header[], facts: SpanFacts, linked?: readonly (readonly Header[])[]): MessagingSpan;
 }
 export declare function isRetriable(error: unknown): boolean;
 /**
@@ -3525,14 +3530,85 @@ interface TopicSerdes<Key, Value, KeyInput, ValueInput> {
 export declare function topic<Key = Buffer | null, Value = Buffer | null, KeyInput = RawInput, ValueInput = RawInput, Name extends string = string>(name: Name, serdes?: TopicSerdes<Key, Value, KeyInput, ValueInput>): Topic<Key, Value, KeyInput, ValueInput, Name>;
 /** The raw topic of a name; the same object for the same name, as long as there are not absurdly many. */
 export declare function rawTopic(name: string): RawTopic;
-/**
- * How the leader of a classic group deals the partitions out. Names and rules are those of Kafka's Java client, so that groups of
- * different clients agree: whichever member leads, all get what they expect.
- */
-/** Partition numbers by topic. */
-type PartitionsByTopic = ReadonlyMap<string, readonly number[]>;
 /** Kafka's names of the strategies. */
 type AssignorName = 'cooperative-sticky' | 'range' | 'roundrobin';
+interface MemberConfig {
+  readonly group: string;
+  /** Null: the member is not static (KIP-345). */
+  readonly groupInstanceId: string | null;
+  readonly rack: string | null;
+  /** The topics that were named. */
+  readonly topics: readonly string[];
+  /** Says which other topics belong to the subscription; null: none. */
+  readonly pattern: ((topic: string) => boolean) | null;
+  readonly assignors: readonly AssignorName[];
+  readonly commit: 'processed' | 'manual';
+  readonly sessionTimeoutMs: number;
+  readonly heartbeatIntervalMs: number;
+  readonly maxPollIntervalMs: number;
+  readonly commitIntervalMs: number;
+  readonly requestTimeoutMs: number;
+  /** How long a commit is tried. */
+  readonly commitTimeoutMs: number;
+  /** How long the coordinator may be unreachable before the loop gets an error; Infinity: for ever. */
+  readonly outageTimeoutMs: number;
+  /** The wait before a retry. The driver supplies it, because it has jitter. */
+  readonly backoffMs: (failures: number) => number;
+}
+interface TopicPartition$1 {
+  readonly topic: string;
+  readonly partition: number;
+}
+/** What commits are sent with. */
+interface MemberIdentity {
+  readonly memberId: string;
+  /** −1: the member is in no generation. */
+  readonly generationId: number;
+  readonly groupInstanceId: string | null;
+}
+/** Why something failed. The driver makes an error of it. */
+type Problem = {
+  readonly kind: 'refused';
+  readonly errorCode: number;
+  readonly what: string;
+  readonly advice?: string;
+} |
+/** An error of the driver or the application, passed on as it is. */
+{
+  readonly kind: 'thrown';
+  readonly error: unknown;
+} | {
+  readonly kind: 'partition-lost';
+  readonly partition: TopicPartition$1;
+} | {
+  readonly kind: 'timeout';
+  readonly what: string;
+  readonly afterMs: number;
+  readonly last: Problem | null;
+} | {
+  readonly kind: 'bad-answer';
+  readonly message: string;
+};
+/** Commits from this offset on carry this epoch. */
+interface EpochStart {
+  readonly offset: number;
+  readonly leaderEpoch: LeaderEpoch;
+}
+interface MemberWait {
+  readonly for: 'coordinator' | 'rebalance' | 'topic' | 'handler' | 'callback' | 'commit';
+  readonly sinceMs: number;
+  readonly message: string;
+  readonly topic?: string;
+  readonly problem?: Problem;
+}
+interface MemberStatus {
+  /** Whether the member is in a generation, and its session is known to last. */
+  readonly isJoined: boolean;
+  readonly identity: MemberIdentity;
+  readonly answeredAtMs: number | null;
+  readonly committedAtMs: number | null;
+  readonly waits: readonly MemberWait[];
+}
 /** Options of a consumer that shares the work of a group. Only `group` is required. */
 interface GroupOptions {
   /** Name of the group (Kafka's `group.id`): its members share the partitions, and go on where the group has got to. */
@@ -3559,11 +3635,13 @@ interface GroupOptions {
   readonly assignors?: readonly AssignorName[] | undefined;
   /** How often the offsets of processed messages are committed, besides when a partition is given up. Default 5,000. */
   readonly commitIntervalMs?: number | undefined;
+  /** `false` makes `commit: 'manual'` the default of `subscribe`. Default true. */
+  readonly autoCommit?: boolean | undefined;
 }
 interface SubscribeOptions {
   /**
-   * Where a partition starts for which the group has no offset, or one that is gone. Default `beginning`, so that nothing is
-   * skipped: neither by a new group, nor in partitions that are added later.
+   * Where a partition starts for which the group has no offset. Default `beginning`, so that a new group skips
+   * nothing. Topics and partitions that appear while the member runs always start at their beginning.
    */
   readonly from?: Position | undefined;
   /**
@@ -3571,6 +3649,13 @@ interface SubscribeOptions {
    * commits.
    */
   readonly commit?: 'processed' | 'manual' | undefined;
+  /** `false` is another way to say `commit: 'manual'`. */
+  readonly autoCommit?: boolean | undefined;
+  /**
+   * The message that a loop had when it was left, by `break` or by an error. `done`, the default: it counts as processed once a new
+   * loop on this reader goes on behind it. `again`: the new loop gets it again.
+   */
+  readonly unfinished?: Unfinished | undefined;
   /** Aborting ends the loop after the message in hand; what was processed is committed, and the group knows at once. */
   readonly signal?: AbortSignal | undefined;
   /** These partitions are this member's from now on. */
@@ -3614,8 +3699,9 @@ interface ConsumerOptions extends ClientOptions, GroupOptions, TracingOptions {
   /** Memory of a reader for what was fetched ahead or is being fetched. Default 8,388,608. */
   readonly prefetchBytes?: number | undefined;
   /**
-   * Where to go on when the next offset is not there. Default `error`: iteration throws an OffsetOutOfRangeError. With
-   * `earliest` or `latest`, a log that was cut back after a failure is read on from there.
+   * Where to go on when the next offset is not there. With `error`, iteration throws an OffsetOutOfRangeError. With `earliest` or
+   * `latest`, a log that was cut back after a failure is read on from there. Default: `error` for `read` and `assign`; for
+   * `subscribe`, `latest` with `from: 'end'`, else `earliest`.
    */
   readonly offsetReset?: OffsetReset | undefined;
   /**
@@ -3633,6 +3719,8 @@ interface ConsumerOptions extends ClientOptions, GroupOptions, TracingOptions {
   /** A compressed batch that unpacks to more is refused. Default 134,217,728. */
   readonly decompressedBytesMax?: number | undefined;
 }
+/** What becomes of the message that a loop had when it was left, by `break` or by an error. */
+type Unfinished = 'done' | 'again';
 type OffsetReset = 'earliest' | 'latest' | 'error';
 /** `ConsumerOptions` of its own, with the defaults filled in. */
 type ResolvedConsumerOptions = { readonly [Key in Exclude<keyof ConsumerOptions, keyof ClientOptions | keyof GroupOptions | keyof TracingOptions>]-?: NonNullable<ConsumerOptions[Key]>; };
@@ -3663,6 +3751,8 @@ interface ReadOptions {
    * offset or a time; the default without `until`. `error`: iteration throws after `unknownTopicTimeoutMs`.
    */
   readonly missingTopic?: MissingTopic | undefined;
+  /** The message that a loop had when it was left: with `done`, the default, a new loop goes on behind it; `again` delivers it again. */
+  readonly unfinished?: Unfinished | undefined;
   /** Aborting makes iteration throw the signal's reason. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -3867,29 +3957,6 @@ export declare class CorruptBatchError extends MillraceError {
   readonly nextOffset: number;
   constructor({ topic, partition }: TopicPartition, offset: number, nextOffset: number, reason: string);
 }
-interface AbortedTransaction {
-  readonly producerId: number;
-  readonly firstOffset: number;
-}
-declare class AbortedTransactions {
-  #private;
-  constructor(transactions: readonly AbortedTransaction[]);
-  /** @returns whether the batch has records of an aborted transaction; its marker is none */
-  includes({ lastOffset, producerId, isControl, isTransactional }: RecordBatchView): boolean;
-}
-/**
- * The memory under one answer, shared by the chunks that lie in it, and used again when none does any more. Left to the
- * garbage collector it costs a full collection for every few answers, and these let the heap grow.
- *
- * Invariant: whoever holds it gives it back once and reads nothing of it afterwards.
- */
-declare class AnswerMemory {
-  #private;
-  /** @param recycle is called once */
-  readonly onPooled: (recycle: () => void) => void;
-  hold(): this;
-  release(): void;
-}
 declare class ReadReplica {
   #private;
   get isFollower(): boolean;
@@ -3910,6 +3977,14 @@ declare class PartitionCursor {
   readonly readReplica: ReadReplica;
   /** Rises with every seek, pause and failure. */
   generation: number;
+  /** Rises whenever the position is set anew: by a seek, a reset or a truncated log. */
+  seekCount: number;
+  /** The leader epochs of what was delivered lately, oldest first. */
+  epochs: readonly EpochStart[];
+  /** Whether the position has ever moved over a record. */
+  hasDelivered: boolean;
+  /** The reader does not have the partition any more. */
+  isRemoved: boolean;
   /** Offset of the next record to deliver; −1 until the start is known. */
   position: number;
   /** Where the next fetch starts. */
@@ -3918,6 +3993,8 @@ declare class PartitionCursor {
   endOffset: number;
   /** Behind the last record that may be read, as of the last fetch: high watermark or last stable offset. −1 until a broker told. */
   readableEnd: number;
+  /** When that was true. */
+  readableEndAtMs: number;
   /** Of the last batch that was fetched: the broker compares it with its own history (KIP-595). */
   lastFetchedEpoch: LeaderEpoch;
   /** Of the topic that the offsets belong to; null where brokers give no ids. */
@@ -3936,6 +4013,7 @@ declare class PartitionCursor {
   failures: number;
   failingSinceMs: number;
   retryAtMs: number;
+  lastError: Error | null;
   /** Since when brokers say that there is no such partition; Infinity: they do not. */
   missingSinceMs: number;
   constructor(topic: string, partition: number, start: Position, until: Position | undefined);
@@ -3943,14 +4021,15 @@ declare class PartitionCursor {
   get start(): Position | null;
   /** What has to be looked up before it is known where to stop. */
   get until(): Position | null;
-  /** Leader epoch of the last record that was delivered; −1: there was none since the last seek. */
-  get deliveredEpoch(): LeaderEpoch;
+  /** Whether its group has stopped it. */
+  get isStopped(): boolean;
   /** Nothing of it is delivered for now. */
   get isPaused(): boolean;
   /** Nothing will be delivered any more, unless somebody seeks. */
   get isFinished(): boolean;
-  /** Records between here and the end of what may be read; null while either is unknown. */
-  get lag(): number | null;
+  /** Records between an offset and the end of what may be read; null while either is unknown, or the end is old. */
+  lagFrom(offset: number, nowMs: number): number | null;
+  onReadableEnd(offset: number, atMs: number): void;
   canFetch(nowMs: number): boolean;
   needsStart(nowMs: number): boolean;
   /** The start was looked up. */
@@ -3965,6 +4044,11 @@ declare class PartitionCursor {
   onFetched(nextOffset: number, lastEpoch: LeaderEpoch): void;
   /** Everything below `offset` has been delivered or was nothing to deliver. @param epoch of the last record before it */
   advanceTo(offset: number, epoch: LeaderEpoch): void;
+  /** Starts at a committed offset. The leader compares the epoch with its history, and tells of a truncation (KIP-320). */
+  resumeAt(offset: number, epoch: LeaderEpoch): void;
+  /** There is no end to stop at any more. */
+  readOn(): void;
+  remove(): void;
   seek(to: Position): void;
   /** What was fetched or delivered from `offset` on is no part of the log any more. @param epoch of the last record before it */
   goBackTo(offset: number, epoch: LeaderEpoch): void;
@@ -3989,23 +4073,6 @@ declare class PartitionCursor {
   onRetry(nowMs: number): void;
   onFailure(nowMs: number): void;
 }
-/** Records of one partition from one answer. */
-interface FetchedChunk {
-  readonly kind: 'chunk';
-  readonly cursor: PartitionCursor;
-  readonly generation: number;
-  /** Whole batches from `at` to `end`: to be copied before the chunk leaves the queue. */
-  readonly records: Buffer;
-  /** Under `records`; held by this chunk. */
-  readonly memory: AnswerMemory;
-  /** Where the next batch starts; moved by whoever delivers. */
-  at: number;
-  readonly end: number;
-  /** What the chunk counts in the queue. */
-  readonly bytes: number;
-  /** Whose records are not delivered; null: there are none. */
-  readonly aborted: AbortedTransactions | null;
-}
 /** What the messages of a partition share. */
 interface MessageSource<Key, Value> {
   readonly topic: string;
@@ -4019,10 +4086,15 @@ interface MessageHeader {
   readonly key: string;
   readonly value: Buffer | null;
 }
-export declare class Message<Key, Value> {
+/** Key and value as they are stored. */
+interface RawMessage {
+  readonly key: Buffer | null;
+  readonly value: Buffer | null;
+}
+export declare class Message<Key, Value, Name extends string = string> {
   #private;
   constructor(source: MessageSource<Key, Value>, record: RecordView);
-  get topic(): string;
+  get topic(): Name;
   get partition(): number;
   get offset(): Offset;
   /** Milliseconds since 1970: the producer's time, or the broker's where the topic stores that. */
@@ -4036,12 +4108,24 @@ export declare class Message<Key, Value> {
   get key(): Key;
   /** @throws SerdeError naming topic, partition and offset */
   get value(): Value;
+  /** The bytes of key and value, also when they can't be decoded. */
+  get raw(): RawMessage;
   /** In the producer's order; keys may repeat. */
   get headers(): MessageHeader[];
   /** Of the first header with this key as text; undefined when there is none, null when its value is null. */
   header(key: string): string | null | undefined;
-  /** A plain object with everything decoded. */
+  /**
+   * A plain object with everything decoded. It never throws: a field that can't be decoded is `{ error, base64 }`, and one that JSON
+   * has no form for, such as a bigint, has its bigints as strings, or is shown in the same way.
+   */
   toJSON(): object;
+}
+/** What it takes to read a batch again. */
+interface StoredBatch {
+  readonly bytes: Buffer;
+  readonly maxDecompressedBytes: number;
+  /** As the broker stores it. */
+  readonly sizeInBytes: number;
 }
 declare class OpenBatch<Key, Value> {
   #private;
@@ -4054,8 +4138,15 @@ declare class OpenBatch<Key, Value> {
   /** Behind the last offset of interest. */
   readonly endOffset: number;
   readonly leaderEpoch: LeaderEpoch;
-  /** @param sizeInBytes as it is stored */
-  constructor(chunk: FetchedChunk, source: MessageSource<Key, Value>, records: RecordReader, sizeInBytes: number);
+  /** Behind the last message that was taken out of it. */
+  nextOffset: number;
+  constructor(cursor: PartitionCursor, source: MessageSource<Key, Value>, records: RecordReader, stored: StoredBatch, offset?: number, endOffset?: number);
+  /** Whether its messages are being taken out, or have been validated. */
+  get isBegun(): boolean;
+  /** True after a seek, or when the partition has gone: nothing of the batch has to be finished any more. */
+  get isSuperseded(): boolean;
+  /** The same records once more, from `offset` up to `endOffset`. */
+  slice(offset: number, endOffset: number): OpenBatch<Key, Value>;
   /** False after a seek or pause: the rest of the batch is of no interest. */
   get isWanted(): boolean;
   /** @returns null behind the last message @throws CorruptBatchError */
@@ -4064,11 +4155,11 @@ declare class OpenBatch<Key, Value> {
   validate(isNeeded: () => boolean): Promise<void>;
 }
 /** @example `for await (const batch of reader.batches()) for (const { value } of batch) sum += value.delay` */
-export declare class MessageBatch<Key, Value> implements Iterable<Message<Key, Value>> {
+export declare class MessageBatch<Key, Value, Name extends string = string> implements Iterable<Message<Key, Value, Name>> {
   #private;
-  readonly topic: string;
+  readonly topic: Name;
   readonly partition: number;
-  /** Of the first message; offsets may have gaps in compacted topics. */
+  /** The offset of the first message; offsets may have gaps in compacted topics. */
   readonly firstOffset: Offset;
   /** Behind the last message: where reading goes on. */
   readonly endOffset: Offset;
@@ -4077,91 +4168,159 @@ export declare class MessageBatch<Key, Value> implements Iterable<Message<Key, V
   /** End of what consumers may read of the partition, as of the fetch. */
   readonly highWatermark: Offset;
   constructor(batch: OpenBatch<Key, Value>);
+  /** The same as its messages' `signal`. */
+  get signal(): AbortSignal;
+  /** @internal The batch's messages once more, without taking them out of it. */
+  static peek(batch: MessageBatch<unknown, unknown>): MessageBatch<unknown, unknown>;
   /** @throws CorruptBatchError when a record turns out to be broken */
-  [Symbol.iterator](): Iterator<Message<Key, Value>, undefined>;
+  [Symbol.iterator](): Iterator<Message<Key, Value, Name>, undefined>;
 }
-/** Of one loop. Written for each message, so it is two fields and no calls. */
+interface ReaderStatus {
+  /** When a broker last answered a fetch, or the coordinator a request; null: never. */
+  readonly lastAnswerAt: number | null;
+  /** The same as `lag()`. */
+  readonly lag: number | null;
+  /** What the reader is waiting for, other than new records. Empty when all is well. */
+  readonly waiting: readonly ReaderWait[];
+  /** The last time that a position was gone and reading went on elsewhere; null: never. */
+  readonly lastReset: ReaderReset | null;
+}
+interface GroupReaderStatus extends ReaderStatus {
+  /** Whether the member is in a generation of its group, and its session is known to last. */
+  readonly joined: boolean;
+  /** Null while it has none. */
+  readonly memberId: string | null;
+  /** When the group last stored offsets of this member; null: never. */
+  readonly lastCommitAt: number | null;
+}
+interface ReaderWait {
+  readonly for: 'broker' | 'leader' | 'topic' | 'coordinator' | 'rebalance' | 'handler' | 'callback' | 'commit';
+  readonly since: number;
+  readonly message: string;
+  readonly topic?: string | undefined;
+  readonly partition?: number | undefined;
+}
+interface ReaderReset {
+  readonly at: number;
+  readonly topic: string;
+  readonly partition: number;
+  /** The position that was gone. */
+  readonly offset: number;
+  /** An end of the log, or the offset that a truncated log was read on from. */
+  readonly to: 'earliest' | 'latest' | number;
+}
+type AnyBatch = OpenBatch<unknown, unknown>;
+/** One loop's message or batch. It is written for each message, so it has plain fields and no methods. */
 interface Hand {
-  /** Null: empty. */
-  cursor: PartitionCursor | null;
-  /** Everything below was given out before, or committed by the application itself. */
+  /** Null: the hand is empty. */
+  batch: AnyBatch | null;
+  /** The first offset that is not finished. A commit by hand moves it. */
   offset: number;
+  endOffset: number;
+  /** How often the loop has asked for more. */
+  asked: number;
+  /** The value of `asked` at the last look, and since when it has had that value. */
+  seen: number;
+  seenAtMs: number;
+}
+interface InHandOptions {
+  readonly clock: Clock;
+  readonly unfinished: Unfinished;
+  /** Whether what one of several loops leaves goes to another, also under `done`. */
+  readonly isShared: boolean;
+  /** Delivers this part of a batch again. */
+  readonly repeat: (batch: AnyBatch, offset: number, endOffset: number) => void;
+  /** The first offsets of what is to be delivered again. */
+  readonly repeatsOf: (cursor: PartitionCursor) => number[];
+  /** A later loop goes on behind a message that was left. */
+  readonly onPassed: (cursor: PartitionCursor, offset: number, wasLeftTwice: boolean) => void;
+  /** A message of a stopped partition is not in hand any more. */
+  readonly onDrained: () => void;
 }
 declare class MessagesInHand {
   #private;
-  constructor(clock: Clock);
-  /** A loop begins. */
-  open(): Hand;
-  /** The loop asks for more, so that it has finished what it had. */
-  onNext(hand: Hand): void;
-  /** The loop was left, perhaps by an error: its message may not have been processed. */
-  close(hand: Hand): void;
+  constructor(options: InHandOptions);
   /** Whether there was a loop, and is none any more. */
   get isLeft(): boolean;
-  /** @returns the offset up to which all messages of a partition were processed */
-  processed(cursor: PartitionCursor): number;
-  /** The application says itself that everything below the offset was processed. */
-  confirm(cursor: PartitionCursor, offset: number): void;
-  /** Whether a loop works on a message of the partition. */
+  /** What the only loop holds; null where it holds nothing, or there are several. */
+  get only(): (TopicPartition & {
+    readonly endOffset: number;
+    readonly signal: AbortSignal | undefined;
+  }) | null;
+  /** A loop begins. */
+  open(): Hand;
+  /** The loop asks for more, so it has finished what it had. */
+  onNext(hand: Hand): void;
+  /** The loop was left, perhaps by an error: an iterator can't tell. */
+  close(hand: Hand): void;
+  /** The first offset of each range of a partition that was handed out and is not finished. */
+  unfinished(cursor: PartitionCursor): number[];
+  /** The offset of the next message that a loop gets of a partition; −1: not known. */
+  nextOffset(cursor: PartitionCursor): number;
+  /**
+   * The application says that it has finished the message before `endOffset`. That speaks for the loop that had this message, and
+   * for no other.
+   * @param isCurrent false for a message from an earlier time in which the member had the partition
+   */
+  confirm(cursor: PartitionCursor, endOffset: number, isCurrent: boolean): void;
+  /** The application says that it has finished what it was given. With several loops nobody can tell which of them says so. */
+  confirmAll(): void;
+  /** Whether a loop is working on a message of the partition. */
   isHolding(cursor: PartitionCursor): boolean;
-  /** Resolves when a loop has asked for more, or was left. */
-  next(): Promise<void>;
-  /** How long nobody has asked for more; as exact as the calls of this are frequent. */
+  /** How long no loop has asked for more, or one has held the same message. It is as exact as its calls are frequent. */
   busyMs(isAwaited: boolean): number;
 }
 /** Says which partitions a reader reads, and when. */
 interface PartitionSource {
-  /** Once, before anything else. */
+  /** Called once, before anything else. */
   attach(controls: ReaderControls): void;
-  /** Before the first message. Partitions may come and go at any time afterwards. */
+  /** Whether partitions of this topic may come. */
+  includes(topic: string): boolean;
+  /** Called before the first message. Partitions may come and go at any time afterwards. */
   join(): Promise<void>;
+  /** Messages are about to be delivered after a wait. Timers that are overdue may not have run yet. */
+  onTurn(): void;
+  /** A loop has finished or left a message of a partition that was stopped. */
+  onProgress(): void;
+  /** A partition's topic has another id now. */
+  onOtherTopic(): void;
+}
+interface PartitionStart {
+  readonly start: Position | {
+    readonly offset: number;
+    readonly leaderEpoch: LeaderEpoch;
+  };
+  /** The topic that the start belongs to; zero where brokers give no ids. */
+  readonly topicId: Uuid;
+  /** Aborts when another member may read the partition. */
+  readonly lost: AbortSignal;
 }
 interface ReaderControls {
-  /**
-   * Reads a partition from now on.
-   * @param lost aborts when it may be read by somebody else
-   */
-  add(partition: TopicPartition, start: Position, lost: AbortSignal): SharedPartition;
-  /** Ends iteration with this error. */
-  fail(error: Error): void;
-  /** Whether the application has left its loop, and begun no other. */
-  isLeft(): boolean;
-  /** How long the application has not asked for more; 0 while it waits. */
-  busyMs(): number;
-  /** Resolves when the application asks for more, or leaves a loop. */
-  whenAsked(signal: AbortSignal): Promise<void>;
-}
-/** An offset to commit. */
-interface Progress {
-  /** Of the next message; −1: not known yet. */
-  readonly offset: number;
-  /** Of the last message before it. */
-  readonly leaderEpoch: LeaderEpoch;
-}
-interface ReaderSide {
-  readonly onStopped: () => void;
-  readonly onResumed: () => void;
-  readonly onRemoved: () => void;
-}
-declare class SharedPartition implements TopicPartition {
-  #private;
-  readonly topic: string;
-  readonly partition: number;
-  constructor(cursor: PartitionCursor, inHand: MessagesInHand, reader: ReaderSide);
-  /** Whether a loop works on one of its messages. */
-  get isInHand(): boolean;
-  /** Up to where the application has finished. */
-  get processed(): Progress;
-  /** Up to where it was given messages. */
-  get delivered(): Progress;
-  /** The application says itself that it has finished everything below the offset. */
-  confirm(offset: number): void;
+  readonly inHand: MessagesInHand;
+  /** Reads a partition from its first `go` on. */
+  add(partition: TopicPartition, start: PartitionStart): PartitionCursor;
+  go(cursor: PartitionCursor): void;
   /** Delivers nothing more of it, whatever the application pauses and resumes. */
-  stop(): void;
-  /** After `stop`. */
-  go(): void;
-  /** The reader forgets it. */
-  remove(): void;
+  stop(cursor: PartitionCursor): void;
+  remove(cursor: PartitionCursor): void;
+  onFirstAssignment(): void;
+  /** Ends this loop and every later one with the error. */
+  fail(error: Error): void;
+  /** Ends the next loop that asks with the error. */
+  interrupt(error: Error): void;
+  /** How long the application has been busy with one message, or has not asked for more; 0 while it waits. */
+  busyMs(): number;
+}
+declare class Patience {
+  /** After this long, a loop gets the error; Infinity: never. */
+  readonly giveUpMs: number;
+  /** What the start of the reader waits for; null: nothing. */
+  wait: (Omit<ReaderWait, 'since'> & {
+    readonly sinceMs: number;
+  }) | null;
+  constructor(giveUpMs: number);
+  /** Runs a call of the reader's start, again and again while it runs out of time and the reader may wait. */
+  outlast<T>(cluster: Cluster, signal: AbortSignal, call: (scope: CallScope) => Promise<T>): Promise<T>;
 }
 type Processable = Message<unknown, unknown> | MessageBatch<unknown, unknown>;
 declare class ProcessSpans {
@@ -4191,7 +4350,9 @@ interface ReaderPlan<Key, Value> {
   } | null;
   /** Topics that do not exist yet are waited for. */
   readonly waitsForTopics: boolean;
-  /** Who says which partitions are read, where that changes; null: those above. */
+  readonly patience: Patience;
+  readonly unfinished: Unfinished | undefined;
+  /** The group that says which partitions are read; left out: those above. */
   readonly source?: PartitionSource | undefined;
   readonly signal: AbortSignal | undefined;
   readonly tracing?: false | undefined;
@@ -4209,8 +4370,10 @@ interface ReaderContext {
  * - `OffsetOutOfRangeError` when the next record is gone and `offsetReset` is `error`,
  * - `CorruptBatchError` for a batch whose checksum or structure is wrong,
  * - `UnreadableBatchError` for a batch whose compression or format this version cannot read,
- * - `BrokerError` when a broker refuses, such as for a deleted topic, or a partition cannot be read for
- *   `apiTimeoutMs`; iterating again tries again.
+ * - `BrokerError` when a broker refuses for good; iterating again tries again.
+ *
+ * A reader without `until` outlasts outages and waits for deleted topics. One with `until`, or whose consumer was given
+ * `apiTimeoutMs`, throws when a partition cannot be read for that long.
  *
  * @example
  * ```ts
@@ -4218,10 +4381,12 @@ interface ReaderContext {
  * for await (const { key, value, offset } of reader) console.log(offset, key, value.delay)
  * ```
  */
-export declare class Reader<Key, Value> implements AsyncIterable<Message<Key, Value>> {
+export declare class Reader<Key, Value, Item = Message<Key, Value>, Batch = MessageBatch<Key, Value>> implements AsyncIterable<Item> {
   #private;
   /** @internal Use `Consumer.read` or `Consumer.assign`. */
   constructor(plan: ReaderPlan<Key, Value>, { cluster, options, lane, spans, onClosed }: ReaderContext);
+  /** @internal A reader of whole topics that has come to its `until` goes on without an end. */
+  static readOn(reader: Reader<unknown, unknown>): void;
   /** Partitions as known so far: all of them after `connect` or the first message. */
   get partitions(): readonly TopicPartition[];
   /** Bytes that were fetched and not delivered yet. */
@@ -4233,10 +4398,10 @@ export declare class Reader<Key, Value> implements AsyncIterable<Message<Key, Va
    */
   connect(): Promise<void>;
   /** The same as iterating over the reader. */
-  messages(): AsyncIterableIterator<Message<Key, Value>>;
+  messages(): AsyncIterableIterator<Item>;
   /** Messages as they were stored together: quicker than one by one. */
-  batches(): AsyncIterableIterator<MessageBatch<Key, Value>>;
-  [Symbol.asyncIterator](): AsyncIterator<Message<Key, Value>>;
+  batches(): AsyncIterableIterator<Batch>;
+  [Symbol.asyncIterator](): AsyncIterator<Item>;
   /** Goes on from another position; what was fetched ahead of the partition is dropped. */
   seek(partition: PartitionRef, to: Position): void;
   /** Delivers nothing of these partitions until `resume`; all partitions when left out. */
@@ -4250,74 +4415,73 @@ export declare class Reader<Key, Value> implements AsyncIterable<Message<Key, Va
    * looked up yet are left out.
    */
   get positions(): Required<PartitionOffset>[];
-  /** Messages between here and the end of a partition, or of all, as of the last fetch; null before that. */
+  /** Messages between here and the end of a partition, or of all. Null unless a broker has told the end in the last seconds. */
   lag(partition?: PartitionRef): number | null;
+  /** How the reader is, for a health check. It asks no broker. */
+  status(): ReaderStatus;
   /** Ends iteration and drops what was fetched ahead. */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
-interface MembershipHandler {
-  /** These partitions are this member's from now on, unless this rejects. */
-  assigned(partitions: PartitionsByTopic): Promise<void>;
-  /** These partitions go to others once this resolves. */
-  revoked(partitions: PartitionsByTopic): Promise<void>;
-  /** These partitions may be another member's already. */
-  lost(partitions: PartitionsByTopic): Promise<void>;
-  /** The group has an assignment; this member's may be empty. */
-  joined(): void;
-  /** The member leaves, and does not come back by itself. */
-  failed(error: Error): void;
-  /** How long the application has been busy with what it was given last; 0 while it waits for more. */
-  busyMs(): number;
-  /** Resolves when the application asks for more. */
-  whenAsked(signal: AbortSignal): Promise<void>;
+declare class RunningCallback {
+  #private;
+  get isCaller(): boolean;
+  run(callback: () => unknown): Promise<void>;
 }
-interface GroupSessionOptions {
+interface MemberDriverOptions {
   readonly cluster: Cluster;
   readonly group: ResolvedGroupOptions;
-  readonly topics: readonly string[];
+  readonly subscription: Pick<MemberConfig, 'topics' | 'pattern' | 'rack' | 'commit'>;
   readonly subscribe: SubscribeOptions;
+  readonly patience: Patience;
   readonly lane: string;
 }
-declare class GroupSession implements PartitionSource, MembershipHandler {
+/** What `commit` takes, with the signal of the ownership in which it was delivered, where that is known. */
+interface CommitTarget extends TopicPartition {
+  readonly endOffset: number;
+  readonly signal: AbortSignal | undefined;
+}
+declare class MemberDriver implements PartitionSource {
   #private;
-  constructor(options: GroupSessionOptions);
-  attach(controls: ReaderControls): void;
+  readonly callback: RunningCallback;
+  constructor(options: MemberDriverOptions);
+  /** Settles when the member has left its group. */
+  get closed(): Promise<void>;
+  attach(reader: ReaderControls): void;
+  includes(topic: string): boolean;
   /** Resolves with the first assignment, which may be empty. */
   join(): Promise<void>;
-  /** Commits everything that was given out, or one partition up to an offset. */
-  commit(upTo?: TopicPartition & {
-    readonly endOffset: number;
-  }): Promise<void>;
+  onTurn(): void;
+  onOtherTopic(): void;
+  onProgress(): void;
+  /**
+   * A later subscription of the same consumer would wait for these partitions in vain, once the loop here was left.
+   * @returns whether to close: iterating again throws from now on
+   */
+  giveWay(later: MemberDriver): boolean;
+  /** Tells the member how far the application has got, before a seek changes that. */
+  report(): void;
+  status(): MemberStatus;
+  /** @param upTo null: everything that was handed out */
+  commit(upTo: CommitTarget | null): Promise<void>;
   /**
    * @param waitMs how long the message in hand may take from now on; a later call may shorten it
    * @throws what a callback of the application has thrown; the member has left all the same
    */
   close(waitMs: number): Promise<void>;
-  /**
-   * A later subscription of the same consumer would wait for these partitions in vain, once the loop here was left.
-   * @returns whether to close: iterating again throws from now on
-   */
-  giveWay(topics: ReadonlySet<string>): boolean;
-  assigned(partitions: PartitionsByTopic): Promise<void>;
-  joined(): void;
-  revoked(partitions: PartitionsByTopic): Promise<void>;
-  lost(partitions: PartitionsByTopic): Promise<void>;
-  failed(error: Error): void;
-  busyMs(): number;
-  whenAsked(signal: AbortSignal): Promise<void>;
 }
 /** A message, or the last of a batch, to commit up to. */
 type Processed<Key, Value> = Message<Key, Value> | MessageBatch<Key, Value>;
 interface GroupReaderOptions {
+  readonly clock: Clock;
   readonly signal: AbortSignal | undefined;
   readonly onClosed: () => void;
 }
 /**
  * Iterate over it for messages, or over `batches()`; several loops share the work. A message counts as processed when its loop asks
- * for the next one. A loop that is left by `break` or an error says nothing of the message in hand: it comes again, here or at
- * another member, unless a loop that begins later goes on behind it, or `commit()` was called. Its partitions stay this member's
- * until it is closed, or its consumer subscribes to the topic again.
+ * for the next one. The message of a loop that is left, by `break` or an error, goes to another loop if there is one. Otherwise it
+ * stays uncommitted, and `unfinished` says whether a later loop gets it again. The partitions stay this member's until it is closed,
+ * or its consumer subscribes to the topic again.
  *
  * Joining happens with the first request for a message. Iteration ends when the reader is closed or its signal aborts.
  *
@@ -4327,39 +4491,42 @@ interface GroupReaderOptions {
  * for await (const { key, value } of consumer.subscribe(flights)) await bill(key, value)
  * ```
  */
-export declare class GroupReader<Key, Value> implements AsyncIterable<Message<Key, Value>> {
+export declare class GroupReader<Key, Value, Item = Message<Key, Value>, Batch = MessageBatch<Key, Value>> implements AsyncIterable<Item> {
   #private;
   /** @internal Use `Consumer.subscribe`. */
-  constructor(reader: Reader<Key, Value>, session: GroupSession, { signal, onClosed }: GroupReaderOptions);
+  constructor(reader: Reader<Key, Value, Item, Batch>, member: MemberDriver, { clock, signal, onClosed }: GroupReaderOptions);
   /** What this member reads at the moment. */
   get partitions(): readonly TopicPartition[];
   /** Joins the group now instead of at the first message. Resolves with the first assignment. */
   connect(): Promise<void>;
   /** The same as iterating over the reader. */
-  messages(): AsyncIterableIterator<Message<Key, Value>>;
+  messages(): AsyncIterableIterator<Item>;
   /** Messages as they were stored together: quicker than one by one. */
-  batches(): AsyncIterableIterator<MessageBatch<Key, Value>>;
-  [Symbol.asyncIterator](): AsyncIterator<Message<Key, Value>>;
+  batches(): AsyncIterableIterator<Batch>;
+  [Symbol.asyncIterator](): AsyncIterator<Item>;
   /**
    * Commits everything that was handed out so far, the message in hand included; or of one partition what lies before and with
-   * `upTo`. Resolves when the group has it.
+   * `upTo`. Resolves when the group has it. With several loops it never passes a message that another loop has not finished: it
+   * stores what lies below that, and the rest follows when that loop is done.
    *
-   * @throws MillraceError `PARTITION_LOST`, BrokerError `ILLEGAL_GENERATION` or `UNKNOWN_MEMBER_ID` when the partition is another
-   * member's by now
+   * @throws MillraceError `PARTITION_LOST` when the partition is not this member's any more; any other error leaves it this member's
    */
   commit(upTo?: Processed<Key, Value>): Promise<void>;
-  /** Delivers nothing of these partitions until `resume`; all when left out. They stay this member's. */
+  /** Delivers nothing of these partitions until `resume`; all when left out. They stay this member's, and a pause outlives rebalances. */
   pause(partitions?: readonly TopicPartition[]): void;
   resume(partitions?: readonly TopicPartition[]): void;
-  /** Goes on from another position; what was fetched ahead of the partition is dropped. */
+  /** Goes on from another position; what was fetched ahead of the partition is dropped. A partition that is another's stays as it is. */
   seek(partition: TopicPartition, to: Position): void;
-  /** Offset of the next message of a partition; null until it was looked up. */
+  /** Offset of the next message of a partition; null until it was looked up, and for a partition that this member does not have. */
   position(partition: TopicPartition): number | null;
-  /** Messages between here and the end of this member's partitions, or of one; null until that is known. */
+  /** Messages between here and the end of this member's partitions, or of one; null unless brokers have told in the last seconds. */
   lag(partition?: TopicPartition): number | null;
+  /** How the member is, for a health check. It asks no broker. */
+  status(): GroupReaderStatus;
   /**
    * Commits what was processed, and leaves the group, so that others go on at once. The message in hand has five seconds to be
-   * finished; to give it as long as it takes, abort the `signal` of `subscribe`.
+   * finished; to give it as long as it takes, abort the `signal` of `subscribe`. Inside a callback it begins the close and returns
+   * at once, because the close has to wait for that callback.
    */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
@@ -4367,8 +4534,10 @@ export declare class GroupReader<Key, Value> implements AsyncIterable<Message<Ke
 /** Tells any number of loops what changes in a table; each remembers no more than the latest change of a key. */
 interface TableChange<Key, Value> {
   readonly key: Key;
-  /** Undefined: deleted. */
+  /** Undefined: deleted, or it can't be decoded. */
   readonly value: Value | undefined;
+  /** Why the key's new value can't be decoded. */
+  readonly error?: Error;
 }
 /** A topic whose keys can be looked up: what its values take from producers does not matter here. */
 type TableTopic<Key, Value, KeyInput> = Topic<Key, Value, KeyInput, never>;
@@ -4376,11 +4545,16 @@ interface TableOptions {
   /** Aborting ends the table's updates, as `close` does; what it holds stays. */
   readonly signal?: AbortSignal | undefined;
 }
-/** Opens readers; the consumer's part. */
-type OpenReader = <Key, Value>(topic: Topic<Key, Value, never, never>, options: ReadOptions) => Reader<Key, Value>;
+/** What a table needs of its consumer. */
+interface TableContext {
+  readonly open: <Key, Value>(topic: Topic<Key, Value, never, never>, options: ReadOptions) => Reader<Key, Value>;
+  readonly warnings: Cluster['warnings'];
+  readonly clock: Clock;
+}
 /**
  * Made for compacted topics, and right for all: the last record of a key is its value, and one without a value deletes it.
- * After an error has ended its updates, such as a value that can't be decoded, every look-up throws that error.
+ * It outlasts outages, and keeps serving its last values meanwhile. When its topic is created again, it empties. After an error that
+ * can't get better has ended its updates, such as a missing permission, every look-up throws that error.
  *
  * @example
  * ```ts
@@ -4395,12 +4569,17 @@ export declare class Table<Key, Value, KeyInput = Key> implements Iterable<[Key,
   /** Resolves when everything is there that the topic had at the start; rejects where it can't be read. */
   readonly caughtUp: Promise<void>;
   /** @internal Use `Consumer.table`. */
-  constructor(topic: TableTopic<Key, Value, KeyInput>, open: OpenReader, { signal }: TableOptions);
+  constructor(topic: TableTopic<Key, Value, KeyInput>, context: TableContext, { signal }: TableOptions);
   /** Number of keys that have a value. */
   get size(): number;
+  /** The errors of the keys whose last record can't be decoded. Iteration and `size` leave these keys out. */
+  get errors(): readonly SerdeError[];
+  /** @throws SerdeError as `get` does */
   has(key: KeyInput): boolean;
-  /** Undefined where the key has no value. */
+  /** Undefined where the key has no value. @throws SerdeError while the key's last record can't be decoded */
   get(key: KeyInput): Value | undefined;
+  /** How the table's updates are, for a health check. It asks no broker. */
+  status(): ReaderStatus;
   keys(): IterableIterator<Key>;
   values(): IterableIterator<Value>;
   [Symbol.iterator](): IterableIterator<[Key, Value]>;
@@ -4414,7 +4593,16 @@ export declare class Table<Key, Value, KeyInput = Key> implements Iterable<[Key,
   [Symbol.asyncDispose](): Promise<void>;
 }
 /** A topic to read: what its serdes take from producers does not matter here. */
-type ConsumedTopic<Key, Value> = Topic<Key, Value, never, never>;
+type ConsumedTopic<Key, Value, Name extends string = string> = Topic<Key, Value, never, never, Name>;
+/** A message of one of these topics. Its `topic` tells which. */
+type MessageOf<Topics> = Topics extends ConsumedTopic<infer Key, infer Value, infer Name> ? Message<Key, Value, Name> : never;
+type BatchOf<Topics> = Topics extends ConsumedTopic<infer Key, infer Value, infer Name> ? MessageBatch<Key, Value, Name> : never;
+type KeyOf<Topics> = Topics extends ConsumedTopic<infer Key, unknown> ? Key : never;
+type ValueOf<Topics> = Topics extends ConsumedTopic<unknown, infer Value> ? Value : never;
+/** Two typed topics or more. */
+type SeveralTopics = readonly [AnyTopic, AnyTopic, ...AnyTopic[]];
+type AnyTopic = ConsumedTopic<unknown, unknown>;
+type OneOrMore<T> = T | readonly T[];
 /**
  * Reads partitions at positions of one's own choosing with `read` and `assign`, or as a member of a group with `subscribe`, which
  * commits how far the group has got. Connects when first used.
@@ -4445,6 +4633,7 @@ export declare class Consumer {
    * ```
    */
   read(topics: string | readonly string[], options: ReadOptions): Reader<Buffer | null, Buffer | null>;
+  read<const Topics extends SeveralTopics>(topics: Topics, options: ReadOptions): Reader<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>, BatchOf<Topics[number]>>;
   read<Key, Value>(topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[], options: ReadOptions): Reader<Key, Value>;
   /**
    * A topic as a table: the current value of every key, in memory, kept up to date until the table is closed.
@@ -4465,12 +4654,12 @@ export declare class Consumer {
    * const reader = consumer.assign([{ topic: 'flights', partition: 0, from: { offset: 4711 } }])
    * ```
    */
-  assign(assignments: readonly Assignment[], { missingTopic, signal }?: Pick<ReadOptions, 'missingTopic' | 'signal'>): Reader<Buffer | null, Buffer | null>;
+  assign(assignments: readonly Assignment[], options?: Pick<ReadOptions, 'missingTopic' | 'unfinished' | 'signal'>): Reader<Buffer | null, Buffer | null>;
   /**
    * Reads topics as a member of the consumer's `group`, which shares their partitions out. Goes on where the group has got to, and
    * commits what was processed. Topics that don't exist yet are waited for.
    *
-   * @param topics one or several: typed topics, or names for keys and values of `Buffer | null`
+   * @param topics one or several: typed topics, or names and patterns for keys and values of `Buffer | null`
    * @throws ConfigError for options that cannot work
    * @example
    * ```ts
@@ -4478,7 +4667,8 @@ export declare class Consumer {
    * for await (const { key, value } of consumer.subscribe(flights)) await bill(key, value)
    * ```
    */
-  subscribe(topics: string | readonly string[], options?: SubscribeOptions): GroupReader<Buffer | null, Buffer | null>;
+  subscribe(topics: OneOrMore<string | RegExp>, options?: SubscribeOptions): GroupReader<Buffer | null, Buffer | null>;
+  subscribe<const Topics extends SeveralTopics>(topics: Topics, options?: SubscribeOptions): GroupReader<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>, BatchOf<Topics[number]>>;
   subscribe<Key, Value>(topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[], options?: SubscribeOptions): GroupReader<Key, Value>;
   /**
    * Runs `work` inside the span of a message or batch: spans that `work` starts become its children, and what `work` throws
@@ -4487,7 +4677,7 @@ export declare class Consumer {
    * @example `for await (const message of reader) await consumer.traced(message, () => bill(message.value))`
    */
   traced<Result>(message: Processable, work: () => Result): Promise<Awaited<Result>>;
-  /** Ends all readers, leaves groups, and closes the connections. */
+  /** Ends all readers, leaves groups, and closes the connections. Inside a group's callback it begins that, and returns at once. */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
@@ -4965,6 +5155,8 @@ interface Connection {
   readonly id: number;
   /** Of answers, those that the operating system has not taken yet. */
   readonly unsentBytes: number;
+  /** The client library's name, from its ApiVersions request (KIP-511). Empty or missing: it gave none. */
+  readonly clientSoftwareName?: string;
   /** Whether the peer may send frames of full length. */
   authenticated: boolean;
   /** Runs `callback` when the connection is gone, whoever closed it. */
@@ -5242,4 +5434,4 @@ export declare function startServer(options: ServerOptions): Promise<RunningServ
  * ```
  */
 export declare function startEmbeddedServer(options?: ServerOptions): Promise<RunningServer>;
-export type { Acks, Assignment, AssignorName, BearerToken, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CreateTopicsOptions, CreatedTopic, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, ElectionOutcome, ElectionType, EncodedField, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOptions, HeaderEntry, HeaderValue, HeadersInput, IsolationLevel, Logger, MessageHeader, MissingTopic, NewPartitions, NewTopic, NewVoter, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, Position, ProducerOptions, ProducerRecord, QuorumDescription, QuorumEndpoint, QuorumReplica, RawInput, RawTopic, ReadOptions, RecordResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StoredRange, SubscribeOptions, TableChange, TableOptions, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, ValidateOptions, VoterKey };
+export type { Acks, Assignment, AssignorName, BatchOf, BearerToken, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CreateTopicsOptions, CreatedTopic, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, ElectionOutcome, ElectionType, EncodedField, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOptions, GroupReaderStatus, HeaderEntry, HeaderValue, HeadersInput, IsolationLevel, Logger, MessageHeader, MessageOf, MissingTopic, NewPartitions, NewTopic, NewVoter, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, Position, ProducerOptions, ProducerRecord, QuorumDescription, QuorumEndpoint, QuorumReplica, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StoredRange, SubscribeOptions, TableChange, TableOptions, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Unfinished, ValidateOptions, VoterKey };

@@ -163,7 +163,7 @@ export class Reader<
       repeat: (batch, offset, endOffset) =>
         this.#delivery.repeat(batch as OpenBatch<Key, Value>, offset, endOffset),
       repeatsOf: (cursor) => this.#delivery.repeatsOf(cursor),
-      onPassed: (cursor, offset) => this.#onPassed(cursor, offset),
+      onPassed: (cursor, offset, wasLeftTwice) => this.#onPassed(cursor, offset, wasLeftTwice),
       onDrained: () => source?.onProgress(),
     })
     source?.attach(this.#controls())
@@ -474,10 +474,12 @@ export class Reader<
     )
   }
 
-  #onPassed({ topic, partition }: PartitionCursor, offset: number): void {
+  #onPassed({ topic, partition }: PartitionCursor, offset: number, wasLeftTwice: boolean): void {
     if (this.#plan.source === undefined || this.#plan.unfinished !== undefined) return
     const message = `a loop was left at offset ${offset} of ${partitionName({ topic, partition })}, and a new loop goes on behind it, so that message counts as processed. Subscribe with unfinished: 'again' to get it again, or with unfinished: 'done' to end this warning`
-    this.#cluster.warnings.warn(`unfinished:${partitionName({ topic, partition })}:${offset}`, message, {
+    // A program may break out of its loop all day, but a message that has ended two loops has failed.
+    const cause = wasLeftTwice ? `${partitionName({ topic, partition })}:${offset}` : topic
+    this.#cluster.warnings.warn(`unfinished:${cause}`, message, {
       topic,
       partition,
       offset,

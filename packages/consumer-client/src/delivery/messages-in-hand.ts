@@ -36,7 +36,7 @@ export interface InHandOptions {
   /** The first offsets of what is to be delivered again. */
   readonly repeatsOf: (cursor: PartitionCursor) => number[]
   /** A later loop goes on behind a message that was left. */
-  readonly onPassed: (cursor: PartitionCursor, offset: number) => void
+  readonly onPassed: (cursor: PartitionCursor, offset: number, wasLeftTwice: boolean) => void
   /** A message of a stopped partition is not in hand any more. */
   readonly onDrained: () => void
 }
@@ -48,6 +48,7 @@ export class MessagesInHand {
   #left: Hand[] = []
   /** The offsets that have gone from one loop to another. */
   readonly #passedOn = new WeakMap<PartitionCursor, Set<number>>()
+  readonly #leftTwice = new WeakSet<Hand>()
   #wasOpened = false
   /** How often any loop has asked for more, and since when that number stands still. */
   #asked = 0
@@ -169,10 +170,14 @@ export class MessagesInHand {
   }
 
   /** Under `done`, a message gets one more loop and no third: it would otherwise end them all, one after the other. */
-  #isLeftTwice({ batch, offset }: Hand): boolean {
+  #isLeftTwice(hand: Hand): boolean {
+    const { batch, offset } = hand
     if (this.#options.unfinished === 'again') return false
     const offsets = this.#passedOn.get(batch!.cursor) ?? new Set()
-    if (offsets.delete(offset)) return true
+    if (offsets.delete(offset)) {
+      this.#leftTwice.add(hand)
+      return true
+    }
     if (offsets.size >= PASSED_ON_MAX) offsets.clear()
     this.#passedOn.set(batch!.cursor, offsets.add(offset))
     return false
@@ -184,7 +189,7 @@ export class MessagesInHand {
       const batch = hand.batch!
       if (batch.isSuperseded) continue
       const offset = this.#repeatFrom(hand)
-      if (offset > hand.offset) this.#options.onPassed(batch.cursor, offset - 1)
+      if (offset > hand.offset) this.#options.onPassed(batch.cursor, offset - 1, this.#leftTwice.has(hand))
       this.#options.repeat(batch, offset, hand.endOffset)
     }
   }

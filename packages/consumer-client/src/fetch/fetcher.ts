@@ -14,12 +14,10 @@ import {
   isRetriable,
   MillraceError,
   needsRefresh,
-  PartialFailureError,
   partitionName,
-  TimeoutError,
   versionOf,
 } from '@millrace/client'
-import type { CallScope, Cluster } from '@millrace/client'
+import type { Cluster } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
 import type { ResponseOf } from '@millrace/protocol'
 import type { OffsetReset, Position, ResolvedConsumerOptions } from '../consumer-options.ts'
@@ -31,7 +29,7 @@ import { FetchAnswers, fetchRequest, wholeBatches } from './fetch-request.ts'
 import type { FetchedPartition, FetchTarget } from './fetch-request.ts'
 import type { PartitionCursor } from './partition-cursor.ts'
 import type { PrefetchQueue } from './prefetch-queue.ts'
-import { findPositions } from './start-positions.ts'
+import { StartLookups } from './start-lookups.ts'
 
 export interface FetcherOptions {
   readonly cluster: Cluster
@@ -74,10 +72,6 @@ const IN_FLIGHT_PER_LEADER = { native: 4, kafka: 1 } as const
 
 const NOBODY = { leader: NO_NODE, leaderEpoch: NO_LEADER_EPOCH }
 
-/** Longer than most elections take. */
-const TOGETHER_MS = 3000
-/** An endless reader asks again after this, and can tell meanwhile that it is waiting. */
-const ALONE_MS = 10_000
 /** Between two questions whether a deleted topic is back. */
 const MISSING_MS = 1000
 /** A leader that has been cut off from the others goes on to answer, and never has anything new. */
@@ -98,6 +92,7 @@ export class Fetcher {
   readonly #onArrival: () => void
   readonly #policy: Pick<FetcherOptions, 'giveUpMs' | 'waitsForTopics' | 'onOtherTopic'>
   readonly #troubles: FetchTroubles
+  readonly #starts: StartLookups
   readonly #stopping = new AbortController()
   /** Those that have partitions to fetch now or soon, or requests in flight, by address. */
   readonly #leaders = new Map<string, LeaderRequests>()
@@ -118,6 +113,15 @@ export class Fetcher {
     this.#lane = lane
     this.#cursors = cursors
     this.#onArrival = onArrival
+    this.#starts = new StartLookups({
+      cluster,
+      isolationLevel: options.isolationLevel,
+      giveUpMs: policy.giveUpMs,
+      signal: this.#stopping.signal,
+      onFound: (cursor, isBeyondEnd) => this.#onStartFound(cursor, isBeyondEnd),
+      onAnswered: (cursor) => void this.#learnTopicId(cursor),
+      onFailed: (cursor, error, askedAtMs) => this.#onLookupFailed(cursor, error, askedAtMs),
+    })
   }
 
   get isWanted(): boolean {
@@ -169,61 +173,19 @@ export class Fetcher {
   }
 
   async #resolve(cursors: readonly PartitionCursor[], requests: LeaderRequests): Promise<void> {
-    // What is asked about now: a seek may change the cursors before the answers are there.
-    const targets = cursors.map((cursor) => {
-      const { generation, start, until } = cursor
-      return { cursor, generation, start, until }
-    })
-    for (const cursor of cursors) cursor.request = targets
     requests.lookups++
-    const askedAtMs = this.#env.clock.monoMs()
     try {
-      const scope = this.#lookupScope(cursors)
-      const queries = cursors.flatMap(({ topic, partition, start }) =>
-        start === null ? [] : [{ topic, partition, at: start }],
-      )
-      const untils = cursors.flatMap(({ topic, partition, until }) =>
-        until === null ? [] : [{ topic, partition, at: until }],
-      )
-      const { isolationLevel } = this.#options
-      const starts = await findPositions(this.#cluster, queries, scope, isolationLevel)
-      const ends = await findPositions(this.#cluster, untils, scope, isolationLevel)
-      for (const { cursor, generation, start, until } of targets) {
-        const offset = start === null ? undefined : starts.shift()
-        const end = until === null ? undefined : ends.shift()
-        if (end !== undefined) this.#onEnd(cursor, end)
-        if (cursor.generation === generation) {
-          this.#onSuccess(cursor)
-          if (offset !== undefined) cursor.onStart(offset)
-          // Taken for finished, it would look as if everything had been read.
-          if (until === 'end' && end !== undefined && cursor.position > end) this.#onOutOfRange(cursor)
-        }
-        this.#learnTopicId(cursor)
-      }
-    } catch (error) {
-      if (cursors.length > 1 && error instanceof TimeoutError) {
-        for (const cursor of cursors) cursor.isSlow = true
-      } else if (!this.#stopping.signal.aborted) {
-        for (const { cursor, generation } of targets) {
-          const failure = failureOf(cursor, error as Error)
-          if (failure !== null && cursor.generation === generation)
-            this.#onLookupFailed(cursor, failure, askedAtMs)
-        }
-      }
+      await this.#starts.resolve(cursors)
     } finally {
-      for (const cursor of cursors) cursor.onRequestEnd(targets)
       requests.lookups--
     }
     this.#onArrival()
     this.pump()
   }
 
-  /** A leader that cannot tell the end of one partition yet knows it of others: those are then asked about apart. */
-  #lookupScope(cursors: readonly PartitionCursor[]): CallScope {
-    const { giveUpMs } = this.#policy
-    const isBrief = cursors.length > 1 || giveUpMs === Infinity
-    const timeoutMs = isBrief ? Math.min(giveUpMs, cursors.length > 1 ? TOGETHER_MS : ALONE_MS) : giveUpMs
-    return this.#cluster.scope({ timeoutMs, signal: this.#stopping.signal })
+  #onStartFound(cursor: PartitionCursor, isBeyondEnd: boolean): void {
+    this.#onSuccess(cursor)
+    if (isBeyondEnd) this.#onOutOfRange(cursor)
   }
 
   /** The look-up has retried by itself, so only a reader that waits for longer tries again. */
@@ -233,19 +195,6 @@ export class Fetcher {
     if (isMissing ? !waitsForTopics : giveUpMs !== Infinity) return this.#report(cursor, error)
     cursor.onFailure(askedAtMs)
     this.#onFailed(cursor, error)
-  }
-
-  /** A leader tells its end only once it is sure of it (KIP-207), so that a lower one than before is no passing state. */
-  #onEnd(cursor: PartitionCursor, endOffset: number): void {
-    const { topic, partition, endOffset: known } = cursor
-    if (!cursor.onUntil(endOffset)) return
-    const message = 'the log ends before the end that was to be read up to: its records were lost'
-    this.#cluster.warnings.warn(`end:${partitionName(cursor)}:${known}`, message, {
-      topic,
-      partition,
-      endOffset,
-      formerEndOffset: known,
-    })
   }
 
   /* ------------------------------------------------ fetching */
@@ -619,12 +568,6 @@ export class Fetcher {
 
 function newRequests(nowMs: number): LeaderRequests {
   return { lookups: 0, inFlight: 0, lastTurn: 0, quietSinceMs: nowMs }
-}
-
-/** Where several partitions were asked about, each has its own answer. @returns null: it is asked for again, without the others */
-function failureOf(cursor: PartitionCursor, error: Error): Error | null {
-  if (!(error instanceof PartialFailureError)) return error
-  return error.failures.get(partitionName(cursor)) ?? null
 }
 
 function fetchFrom(cursor: PartitionCursor): string {

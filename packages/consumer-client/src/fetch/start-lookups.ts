@@ -1,0 +1,106 @@
+/** Looks up where partitions start and stop, and tells their cursors. */
+import { PartialFailureError, partitionName, TimeoutError } from '@millrace/client'
+import type { CallScope, Cluster, IsolationLevel } from '@millrace/client'
+import type { PartitionCursor } from './partition-cursor.ts'
+import { findPositions } from './start-positions.ts'
+
+export interface StartLookupsOptions {
+  readonly cluster: Cluster
+  readonly isolationLevel: IsolationLevel
+  /** How long a look-up may fail before the application gets the error; Infinity: for ever. */
+  readonly giveUpMs: number
+  readonly signal: AbortSignal
+  /** The cursor has its position. With `isBeyondEnd`, that lies behind the end that it was to read up to. */
+  readonly onFound: (cursor: PartitionCursor, isBeyondEnd: boolean) => void
+  /** A leader has answered for the partition, also where a seek has made the answer useless. */
+  readonly onAnswered: (cursor: PartitionCursor) => void
+  readonly onFailed: (cursor: PartitionCursor, error: Error, askedAtMs: number) => void
+}
+
+/** Longer than most elections take. */
+const TOGETHER_MS = 3000
+/** An endless reader asks again after this, and can tell meanwhile that it is waiting. */
+const ALONE_MS = 5000
+
+export class StartLookups {
+  readonly #cluster: Cluster
+  readonly #options: StartLookupsOptions
+
+  constructor(options: StartLookupsOptions) {
+    this.#cluster = options.cluster
+    this.#options = options
+  }
+
+  /** Never rejects. @param cursors partitions of one leader */
+  async resolve(cursors: readonly PartitionCursor[]): Promise<void> {
+    // What is asked about now: a seek may change the cursors before the answers are there.
+    const targets = cursors.map((cursor) => {
+      const { generation, start, until } = cursor
+      return { cursor, generation, start, until }
+    })
+    for (const cursor of cursors) cursor.request = targets
+    const askedAtMs = this.#cluster.env.clock.monoMs()
+    try {
+      const scope = this.#lookupScope(cursors)
+      const queries = cursors.flatMap(({ topic, partition, start }) =>
+        start === null ? [] : [{ topic, partition, at: start }],
+      )
+      const untils = cursors.flatMap(({ topic, partition, until }) =>
+        until === null ? [] : [{ topic, partition, at: until }],
+      )
+      const { isolationLevel } = this.#options
+      const starts = await findPositions(this.#cluster, queries, scope, isolationLevel)
+      const ends = await findPositions(this.#cluster, untils, scope, isolationLevel)
+      for (const { cursor, generation, start, until } of targets) {
+        const offset = start === null ? undefined : starts.shift()
+        const end = until === null ? undefined : ends.shift()
+        if (end !== undefined) this.#onEnd(cursor, end)
+        if (cursor.generation === generation) {
+          if (offset !== undefined) cursor.onStart(offset)
+          // Taken for finished, it would look as if everything had been read.
+          this.#options.onFound(cursor, until === 'end' && end !== undefined && cursor.position > end)
+        }
+        this.#options.onAnswered(cursor)
+      }
+    } catch (error) {
+      if (cursors.length > 1 && error instanceof TimeoutError) {
+        for (const cursor of cursors) cursor.isSlow = true
+      } else if (!this.#options.signal.aborted) {
+        for (const { cursor, generation } of targets) {
+          const failure = failureOf(cursor, error as Error)
+          if (failure !== null && cursor.generation === generation)
+            this.#options.onFailed(cursor, failure, askedAtMs)
+        }
+      }
+    } finally {
+      for (const cursor of cursors) cursor.onRequestEnd(targets)
+    }
+  }
+
+  /** A leader that cannot tell the end of one partition yet knows it of others: those are then asked about apart. */
+  #lookupScope(cursors: readonly PartitionCursor[]): CallScope {
+    const { giveUpMs } = this.#options
+    const isBrief = cursors.length > 1 || giveUpMs === Infinity
+    const timeoutMs = isBrief ? Math.min(giveUpMs, cursors.length > 1 ? TOGETHER_MS : ALONE_MS) : giveUpMs
+    return this.#cluster.scope({ timeoutMs, signal: this.#options.signal })
+  }
+
+  /** A leader tells its end only once it is sure of it (KIP-207), so that a lower one than before is no passing state. */
+  #onEnd(cursor: PartitionCursor, endOffset: number): void {
+    const { topic, partition, endOffset: known } = cursor
+    if (!cursor.onUntil(endOffset)) return
+    const message = 'the log ends before the end that was to be read up to: its records were lost'
+    this.#cluster.warnings.warn(`end:${partitionName(cursor)}:${known}`, message, {
+      topic,
+      partition,
+      endOffset,
+      formerEndOffset: known,
+    })
+  }
+}
+
+/** Where several partitions were asked about, each has its own answer. @returns null: it is asked for again, without the others */
+function failureOf(cursor: PartitionCursor, error: Error): Error | null {
+  if (!(error instanceof PartialFailureError)) return error
+  return error.failures.get(partitionName(cursor)) ?? null
+}
