@@ -1,0 +1,235 @@
+/** Runs the examples of docs/consuming.md against a broker. Each test plays the application's part, and checks what the page says. */
+import { EventEmitter, once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { Writable } from 'node:stream'
+import { compileFunction } from 'node:vm'
+import { beforeEach, expect, it, vi } from 'vitest'
+import { Admin } from '@millrace/client'
+import { Consumer, json, SerdeError, string, topic } from '@millrace/consumer-client'
+import type { ConsumerOptions } from '@millrace/consumer-client'
+import { Producer } from '@millrace/producer-client'
+import { startCluster } from '../../packages/testkit/src/index.ts'
+import type { TestCluster } from '../../packages/testkit/src/index.ts'
+import { root } from '../rig/broker-process.ts'
+
+const PATIENCE = { timeout: 60_000, interval: 10 }
+
+/** The code blocks of each section, by its title. */
+const BLOCKS = new Map(
+  readFileSync(join(root, 'docs/consuming.md'), 'utf8')
+    .split(/^#+ /m)
+    .map((text) => [
+      text.slice(0, text.indexOf('\n')),
+      Array.from(text.matchAll(/^```\w+\n(.*?)\n```$/gms), ([, code]) => code!),
+    ]),
+)
+const unused = new Set([...BLOCKS.values()].flat())
+
+function block(title: string, index = 0): string {
+  const code = BLOCKS.get(title)?.[index]
+  if (code === undefined) throw new Error(`"${title}" has no example ${index}`)
+  unused.delete(code)
+  return code
+}
+
+const PREAMBLE = block('Consuming').replace(/^import (.*) from 'millrace'$/m, 'const $1 = millrace')
+const GO_ON = block('Manual commits')
+
+let cluster: TestCluster
+let billed: unknown[]
+let printed: string[]
+let consumer: Consumer
+
+beforeEach(async () => {
+  cluster = await startCluster({ config: { 'group.min.session.timeout.ms': 100 } })
+  billed = []
+  printed = []
+  await fill('orders', '1', '2', '3')
+  return () => cluster.close()
+})
+
+async function fill(name: string, ...values: string[]): Promise<void> {
+  await cluster.createTopic(name)
+  await send(name, ...values)
+}
+
+async function send(name: string, ...values: string[]): Promise<void> {
+  await using producer = new Producer({ bootstrap: cluster.bootstrap })
+  await producer.sendMany(
+    name,
+    values.map((value) => ({ value })),
+  )
+}
+
+async function committed(): Promise<number | undefined> {
+  await using admin = new Admin({ bootstrap: cluster.bootstrap })
+  return (await admin.listGroupOffsets('billing')).find((offset) => offset.topic === 'orders')?.offset
+}
+
+/** Runs code behind the page's first lines. `given` has what the code takes from the application. */
+function run(code: string, given: object = {}, options: Partial<ConsumerOptions> = {}): Promise<void> {
+  class WatchedConsumer extends Consumer {
+    constructor(own: ConsumerOptions) {
+      super({ ...own, ...options })
+    }
+  }
+  const print = (...words: (string | number)[]): number => printed.push(words.join(' '))
+  const scope = {
+    millrace: { Consumer: WatchedConsumer, json, Producer, SerdeError, string, topic },
+    bootstrap: cluster.bootstrap,
+    console: { log: print, warn: print },
+    bill: (value: unknown) => billed.push(value),
+    onConsumer: (created: Consumer) => (consumer = created),
+    ...given,
+  }
+  const body = `return (async () => {\n${PREAMBLE}\nonConsumer(consumer)\n${code}\n})()`
+  const program = compileFunction(body, Object.keys(scope)) as (...values: unknown[]) => Promise<void>
+  return program(...Object.values(scope))
+}
+
+/** Waits until `check` passes, then closes the example's consumer, which ends its loop. */
+async function stopWhen(running: Promise<void>, check: () => unknown): Promise<void> {
+  try {
+    await Promise.race([running, vi.waitFor(check, PATIENCE)])
+    await check()
+  } finally {
+    await consumer.close()
+  }
+  await running
+}
+
+const hasBilled =
+  (...values: number[]) =>
+  (): void =>
+    expect(billed).toEqual(values)
+
+function example(title: string, index: number, claim: string, test: (code: string) => Promise<void>): void {
+  const code = block(title, index)
+  it(`${title}: ${claim}`, () => test(code))
+}
+
+example('What is committed, and when', 0, 'the message in hand is not committed', async (code) => {
+  const bill = async (value: number): Promise<void> => {
+    if (value === 3) await vi.waitFor(async () => expect(await committed()).toBe(2), PATIENCE)
+    billed.push(value)
+  }
+  await stopWhen(run(code, { bill }, { commitIntervalMs: 20 }), hasBilled(1, 2, 3))
+  expect(await committed()).toBe(3)
+})
+
+example('Manual commits', 1, 'an outage that outlasts the session does not end the loop', async (code) => {
+  const bill = async (value: number): Promise<void> => {
+    if (billed.push(value) === 1) await cluster.kill(1)
+  }
+  const running = run(`${GO_ON}\n${code}`, { bill }, { sessionTimeoutMs: 1_000, heartbeatIntervalMs: 100 })
+  await Promise.race([running, vi.waitFor(() => expect(printed).toContain('PARTITION_LOST'), PATIENCE)])
+  await cluster.restart(1)
+  await stopWhen(running, async () => expect(await committed()).toBe(3))
+  expect(billed.slice(0, 2)).toEqual([1, 1])
+  expect(new Set(billed)).toEqual(new Set([1, 2, 3]))
+})
+
+example('Rebalances', 0, 'onRevoked saves and commits the rest', async (code) => {
+  await send('orders', ...Array.from({ length: 100 }, (_, index) => String(index + 4)))
+  const saved: number[][] = []
+  const readers: { position(partition: object): number | null }[] = []
+  const watched = code.replace('for await', 'readers.push(reader)\nfor await')
+  const running = run(`${GO_ON}\n${watched}`, { save: (values: number[]) => saved.push(values), readers })
+  await stopWhen(running, () => expect(readers[0]?.position({ topic: 'orders', partition: 0 })).toBe(103))
+  expect(saved.map(({ length }) => length)).toEqual([100, 3])
+  expect(await committed()).toBe(103)
+})
+
+example('Shutdown', 0, 'the message in hand is finished and committed', async (code) => {
+  const process = new EventEmitter()
+  const bill = async (value: number): Promise<void> => {
+    if (value === 2) process.emit('SIGTERM')
+    await committed()
+    billed.push(value)
+  }
+  await run(code, { process, bill })
+  expect(billed).toEqual([1, 2])
+  expect(await committed()).toBe(2)
+})
+
+example('A handler that fails', 0, 'a bad value is put aside', async (code) => {
+  await cluster.createTopic('dead-orders')
+  await send('orders', '{broken', '5')
+  await stopWhen(run(code), hasBilled(1, 2, 3, 5))
+  expect((await cluster.records('dead-orders')).map(({ value }) => String(value))).toEqual(['{broken'])
+  expect(await committed()).toBe(5)
+})
+
+example('A handler that fails', 1, 'a new loop gets the message again', async (code) => {
+  const bill = (value: number): void => {
+    if (billed.push(value) === 2) throw new Error('the database is down')
+  }
+  await stopWhen(run(code, { bill }), hasBilled(1, 2, 2, 3))
+  expect(await committed()).toBe(3)
+})
+
+example('Several loops', 0, 'no commit passes the slowest', async (code) => {
+  const bill = async (value: number): Promise<void> => {
+    if (value === 2) {
+      await vi.waitFor(hasBilled(1, 3), PATIENCE)
+      await vi.waitFor(async () => expect(await committed()).toBe(1), PATIENCE)
+    }
+    billed.push(value)
+  }
+  await stopWhen(run(code, { bill }, { commitIntervalMs: 20 }), hasBilled(1, 3, 2))
+  expect(await committed()).toBe(3)
+})
+
+example('Streams', 0, 'only what the sink took is committed', async (code) => {
+  const sink = new Writable({
+    write: (chunk, _encoding, done) =>
+      setImmediate(done, String(chunk) === '2\n' ? new Error('the disk is full') : null),
+  })
+  await expect(run(code, { sink })).rejects.toThrow('the disk is full')
+  expect(await committed()).toBe(1)
+})
+
+example('Several topics', 0, 'each message names its topic', async (code) => {
+  await fill('refunds', '7')
+  const refunded: number[] = []
+  const running = run(code, { refund: (value: number) => refunded.push(value) })
+  await stopWhen(running, () => expect({ billed, refunded }).toEqual({ billed: [1, 2, 3], refunded: [7] }))
+})
+
+example('Several topics', 1, 'a pattern takes the topics that match', async (code) => {
+  await Promise.all([fill('orders.eu', '7'), fill('ordersheets', '8')])
+  await stopWhen(run(code), () =>
+    expect(printed.toSorted()).toEqual(['orders 1', 'orders 2', 'orders 3', 'orders.eu 7']),
+  )
+})
+
+example('Health and lag', 0, 'a member is ready while it is in its group', async (code) => {
+  await using server = createServer().listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const ask = async (): Promise<object> => {
+    const response = await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
+    return { code: response.status, ...((await response.json()) as object) }
+  }
+  await stopWhen(run(code, { server }), async () =>
+    expect(await ask()).toMatchObject({ code: 200, joined: true, lag: 0, waiting: [] }),
+  )
+  expect(await ask()).toMatchObject({ code: 503, joined: false, lag: null })
+})
+
+example('Tables', 0, 'a bad value spoils only its key', async (code) => {
+  await cluster.createTopic('prices')
+  await using producer = new Producer({ bootstrap: cluster.bootstrap })
+  await producer.sendMany('prices', [
+    { key: 'milk', value: '{broken' },
+    { key: 'tea', value: '4' },
+  ])
+  await run(code)
+  expect(printed).toEqual(['4 1', expect.stringContaining('prices-0 at offset 0')])
+})
+
+it('every example of the page has a test', () => {
+  expect([...unused]).toEqual([])
+})
