@@ -47,7 +47,7 @@ export interface ShardConfig {
   readonly clientListeners: readonly ListenerConfig[]
   /** Worker threads that own sockets and partitions; 0 runs one shard on the calling thread. */
   readonly shards: number
-  /** Limit of each shard's heap (`shard.heap.max.bytes`). Left out: 512 MiB, and groups have no common budget. */
+  /** Limit of each shard's heap (`shard.heap.max.bytes`). Left out: 512 MiB, and groups and producers have no common budget. */
   readonly shardHeapBytes?: number
 
   /** Whether a Metadata request may create the topics that it names. */

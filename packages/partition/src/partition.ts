@@ -43,6 +43,8 @@ export interface PartitionSurroundings {
   readonly waitingBytes: WaitingBytes
   readonly journal: Journal
   readonly replicas: ReplicaSurroundings
+  /** Whether the shard has memory for one more producer in this partition. If so, the producer is counted. */
+  admitProducer(partition: Partition): boolean
 }
 
 export interface PartitionOptions {
@@ -106,6 +108,9 @@ export class Partition implements ReplicaEvents {
   readonly #unread = new WrittenBytes()
   /** The last append that its producer is to send again. */
   #refused = { atMs: -Infinity, errorCode: ErrorCode.NONE as number }
+  /** When a new producer was last refused for lack of memory. */
+  #noRoomAtMs = -Infinity
+  readonly #admitProducer = (): boolean => this.#surroundings.admitProducer(this)
   #hasWarnedOfSeconds = false
   readonly #observer: LeadershipObserver | null
   #hasLeaderRole = false
@@ -483,8 +488,13 @@ export class Partition implements ReplicaEvents {
   }
 
   #stage(append: Append, batch: Buffer): void {
-    const verdict = this.log.checkProducers(batch)
+    const verdict = this.log.checkProducers(batch, this.#admitProducer)
     if (verdict.kind === 'refused') {
+      const nowMs = this.#surroundings.clock.monoMs()
+      if (verdict.refusal === 'no-room') this.#noRoomAtMs = nowMs
+      // This batch may follow a first one that found no room. Known producers still hear of their gaps.
+      if (verdict.refusal === 'unknown-producer-id' && nowMs - this.#noRoomAtMs < PIPELINE_MS)
+        return append.fail(COME_AGAIN, verdict.message)
       // Not a refusal that others could be explained by: a gap that stays shows in the end.
       if (verdict.refusal !== 'invalid-producer-epoch' && this.#isGapOfRefused)
         return append.fail(this.#refused.errorCode, verdict.message)

@@ -97,6 +97,7 @@ export class PartitionRig {
         stagedWrites: this.stagedWrites,
         validator: new BatchValidator({ run }, INLINE_BYTES_MAX),
         waitingBytes,
+        admitProducer: () => true,
         journal,
         replicas: {
           ...replicaSurroundings(this.time, this.deadlines),

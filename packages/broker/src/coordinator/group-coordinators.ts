@@ -14,7 +14,7 @@ import type { LeadershipObserver } from '@millrace/partition'
 import { ErrorCode, LateAnswer } from '@millrace/protocol'
 import { GROUPS_TOPIC } from './group-partition.ts'
 import { type CoordinatorSurroundings, PartitionCoordinator } from './partition-coordinator.ts'
-import { StateBudget } from './state-budget.ts'
+import { StateBudget, type StateBudgetOptions } from './state-budget.ts'
 
 /** A request for the groups of one partition. Cloneable. */
 export interface GroupShare {
@@ -31,9 +31,17 @@ export class GroupCoordinators {
   /** Those that a connection has asked, until it closes. */
   readonly #askedBy = new Map<number, Set<PartitionCoordinator>>()
 
-  constructor(surroundings: CoordinatorSurroundings & { readonly heapBytes: number }) {
-    const { heapBytes, clock, journal: log } = surroundings
-    this.budget = new StateBudget({ heapBytes, clock, log, replicas: () => this.#byPartition.values() })
+  constructor(
+    surroundings: CoordinatorSurroundings & Pick<StateBudgetOptions, 'heapBytes' | 'producerBytes'>,
+  ) {
+    const { heapBytes, producerBytes, clock, journal: log } = surroundings
+    this.budget = new StateBudget({
+      heapBytes,
+      producerBytes,
+      clock,
+      log,
+      replicas: () => this.#byPartition.values(),
+    })
     this.#surroundings = surroundings
   }
 

@@ -5,9 +5,8 @@
  * partitions that it leads get only their part of the budget, and the rest is kept free for the others.
  */
 import type { Clock, Log } from '@millrace/base'
+import { stateBytesMax } from '../heap-shares.ts'
 
-/** Members may add a quarter to it. The other half of the heap is for partitions, requests and garbage. */
-const HEAP_SHARE = 0.4
 const WARNING_PAUSE_MS = 60_000
 
 interface Replica {
@@ -16,12 +15,14 @@ interface Replica {
   readonly stateBytes: number
 }
 
-interface StateBudgetOptions {
+export interface StateBudgetOptions {
   readonly heapBytes: number
   readonly clock: Pick<Clock, 'monoMs'>
   readonly log: Pick<Log, 'warn'>
   /** The shard's replicas of `__consumer_offsets`. */
   readonly replicas: () => Iterable<Replica>
+  /** What idempotent producers take of the same heap. */
+  readonly producerBytes: () => number
 }
 
 export class StateBudget {
@@ -32,25 +33,41 @@ export class StateBudget {
     this.#options = options
   }
 
+  /** What the groups would take if the shard led all of its replicas. */
+  get reservedBytes(): number {
+    const { usedBytes, share } = this.#count()
+    return usedBytes / share
+  }
+
   use(): { readonly usedBytes: number; readonly maxBytes: number } {
+    const { heapBytes, producerBytes } = this.#options
+    const { usedBytes, share } = this.#count()
+    return { usedBytes, maxBytes: Math.floor(stateBytesMax(heapBytes, producerBytes()) * share) }
+  }
+
+  /** @returns the part of the budget that is used; from 1 on it warns once a minute */
+  fill(): number {
+    const { clock, log, heapBytes, producerBytes } = this.#options
+    const use = this.use()
+    if (use.usedBytes < use.maxBytes) return use.usedBytes / use.maxBytes
+    if (clock.monoMs() - this.#warnedAtMonoMs >= WARNING_PAUSE_MS) {
+      this.#warnedAtMonoMs = clock.monoMs()
+      log.warn(
+        { ...use, producerBytes: producerBytes() },
+        'new groups and offsets are refused: delete unused groups, or raise shard.heap.max.bytes',
+      )
+    }
+    // Members of known groups may go beyond the limit. Producers must not shrink that margin.
+    return 1 + (use.usedBytes - use.maxBytes) / (stateBytesMax(heapBytes, 0) * this.#count().share)
+  }
+
+  #count(): { readonly usedBytes: number; readonly share: number } {
     let [usedBytes, led, all] = [0, 0, 0]
     for (const { isActive, stateBytes } of this.#options.replicas()) {
       usedBytes += stateBytes
       if (isActive) led++
       all++
     }
-    const share = Math.max(1, led) / Math.max(1, all)
-    return { usedBytes, maxBytes: Math.floor(this.#options.heapBytes * HEAP_SHARE * share) }
-  }
-
-  /** @returns the part of the budget that is used; from 1 on it warns once a minute */
-  fill(): number {
-    const { clock, log } = this.#options
-    const use = this.use()
-    if (use.usedBytes >= use.maxBytes && clock.monoMs() - this.#warnedAtMonoMs >= WARNING_PAUSE_MS) {
-      this.#warnedAtMonoMs = clock.monoMs()
-      log.warn(use, 'new groups and offsets are refused: delete unused groups, or raise shard.heap.max.bytes')
-    }
-    return use.usedBytes / use.maxBytes
+    return { usedBytes, share: Math.max(1, led) / Math.max(1, all) }
   }
 }

@@ -23,6 +23,8 @@ export interface ShardMetrics {
   readonly commits: CommitTable
   /** Estimated memory of the groups that are coordinated here, and the size at which new ones are refused. */
   readonly groupState?: MemoryUse
+  /** The same for idempotent producers. */
+  readonly producerState?: MemoryUse
   /** Missing where the shard has no thread of its own. */
   readonly heap?: MemoryUse
 }

@@ -48,6 +48,7 @@ import { LoopWatch } from './loop-watch.ts'
 import { LostLeaders } from '../view/lost-leaders.ts'
 import { MetadataWaits } from '../view/metadata-waits.ts'
 import { PartitionHost } from './partition-host.ts'
+import { ProducerBudget } from './producer-budget.ts'
 import { commitTable, partitionTable, type ShardMetrics } from './shard-metrics.ts'
 import { withTurnEnd } from './turn-end.ts'
 import type {
@@ -85,6 +86,7 @@ export class Shard implements ShardControl {
   readonly #replicaServing: ReplicaServing
   readonly #unsentRecords: UnsentRecords
   readonly #groups: GroupCoordinators
+  readonly #producerBudget: ProducerBudget
   readonly #peers: ShardPeers
   readonly #handlers: Handlers<RequestContext>
   readonly #server: Server
@@ -128,6 +130,7 @@ export class Shard implements ShardControl {
       brokerEpoch: () => this.#brokerEpoch,
       ask: (request) => supervisor.alterPartition(request),
     })
+    this.#producerBudget = this.#newProducerBudget()
     this.#groups = this.#newCoordinators(pool)
     this.#partitions = this.#partitionHost(topics, supervisor)
     this.#cleaner = new LogCleaner({ env, config, partitions: () => this.#partitions.partitions() })
@@ -256,12 +259,15 @@ export class Shard implements ShardControl {
       formerTraffic: this.#topics.formerTraffic,
       partitions: await partitionTable(this.#partitions.partitions(), timers),
       groupState: this.#groups.budget.use(),
+      producerState: this.#producerBudget.use(),
       commits: await commitTable(this.#groups.groups(), timers),
     }
   }
 
   async applyRetention(): Promise<void> {
     for (const partition of this.#partitions.partitions()) partition.applyRetention()
+    // A shard that only follows is never asked to admit a producer.
+    this.#producerBudget.warnIfFull()
   }
 
   async dirtiestLog(): Promise<DirtyLog | null> {
@@ -336,6 +342,16 @@ export class Shard implements ShardControl {
     })
   }
 
+  #newProducerBudget(): ProducerBudget {
+    return new ProducerBudget({
+      clock: this.#env.clock,
+      log: this.#env.log,
+      heapBytes: this.#config.shardHeapBytes ?? Infinity,
+      partitions: () => this.#partitions.partitions(),
+      groupBytes: () => this.#groups.budget.reservedBytes,
+    })
+  }
+
   #newCoordinators(pool: BufferPool): GroupCoordinators {
     const { coordinator: config, commitTimeoutMs } = this.#config.groups
     return new GroupCoordinators({
@@ -345,6 +361,7 @@ export class Shard implements ShardControl {
       pool,
       commitTimeoutMs,
       heapBytes: this.#config.shardHeapBytes ?? Infinity,
+      producerBytes: () => this.#producerBudget.usedBytes,
       newCore: (topics, shardFill) => new GroupCoordinator({ config, topics, shardFill }),
       topics: () => this.#cluster.image.topics,
     })
@@ -447,6 +464,7 @@ export class Shard implements ShardControl {
         stagedWrites: this.#stagedWrites,
         validator: new BatchValidator(env.jobs, config.inlineValidationBytesMax),
         waitingBytes: new WaitingBytes(),
+        admitProducer: (partition) => this.#producerBudget.admit(partition),
         journal: env.log,
         replicas: this.#replicaSurroundings(supervisor),
       },

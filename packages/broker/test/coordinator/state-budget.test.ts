@@ -10,10 +10,26 @@ test('a shard keeps room for the partitions that a failover would bring, and war
     clock: { monoMs: () => 0 },
     log,
     replicas: () => replicas,
+    producerBytes: () => 0,
   })
   expect(budget.fill()).toBe(1)
   replicas.fill(replicas[0]!)
   expect(budget.fill()).toBe(1)
   expect(budget.use()).toEqual({ usedBytes: 1200, maxBytes: 1200 })
   expect(warnings).toEqual([expect.stringContaining('shard.heap.max.bytes')])
+})
+
+test('producers leave less to new groups, but not less to the members of known ones', () => {
+  const replica = { isActive: true, stateBytes: 100 }
+  const budget = new StateBudget({
+    heapBytes: 1000,
+    clock: { monoMs: () => 0 },
+    log: { warn: () => {} },
+    replicas: () => [replica],
+    producerBytes: () => 400,
+  })
+  expect(budget.use().maxBytes).toBe(100)
+  expect(budget.fill()).toBe(1)
+  replica.stateBytes += 100
+  expect(budget.fill()).toBe(1.25)
 })

@@ -177,7 +177,7 @@ export const housekeepingKeys = {
     default: 86_400_000,
     min: 1,
     unit: 'ms',
-    text: 'How long a partition remembers an idempotent producer that sends nothing: a batch that it sends once more after that is stored again.',
+    text: 'How long a partition remembers an idempotent producer that sends nothing: a batch that it sends once more after that is stored again. Until then the producer counts against `shard.heap.max.bytes`.',
   }),
   'log.flush.offset.checkpoint.interval.ms': intKey({
     default: 60_000,
@@ -232,7 +232,7 @@ export const resourceKeys = {
     default: -1,
     min: -1,
     unit: 'bytes',
-    text: "Limit of each shard's heap, 64 MiB at least. -1: the shards share half of the container's or machine's memory, with at least 512 MiB each. Groups and committed offsets may fill 40 % of it, including those that a failover would bring; beyond that, new ones are refused. With `shards=0` Node's `--max-old-space-size` counts instead. (ours)",
+    text: "Limit of each shard's heap, 64 MiB at least. -1: the shards share half of the container's or machine's memory, with at least 512 MiB each. Groups with their offsets and idempotent producers may fill half of it together, and 40 % each, including what a failover would bring; beyond that, new ones are refused. With `shards=0` Node's `--max-old-space-size` counts instead. (ours)",
   }),
   'codec.threads': intKey({
     default: 1,

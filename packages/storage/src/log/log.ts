@@ -223,11 +223,18 @@ export class Log {
     return this.#producers.table.entries
   }
 
+  get producerCount(): number {
+    return this.#producers.table.size
+  }
+
   /* ------------------------------------------------------------ appending and flushing */
 
-  /** Whether a leader may append these validated batches (KIP-98), counting staged ones: ask right before `append`. */
-  checkProducers(batches: Buffer): ProducerVerdict {
-    return this.#producers.table.check(batches)
+  /**
+   * Whether a leader may append these validated batches (KIP-98), counting staged ones: ask right before `append`.
+   * @param admit is asked only for a producer that is new to this log
+   */
+  checkProducers(batches: Buffer, admit?: () => boolean): ProducerVerdict {
+    return this.#producers.table.check(batches, admit)
   }
 
   /**

@@ -12,7 +12,7 @@ import { baseOffsetOf, baseSequenceOf, entryAfter, lastSequenceOf } from './prod
 import type { ProducerBatchMetadata, ProducerEntry } from './producer-entry.ts'
 import { limitProducers, PRODUCERS_MAX } from './producer-limit.ts'
 
-/** Why a batch must not be appended; each is one of Kafka's error codes. */
+/** Why a batch must not be appended. */
 export type ProducerRefusal =
   /** OUT_OF_ORDER_SEQUENCE_NUMBER: batches before it are missing, or it came too long ago to be known. */
   | 'out-of-order-sequence'
@@ -20,6 +20,8 @@ export type ProducerRefusal =
   | 'invalid-producer-epoch'
   /** UNKNOWN_PRODUCER_ID: nothing of this producer is known, and the batch is not its first. */
   | 'unknown-producer-id'
+  /** The producer is new to this log, and the caller has no memory left for it. */
+  | 'no-room'
 
 export type ProducerVerdict =
   /** To be appended. Also for batches without producer id. */
@@ -76,8 +78,10 @@ export class ProducerTable {
    *
    * Kafka's rules, and one of Kafka before 2.5: a producer that nothing is known of begins at sequence 0. Otherwise the
    * second of two requests in flight could be stored while the first was refused.
+   *
+   * @param admit is asked only for a producer that is new to this log
    */
-  check(batches: Buffer): ProducerVerdict {
+  check(batches: Buffer, admit?: () => boolean): ProducerVerdict {
     const view = this.#view
     // Kafka allows one batch per request; several follow each other.
     let ahead: Map<number, ProducerEntry> | null = null
@@ -88,6 +92,8 @@ export class ProducerTable {
         const entry = ahead?.get(producerId) ?? this.#entries.get(producerId)
         const verdict = checkBatch(entry, view)
         if (verdict !== APPEND) return verdict
+        if (entry === undefined && admit?.() === false)
+          return refuse('no-room', 'the broker has no memory for new producers (shard.heap.max.bytes)', view)
         if (view.end < batches.length) (ahead ??= new Map()).set(producerId, entryAfter(entry, view, 0))
       }
       return APPEND

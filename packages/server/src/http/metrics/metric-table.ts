@@ -209,7 +209,17 @@ export const processMetrics = {
   ),
   groupStateBytesMax: gauge(
     'millrace_shard_group_state_max_bytes',
-    'The size at which the shard refuses new groups and offsets.',
+    'The size at which the shard refuses new groups and offsets. It falls when producers take much of the heap.',
+    ['shard'],
+  ),
+  producerStateBytes: gauge(
+    'millrace_shard_producer_state_bytes',
+    'Estimated memory of the idempotent producers that a shard remembers, or keeps room for as a follower.',
+    ['shard'],
+  ),
+  producerStateBytesMax: gauge(
+    'millrace_shard_producer_state_max_bytes',
+    'The size at which the shard refuses new producers. It falls when groups take much of the heap.',
     ['shard'],
   ),
   externalBytes: gauge('nodejs_external_memory_bytes', 'Buffers and the like of the main thread.'),

@@ -223,6 +223,8 @@ export class NodeMetrics {
       [processMetrics.shardHeapBytesMax, 'heap', 'maxBytes'],
       [processMetrics.groupStateBytes, 'groupState', 'usedBytes'],
       [processMetrics.groupStateBytesMax, 'groupState', 'maxBytes'],
+      [processMetrics.producerStateBytes, 'producerState', 'usedBytes'],
+      [processMetrics.producerStateBytesMax, 'producerState', 'maxBytes'],
     ] as const) {
       out.begin(metric)
       for (const [shard, { [part]: use }] of shards)

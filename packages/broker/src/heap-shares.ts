@@ -1,0 +1,14 @@
+/**
+ * How groups and idempotent producers share one budget: half of a shard's heap. Members of known groups may add a tenth of the heap.
+ * The rest is for partitions, requests and garbage.
+ */
+const BOTH_SHARE = 0.5
+/** Each of the two always gets this much, so that a flood of one doesn't lock the other out. */
+const SHARE_MIN = 0.1
+const SHARE_MAX = BOTH_SHARE - SHARE_MIN
+
+/** @returns what groups may take when producers have `otherBytes`, or the other way round */
+export function stateBytesMax(heapBytes: number, otherBytes: number): number {
+  const leftBytes = heapBytes * BOTH_SHARE - otherBytes
+  return Math.floor(Math.min(heapBytes * SHARE_MAX, Math.max(heapBytes * SHARE_MIN, leftBytes)))
+}

@@ -1,0 +1,96 @@
+import type { NodeId } from '@millrace/base'
+import { silentLog } from '@millrace/base/node'
+import { describe, expect, it } from 'vitest'
+import { ProducerBudget } from '../../src/shard/producer-budget.ts'
+import { batchOf, ErrorCode, ShardFixture } from '../support/shard-fixture.ts'
+
+describe('a shard with room for four producers', () => {
+  async function fullShard() {
+    const warnings: string[] = []
+    const log = { ...silentLog, warn: (_fields: object, message: string) => void warnings.push(message) }
+    const config = { shardHeapBytes: 10_000, producerIdExpirationMs: 600_000 }
+    const fixture = await ShardFixture.open({ topics: { t: 5 }, config, log })
+    const send = (partition: number, producerId: number, baseSequence: number) =>
+      fixture.produce('t', partition, batchOf(['a'], { producerId, producerEpoch: 0, baseSequence }))
+    for (const id of [0, 1, 2, 3]) expect(await send(id, id, 0)).toMatchObject({ errorCode: 0 })
+    return {
+      fixture,
+      send,
+      warnings: () => warnings.filter((each) => each.includes('shard.heap.max.bytes')),
+      [Symbol.asyncDispose]: () => fixture[Symbol.asyncDispose](),
+    }
+  }
+  const REFUSED = { errorCode: ErrorCode.NOT_ENOUGH_REPLICAS }
+
+  it('refuses a fifth in any partition, with the batches behind its first, and warns once a minute', async () => {
+    await using full = await fullShard()
+    const { fixture, send, warnings } = full
+    expect(await send(4, 4, 0)).toMatchObject(REFUSED)
+    expect(await send(4, 4, 1)).toMatchObject(REFUSED)
+    expect(await send(4, 0, 0)).toMatchObject(REFUSED)
+    expect(warnings()).toHaveLength(1)
+    fixture.broker.time.advance(60_000)
+    expect(await send(0, 4, 0)).toMatchObject(REFUSED)
+    expect(warnings()).toHaveLength(2)
+    expect(await fixture.shard.metrics()).toMatchObject({
+      producerState: { usedBytes: 4000, maxBytes: 4000 },
+      groupState: { maxBytes: 1000 },
+    })
+  })
+
+  it('serves known producers as before, and those without idempotence', async () => {
+    await using full = await fullShard()
+    const { fixture, send } = full
+    expect(await send(0, 4, 0)).toMatchObject(REFUSED)
+    expect(await send(0, 0, 1)).toMatchObject({ errorCode: 0, baseOffset: 1 })
+    expect(await send(0, 0, 0)).toMatchObject({ errorCode: 0, baseOffset: 0 })
+    expect(await send(0, 0, 7)).toMatchObject({ errorCode: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER })
+    expect(await fixture.produce('t', 0, batchOf(['b']))).toMatchObject({ errorCode: 0, baseOffset: 2 })
+  })
+
+  it('takes the retry when idle producers have expired', async () => {
+    await using full = await fullShard()
+    const { fixture, send } = full
+    expect(await send(4, 4, 0)).toMatchObject(REFUSED)
+    fixture.broker.time.advance(600_000)
+    await fixture.shard.applyRetention()
+    expect(await send(4, 4, 0)).toMatchObject({ errorCode: 0, baseOffset: 0 })
+  })
+})
+
+describe('a budget of 120 producers on broker 1', () => {
+  const replica = (replicas: number[], producerCount: number) => ({
+    isLed: replicas[0] === 1,
+    image: { replicas: replicas as NodeId[], leader: replicas[0] as NodeId },
+    log: { producerCount },
+  })
+  type Replica = ReturnType<typeof replica>
+
+  function admitted(partitions: Replica[], groupBytes = 0): number {
+    const budget = new ProducerBudget({
+      heapBytes: 300_000,
+      clock: { monoMs: () => 0 },
+      log: silentLog,
+      partitions: () => partitions,
+      groupBytes: () => groupBytes,
+    })
+    return Array.from({ length: 200 }).filter(() => budget.admit(partitions[0]!)).length
+  }
+
+  it('keeps room for what the other leaders may admit', () => {
+    expect(admitted([replica([1, 2, 3], 0)])).toBe(40)
+  })
+
+  it('counts followers, and so a failover takes no room', () => {
+    const [own, followed] = [replica([1, 2, 3], 0), replica([2, 3, 1], 110)]
+    expect(admitted([own, followed])).toBe(10)
+    followed.isLed = true
+    followed.image.leader = 1 as NodeId
+    expect(admitted([own, followed])).toBe(10)
+  })
+
+  it('shrinks by what groups take, down to a tenth of the heap', () => {
+    const byGroupBytes = [0, 30_000, 90_000, 300_000].map((bytes) => admitted([replica([1], 0)], bytes))
+    expect(byGroupBytes).toEqual([120, 120, 60, 30])
+  })
+})
