@@ -25,7 +25,8 @@ test('a cluster tells who wrote and read how much, how far groups are behind, an
   await using cluster = await startCluster({
     controllers: 1,
     brokers: 2,
-    settings: { 'http.listeners': '127.0.0.1:0' },
+    // Only a shard with its own thread has a heap to tell of.
+    settings: { 'http.listeners': '127.0.0.1:0', shards: '1' },
   })
   const { bootstrap, nodes } = cluster
   const [controller, ...brokers] = nodes
