@@ -62,7 +62,7 @@ export class Message<Key, Value, Name extends string = string> {
   }
 
   /**
-   * Aborts when the message's partition goes to another member of the group before this one has finished: pass it to what
+   * Aborts when the member no longer has the message's partition, after a loss or a handover: pass it to what
    * takes long. Without a group, never.
    */
   get signal(): AbortSignal {

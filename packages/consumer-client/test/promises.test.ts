@@ -301,7 +301,7 @@ describe('what people reach for', () => {
     const { cluster, consumer } = await readerRig()
     cluster.partition('flights').append(record('12345678', '{'))
     const counted = topic('flights', {
-      key: { ...string(), decode: (bytes: Raw) => BigInt(String(bytes)) },
+      key: { encode: String, decode: (bytes: Raw) => BigInt(String(bytes)) },
       value: json(),
     })
     const { value: message } = await cluster.until(
