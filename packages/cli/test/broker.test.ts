@@ -1,6 +1,15 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  closeSync,
+  existsSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { createServer } from 'node:net'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -159,7 +168,8 @@ describe('millrace broker', () => {
   test('says what kept it from leaving its folder in order', async () => {
     const { child, stderr } = await startBroker()
     const exited = once(child, 'exit')
-    rmSync(join(data, '__cluster_metadata-0'), { recursive: true })
+    // One step: the broker may be writing a checkpoint there, which would make a removal fail.
+    renameSync(join(data, '__cluster_metadata-0'), join(folder, 'taken-away'))
     child.kill('SIGTERM')
     expect(await exited).toEqual([1, null])
     expect(await stderr).toMatch(
