@@ -86,7 +86,7 @@ export class Commits {
     this.#rejectCalls(partition, Infinity, { kind: 'partition-lost', partition: placeOf(partition) })
   }
 
-  /** Stops trying to store what is due for the partition. */
+  /** Stops trying to store what is due for a partition that is about to go. */
   giveUp(partition: OwnedPartition, problem: Problem): void {
     if (partition.due !== null) this.#fail(partition, partition.due, problem)
   }
@@ -211,7 +211,10 @@ export class Commits {
   #fail(partition: OwnedPartition, due: OffsetToCommit, problem: Problem): void {
     const outbox = this.#outbox
     partition.settle(due, false)
-    if (this.#rejectCalls(partition, due.sequence, problem)) return
+    // Any other error would tell the application that it still has the partition.
+    const isGone = partition.state === 'releasing' || !this.#topics.exists(partition)
+    const lost: Problem = { kind: 'partition-lost', partition: placeOf(partition), cause: problem }
+    if (this.#rejectCalls(partition, due.sequence, isGone ? lost : problem)) return
     outbox.notice({ name: 'commit-error', problem })
     // The offsets of a deleted topic are of no use to anybody.
     if (!this.#topics.exists(partition)) return

@@ -90,7 +90,8 @@ export type Problem =
   | { readonly kind: 'refused'; readonly errorCode: number; readonly what: string; readonly advice?: string }
   /** An error of the driver or the application, passed on as it is. */
   | { readonly kind: 'thrown'; readonly error: unknown }
-  | { readonly kind: 'partition-lost'; readonly partition: TopicPartition }
+  /** `cause` is why the commit failed for good, where that came before the partition went. */
+  | { readonly kind: 'partition-lost'; readonly partition: TopicPartition; readonly cause?: Problem }
   | {
       readonly kind: 'timeout'
       readonly what: string

@@ -10,7 +10,12 @@ export function errorOf(problem: Problem): Error {
     case 'thrown':
       return problem.error as Error
     case 'partition-lost': {
-      const text = `the commit was not stored: this member no longer has ${partitionName(problem.partition)}, and its next owner gets the uncommitted messages again. To commit before a handover or a close, do so in onRevoked`
+      const gone = `this member no longer has ${partitionName(problem.partition)}`
+      if (problem.cause !== undefined) {
+        const text = withCause(`${gone}, and its last commit failed`, problem.cause)
+        return new MillraceError('PARTITION_LOST', text, false, errorOf(problem.cause))
+      }
+      const text = `the commit was not stored: ${gone}, and its next owner gets the uncommitted messages again. To commit before a handover or a close, do so in onRevoked`
       return new MillraceError('PARTITION_LOST', text)
     }
     case 'timeout': {
