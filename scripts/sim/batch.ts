@@ -23,9 +23,9 @@ export interface SeedLine {
 
 /**
  * `seeds`: whole clusters by seed. `scripted`: whole clusters in the scenarios written by hand; `regressions`: in those that
- * were kept. A core: it alone, in text scenarios and by seed.
+ * were kept. `rude`: applications that misbehave, by seed. A core: it alone, in text scenarios and by seed.
  */
-export type RunKind = 'seeds' | 'scripted' | 'regressions' | CoreName
+export type RunKind = 'seeds' | 'scripted' | 'regressions' | 'rude' | CoreName
 
 export interface WorkerRange {
   readonly from: number

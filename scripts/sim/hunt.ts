@@ -1,6 +1,6 @@
 /** Looks for bugs that were put back: in whole clusters by seed, in scenarios, and in a pure core alone. */
 import type { Mutant } from '@millrace/sim'
-import { catalogue } from '@millrace/sim/mutants'
+import { catalogue, consumerMutants } from '@millrace/sim/mutants'
 import { runWorker, type RunKind, type SeedLine, type WorkerRange } from './batch.ts'
 import { CORES } from './core-run.ts'
 
@@ -9,7 +9,7 @@ export interface Finding {
   readonly kind: RunKind
   /** What broke; null: nothing did. */
   readonly by: string | null
-  /** `seed 7`, `core seed 7`, `scenario NAME`. */
+  /** `seed 7`, `core seed 7`, `rude seed 7`, `scenario NAME`. */
   readonly name: string
   /** How many runs it took with seeds; null: a scenario, or nothing, found it. */
   readonly seed: number | null
@@ -47,16 +47,17 @@ const SAMPLE_SEEDS = 20
 export async function hunt(mutant: Mutant, { counted, seeds }: HuntLimits): Promise<Finding> {
   const run = (range: Partial<WorkerRange>) => runWith(mutant, range)
   const core = CORES.find((name) => mutant.edits.every(({ file }) => file.startsWith(`packages/${name}/`)))
-  const first = await run({ to: counted, stopAtFirst: false })
+  const kind = consumerMutants.includes(mutant) ? 'rude' : 'seeds'
+  const first = await run({ kind, to: counted, stopAtFirst: false })
   const count = first.filter(isFailing).length
   const hunts: readonly (() => Promise<Finding>)[] = [
-    async () => findingOf(mutant, 'seeds', first),
+    async () => findingOf(mutant, kind, first),
     ...(core === undefined
       ? []
       : [async () => findingOf(mutant, core, await run({ kind: core, to: seeds }))]),
-    async () => findingOf(mutant, 'scripted', await run({ kind: 'scripted' })),
+    ...(kind === 'rude' ? [] : [async () => findingOf(mutant, 'scripted', await run({ kind: 'scripted' }))]),
     async () =>
-      findingOf(mutant, 'seeds', counted < seeds ? await run({ from: counted + 1, to: seeds }) : []),
+      findingOf(mutant, kind, counted < seeds ? await run({ kind, from: counted + 1, to: seeds }) : []),
   ]
   let tried = 0
   for (const next of hunts) {
@@ -142,6 +143,7 @@ function findingOf(mutant: Mutant, kind: RunKind, lines: readonly SeedLine[]): F
 
 function nameOf(kind: RunKind, { seed, name }: SeedLine): string {
   if (seed === 0) return `scenario ${name ?? ''}`
+  if (kind === 'rude') return `rude seed ${seed}`
   return kind === 'seeds' ? `seed ${seed}` : `core seed ${seed}`
 }
 

@@ -34,6 +34,7 @@ const NOTHING = { seed: 0, hash: '0', events: 0, virtualMs: 0, faults: {}, viola
 const core = CORES.find((name) => name === values.kind)
 if (values.kind === 'scripted') await runScenarios()
 else if (values.kind === 'regressions') await runRegressions()
+else if (values.kind === 'rude') await runRude()
 else if (core !== undefined) await runCore(core)
 else await runSeeds()
 
@@ -75,6 +76,23 @@ async function orBrokenHarness(seed: number, run: () => Promise<SeedLine>): Prom
   } catch (error) {
     const message = error instanceof Error ? (error.stack ?? error.message) : String(error)
     return { ...NOTHING, seed, violation: { message, invariant: 'harness', step: 0, atMs: 0 } }
+  }
+}
+
+async function runRude(): Promise<void> {
+  const { runRudeSeed } = await import('@millrace/sim/cluster')
+  for (const seed of seeds()) {
+    const line = await orBrokenHarness(seed, async () => {
+      const broken = [...(await runRudeSeed(seed)).violations]
+      if (broken.length === 0) return { ...NOTHING, seed }
+      const message = broken.map(([promise, text]) => `[${promise}] ${text}`).join('\n')
+      const invariant = broken
+        .map(([promise]) => promise)
+        .toSorted()
+        .join(', ')
+      return { ...NOTHING, seed, violation: { message, invariant, step: 0, atMs: 0 } }
+    })
+    if (!tell(line)) return
   }
 }
 

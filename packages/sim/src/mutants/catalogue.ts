@@ -1,12 +1,15 @@
 /** All bugs that the simulator must find. */
 import type { Mutant } from '../mutant/mutant.ts'
 import { clusterMutants } from './cluster-mutants.ts'
+import { consumerMutants } from './consumer-mutants.ts'
 import { driverMutants } from './driver-mutants.ts'
 import { groupMutants } from './group-mutants.ts'
 import { producerMutants } from './producer-mutants.ts'
 import { raftMutants } from './raft-mutants.ts'
 import { replicationMutants } from './replication-mutants.ts'
 import { topicMutants } from './topic-mutants.ts'
+
+export { consumerMutants }
 
 export const catalogue: readonly Mutant[] = [
   ...raftMutants,
@@ -16,4 +19,5 @@ export const catalogue: readonly Mutant[] = [
   ...producerMutants,
   ...topicMutants,
   ...groupMutants,
+  ...consumerMutants,
 ]
