@@ -264,8 +264,10 @@ export class PartitionCursor {
     this.retryAtMs = 0
   }
 
-  /** This is the leader now: what has failed at another one has no reason to wait. */
+  /** This is the leader now: a fetch that has failed at another one has no reason to wait. */
   onLeader(leader: NodeId, leaderEpoch: LeaderEpoch, nowMs: number): void {
+    // Look-ups are sent before this is called. Without its wait, one would have no timer and never be sent.
+    if (this.start !== null || this.#until !== null) return
     if (leader !== this.leader || leaderEpoch !== this.leaderEpoch)
       this.retryAtMs = Math.min(this.retryAtMs, nowMs)
   }
