@@ -22,8 +22,10 @@ const ENTRIES_MAX_BY_API: Partial<Record<ApiName, number>> = {
   OffsetFetch: 150_000,
   AlterPartition: 150_000,
 }
-/** These get fewer entries: the broker passes them on, so each entry and its error message are encoded twice. */
 const SHARE_BY_API: Partial<Record<ApiName, number>> = {
+  // A topic with a short name and one partition has too few bytes to pay for its entries.
+  OffsetFetch: 5 / 4,
+  // The broker passes these on, so each entry and its error message are encoded twice.
   ElectLeaders: 1 / 2,
   DeleteTopics: 1 / 2,
   CreatePartitions: 1 / 2,
@@ -33,10 +35,13 @@ const SHARE_BY_API: Partial<Record<ApiName, number>> = {
 }
 /** Lists of replicas get no answer for each entry. */
 const REPLICA_LISTS = /^(brokerIds|replicas|newIsr|newIsrWithEpochs)$/
+/** Nor do the settings of a topic, or the names of those that are asked for. */
+const CONFIG_LISTS = /^(configs|configurationKeys)$/
 
 /** @returns what one entry of this list counts for */
 export function entryWeight(name: string, element: TypeSpec): number {
   if (REPLICA_LISTS.test(name)) return element.kind === 'struct' ? 1 / 8 : 1 / 16
+  if (CONFIG_LISTS.test(name)) return 1 / 4
   return element.kind === 'int32' ? 1 / 2 : 1
 }
 

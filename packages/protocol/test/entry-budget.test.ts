@@ -36,6 +36,33 @@ describe.each([
     expect(verdict('CreateTopics', { topics, timeoutMs: 1, validateOnly: false })).toBe('request')
   })
 
+  it('10,000 topics can be created, altered and described with five settings each', () => {
+    const keys = ['retention.ms', 'cleanup.policy', 'min.insync.replicas', 'segment.bytes', 'segment.ms']
+    const configs = keys.map((name) => ({ name, configOperation: 0, value: '1' }))
+    const names = times(10_000, (index) => `t${index}`)
+    const topics = names.map((name) => ({
+      name,
+      numPartitions: 1,
+      replicationFactor: 3,
+      assignments: [],
+      configs,
+    }))
+    expect(verdict('CreateTopics', { topics, timeoutMs: 1, validateOnly: false })).toBe('request')
+    const resources = names.map((resourceName) => ({
+      resourceType: 2,
+      resourceName,
+      configs,
+      configurationKeys: keys,
+    }))
+    for (const api of ['AlterConfigs', 'IncrementalAlterConfigs', 'DescribeConfigs'] as const)
+      expect(verdict(api, { resources, validateOnly: false })).toBe('request')
+  })
+
+  it('a group can ask for the offsets of 30,000 topics with short names', () => {
+    const topics = times(30_000, (topic) => ({ name: `t${topic}`, partitionIndexes: [0] }))
+    expect(verdict('OffsetFetch', { groups: [{ groupId: 'g', topics }] })).toBe('request')
+  })
+
   it('a group can ask for the offsets of 40,000 partitions', () => {
     const topics = times(400, (topic) => ({
       name: `orders-${topic}`,
