@@ -53,6 +53,8 @@ interface Commit {
 function* commitsOf({ groups, topics, cells }: CommitTable): Generator<Commit> {
   for (let row = 0; row < cells.length; row += COMMIT_COLUMNS) {
     const [group, topic] = [groups[cells[row]!]!, topics[cells[row + 1]!]!]
-    yield { group, topic, partition: cells[row + 2]!, offset: cells[row + 3]! }
+    const offset = cells[row + 3]!
+    // A negative offset means that there is none: kafkajs commits -1 or -2 to reset a group.
+    if (offset >= 0) yield { group, topic, partition: cells[row + 2]!, offset }
   }
 }

@@ -65,6 +65,10 @@ test('a cluster tells who wrote and read how much, how far groups are behind, an
   )
   expect(sum(await scrapeAll(), 'kafka_consumergroup_lag{consumergroup="billing",topic="flights"}')).toBe(11)
 
+  // kafkajs resets a group by committing -1 or -2, which is no position in the log.
+  await admin.alterGroupOffsets('billing', [{ topic: 'flights', partition: 3, offset: -1 }])
+  expect(sum(await scrapeAll(), 'kafka_consumergroup_lag{consumergroup="billing",topic="flights"}')).toBe(4)
+
   const decided = await scrape(controller!.server?.httpListener)
   expect(decided.get('kafka_controller_kafkacontroller_activecontrollercount')).toBe(1)
   expect(decided.get('kafka_controller_kafkacontroller_globalpartitioncount')).toBeGreaterThanOrEqual(6)
