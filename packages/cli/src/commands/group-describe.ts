@@ -36,7 +36,7 @@ export default defineCommand<Options>({
     const { withAdmin } = await import('../client-session.ts')
     await withAdmin(options, async (admin) => {
       const { watch } = options
-      let before = await show(admin, group, output, null)
+      let before = await show(admin, group, options.timeout, output, null)
       if (watch === undefined) return
       const seconds = watch === true ? WATCH_SECONDS : watch
       while (!signal.aborted) {
@@ -45,7 +45,7 @@ export default defineCommand<Options>({
           signal.addEventListener('abort', () => (clearTimeout(timer), resolve()), { once: true })
         })
         if (signal.aborted) return
-        before = await show(admin, group, output, before)
+        before = await show(admin, group, options.timeout, output, before)
       }
     })
   },
@@ -54,11 +54,12 @@ export default defineCommand<Options>({
 async function show(
   admin: Admin,
   group: string,
+  timeoutMs: number,
   output: Output,
   before: GroupProgress | null,
 ): Promise<GroupProgress> {
   const { groupProgress } = await import('../groups/group-progress.ts')
-  const progress = await groupProgress(admin, group)
+  const progress = await groupProgress(admin, group, timeoutMs)
   output.result(progress, () => `${before === null ? '' : '\n'}${text(progress, before)}`)
   return progress
 }
@@ -107,6 +108,11 @@ function words(state: string): string {
 
 function lagText(progress: GroupProgress, before: GroupProgress | null): string {
   const lag = totalLagOf(progress)
+  const unknown = progress.partitions.filter((each) => each.offset !== null && each.lag === null).length
+  if (unknown > 0) {
+    const elsewhere = lag === null ? '' : `, ${plural(lag, 'record')} behind in the others`
+    return `its lag is not known in ${plural(unknown, 'partition')}${elsewhere}`
+  }
   if (lag === null) return 'nothing is committed yet'
   const done = hasMissed(progress) ? 'what it has not read is deleted' : 'it has read everything'
   const behind = lag === 0 ? done : `${plural(lag, 'record')} behind`

@@ -19,7 +19,7 @@ interface Options extends ConnectionOptions {
 }
 
 interface DescribedPartition extends Omit<PartitionRow, 'topic'> {
-  /** First offset that can be read; null while there is no leader to ask. */
+  /** First offset that can be read; null while no leader can tell. */
   readonly logStartOffset: number | null
   /** Offset of the next record; null likewise. */
   readonly endOffset: number | null
@@ -46,9 +46,7 @@ export default defineCommand<Options>({
 
   async run({ args: [name = ''], options, output }) {
     const { withAdmin } = await import('../client-session.ts')
-    const description = await withAdmin(options, (admin) =>
-      describe(admin, name, options.configs === true, output),
-    )
+    const description = await withAdmin(options, (admin) => describe(admin, name, options, output))
     output.result(description, () => descriptionText(description))
   },
 })
@@ -56,7 +54,10 @@ export default defineCommand<Options>({
 async function describe(
   admin: Admin,
   name: string,
-  allConfigs: boolean,
+  {
+    configs: allConfigs = false,
+    timeout: timeoutMs,
+  }: { readonly configs?: boolean; readonly timeout: number },
   output: Output,
 ): Promise<DescribedTopic> {
   const [topics, [resource]] = await Promise.all([
@@ -69,7 +70,7 @@ async function describe(
     name,
     topicId: topic.topicId,
     isInternal: topic.isInternal,
-    partitions: await withOffsets(admin, topic, output),
+    partitions: await withOffsets(admin, topic, timeoutMs, output),
     configs: configs.map((entry) => ({ name: entry.name, value: entry.value, source: entry.source })),
   }
 }
@@ -77,24 +78,19 @@ async function describe(
 async function withOffsets(
   admin: Admin,
   topic: TopicDescription,
+  timeoutMs: number,
   output: Output,
 ): Promise<DescribedPartition[]> {
-  const led = topic.partitions
-    .filter(({ leader }) => leader >= 0)
-    .map(({ partition }) => ({ topic: topic.name, partition }))
-  const [starts, ends, rows] = await Promise.all([
-    admin.listOffsets(led.map((place) => ({ ...place, at: 'beginning' as const }))),
-    admin.listOffsets(led.map((place) => ({ ...place, at: 'end' as const }))),
+  const { partitionRanges } = await import('../partitions/partition-ranges.ts')
+  const places = topic.partitions.map((partition) => ({ ...partition, topic: topic.name }))
+  const [ranges, rows] = await Promise.all([
+    partitionRanges(admin, places, timeoutMs),
     partitionRows(admin, [topic], [topic.name], () => output.note(MOVES_UNKNOWN)),
   ])
-  const offsetsOf = (found: typeof starts): Map<number, number | null> =>
-    new Map(found.map(({ partition, offset }) => [partition, offset]))
-  const [startOf, endOf] = [offsetsOf(starts), offsetsOf(ends)]
-  return rows.map(({ topic: _, ...row }) => ({
-    ...row,
-    logStartOffset: startOf.get(row.partition) ?? null,
-    endOffset: endOf.get(row.partition) ?? null,
-  }))
+  return rows.map(({ topic: name, ...row }) => {
+    const range = ranges.get(`${name}-${row.partition}`)
+    return { ...row, logStartOffset: range?.startOffset ?? null, endOffset: range?.endOffset ?? null }
+  })
 }
 
 function descriptionText({ name, topicId, partitions, configs }: DescribedTopic): string {
@@ -104,7 +100,7 @@ function descriptionText({ name, topicId, partitions, configs }: DescribedTopic)
     (sum, each) => sum + ((each.endOffset ?? 0) - (each.logStartOffset ?? 0)),
     0,
   )
-  const whereLed = partitions.some(({ endOffset }) => endOffset === null) ? ' where there is a leader' : ''
+  const whereLed = partitions.some(({ endOffset }) => endOffset === null) ? ' where a leader can tell' : ''
   const shown = (offset: number | null): string => (offset === null ? '?' : formatCount(offset))
   const head = `${paint('bold', name)}  ${plural(partitions.length, 'partition')}, up to ${plural(records, 'record')}${whereLed}, id ${topicId}`
   const body = table(

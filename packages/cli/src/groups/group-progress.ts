@@ -1,11 +1,12 @@
 /** How far a group has got in each partition, and who reads it. */
 import type { Admin, GroupDescription, GroupMemberDescription, TopicPartition } from '@millrace/client'
 import { partitionName } from '@millrace/client'
+import { partitionRanges, type PlacedPartition } from '../partitions/partition-ranges.ts'
 
 interface PartitionProgress extends TopicPartition {
   /** Null: the group has committed nothing here. */
   readonly offset: number | null
-  /** Null: the partition doesn't exist any more, or has no leader. */
+  /** Null: the partition doesn't exist any more, has no leader, or its leader can't tell yet. */
   readonly endOffset: number | null
   /** Records that the group has not read and that are not deleted; null where that is not known. */
   readonly lag: number | null
@@ -19,7 +20,7 @@ export interface GroupProgress extends Pick<GroupDescription, 'group' | 'state' 
 }
 
 /** @throws BrokerError GROUP_ID_NOT_FOUND */
-export async function groupProgress(admin: Admin, group: string): Promise<GroupProgress> {
+export async function groupProgress(admin: Admin, group: string, timeoutMs: number): Promise<GroupProgress> {
   const [described] = await admin.describeGroups([group])
   const { state, assignor, waitingFor, members } = described!
   const committed = await admin.listGroupOffsets(group)
@@ -29,7 +30,7 @@ export async function groupProgress(admin: Admin, group: string): Promise<GroupP
   const places = new Map<string, TopicPartition>(committed.map((place) => [partitionName(place), place]))
   for (const [name, { place }] of owners) places.set(name, place)
   const offsets = new Map(committed.map((place) => [partitionName(place), place.offset]))
-  const ranges = await rangesOf(admin, [...places.values()])
+  const ranges = await partitionRanges(admin, await placed(admin, places), timeoutMs)
   const partitions = [...places].map(([name, { topic, partition }]) => {
     const offset = offsets.get(name) ?? null
     const { startOffset = 0, endOffset = null } = ranges.get(name) ?? {}
@@ -49,22 +50,12 @@ function memberOf(member: GroupMemberDescription | undefined): PartitionProgress
   return { memberId, groupInstanceId, clientId, host }
 }
 
-/** By `partitionName`; what is missing does not exist, or can't be asked for. */
-async function rangesOf(
-  admin: Admin,
-  places: readonly TopicPartition[],
-): Promise<Map<string, { readonly startOffset: number; readonly endOffset: number }>> {
-  const topics = await admin.listTopics()
-  const counts = new Map(topics.map(({ name, partitions }) => [name, partitions]))
-  const existing = places.filter(({ topic, partition }) => partition < (counts.get(topic) ?? 0))
-  const [starts, ends] = await Promise.all([
-    admin.listOffsets(existing.map((place) => ({ ...place, at: 'beginning' as const }))),
-    admin.listOffsets(existing.map((place) => ({ ...place, at: 'end' as const }))),
-  ])
-  return new Map(
-    existing.map((place, index) => [
-      partitionName(place),
-      { startOffset: starts[index]!.offset, endOffset: ends[index]!.offset },
-    ]),
-  )
+/** Leaders and replicas of those partitions that still exist. */
+async function placed(admin: Admin, places: ReadonlyMap<string, TopicPartition>): Promise<PlacedPartition[]> {
+  const read = new Set([...places.values()].map(({ topic }) => topic))
+  const names = (await admin.listTopics()).map(({ name }) => name).filter((name) => read.has(name))
+  const topics = names.length === 0 ? [] : await admin.describeTopics(names)
+  return topics
+    .flatMap(({ name, partitions }) => partitions.map((partition) => ({ ...partition, topic: name })))
+    .filter((place) => places.has(partitionName(place)))
 }

@@ -1,7 +1,8 @@
 import { Admin } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
-import { startEmbeddedServer } from '@millrace/server'
-import { expect, test } from 'vitest'
+import { Producer } from '@millrace/producer-client'
+import { startCluster, startEmbeddedServer } from '@millrace/server'
+import { expect, test, vi } from 'vitest'
 import { callCli } from '../run-cli.ts'
 
 test('group describe tells members apart that have the same client id', async () => {
@@ -28,4 +29,37 @@ test('group describe tells members apart that have the same client id', async ()
   const names = await describe()
   expect(names).toEqual([expect.stringMatching(/^reader-.{8}$/), expect.stringMatching(/^reader-.{8}$/)])
   expect(new Set(names).size).toBe(2)
+})
+
+test('groups and topics are described while partitions have no leader, or one that knows no end', async () => {
+  await using cluster = await startCluster({ controllers: 1, brokers: 3 })
+  const { bootstrap } = cluster
+  const call = (command: string) =>
+    callCli([...command.split(' '), '--bootstrap', bootstrap, '--timeout', '3000'])
+  await using admin = new Admin({ bootstrap })
+  await admin.createTopics([
+    { name: 'thin', partitions: 3, replicationFactor: 1 },
+    { name: 'safe', partitions: 1, replicationFactor: 2, configs: { 'min.insync.replicas': '2' } },
+  ])
+  await admin.alterGroupOffsets('readers', [
+    ...[0, 1, 2].map((partition) => ({ topic: 'thin', partition, offset: 0 })),
+    { topic: 'safe', partition: 0, offset: 0 },
+  ])
+  const [safe] = await admin.describeTopics(['safe'])
+  const [leader, follower] = safe!.partitions[0]!.replicas
+  await cluster.stop(follower!)
+  // This record stays above the high watermark, so the leader of the next epoch can't tell where the log ends.
+  await using producer = new Producer({ bootstrap, acks: 1 })
+  await producer.send('safe', { value: 'late' })
+  await cluster.restart(leader!)
+  await vi.waitFor(() => admin.describeGroups(['readers']), 30_000)
+
+  const group = await call('group describe readers')
+  const topic = await call('topic describe safe')
+  expect(group).toMatchObject({
+    stderr: '',
+    code: 0,
+    stdout: expect.stringContaining('its lag is not known in 2 partitions, 0 records behind in the others'),
+  })
+  expect(topic).toMatchObject({ code: 0, stdout: expect.stringMatching(/ 0 +\d .*\? +\? /) })
 })

@@ -1,0 +1,58 @@
+/** Where partitions begin and end, as far as that can be known during an outage. */
+import { type Admin, MillraceError, type TopicPartition, partitionName } from '@millrace/client'
+
+export interface PartitionRange {
+  readonly startOffset: number
+  readonly endOffset: number
+}
+
+export interface PlacedPartition extends TopicPartition {
+  readonly leader: number
+  readonly replicas: readonly number[]
+  readonly isr: readonly number[]
+}
+
+/** Longer than a new leader with enough replicas needs to learn its high watermark. */
+const PATIENCE_MS = 5000
+
+/**
+ * A new leader tells no end offset until `min.insync.replicas` are in sync, which can take as long as the outage. So partitions that
+ * lack replicas are asked for apart, by the size of their ISR, and only for a short time.
+ *
+ * @returns by `partitionName`; partitions without a leader are left out, and so are those that were asked for in vain
+ */
+export async function partitionRanges(
+  admin: Admin,
+  partitions: readonly PlacedPartition[],
+  timeoutMs: number,
+): Promise<Map<string, PartitionRange>> {
+  const led = partitions.filter(({ leader }) => leader >= 0)
+  const bySize = Map.groupBy(led, ({ isr, replicas }) => (isr.length < replicas.length ? isr.length : 'all'))
+  const found = [...bySize].map(async ([inSync, places]) => {
+    if (inSync === 'all') return await rangesOf(admin, places, timeoutMs)
+    try {
+      return await rangesOf(admin, places, Math.min(timeoutMs, PATIENCE_MS))
+    } catch (error) {
+      if (error instanceof MillraceError && error.code === 'TIMEOUT') return []
+      throw error
+    }
+  })
+  return new Map((await Promise.all(found)).flat())
+}
+
+async function rangesOf(
+  admin: Admin,
+  places: readonly TopicPartition[],
+  timeoutMs: number,
+): Promise<[string, PartitionRange][]> {
+  const offsetsAt = (at: 'beginning' | 'end') =>
+    admin.listOffsets(
+      places.map(({ topic, partition }) => ({ topic, partition, at })),
+      { timeoutMs },
+    )
+  const [starts, ends] = await Promise.all([offsetsAt('beginning'), offsetsAt('end')])
+  return places.map((place, index) => [
+    partitionName(place),
+    { startOffset: starts[index]!.offset, endOffset: ends[index]!.offset },
+  ])
+}
