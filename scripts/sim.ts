@@ -6,8 +6,8 @@
  *   pnpm sim --minutes 10              fresh seeds until the time is up, or Ctrl-C
  *   pnpm sim --replay FILE [--chart]   a scenario that was kept
  *   pnpm sim --scripted [ID…]          scenarios written by hand
- *   pnpm sim --check --seconds 200     for CI: kept and written scenarios, 50 seeds twice, some bugs put back, and seeds for
- *                                      the rest of the time: fresh ones, or of --seeds 1..500 as many as there is time for
+ *   pnpm sim --check --seconds 200     for CI: kept and written scenarios, known rude seeds, 50 seeds twice, some bugs put back, and
+ *                                      seeds for the rest of the time: fresh ones, or of --seeds 1..500 as many as there is time for
  *   with --rude                        --seed, --seeds or --minutes of applications that misbehave, against the consumer
  *   with --workers N (2)               processes for batches
  *   with --keep DIR, --no-shrink       where the first violation's scenario is kept, made small; not at all
@@ -28,7 +28,7 @@ import { combinedHash, runBatch, type SeedLine, summary } from './sim/batch.ts'
 import { checkKnown, checkRepeatable } from './sim/check-parts.ts'
 import { huntSample } from './sim/hunt.ts'
 import { keepShrunk, printViolation, readScenario, REGRESSIONS } from './sim/report.ts'
-import { huntRude } from './sim/rude.ts'
+import { huntRude, KNOWN_RUDE_SEEDS, seedsOf } from './sim/rude.ts'
 
 const SEED_LIMIT = 2 ** 31
 /** Of a check: on a busy machine the parts before them may have taken all of its time. */
@@ -77,11 +77,11 @@ async function main(): Promise<boolean> {
 function rude(range: SeedRange | null): Promise<boolean> {
   if (values.check || values.scripted || values.replay !== undefined)
     usageError('--rude goes with --seed, --seeds or --minutes')
-  if (range !== null) return huntRude(range)
+  if (range !== null) return huntRude(seedsOf(range))
   if (values.minutes !== undefined)
-    return huntRude({ from: freshSeed(), seconds: durationOf('--minutes', values.minutes) * 60 })
+    return huntRude(seedsOf({ from: freshSeed(), seconds: durationOf('--minutes', values.minutes) * 60 }))
   const seed = values.seed === undefined ? freshSeed() : seedOf('--seed', values.seed)
-  return huntRude({ from: seed, to: seed })
+  return huntRude(seedsOf({ from: seed, to: seed }))
 }
 
 async function runOne(scenario: Scenario, shrink: boolean): Promise<boolean> {
@@ -169,6 +169,7 @@ async function check(seconds: number, range: SeedRange | null): Promise<boolean>
     checkKnown('regressions', 'regressions'),
     checkKnown('scripted', 'scripted'),
   ])
+  known.push(await huntRude(KNOWN_RUDE_SEEDS))
   const repeatable = await checkRepeatable()
   const isSharp = await huntSample(workers)
   const left = Math.max(SEEDS_SECONDS_MIN, (endMs - monoMs()) / 1000)

@@ -10,13 +10,23 @@ interface RudeRange {
   readonly seconds?: number
 }
 
-/** Prints a line for each broken promise, and a summary. @returns whether nothing broke */
-export async function huntRude({ from, to = Infinity, seconds = Infinity }: RudeRange): Promise<boolean> {
+/** For the check: seeds that have found a fault, and those that find the planted bugs of docs/mutants.md. */
+export const KNOWN_RUDE_SEEDS: readonly number[] = [1, 3, 8, 10, 19, 24, 67]
+
+export function* seedsOf({ from, to = Infinity, seconds = Infinity }: RudeRange): Generator<number> {
   const endMs = monoMs() + seconds * 1000
+  if (from === to) console.log(JSON.stringify(drawRudePlan(from)))
+  for (let seed = from; seed <= to && monoMs() < endMs; seed++) yield seed
+}
+
+/** Prints a line for each broken promise, and a summary. @returns whether nothing broke */
+export async function huntRude(seeds: Iterable<number>): Promise<boolean> {
   const counts = new Map<string, number>()
-  let [seed, failed, handled] = [from, 0, 0]
-  if (from === to) console.log(JSON.stringify(drawRudePlan(seed)))
-  for (; seed <= to && monoMs() < endMs; seed++) {
+  let [count, failed, handled] = [0, 0, 0]
+  let from: number | undefined
+  for (const seed of seeds) {
+    from ??= seed
+    count += 1
     let violations: ReadonlyMap<string, string>
     try {
       const judge = await runRudeSeed(seed)
@@ -35,8 +45,6 @@ export async function huntRude({ from, to = Infinity, seconds = Infinity }: Rude
     .map(([promise, count]) => ` ${promise}: ${count}`)
     .toSorted()
     .join()
-  console.log(
-    `rude: ${seed - from} seeds from ${from}, ${handled} messages, ${failed} with violations${kinds}`,
-  )
+  console.log(`rude: ${count} seeds from ${from}, ${handled} messages, ${failed} with violations${kinds}`)
   return failed === 0
 }
