@@ -32,7 +32,8 @@ export function mutantTable(
     `first run that finds it, and passes without it; what breaks there; how many of the first ${counted} seeds find it. A seed`,
     'is a whole cluster; a core seed is a state machine alone, the quorum’s, that of partitions’ replication or that of consumer',
     'groups, run by its own random test; a scenario is written by hand (`packages/sim/src/scripted`, `test/sim/core`, `test/scenario/raft`,',
-    '`test/scenario/replication`), where chance comes too late.',
+    '`test/scenario/replication`), where chance comes too late. A rude seed is a run of applications that misbehave',
+    '(`pnpm sim --rude`); the consumer’s bugs, C1 to C9, are looked for and counted with those.',
     '',
     `${findings.length} bugs, ${found.length} found (${share} %), ${found.length - seeds.length} of them by a scenario; ` +
       `the others’ median is seed ${seeds[Math.floor(seeds.length / 2)] ?? '–'}.`,
