@@ -135,10 +135,11 @@ class Director {
     const { topic: name, stage } = this.#run
     const { replicationFactor } = stage
     await this.#admin.createTopics([{ name, partitions: this.#partitions, replicationFactor }])
+    await stage.awaitTopic?.(name, true)
   }
 
   async #changeTopic(): Promise<void> {
-    const { plan, topic, judge } = this.#run
+    const { plan, topic, judge, stage } = this.#run
     if (plan.topicChange === 'grow') {
       this.#partitions += 2
       await this.#admin.createPartitions([{ name: topic, totalPartitions: this.#partitions }])
@@ -146,6 +147,7 @@ class Director {
       judge.generation += 1
       judge.acknowledged = []
       await this.#admin.deleteTopics([topic])
+      await stage.awaitTopic?.(topic, false)
       await sleep(this.#env, plan.seed % 2 === 0 ? 200 : 3000)
       await this.#createTopic()
     }

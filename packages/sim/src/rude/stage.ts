@@ -11,6 +11,11 @@ export interface Stage {
   run(machine: string, main: (env: Env) => void): void
   /** The machine's event loop gets no turn for about so long. */
   compute(machine: string, durationMs: number): void
+  /**
+   * Resolves when the broker knows that the topic is there, or gone. Apache Kafka answers a deletion before its broker has heard of
+   * it, and that broker acknowledges records into the old log meanwhile.
+   */
+  awaitTopic?(name: string, exists: boolean): Promise<void>
   /** Begins a fault. @returns ends it */
   strike(fault: RudeFault): () => void
 }

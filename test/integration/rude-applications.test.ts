@@ -1,0 +1,44 @@
+/** The simulator's misbehaving applications and their judge, in real time against Apache Kafka. */
+import { nodeEnv } from '@millrace/base/node'
+import { Admin } from '@millrace/client'
+import { drawRudePlan, playRudePlan, type Stage } from '@millrace/sim/cluster'
+import { expect, it } from 'vitest'
+import { javaWorks } from '../oracle/comparison.ts'
+import { KafkaCluster } from '../rig/kafka-cluster.ts'
+
+const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8]
+/** All applications share this thread, so one that computes stops the others, too. */
+const COMPUTE_MS_MAX = 50
+
+it.runIf(javaWorks())(
+  'the consumer keeps its promises to applications that misbehave, on Apache Kafka',
+  async () => {
+    const settings = { 'group.initial.rebalance.delay.ms': 0, 'auto.create.topics.enable': false }
+    await using kafka = await KafkaCluster.start({ name: 'kafka-rude', nodes: 1, settings })
+    const env = nodeEnv()
+    const bootstrap = `127.0.0.1:${kafka.port(1)}`
+    await using admin = new Admin({ bootstrap })
+    const stage: Stage = {
+      bootstrap,
+      replicationFactor: 1,
+      patienceMs: 30_000,
+      run: (_machine, main) => main(env),
+      compute(_machine, durationMs) {
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, Math.min(durationMs, COMPUTE_MS_MAX))
+      },
+      async awaitTopic(name, exists) {
+        const isListed = async () => (await admin.listTopics()).some((topic) => topic.name === name)
+        await expect.poll(isListed, { timeout: stage.patienceMs }).toBe(exists)
+      },
+      strike() {
+        throw new Error('brief plans have no faults')
+      },
+    }
+    const judges = await Promise.all(SEEDS.map((seed) => playRudePlan(drawRudePlan(seed, true), stage, env)))
+    const violations = judges.flatMap((judge, i) =>
+      [...judge.violations].map(([promise, text]) => `seed ${SEEDS[i]}: [${promise}] ${text}`),
+    )
+    expect(violations).toEqual([])
+    for (const judge of judges) expect(judge.handledCount).toBeGreaterThan(0)
+  },
+)
