@@ -63,7 +63,8 @@ export function fetchRequest(
     rackId: limits.rack,
     topics: [...byTopic].map(([topic, ofTopic]) => ({
       topic,
-      topicId: metadata.topic(topic)?.topicId,
+      // The topic may have been created again since these partitions were chosen.
+      topicId: ofTopic[0]!.cursor.topicId ?? metadata.topic(topic)?.topicId,
       partitions: ofTopic.map(({ cursor }) => ({
         partition: cursor.partition,
         currentLeaderEpoch: metadata.partition(topic, cursor.partition)?.leaderEpoch ?? NO_LEADER_EPOCH,
