@@ -91,8 +91,9 @@ function nodeClient(client: string, commit?: string): Contender {
 
 function contenders(): Contender[] {
   const ofNode = Object.keys(CLIENTS).flatMap((client) =>
-    // Older commits may have no groups.
-    flags.baseline !== undefined && /millrace (?!group)/.test(client)
+    // The first release has no groups.
+    flags.baseline !== undefined &&
+    (flags.baseline.startsWith('89368c1') ? /millrace (?!group)/ : /millrace /).test(client)
       ? [nodeClient(client), nodeClient(client, flags.baseline)]
       : [nodeClient(client)],
   )

@@ -26,10 +26,13 @@ export class Patience {
     const { clock, timers } = cluster.env
     const sinceMs = clock.monoMs()
     const before = this.wait
-    let message = 'no broker has answered'
-    const timer = timers.after(WARN_AFTER_MS + 1_000, () => {
+    const tell = (message: string): void => {
       this.wait = { for: 'broker', sinceMs, message }
       cluster.warnings.warn('outage', `the consumer is waiting: ${message}`)
+    }
+    // A call that waits for a topic may take long although brokers answer.
+    const timer = timers.after(WARN_AFTER_MS + 1_000, () => {
+      if (before === null) tell('no broker has answered')
     })
     try {
       for (;;) {
@@ -37,8 +40,7 @@ export class Patience {
           return await call(cluster.scope({ signal }))
         } catch (error) {
           if (!(error instanceof TimeoutError) || this.giveUpMs !== Infinity || signal.aborted) throw error
-          message = messageOf(error.cause ?? error)
-          this.wait = { for: 'broker', sinceMs, message }
+          tell(messageOf(error.cause ?? error))
         }
       }
     } finally {

@@ -145,6 +145,21 @@ it('C3: a commit after the close resolves only for what is stored', async () => 
   await expect(reader.commit()).rejects.toMatchObject({ code: 'PARTITION_LOST' })
 })
 
+it('C3: commit() stores what the member has, although the message in hand is of a partition that it has lost', async () => {
+  const { rig, cluster, consumer } = await started()
+  cluster.createTopic('trips')
+  const reader = consumer.subscribe(['flights', 'trips'], { commit: 'manual' })
+  const messages = reader.messages()
+  await cluster.until(take(messages, 10))
+  cluster.partition('trips').append(batchOf(['old']))
+  await cluster.until(take(messages, 1))
+  cluster.createTopic('trips')
+  await cluster.advance(10_000)
+  await expect(cluster.until(reader.commit())).rejects.toMatchObject({ code: 'PARTITION_LOST' })
+  await cluster.advance(100)
+  expect(rig.committed()).toBe(10)
+})
+
 it('C4: a member without answers stops, aborts its signal and calls onLost', async () => {
   const { rig, cluster, consumer } = await started(1, { sessionTimeoutMs: 6000 })
   const lost: unknown[] = []

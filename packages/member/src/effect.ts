@@ -44,7 +44,7 @@ export type MemberEffect =
       readonly kind: 'start'
       readonly partition: TopicPartition
       readonly topicId: Uuid
-      /** `default`: where the subscription says. */
+      /** `default`: where the subscription says. `beginning`: the partition is newer than the subscription. */
       readonly at: 'default' | 'beginning' | { readonly offset: number; readonly leaderEpoch: LeaderEpoch }
     }
   | { readonly kind: 'go' | 'stop'; readonly partition: TopicPartition }

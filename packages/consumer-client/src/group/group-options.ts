@@ -39,7 +39,7 @@ export interface GroupOptions {
 export interface SubscribeOptions {
   /**
    * Where a partition starts for which the group has no offset. Default `beginning`, so that a new group skips
-   * nothing. Topics and partitions that appear while the member runs always start at their beginning.
+   * nothing. With `end`, topics and partitions that appear while the member runs start at their beginning.
    */
   readonly from?: Position | undefined
   /**

@@ -155,11 +155,18 @@ export class MemberDriver implements PartitionSource {
   }
 
   /** @param upTo null: everything that was handed out */
-  commit(upTo: CommitTarget | null): Promise<void> {
+  async commit(upTo: CommitTarget | null): Promise<void> {
+    // A callback speaks of the partitions that the member has, not of a message that some loop is still working on.
+    const stranded = upTo === null && !this.callback.isCaller ? this.#stranded() : null
+    if (stranded === null) await this.#commit(upTo)
+    else await Promise.all([this.#commit(stranded), this.#commit(null)])
+  }
+
+  #commit(upTo: CommitTarget | null): Promise<void> {
     const commitId = this.#nextCommitId++
     const settled = Promise.withResolvers<void>()
     this.#commits.set(commitId, settled)
-    const point = this.#pointOf(upTo ?? this.#stranded())
+    const point = this.#pointOf(upTo)
     if (point === null) this.#reader.inHand.confirmAll()
     else {
       const holding = this.#holdings.get(partitionName(point))
@@ -312,7 +319,9 @@ export class MemberDriver implements PartitionSource {
 
   #start({ partition, topicId, at }: Effect<'start'>): void {
     const lost = new AbortController()
-    const start = at === 'default' ? (this.#options.subscribe.from ?? 'beginning') : at
+    const { from = 'beginning' } = this.#options.subscribe
+    // An offset or a time means the same in a new partition. Only its end would skip what came after the subscription.
+    const start = at === 'default' || (at === 'beginning' && from !== 'end') ? from : at
     const cursor = this.#reader.add(partition, { start, topicId, lost: lost.signal })
     this.#holdings.set(partitionName(partition), { cursor, lost })
   }

@@ -210,6 +210,7 @@ export class ClassicProtocol implements JoinProtocol {
     if (errorCode !== ErrorCode.NONE) return this.#onRefused(errorCode, 'join')
     this.#memberId = memberId
     this.#generationId = generationId
+    this.#outbox.emit({ kind: 'pulse', identity: this.identity })
     this.#wasFenced = false
     this.#dealtCounts = new Map()
     this.#countsLook = null
