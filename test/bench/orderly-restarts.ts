@@ -13,6 +13,7 @@ import { createInterface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'
 import { Admin } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
+import { build } from 'rolldown'
 import { startBroker } from '../kafka-versions/broker-under-test.ts'
 import { scriptArguments } from '../rig/script-arguments.ts'
 
@@ -36,6 +37,15 @@ const { values: flags } = scriptArguments(import.meta.filename, {
 })
 const restarts = Number(flags.restarts)
 if (!Number.isInteger(restarts) || restarts < 1) throw new Error('--restarts takes a count')
+
+// From the sources, each of thousands of starts would take a second of CPU.
+const program = join(import.meta.dirname, '../../.cache/orderly-member.mjs')
+await build({
+  input: join(import.meta.dirname, 'orderly-member.ts'),
+  platform: 'node',
+  resolve: { conditionNames: ['source', 'node', 'import'] },
+  output: { file: program, codeSplitting: false },
+})
 
 class Trial {
   readonly #bootstrap: string
@@ -95,14 +105,7 @@ class Trial {
 
   /** One process. It gets SIGTERM when `meanwhile` is done. */
   async #live(meanwhile: () => Promise<void>): Promise<void> {
-    const program = join(import.meta.dirname, 'orderly-member.ts')
-    const child = spawn(process.execPath, [
-      '--conditions=source',
-      program,
-      this.#bootstrap,
-      this.#topic,
-      ...this.#ways,
-    ])
+    const child = spawn(process.execPath, [program, this.#bootstrap, this.#topic, ...this.#ways])
     const closed = once(child, 'close')
     let stderr = ''
     child.stderr.on('data', (text: Buffer) => (stderr += text.toString()))
