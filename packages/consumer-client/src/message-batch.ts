@@ -45,10 +45,16 @@ export class MessageBatch<Key, Value, Name extends string = string> implements I
 
   /** @throws CorruptBatchError when a record turns out to be broken */
   [Symbol.iterator](): Iterator<Message<Key, Value, Name>, undefined> {
+    const batch = this.#batch
+    batch.leftAtOffset = -1
     return {
       next: () => {
-        const value = this.#batch.next() as Message<Key, Value, Name> | null
+        const value = batch.next() as Message<Key, Value, Name> | null
         return value === null ? { done: true, value: undefined } : { done: false, value }
+      },
+      return: () => {
+        if (batch.nextOffset > this.firstOffset) batch.leftAtOffset = batch.nextOffset - 1
+        return { done: true, value: undefined }
       },
     }
   }

@@ -221,6 +221,7 @@ export class Reader<
     const place = this.#placeOf(partition)
     if (!this.#cursors.seek(place, to) && !this.#isClosed) this.#onSeekDropped(partitionName(place))
     this.#onChanged()
+    if (isInGroup) this.#fetcher.lookUpSeeks()
   }
 
   /** Delivers nothing of these partitions until `resume`; all partitions when left out. */
@@ -450,6 +451,7 @@ export class Reader<
       },
       onFirstAssignment: () => {
         for (const name of this.#cursors.endEarlySeeks()) this.#onSeekDropped(name)
+        if ([...this.#cursors.values()].some(({ seekCount }) => seekCount > 0)) this.#fetcher.lookUpSeeks()
       },
       fail: (error) => fail(error, true),
       interrupt: (error) => fail(error, false),

@@ -6,7 +6,7 @@ import { TableChanges } from './table-changes.ts'
 import type { TableChange } from './table-changes.ts'
 import type { Message } from './message.ts'
 import { Reader } from './reader.ts'
-import type { ReaderReset, ReaderStatus } from './reader-status.ts'
+import type { ReaderReset, ReaderStatus, ReaderWait } from './reader-status.ts'
 import type { ReadOptions } from './consumer-options.ts'
 import { OffsetOutOfRangeError } from './errors.ts'
 
@@ -65,6 +65,8 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
   #reader: Reader<unknown, unknown> | null = null
   #lastReset: ReaderReset | null = null
   #failure: Error | null = null
+  /** What `status` says once an error has ended the updates. */
+  #ended: ReaderWait | null = null
 
   /** @internal Use `Consumer.table`. */
   constructor(topic: TableTopic<Key, Value, KeyInput>, context: TableContext, { signal }: TableOptions) {
@@ -78,7 +80,7 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
       signal === undefined ? this.#closing.signal : AbortSignal.any([signal, this.#closing.signal])
     this.#running = this.#run(ended, filled.resolve).catch((error: unknown) => {
       const reason = ended.aborted ? null : (error as Error)
-      this.#failure = reason
+      if (reason !== null) this.#onFailed(reason)
       filled.reject(reason ?? new MillraceError('CLOSED', 'the table was closed before it had caught up'))
       this.#changes.end(reason)
     })
@@ -107,7 +109,11 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
   /** How the table's updates are, for a health check. It asks no broker. */
   status(): ReaderStatus {
     const status = this.#reader?.status() ?? { lastAnswerAt: null, lag: null, waiting: [] }
-    return { ...status, lastReset: this.#lastReset }
+    return {
+      ...status,
+      waiting: this.#ended === null ? status.waiting : [this.#ended],
+      lastReset: this.#lastReset,
+    }
   }
 
   *keys(): IterableIterator<Key> {
@@ -203,6 +209,14 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
       this.#lastReset,
     )
     if (isNewTopic) this.#replace(new Contents())
+  }
+
+  #onFailed(error: Error): void {
+    const topic = this.#topic.name
+    const message = `the table of ${topic} gets no more updates: ${error.message}`
+    this.#failure = error
+    this.#ended = { for: 'topic', topic, since: this.#context.clock.wallMs(), message }
+    this.#context.warnings.warn(`table-ended:${topic}`, message, { topic, error })
   }
 
   #replace(next: Contents<Key, Value>): void {

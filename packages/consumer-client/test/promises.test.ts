@@ -96,6 +96,42 @@ describe('C1: nothing is skipped in silence', () => {
     expect(await cluster.until(take(reader.messages(), 6))).toEqual(numbers(4, 10))
   })
 
+  it.each([
+    ['done', 4],
+    ['again', 3],
+  ] as const)('in a batch whose inner loop was left, under %s', async (unfinished, next) => {
+    const { cluster, consumer } = await started()
+    const batches = consumer.subscribe('flights', { unfinished }).batches()
+    for (const { offset } of (await cluster.until(batches.next())).value) if (offset === 3) break
+    expect((await cluster.until(batches.next(), 1000)).value).toMatchObject({
+      firstOffset: next,
+      endOffset: 10,
+    })
+  })
+
+  it("in a new partition that goes to a new member with from: 'end'", async () => {
+    const { rig, cluster, consumer } = await started()
+    reading(consumer.subscribe('flights', { from: 'end' }))
+    await cluster.advance(1000)
+    const { partitions } = cluster.topics.get('flights')!
+    partitions.push(cluster.createTopic('spare').partitions[0]!)
+    fill(cluster, 3, 1)
+    const values = reading(rig.consumer().subscribe('flights', { from: 'end' }))
+    await cluster.advance(10_000)
+    expect(values).toEqual(numbers(0, 3))
+  })
+
+  it("in a partition that had nothing to commit, with from: 'end' and commits by hand", async () => {
+    const { rig, cluster, consumer } = await started(2)
+    const reader = consumer.subscribe('flights', { from: 'end', commit: 'manual' })
+    const next = reader.messages().next()
+    await cluster.advance(1000)
+    fill(cluster, 1)
+    await cluster.until(reader.commit((await cluster.until(next)).value))
+    await cluster.until(consumer.close())
+    expect([rig.committed(0), rig.committed(1)]).toEqual([11, 10])
+  })
+
   it('in a log that was cut back below the committed offset and has grown again (KIP-320)', async () => {
     const { rig, cluster, consumer } = await started()
     fill(cluster, 10)
@@ -158,6 +194,25 @@ it('C3: commit() stores what the member has, although the message in hand is of 
   await expect(cluster.until(reader.commit())).rejects.toMatchObject({ code: 'PARTITION_LOST' })
   await cluster.advance(100)
   expect(rig.committed()).toBe(10)
+})
+
+it.each(['commit', 'close'] as const)('C3: %s stores where a seek has gone', async (call) => {
+  const { rig, cluster, consumer } = await started()
+  const reader = consumer.subscribe('flights')
+  await cluster.until(reader.connect())
+  reader.seek(first, 'end')
+  await cluster.until(reader[call]())
+  expect(rig.committed()).toBe(10)
+})
+
+it('C6: a member that is cut off closes well within the 30 s that Kubernetes gives it', async () => {
+  const { rig, cluster, consumer } = await started()
+  reading(consumer.subscribe('flights'))
+  await cluster.advance(500)
+  for (const api of ['Heartbeat', 'OffsetCommit', 'LeaveGroup'] as const) rig.intercept(api, () => 'ignore')
+  fill(cluster, 5)
+  await cluster.advance(500)
+  await cluster.until(consumer.close(), 15_000)
 })
 
 it('C4: a member without answers stops, aborts its signal and calls onLost', async () => {

@@ -97,6 +97,7 @@ describe('a table', () => {
     await expect(cluster.until(table.changes().next())).rejects.toThrow('without a key')
     for (const look of [() => table.get('a'), () => table.has('a'), () => table.size, () => [...table]])
       expect(look).toThrow('without a key')
+    expect(table.status().waiting).toMatchObject([{ message: expect.stringContaining('no more updates') }])
   })
 
   it('has not caught up when its consumer was closed first', async () => {

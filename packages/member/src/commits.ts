@@ -12,6 +12,7 @@ import type { CommitPoint } from './event.ts'
 import type { JoinProtocol, MemberIdentity } from './join-protocol.ts'
 import { isRetriableCode, Retry } from './outbox.ts'
 import type { Outbox } from './outbox.ts'
+import { SEEK_POLL_MS } from './owned-partition.ts'
 import type { OffsetToCommit, OwnedPartition } from './owned-partition.ts'
 import { nameOf, placeOf } from './partitions-by-topic.ts'
 import { answeredName, topicMark } from './topic-mark.ts'
@@ -38,6 +39,9 @@ export class Commits {
   readonly #retry: Retry
   /** Oldest first. */
   readonly #calls = new Set<CommitCall>()
+  /** Calls for all partitions that wait until a seek has found its offset. */
+  #deferred: Omit<CommitCall, 'needs'>[] = []
+  #wasAsked = false
   #isSending = false
   #periodicAtMs: number | null = null
 
@@ -56,6 +60,9 @@ export class Commits {
 
   /** The application commits everything that was handed out, or up to one message. */
   onAsked(commitId: number, upTo: CommitPoint | null): void {
+    this.#wasAsked = true
+    if (upTo === null && this.#isSeeking)
+      return void this.#deferred.push({ commitId, askedAtMs: this.#outbox.nowMs })
     const needs = new Map<OwnedPartition, number>()
     if (upTo === null) {
       for (const partition of this.#owned.values()) {
@@ -83,6 +90,8 @@ export class Commits {
 
   /** The partition is not the member's any more. */
   onGone(partition: OwnedPartition): void {
+    for (const { commitId } of this.#deferred.splice(0))
+      this.#settle(commitId, { kind: 'partition-lost', partition: placeOf(partition) })
     this.#rejectCalls(partition, Infinity, { kind: 'partition-lost', partition: placeOf(partition) })
   }
 
@@ -113,6 +122,23 @@ export class Commits {
     if (sent.size > 0 && this.#retry.isDue) this.#send(sent)
   }
 
+  /** Takes up the calls that have waited for a seek. It comes before partitions move on, so that none of them goes first. */
+  resumeDeferred(): void {
+    if (this.#deferred.length === 0) return
+    const isSeeking = this.#isSeeking
+    if (isSeeking) this.#outbox.isDue(this.#outbox.nowMs + SEEK_POLL_MS)
+    for (const call of this.#deferred.splice(0)) {
+      const problem = this.timeoutAfter(call.askedAtMs)
+      if (!isSeeking) this.onAsked(call.commitId, null)
+      else if (problem === null) this.#deferred.push(call)
+      else this.#settle(call.commitId, problem)
+    }
+  }
+
+  get #isSeeking(): boolean {
+    return [...this.#owned.values()].some(({ isSeeking }) => isSeeking)
+  }
+
   /** A message of an earlier ownership counts where the partition has come back, unless something before it was unfinished. */
   #ownerOf(upTo: CommitPoint): OwnedPartition | undefined {
     const partition = this.#owned.get(nameOf(upTo))
@@ -132,6 +158,8 @@ export class Commits {
     if (isTime) outbox.isDue((this.#periodicAtMs = outbox.nowMs + commitIntervalMs))
     for (const partition of this.#owned.values()) {
       if (partition.state !== 'reading' && partition.state !== 'draining') continue
+      // An application that never commits wants to begin at the end each time.
+      if (this.#wasAsked) partition.askForStart()
       const isStart = partition.mustCommitStart && partition.position >= 0
       if (isStart) partition.mustCommitStart = false
       if (isStart && commit === 'manual') partition.ask(0)

@@ -55,6 +55,8 @@ export interface TopicState {
 export interface Progress extends TopicPartition {
   /** The offset of the next message to hand out; −1 while it is being looked up. */
   readonly position: number
+  /** Where reading began, if that was the end of the log; else −1. */
+  readonly startOffset: number
   /** The first offset of each range that was handed out and is not finished, in any order. */
   readonly unfinished: readonly number[]
   /** Whether a loop is working on one of its messages. */

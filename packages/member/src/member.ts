@@ -43,6 +43,8 @@ type Phase = 'new' | 'active' | 'aside' | 'closing' | 'closed'
 const PATIENCE_MS = 5_000
 /** Joining often takes some seconds: Kafka delays a new group, and other members finish their messages. */
 const REBALANCE_PATIENCE_MS = 30_000
+/** A closing member gives up when its coordinator has not answered for this long. */
+const CLOSING_SILENCE_MS = 10_000
 /** A timer that is later than this shows that the process stood still. */
 const STALL_MS = 1_000
 
@@ -60,6 +62,7 @@ export class Member {
   #timerAtMs = Infinity
   #stalledAtMs = -Infinity
   #outageThrownAtMs = -Infinity
+  #closingSinceMs = Infinity
   #hasFailed = false
   /** What a callback threw while the member was closing. */
   #thrown: Problem | null = null
@@ -152,7 +155,8 @@ export class Member {
     this.#checkApplication()
     this.#checkSession()
     this.#checkOutage()
-    const unreachable = this.#unreachable()
+    this.#commits.resumeDeferred()
+    const unreachable = this.#unreachable() ?? this.#silence()
     const ownership = this.#ownership
     // The protocol may ask for all partitions back, and joins as soon as they are gone: each part sees what the other did.
     for (let round = 0; round < 2; round++) {
@@ -184,6 +188,7 @@ export class Member {
   #close(waitMs: number): void {
     if (this.#phase === 'closed') return
     if (this.#phase === 'new') return this.#finish()
+    if (this.#phase !== 'closing') this.#closingSinceMs = this.#outbox.nowMs
     this.#phase = 'closing'
     this.#ownership.hurryAtMs = Math.min(this.#ownership.hurryAtMs, this.#outbox.nowMs + waitMs)
     this.#ownership.assign([])
@@ -296,6 +301,14 @@ export class Member {
     if (this.#probe === null || this.#topics.answeredLook >= this.#probe)
       this.#probe = this.#topics.lookSoon()
     return this.#topics.failedLook >= this.#probe ? outage.problem : null
+  }
+
+  /** Nor does it wait for long on a network that has gone quiet: whatever stops the process will not, either. */
+  #silence(): Problem | null {
+    const sinceMs = Math.max(this.#closingSinceMs, this.#outbox.answeredAtMs ?? 0, this.#stalledAtMs)
+    const afterMs = CLOSING_SILENCE_MS + this.#outbox.config.heartbeatIntervalMs
+    if (!this.#outbox.isDue(sinceMs + afterMs)) return null
+    return { kind: 'timeout', what: 'commit offsets', afterMs, last: this.#outbox.outage?.problem ?? null }
   }
 
   #waits(): MemberWait[] {

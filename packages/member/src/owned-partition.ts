@@ -29,6 +29,9 @@ export interface OffsetToCommit {
   readonly sequence: number
 }
 
+/** How often a member looks whether the offset of a seek has been found. */
+export const SEEK_POLL_MS = 10
+
 export class OwnedPartition implements TopicPartition {
   readonly topic: string
   readonly partition: number
@@ -50,6 +53,8 @@ export class OwnedPartition implements TopicPartition {
   settledSequence = 0
   /** Its start is committed as soon as it is known: the next owner might begin elsewhere otherwise. */
   mustCommitStart = false
+  /** The application has sought a position whose offset is still being looked up. */
+  isSeeking = false
   #sequence = 0
   #progress: Progress | null = null
   #seekCount = 0
@@ -89,11 +94,18 @@ export class OwnedPartition implements TopicPartition {
 
   onProgress(progress: Progress): void {
     this.isInHand = progress.isInHand
+    this.isSeeking = progress.position < 0 && progress.seekCount > 0
     // While the target of a seek is looked up, what was finished before the seek still counts.
     if (progress.position < 0) return
     if (progress.seekCount !== this.#seekCount) this.#askedOffset = -1
     this.#seekCount = progress.seekCount
     this.#progress = progress
+  }
+
+  /** Without any commit, the next owner would begin at the end as it is then, and skip what came in between. */
+  askForStart(): void {
+    const { startOffset = -1, seekCount = 0 } = this.#progress ?? {}
+    if (this.#askedOffset < 0 && seekCount === 0) this.#askedOffset = startOffset
   }
 
   /** The application says that it has processed what lies below, apart from what its loops have not finished. */

@@ -8,7 +8,7 @@ import type { Commits } from './commits.ts'
 import type { Callback, Problem } from './effect.ts'
 import type { Progress } from './event.ts'
 import type { Outbox } from './outbox.ts'
-import { OwnedPartition } from './owned-partition.ts'
+import { OwnedPartition, SEEK_POLL_MS } from './owned-partition.ts'
 import type { PartitionState } from './owned-partition.ts'
 import { nameOf, placeOf } from './partitions-by-topic.ts'
 import type { TopicPartition } from './partitions-by-topic.ts'
@@ -30,6 +30,8 @@ export interface RunningCall {
   readonly partitions: ReadonlySet<OwnedPartition>
   readonly sinceMs: number
 }
+
+const SEEK_WAIT_MS = 5_000
 
 export class Ownership {
   /** The callback that has not returned yet. */
@@ -158,6 +160,10 @@ export class Ownership {
   #isDrained(draining: readonly OwnedPartition[]): boolean {
     const { outbox } = this.#parts
     const { group, maxPollIntervalMs } = outbox.config
+    // The last commit is to store where a seek has gone.
+    const seeking = draining.find(({ isSeeking }) => isSeeking)
+    if (seeking !== undefined && outbox.nowMs < seeking.sinceMs + SEEK_WAIT_MS)
+      return outbox.isDue(outbox.nowMs + SEEK_POLL_MS)
     const busy = draining.find(({ isInHand }) => isInHand)
     if (busy === undefined) return true
     if (!outbox.isDue(Math.min(this.hurryAtMs, busy.sinceMs + maxPollIntervalMs))) return false

@@ -9,6 +9,7 @@ import type { Problem } from './effect.ts'
 import type { TopicState } from './event.ts'
 import { isRetriableCode, Retry } from './outbox.ts'
 import type { Metadata, Outbox } from './outbox.ts'
+import { nameOf } from './partitions-by-topic.ts'
 import type { TopicPartition } from './partitions-by-topic.ts'
 
 const LOOK_MS = 5_000
@@ -33,7 +34,9 @@ export class TopicWatch {
   #others: readonly string[] = []
   #states = new Map<string, TopicState>()
   /** The topics as the first look found them. */
-  #first: ReadonlyMap<string, TopicState> | null = null
+  #first: Map<string, TopicState> | null = null
+  /** The partitions that the group's leader has seen appear. */
+  #toldNew: ReadonlySet<string> = new Set()
   readonly #replacedIds = new Set<Uuid>()
   #sentLooks = 0
   #isLooking = false
@@ -68,8 +71,14 @@ export class TopicWatch {
 
   /** Whether the partition appeared after the subscription began, so that all its records are newer than that. */
   isNew({ topic, partition }: TopicPartition): boolean {
+    if (this.#toldNew.has(nameOf({ topic, partition }))) return true
     const first = this.#first?.get(topic)
     return first === undefined || partition >= first.partitionCount || this.isReplaced(topic, first.topicId)
+  }
+
+  /** The leader may have been there for longer than this member. */
+  onToldNew(partitions: readonly TopicPartition[]): void {
+    this.#toldNew = new Set(partitions.map(nameOf))
   }
 
   /** Asks for a look at once. @returns its number: `answeredLook` reaches it with metadata that is newer than this call */
@@ -113,7 +122,10 @@ export class TopicWatch {
     const states = new Map<string, TopicState>()
     for (const [topic, state] of topics) states.set(topic, this.#newer(this.#states.get(topic), state))
     this.#states = states
-    this.#first ??= states
+    this.#first ??= new Map(states)
+    // Another member's topic was not looked at before, so it is not new.
+    for (const [topic, state] of states)
+      if (!this.#first.has(topic) && config.pattern?.(topic) !== true) this.#first.set(topic, state)
     this.clusterId = clusterId
     const named = new Set(config.topics)
     const matching = [...states.keys()].filter(

@@ -75,7 +75,15 @@ class Rig {
 
   progress(position: number, unfinished: number[]): void {
     const partitions = [
-      { ...orders, position, unfinished, isInHand: unfinished.length > 0, seekCount: 0, epochs: [] },
+      {
+        ...orders,
+        position,
+        unfinished,
+        isInHand: unfinished.length > 0,
+        startOffset: -1,
+        seekCount: 0,
+        epochs: [],
+      },
     ]
     this.step({ kind: 'progress', partitions, busyMs: 0 })
   }

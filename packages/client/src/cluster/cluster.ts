@@ -3,7 +3,7 @@
  * Owns the connection pool and the metadata; knows no records and no API's meaning beyond Metadata's.
  */
 import { messageOf } from '@millrace/base'
-import type { ClientEnv, Endpoint } from '@millrace/base'
+import type { ClientEnv, Endpoint, TimerId } from '@millrace/base'
 import { nodeClientEnv, silentLog } from '@millrace/base/node'
 import { ErrorCode } from '@millrace/protocol'
 import type { ApiName, RequestInputOf, ResponseOf } from '@millrace/protocol'
@@ -60,6 +60,8 @@ const AVOID_MS_MAX = 3_600_000
 const DIRECT_CONNECT_TIMEOUT_MS = 1000
 /** Any broker can answer it: one that takes longer is not worth waiting for. */
 const METADATA_TIMEOUT_MS = 3000
+/** A timer that is later than this shows that the process stood still. */
+const STALL_MS = 500
 
 export class Cluster {
   readonly env: ClientEnv
@@ -314,11 +316,19 @@ export class Cluster {
     const { timers } = this.env
     const limit = new AbortController()
     const stopWaiting = signal && whenAborted(signal, () => limit.abort(signal.reason))
-    const timer = timers.after(this.options.noBrokerTimeoutMs, () =>
-      timers.endOfTurn(() => {
-        if (!this.#pool.hasConnected && !this.#security.hasBegunLogin) limit.abort(noBroker())
-      }),
-    )
+    const { noBrokerTimeoutMs } = this.options
+    const arm = (): TimerId => {
+      const dueAtMs = this.env.clock.monoMs() + noBrokerTimeoutMs
+      return timers.after(noBrokerTimeoutMs, () => {
+        // A process that stood still has not tried for that long.
+        if (this.env.clock.monoMs() - dueAtMs > STALL_MS) timer = arm()
+        else
+          timers.endOfTurn(() => {
+            if (!this.#pool.hasConnected && !this.#security.hasBegunLogin) limit.abort(noBroker())
+          })
+      })
+    }
+    let timer = arm()
     try {
       return await run({ ...scope, signal: limit.signal })
     } finally {

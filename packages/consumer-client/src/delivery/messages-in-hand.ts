@@ -88,6 +88,7 @@ export class MessagesInHand {
     hand.batch = null
     hand.asked++
     this.#asked++
+    if (batch !== null && batch.leftAtOffset >= 0) this.#onBatchLeft(batch, hand)
     if (batch !== null && batch.cursor.isStopped) this.#options.onDrained()
     if (this.#left.length > 0) this.#goOn()
   }
@@ -167,6 +168,16 @@ export class MessagesInHand {
       } else if (!hand.batch.cursor.isRemoved) sinceMs = Math.min(sinceMs, hand.seenAtMs)
     }
     return nowMs - sinceMs
+  }
+
+  /** The loop over a batch's messages was left, and the loop over the batches goes on. A group must not commit the rest. */
+  #onBatchLeft(batch: AnyBatch, { offset, endOffset }: Hand): void {
+    const { isShared, unfinished, repeat, onPassed } = this.#options
+    const { leftAtOffset } = batch
+    if (!isShared && unfinished !== 'again') return
+    const from = Math.max(offset, unfinished === 'again' ? leftAtOffset : leftAtOffset + 1)
+    if (from > offset && from > leftAtOffset && from < endOffset) onPassed(batch.cursor, leftAtOffset, false)
+    repeat(batch, from, endOffset)
   }
 
   /** Under `done`, a message gets one more loop and no third: it would otherwise end them all, one after the other. */

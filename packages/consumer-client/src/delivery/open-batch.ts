@@ -47,6 +47,8 @@ export class OpenBatch<Key, Value> {
   readonly leaderEpoch: LeaderEpoch
   /** Behind the last message that was taken out of it. */
   nextOffset: number
+  /** The message at which a loop over this batch was left; −1: none was. */
+  leftAtOffset = -1
   readonly #generation: number
   readonly #seekCount: number
   readonly #records: RecordReader

@@ -148,6 +148,11 @@ export class Fetcher {
     this.#cluster.closeLane(this.#lane)
   }
 
+  /** Looks up where seeks have gone, although nobody iterates: a group commits that. */
+  lookUpSeeks(): void {
+    if (!this.#stopping.signal.aborted) this.#lookUpStarts(this.#env.clock.monoMs())
+  }
+
   /** Sends whatever can be sent now. */
   pump(): void {
     if (!this.#isWanted) return
@@ -180,6 +185,9 @@ export class Fetcher {
       requests.lookups--
     }
     this.#onArrival()
+    // A stop or a pause in between has made the answer useless.
+    if (this.#policy.onOtherTopic !== null && cursors.some(({ seekCount }) => seekCount > 0))
+      this.lookUpSeeks()
     this.pump()
   }
 

@@ -28,6 +28,8 @@ export class PartitionCursor {
   seekCount = 0
   /** The leader epochs of what was delivered lately, oldest first. */
   epochs: readonly EpochStart[] = []
+  /** Where reading began, if that was the end of the log; else −1. */
+  startOffset = UNKNOWN
   /** Whether the position has ever moved over a record. */
   hasDelivered = false
   /** The reader does not have the partition any more. */
@@ -143,6 +145,7 @@ export class PartitionCursor {
 
   /** The start was looked up. */
   onStart(offset: number): void {
+    if (this.#start === 'end' && this.seekCount === 0) this.startOffset = offset
     this.position = offset
     this.fetchOffset = offset
     this.isSlow = false

@@ -226,9 +226,18 @@ export class MemberDriver implements PartitionSource {
   #progress(): MemberEvent {
     const { inHand } = this.#reader
     const partitions = [...this.#holdings.values()].map(({ cursor }) => {
-      const { topic, partition, position, seekCount, epochs } = cursor
+      const { topic, partition, position, startOffset, seekCount, epochs } = cursor
       const unfinished = inHand.unfinished(cursor)
-      return { topic, partition, position, seekCount, epochs, unfinished, isInHand: inHand.isHolding(cursor) }
+      return {
+        topic,
+        partition,
+        position,
+        startOffset,
+        seekCount,
+        epochs,
+        unfinished,
+        isInHand: inHand.isHolding(cursor),
+      }
     })
     return { kind: 'progress', partitions, busyMs: this.#reader.busyMs() }
   }

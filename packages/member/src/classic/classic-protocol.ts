@@ -14,7 +14,14 @@ import type { JoinHost, JoinProtocol, MemberIdentity } from '../join-protocol.ts
 import { isRetriableCode, Retry } from '../outbox.ts'
 import type { Completion, Outbox } from '../outbox.ts'
 import type { TopicWatch } from '../topic-watch.ts'
-import { assignedCounts, assignedPartitions, dealOut, membersOf, protocolsOf } from './deal-out.ts'
+import {
+  assignedCounts,
+  assignedPartitions,
+  dealOut,
+  membersOf,
+  newPartitions,
+  protocolsOf,
+} from './deal-out.ts'
 import type { Deal } from './deal-out.ts'
 import { Heartbeats } from './heartbeats.ts'
 
@@ -232,7 +239,11 @@ export class ClassicProtocol implements JoinProtocol {
     const counts = (this.#dealtCounts = this.#countsOf(topicsOf(members)))
     if (joined.skipAssignment) return this.#describe(joined, [...counts.keys()])
     const assignor: Assignor | undefined = assignors[joined.protocolName as keyof typeof assignors]
-    if (assignor !== undefined) return this.#sync(joined, dealOut(assignor, members, counts))
+    if (assignor !== undefined)
+      return this.#sync(
+        joined,
+        dealOut(assignor, members, counts, (each) => this.#topics.isNew(each)),
+      )
     this.#round = NO_ROUND
     const message = `the coordinator chose ${joined.protocolName}, which was not offered`
     this.#host.onFatal({ kind: 'bad-answer', message })
@@ -279,6 +290,7 @@ export class ClassicProtocol implements JoinProtocol {
       if (deal === null) this.#countsLook = this.#topics.lookSoon()
       if (deal?.isPartial === true) this.#secondRoundAtMs = outbox.nowMs + SECOND_ROUND_MS
       outbox.notice({ name: 'join', memberId: identity.memberId, generationId: identity.generationId })
+      this.#topics.onToldNew(newPartitions(assignment))
       this.#host.onAssignment(partitions)
       // Other members wait for what this one gives up.
       if (this.#host.isReleasing()) this.#needJoin()
@@ -403,6 +415,6 @@ function topicsOf(members: readonly GroupMember[]): string[] {
 function explained(problem: Problem, { config }: Outbox): Problem {
   if (problem.kind !== 'refused' || problem.errorCode !== ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
     return problem
-  const advice = `the members have no assignor in common: this one offers ${config.assignors.join(', ')}. Name what the other members of ${config.group} use in \`assignors\`, such as ['range', 'roundrobin']`
+  const advice = `the members have no assignor in common: this one offers ${config.assignors.join(', ')}. Name what the other members of ${config.group} use in \`assignors\`, such as ['range', 'roundrobin']. kafkajs calls its own RoundRobinAssigner: see docs/kafkajs.md`
   return { ...problem, advice }
 }

@@ -12,6 +12,9 @@ import type { MemberConfig } from '../config.ts'
 import { fromList, toList, topicPartitions } from '../partitions-by-topic.ts'
 import type { TopicPartition } from '../partitions-by-topic.ts'
 
+/** Begins an assignment's user data where that lists new partitions: `mnew`. Other clients' assignors ignore it. */
+const NEW_PARTITIONS_TAG = [0x6d, 0x6e, 0x65, 0x77]
+
 export interface Deal {
   readonly assignments: { memberId: string; assignment: Uint8Array }[]
   /** Whether some partitions rest until their owners have let go, which takes another round (KIP-429). */
@@ -57,18 +60,40 @@ export function assignedPartitions(assignment: Uint8Array): TopicPartition[] | n
   return found && topicPartitions(fromList(found.assignedPartitions))
 }
 
-/** @param partitionCounts 0 for a topic that does not exist */
+/** The partitions of an assignment that its leader has seen appear. Leaders of other clients name none. */
+export function newPartitions(assignment: Uint8Array): TopicPartition[] {
+  const userData = decoded(decodeConsumerAssignment, assignment)?.userData
+  if (!NEW_PARTITIONS_TAG.every((byte, at) => userData?.[at] === byte)) return []
+  return assignedPartitions(userData!.subarray(NEW_PARTITIONS_TAG.length)) ?? []
+}
+
+/**
+ * @param partitionCounts 0 for a topic that does not exist
+ * @param isNew whether a partition has appeared while the leader was there: a member that came later can't know
+ */
 export function dealOut(
   assignor: Assignor,
   members: readonly GroupMember[],
   partitionCounts: ReadonlyMap<string, number>,
+  isNew: (partition: TopicPartition) => boolean,
 ): Deal {
   const existing = new Map([...partitionCounts].filter(([, count]) => count > 0))
   let resting = [...existing.values()].reduce((sum, count) => sum + count, 0)
   const assignments = [...assignor.assign(members, existing)].map(([memberId, byTopic]) => {
     const partitions = topicPartitions(byTopic)
     resting -= partitions.length
-    return { memberId, assignment: encodeConsumerAssignment({ assignedPartitions: toList(partitions) }) }
+    const appeared = toList(partitions.filter(isNew))
+    const userData =
+      appeared.length === 0
+        ? null
+        : Uint8Array.from([
+            ...NEW_PARTITIONS_TAG,
+            ...encodeConsumerAssignment({ assignedPartitions: appeared }),
+          ])
+    return {
+      memberId,
+      assignment: encodeConsumerAssignment({ assignedPartitions: toList(partitions), userData }),
+    }
   })
   return { assignments, isPartial: resting > 0 }
 }
