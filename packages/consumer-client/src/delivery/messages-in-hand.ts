@@ -140,10 +140,11 @@ export class MessagesInHand {
   confirmAll(): void {
     const [hand, other] = [...this.#hands, ...this.#left]
     if (hand === undefined || hand.batch === null || other !== undefined) return
-    const isLeft = this.#left.length > 0
+    // The rest of a batch that is being read, or was left, has not been given to the application yet.
+    const isPartial = this.#left.length > 0 || hand.batch.nextOffset > hand.batch.firstOffset
     hand.offset = Math.max(
       hand.offset,
-      isLeft ? Math.min(hand.endOffset, hand.batch.nextOffset) : hand.endOffset,
+      isPartial ? Math.min(hand.endOffset, hand.batch.nextOffset) : hand.endOffset,
     )
   }
 

@@ -92,7 +92,8 @@ export class GroupReader<
   /**
    * Commits everything that was handed out so far, the message in hand included; or of one partition what lies before and with
    * `upTo`. Resolves when the group has it. With several loops it never passes a message that another loop has not finished: it
-   * stores what lies below that, and the rest follows when that loop is done.
+   * stores what lies below that, and the rest follows when that loop is done. Without `upTo`, a batch that is being read
+   * counts up to the last message that was taken out of it.
    *
    * @throws MillraceError `PARTITION_LOST` when the partition is not this member's any more; any other error leaves it this member's
    */

@@ -134,6 +134,21 @@ describe('commits', () => {
     await rest
   })
 
+  it('without a message leave out the unread rest of a batch, which comes again when its loop is left', async () => {
+    const rig = await GroupRig.start()
+    fill(rig.cluster, 10)
+    const consumer = rig.consumer()
+    const reader = consumer.subscribe('flights')
+    const batches = reader.batches()
+    const { value: batch } = await rig.cluster.until(batches.next())
+    const [, second] = batch
+    await rig.cluster.until(reader.commit())
+    expect(rig.committed()).toBe(second.offset + 1)
+    await batches.return!()
+    expect(await rig.cluster.until(take(reader.messages(), 8))).toEqual(numbers(2, 10))
+    await rig.cluster.until(consumer.close())
+  })
+
   it('by hand hold for a batch that is left later', async () => {
     const rig = await GroupRig.start()
     rig.cluster.partition('flights').append(batchOf(numbers(0, 10)))
