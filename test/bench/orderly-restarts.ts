@@ -20,8 +20,10 @@ import { scriptArguments } from '../rig/script-arguments.ts'
 const PARTITIONS = 6
 const MEMBERS = 3
 const SEND_EVERY_MS = 100
-/** Some members stop before they have joined, most after they have worked. */
-const LIFE_MS_MAX = 4000
+/** One member in four stops at any moment of its start. The others stop after their first message, however slow the machine is. */
+const EARLY_SHARE = 0.25
+const LIFE_MS_MAX = 1000
+const FIRST_MESSAGE_MS_MAX = 30_000
 const STOP_MS_MAX = 120_000
 const DRAIN_MS_MAX = 120_000
 const VERSIONS = new Map<string, 'millrace' | '4.2'>([
@@ -97,14 +99,20 @@ class Trial {
 
   async #restartMembers(): Promise<void> {
     const restart = async (): Promise<void> => {
-      while (this.#starts++ < restarts) await this.#live(() => delay(Math.random() * LIFE_MS_MAX))
+      while (this.#starts++ < restarts) {
+        await this.#live(async (hasWorked) => {
+          if (Math.random() >= EARLY_SHARE)
+            await Promise.race([hasWorked, delay(FIRST_MESSAGE_MS_MAX, null, { ref: false })])
+          await delay(Math.random() * LIFE_MS_MAX)
+        })
+      }
     }
     await Promise.all(Array.from({ length: MEMBERS }, restart))
     this.#isWriting = false
   }
 
   /** One process. It gets SIGTERM when `meanwhile` is done. */
-  async #live(meanwhile: () => Promise<void>): Promise<void> {
+  async #live(meanwhile: (hasWorked: Promise<unknown>) => Promise<void>): Promise<void> {
     const child = spawn(process.execPath, [program, this.#bootstrap, this.#topic, ...this.#ways])
     const closed = once(child, 'close')
     let stderr = ''
@@ -113,7 +121,7 @@ class Trial {
       if (line !== 'started') this.#counts.set(line, (this.#counts.get(line) ?? 0) + 1)
     })
     await Promise.race([once(lines, 'line'), closed])
-    await meanwhile()
+    await meanwhile(Promise.race([once(lines, 'line'), closed]))
     child.kill('SIGTERM')
     const overdue = setTimeout(() => child.kill('SIGKILL'), STOP_MS_MAX)
     await closed
