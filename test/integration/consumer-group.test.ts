@@ -325,7 +325,11 @@ describe.each(deployments)('a consumer group on $name', ({ start }) => {
     await expect(admin.deleteGroups([group])).rejects.toThrow(/the group has members: stop them first/)
     await first.consumer.close()
     expect(await admin.listGroupOffsets(group)).toHaveLength(PARTITIONS)
-    expect((await admin.listGroupOffsets(group))[0]).toEqual({ ...place, offset: 10, metadata: '' })
+    expect((await admin.listGroupOffsets(group))[0]).toEqual({
+      ...place,
+      offset: 10,
+      metadata: expect.stringMatching(/^topic:.{8}:.{22}$/),
+    })
     await admin.alterGroupOffsets(group, back)
     const second = new Member({ topic, group })
     await vi.waitFor(() => expect(second.values).toEqual([24, 30, 36, 42, 48, 54]), WAIT)

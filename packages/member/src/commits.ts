@@ -275,7 +275,8 @@ export class Commits {
   }
 
   #settle(commitId: number, problem: Problem | null): void {
-    if (problem !== null) this.#outbox.notice({ name: 'commit-error', problem })
+    const cause = problem?.kind === 'partition-lost' ? (problem.cause ?? problem) : problem
+    if (cause !== null) this.#outbox.notice({ name: 'commit-error', problem: cause })
     this.#outbox.emit({ kind: 'settle', commitId, problem })
   }
 }

@@ -98,6 +98,8 @@ export type Problem =
       readonly afterMs: number
       readonly last: Problem | null
     }
+  /** A closing member has given its last commit up, because no broker answers. */
+  | { readonly kind: 'unreachable'; readonly last: Problem }
   | { readonly kind: 'bad-answer'; readonly message: string }
 
 /** What the client's events tell. */

@@ -300,7 +300,7 @@ export class Member {
     if (this.#phase !== 'closing' || outage === null) return (this.#probe = null)
     if (this.#probe === null || this.#topics.answeredLook >= this.#probe)
       this.#probe = this.#topics.lookSoon()
-    return this.#topics.failedLook >= this.#probe ? outage.problem : null
+    return this.#topics.failedLook >= this.#probe ? { kind: 'unreachable', last: outage.problem } : null
   }
 
   /** Nor does it wait for long on a network that has gone quiet: whatever stops the process will not, either. */

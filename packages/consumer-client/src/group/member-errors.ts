@@ -26,6 +26,13 @@ export function errorOf(problem: Problem): Error {
         last ?? undefined,
       )
     }
+    case 'unreachable':
+      return new MillraceError(
+        'CONNECTION',
+        withCause('commit offsets', problem.last),
+        false,
+        errorOf(problem.last),
+      )
     case 'bad-answer':
       return new MillraceError('BAD_ANSWER', problem.message)
   }
