@@ -231,11 +231,12 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
   #apply(message: Message<Key | null, Value | null>, contents: Contents<Key, Value>): SerdeError | null {
     const { topic, partition, offset } = message
     const stored = message.raw.key
-    if (stored === null)
-      throw new MillraceError(
-        'NO_KEY',
-        `${topic}-${partition} has a record without a key at offset ${offset}: it has no place in a table`,
-      )
+    if (stored === null) {
+      // Compaction removes such records, too, but a log's last record stays.
+      const text = `${topic}-${partition} has a record without a key at offset ${offset}: its table leaves such records out`
+      this.#context.warnings.warn(`table-key:${topic}`, text, { topic, partition, offset })
+      return null
+    }
     const bytes = textOf(stored)
     const changes = contents === this.#contents ? this.#changes : null
     let decoded: { readonly key: Key } | null = null

@@ -1,7 +1,8 @@
 /** A topic as a table, against fake brokers in virtual time. */
 import { json, string, topic } from '@millrace/client'
+import { ErrorCode } from '@millrace/protocol'
 import { CompressionType, RecordBatchBuilder } from '@millrace/record'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import type { FakeCluster } from '../../client/test/fake/fake-cluster.ts'
 import { readerRig } from './reader-rig.ts'
 
@@ -90,13 +91,18 @@ describe('a table', () => {
     put(cluster, [['a', 1]])
     const table = consumer.table(prices)
     await cluster.until(table.caughtUp)
-    put(cluster, [
-      [null, 2],
-      ['a', 3],
-    ])
-    await expect(cluster.until(table.changes().next())).rejects.toThrow('without a key')
+    const refusal = {
+      partitionIndex: 0,
+      errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+      highWatermark: -1 as never,
+      records: null,
+    }
+    cluster.intercept('Fetch', ({ topics }) => ({
+      responses: topics.map(({ topic: name, topicId }) => ({ topic: name, topicId, partitions: [refusal] })),
+    }))
+    await expect(cluster.until(table.changes().next())).rejects.toThrow('TOPIC_AUTHORIZATION_FAILED')
     for (const look of [() => table.get('a'), () => table.has('a'), () => table.size, () => [...table]])
-      expect(look).toThrow('without a key')
+      expect(look).toThrow('TOPIC_AUTHORIZATION_FAILED')
     expect(table.status().waiting).toMatchObject([{ message: expect.stringContaining('no more updates') }])
   })
 
@@ -132,16 +138,18 @@ describe('a table', () => {
     await cluster.until(table.close())
   })
 
-  it('says which record has no key', async () => {
-    const { cluster, consumer } = await readerRig()
+  it('leaves a record without a key out, and says which', async () => {
+    const log = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() }
+    const { cluster, consumer } = await readerRig({ log })
     put(cluster, [
       ['a', 1],
       [null, 2],
     ])
     const table = consumer.table(prices)
-    await expect(cluster.until(table.caughtUp)).rejects.toThrow(
-      'flights-0 has a record without a key at offset 1',
-    )
-    await expect(table.changes().next()).rejects.toThrow('without a key')
+    await cluster.until(table.caughtUp)
+    expect([...table.keys()]).toEqual(['a'])
+    expect(log.warn.mock.calls).toEqual([
+      [expect.anything(), expect.stringContaining('flights-0 has a record without a key at offset 1')],
+    ])
   })
 })
