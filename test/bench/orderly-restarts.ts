@@ -25,7 +25,7 @@ const EARLY_SHARE = 0.25
 const LIFE_MS_MAX = 1000
 const FIRST_MESSAGE_MS_MAX = 30_000
 const STOP_MS_MAX = 120_000
-const DRAIN_MS_MAX = 120_000
+const QUIET_MS_MAX = 60_000
 const VERSIONS = new Map<string, 'millrace' | '4.2'>([
   ['millrace', 'millrace'],
   ['kafka', '4.2'],
@@ -73,8 +73,11 @@ class Trial {
     await Promise.all([this.#write(), this.#restartMembers()])
     const amid = this.#counts.size
     await this.#live(async () => {
-      const endMs = performance.now() + DRAIN_MS_MAX
-      while (this.#counts.size < this.#written && performance.now() < endMs) await delay(100)
+      // A backlog is no loss: what counts as skipped has not come although nothing else has for a long time.
+      for (let [count, sinceMs] = [-1, 0]; this.#counts.size < this.#written; await delay(100)) {
+        if (this.#counts.size !== count) [count, sinceMs] = [this.#counts.size, performance.now()]
+        else if (performance.now() - sinceMs > QUIET_MS_MAX) break
+      }
     })
     const skipped = this.#written - this.#counts.size
     const repeated = [...this.#counts.values()].reduce((sum, count) => sum + count - 1, 0)
