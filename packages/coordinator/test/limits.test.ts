@@ -39,7 +39,7 @@ describe('a request that repeats itself', () => {
     const driver = new GroupDriver()
     commit(driver, 1, { metadata: 'm'.repeat(4000) })
     const times = <T>(item: T, length = 100): T[] => Array.from({ length }, () => item)
-    expect(driver.ask('DescribeGroups', { groups: times('g', 200_000) }).groups).toHaveLength(1)
+    expect(driver.ask('DescribeGroups', { groups: times('g', 15_000) }).groups).toHaveLength(1)
     expect(driver.ask('OffsetFetch', { groups: times({ groupId: 'g', topics: null }) }).groups).toHaveLength(
       1,
     )

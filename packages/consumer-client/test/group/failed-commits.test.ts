@@ -26,6 +26,6 @@ describe('a commit that fails says that the partition is gone', () => {
     const failure = reader.commit().catch((error: unknown) => error)
     await messages.return!()
     await cluster.until(consumer.close())
-    expect(await failure).toMatchObject({ code: 'PARTITION_LOST', cause: { name: 'ConnectionError' } })
+    expect(await failure).toMatchObject({ code: 'PARTITION_LOST', cause: { code: 'CONNECTION' } })
   })
 })
