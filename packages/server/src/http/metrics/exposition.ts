@@ -32,10 +32,7 @@ export class Exposition {
 
   /** Begins a metric: its samples follow. */
   begin(metric: Metric): void {
-    const { name, text } = metric
-    // Prometheus reserves the ending for summaries and histograms. Kafka's names that have it go out without a type, as the JMX
-    // exporter sends them; queries are the same.
-    const type = name.endsWith('_count') ? 'untyped' : metric.type
+    const { name, text, type } = metric
     this.#text += `# HELP ${name} ${text.replaceAll('\\', '\\\\')}\n# TYPE ${name} ${type}\n`
   }
 

@@ -118,6 +118,6 @@ topics and groups in the metrics; so can a web page that points a DNS name of it
 
 - Counters begin at zero when the process, or one of its shards, starts.
 - Metrics of topics have one sample without the label \`topic\`, for all topics, beside one for each that has had any traffic.
-- The two metrics whose names end in \`_count\` are sent as \`untyped\`, because Prometheus reserves that ending.
+- The two metrics whose names end in \`_count\` have Kafka's names. \`promtool check metrics\` objects to that ending, and to nothing else.
 - Quantiles of summaries are of the last minute or two, at least since the scrape before.
 `
