@@ -48,6 +48,10 @@ export class Delivery<Key, Value> {
   poll(): OpenBatch<Key, Value> | null {
     const current = this.#current
     if (current !== null && current.isWanted) return this.#turn.isOverAfterItem() ? null : current
+    return this.#pollNext()
+  }
+
+  #pollNext(): OpenBatch<Key, Value> | null {
     this.#current = null
     if (this.#isValidating || this.#turn.isOver()) return null
     const batch = this.#nextRepeat() ?? this.#takeInterrupted() ?? this.#open()

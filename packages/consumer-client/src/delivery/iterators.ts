@@ -42,7 +42,7 @@ function takeMessage<Key, Value>(
 ): Message<Key, Value> | null {
   const message = batch.next()
   if (message === null) delivery.finish(batch)
-  else batch.cursor.advanceTo(message.offset + 1, batch.leaderEpoch)
+  else batch.cursor.advanceTo(batch.nextOffset, batch.leaderEpoch)
   return message
 }
 
@@ -79,11 +79,7 @@ class DeliveryIterator<Key, Value, Item> implements AsyncIterableIterator<Item> 
         return Promise.reject(this.#failed(error))
       }
     }
-    const waiting = this.#nextAfter(this.#waiting).finally(() => {
-      if (this.#waiting === waiting) this.#waiting = null
-    })
-    this.#waiting = waiting
-    return waiting
+    return this.#nextLater()
   }
 
   return(): Promise<IteratorResult<Item>> {
@@ -107,9 +103,18 @@ class DeliveryIterator<Key, Value, Item> implements AsyncIterableIterator<Item> 
       if (item === null) continue
       hand.batch = batch
       hand.offset = nextOffset
-      hand.endOffset = item instanceof MessageBatch ? batch.endOffset : batch.nextOffset
+      hand.endOffset = this.#take === takeBatch ? batch.endOffset : batch.nextOffset
       return item
     }
+  }
+
+  /** Not part of `next`: there, the closure's variables would be allocated for every message. */
+  #nextLater(): Promise<IteratorResult<Item>> {
+    const waiting = this.#nextAfter(this.#waiting).finally(() => {
+      if (this.#waiting === waiting) this.#waiting = null
+    })
+    this.#waiting = waiting
+    return waiting
   }
 
   async #nextAfter(before: Promise<unknown> | null): Promise<IteratorResult<Item>> {

@@ -88,8 +88,7 @@ export class MessagesInHand {
     hand.batch = null
     hand.asked++
     this.#asked++
-    if (batch !== null && batch.leftAtOffset >= 0) this.#onBatchLeft(batch, hand)
-    if (batch !== null && batch.cursor.isStopped) this.#options.onDrained()
+    if (batch !== null && (batch.leftAtOffset >= 0 || batch.cursor.isStopped)) this.#onPutDown(batch, hand)
     if (this.#left.length > 0) this.#goOn()
   }
 
@@ -169,6 +168,12 @@ export class MessagesInHand {
       } else if (!hand.batch.cursor.isRemoved) sinceMs = Math.min(sinceMs, hand.seenAtMs)
     }
     return nowMs - sinceMs
+  }
+
+  /** The rare part of `onNext`, which must stay small enough to be inlined. */
+  #onPutDown(batch: AnyBatch, hand: Hand): void {
+    if (batch.leftAtOffset >= 0) this.#onBatchLeft(batch, hand)
+    if (batch.cursor.isStopped) this.#options.onDrained()
   }
 
   /** The loop over a batch's messages was left, and the loop over the batches goes on. A group must not commit the rest. */

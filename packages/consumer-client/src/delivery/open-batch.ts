@@ -53,6 +53,8 @@ export class OpenBatch<Key, Value> {
   readonly #seekCount: number
   readonly #records: RecordReader
   readonly #stored: StoredBatch
+  /** Offset of the record that was read last. */
+  #readOffset = -1
   #validated: ValidatedMessages<Key, Value> | null = null
 
   constructor(
@@ -102,9 +104,10 @@ export class OpenBatch<Key, Value> {
 
   /** @returns null behind the last message @throws CorruptBatchError */
   next(): Message<Key, Value> | null {
-    const message = this.#validated === null ? this.#nextMessage() : this.#validated.next()
-    this.nextOffset = message === null ? this.endOffset : message.offset + 1
-    return message
+    if (this.#validated !== null) return this.#nextValidated(this.#validated)
+    const record = this.#nextRecord()
+    this.nextOffset = record === null ? this.endOffset : this.#readOffset + 1
+    return record === null ? null : new Message(this.source, record)
   }
 
   /** Decodes all messages before the first `next`, for as long as they are needed. Never rejects. */
@@ -113,16 +116,17 @@ export class OpenBatch<Key, Value> {
     return this.#validated.fill(this.source, () => (isNeeded() ? this.#nextRecord() : null))
   }
 
-  #nextMessage(): Message<Key, Value> | null {
-    const record = this.#nextRecord()
-    return record === null ? null : new Message(this.source, record)
+  #nextValidated(validated: ValidatedMessages<Key, Value>): Message<Key, Value> | null {
+    const message = validated.next()
+    this.nextOffset = message === null ? this.endOffset : message.offset + 1
+    return message
   }
 
   #nextRecord(): RecordView | null {
     for (;;) {
       const record = this.#read()
       if (record === null) return null
-      const { offset } = record
+      const offset = (this.#readOffset = record.offset)
       if (offset >= this.endOffset) return null
       if (offset >= this.firstOffset) return record
     }
