@@ -153,6 +153,7 @@ export class Reader<
       decompressedBytesMax: options.decompressedBytesMax,
       sourceOf: (cursor) => this.#sourceOf(cursor),
       onDelivered: () => this.#fetcher.pump(),
+      onSliceEnd: () => this.#fetcher.fetchStarved(),
       isFinished: () => this.#isFinished(),
       onTurn: () => source?.onTurn(),
     })

@@ -132,6 +132,13 @@ describe('C1: nothing is skipped in silence', () => {
     expect([rig.committed(0), rig.committed(1)]).toEqual([11, 10])
   })
 
+  it("before the first commit by hand, with from: 'end'", async () => {
+    const { cluster, consumer, warnings } = await started(2)
+    reading(consumer.subscribe('flights', { from: 'end', commit: 'manual' }))
+    await cluster.advance(1000)
+    expect(warnings).toEqual([expect.stringContaining('a restart skips')])
+  })
+
   it('in a log that was cut back below the committed offset and has grown again (KIP-320)', async () => {
     const { rig, cluster, consumer } = await started()
     fill(cluster, 10)
@@ -314,6 +321,27 @@ it('C7: a deleted topic stops no other', async () => {
   await cluster.advance(1000)
   expect(values).toEqual(['on'])
   expect(reader.status().waiting).toMatchObject([{ for: 'topic', topic: 'trips' }])
+})
+
+it("a slow handler's backlog in one partition keeps another waiting for seconds only", async () => {
+  const { cluster, consumer } = await readerRig(
+    { prefetchBytes: 65_536, partitionMaxBytes: 16_384 },
+    { partitions: 2 },
+  )
+  fill(cluster, 20_000)
+  const seen: [number[], number[]] = [[], []]
+  void (async () => {
+    for await (const { partition, offset } of consumer.read('flights', { from: 'beginning' })) {
+      seen[partition]!.push(offset)
+      await new Promise<void>((resolve) => cluster.env.timers.after(50, resolve))
+    }
+  })()
+  await cluster.advance(5000)
+  fill(cluster, 10, 1)
+  await cluster.advance(4000)
+  expect(seen[1].map(String)).toEqual(numbers(0, 10))
+  expect(seen[0].map(String)).toEqual(numbers(0, seen[0].length))
+  expect(seen[0].length).toBeGreaterThan(150)
 })
 
 it('C8: a forbidden topic is an error', async () => {

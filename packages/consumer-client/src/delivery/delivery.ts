@@ -1,6 +1,6 @@
 /**
- * Turns what was fetched into batches for the application, in the order of arrival, and makes those who ask too early
- * wait. Shared by the iterators of one reader: after a loop was left inside a batch, the next goes on there.
+ * Turns what was fetched into batches for the application, in the order of arrival and in slices of time, and makes early
+ * callers wait. Shared by the iterators of one reader: after a loop was left inside a batch, the next goes on there.
  *
  * Invariants: `poll` never waits; the event loop runs every few milliseconds, however much has been fetched ahead.
  */
@@ -14,12 +14,17 @@ import { openBatch, openMessages } from './open-batch.ts'
 import type { OpenBatch, OpenOptions } from './open-batch.ts'
 import { needsValidation } from './validated-messages.ts'
 
+/** After this time, the partition that is being delivered lets the others go first, at the end of its batch. */
+const SLICE_MS = 1000
+
 export interface DeliveryOptions<Key, Value> extends OpenOptions {
   readonly env: Pick<ClientEnv, 'clock' | 'timers'>
   readonly queue: PrefetchQueue
   readonly sourceOf: (cursor: PartitionCursor) => MessageSource<Key, Value>
   /** Memory became free. */
   readonly onDelivered: () => void
+  /** It is the turn of the other partitions, also of those that had no room to fetch. */
+  readonly onSliceEnd: () => void
   /** Whether nothing will arrive any more. */
   readonly isFinished: () => boolean
   /** A wait is over, and messages are about to be delivered. */
@@ -36,6 +41,9 @@ export class Delivery<Key, Value> {
   /** The batch that was being read when a repeat came in between. */
   #interrupted: OpenBatch<Key, Value> | null = null
   readonly #turn: LoopTurn
+  #sliceEndMs = Infinity
+  /** The partition of the batch that was opened last. */
+  #lastCursor: PartitionCursor | null = null
   #isStopped = false
   #waiters: (() => void)[] = []
 
@@ -160,8 +168,10 @@ export class Delivery<Key, Value> {
   /** @throws what the fetcher reported, in its place between the records */
   #open(): OpenBatch<Key, Value> | null {
     const { queue, onDelivered } = this.#options
+    this.#maybeEndSlice()
     for (;;) {
       const entry = queue.peek()
+      this.#lastCursor = entry?.cursor ?? null
       if (entry === null) return null
       if (entry.kind === 'failure') {
         queue.shift()
@@ -182,6 +192,17 @@ export class Delivery<Key, Value> {
       }
       if (batch !== null) return batch
     }
+  }
+
+  #maybeEndSlice(): void {
+    const { env, queue, onSliceEnd } = this.#options
+    const nowMs = env.clock.monoMs()
+    if (this.#lastCursor !== null) {
+      if (nowMs < this.#sliceEndMs) return
+      queue.putBack(this.#lastCursor)
+      onSliceEnd()
+    }
+    this.#sliceEndMs = nowMs + SLICE_MS
   }
 
   /** The next batch of a chunk that holds something for the reader. */

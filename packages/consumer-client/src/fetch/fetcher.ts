@@ -54,6 +54,8 @@ interface LeaderGroup {
   readonly endpoint: Endpoint
   readonly requests: LeaderRequests
   readonly targets: FetchTarget[]
+  /** The broker must answer at once, because other partitions may need the connection soon. */
+  readonly isStarved?: true
 }
 
 interface LeaderRequests {
@@ -159,9 +161,22 @@ export class Fetcher {
     const nowMs = this.#env.clock.monoMs()
     this.#cluster.refreshIfStale()
     this.#lookUpStarts(nowMs)
-    // Where memory is short, whoever was asked last has to wait.
-    const groups = this.#groups(nowMs).sort((one, other) => one.requests.lastTurn - other.requests.lastTurn)
-    for (const group of groups) this.#maybeFetch(group)
+    for (const group of this.#groups(nowMs)) this.#maybeFetch(group, this.#roomForAnswer())
+    this.#armTimer(nowMs)
+  }
+
+  /** Where a backlog fills the queue, the last of its room goes to the partitions that have nothing in it. */
+  fetchStarved(): void {
+    if (!this.#isWanted || this.#roomForAnswer() > 0) return
+    const nowMs = this.#env.clock.monoMs()
+    const groups = this.#groups(nowMs)
+    for (const group of groups) {
+      const targets = group.targets.filter(({ cursor }) => cursor.fetchOffset === cursor.position)
+      const room = this.#options.prefetchBytes - this.#queue.bytes - this.#reservedBytes
+      if (targets.length === 0 || room < 0) continue
+      // A broker sends the first batch whatever its size.
+      this.#maybeFetch({ ...group, targets, isStarved: true }, Math.max(1, Math.floor(room / groups.length)))
+    }
     this.#armTimer(nowMs)
   }
 
@@ -234,7 +249,8 @@ export class Fetcher {
     for (const [key, { lookups, inFlight }] of this.#leaders) {
       if (lookups + inFlight === 0 && !groups.has(key)) this.#leaders.delete(key)
     }
-    return [...groups.values()]
+    // Where memory is short, the leader that was asked last has to wait.
+    return [...groups.values()].sort((one, other) => one.requests.lastTurn - other.requests.lastTurn)
   }
 
   #requestsTo(leader: string): LeaderRequests {
@@ -243,9 +259,9 @@ export class Fetcher {
     return requests
   }
 
-  #maybeFetch({ endpoint, requests, targets }: LeaderGroup): void {
+  #maybeFetch(group: LeaderGroup, maxBytes: number): void {
+    const { requests, targets } = group
     if (requests.inFlight >= IN_FLIGHT_PER_LEADER[this.#cluster.wire ?? 'kafka']) return
-    const maxBytes = this.#roomForAnswer()
     if (maxBytes === 0) return
     requests.inFlight++
     requests.lastTurn = ++this.#turns
@@ -254,7 +270,7 @@ export class Fetcher {
     targets[0]!.cursor.lastTurn = requests.lastTurn
     for (const { cursor } of targets) cursor.request = targets
     this.#reservedBytes += maxBytes
-    void this.#fetch(endpoint, requests, targets, maxBytes).finally(() => {
+    void this.#fetch(group, maxBytes).finally(() => {
       for (const { cursor } of targets) cursor.onRequestEnd(targets)
       requests.inFlight--
       this.#reservedBytes -= maxBytes
@@ -279,12 +295,7 @@ export class Fetcher {
   }
 
   /** Never rejects: whatever happens is told to the cursors. */
-  async #fetch(
-    endpoint: Endpoint,
-    requests: LeaderRequests,
-    targets: readonly FetchTarget[],
-    maxBytes: number,
-  ): Promise<void> {
+  async #fetch({ endpoint, requests, targets, isStarved }: LeaderGroup, maxBytes: number): Promise<void> {
     const { metadata, options } = this.#cluster
     const { signal } = this.#stopping
     const memory = new AnswerMemory()
@@ -294,7 +305,7 @@ export class Fetcher {
       const { version, body } = fetchRequest(
         targets,
         metadata,
-        this.#optionsFor(targets),
+        isStarved ? { ...this.#optionsFor(targets), maxWaitMs: 0 } : this.#optionsFor(targets),
         maxBytes,
         versionMax,
       )

@@ -82,6 +82,15 @@ export class PrefetchQueue {
     this.#head = 0
   }
 
+  /** Moves a partition's entries behind all others. */
+  putBack(cursor: PartitionCursor): void {
+    const entries = this.#entries.filter((entry) => entry !== undefined)
+    this.#entries = entries.sort(
+      (one, other) => Number(one.cursor === cursor) - Number(other.cursor === cursor),
+    )
+    this.#head = 0
+  }
+
   /** Drops what nobody wants any more, after seeks and pauses. */
   prune(): void {
     this.#entries = this.#entries.filter((entry) => {

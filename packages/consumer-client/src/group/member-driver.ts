@@ -331,8 +331,14 @@ export class MemberDriver implements PartitionSource {
     const { from = 'beginning' } = this.#options.subscribe
     // An offset or a time means the same in a new partition. Only its end would skip what came after the subscription.
     const start = at === 'default' || (at === 'beginning' && from !== 'end') ? from : at
+    if (start === 'end' && this.#options.subscription.commit === 'manual') this.#warnOfLooseEnd(partition)
     const cursor = this.#reader.add(partition, { start, topicId, lost: lost.signal })
     this.#holdings.set(partitionName(partition), { cursor, lost })
+  }
+
+  #warnOfLooseEnd({ topic }: TopicPartition): void {
+    const message = `the group has no offset for a partition of ${topic} and starts at its end. Until the first commit, a restart skips what is written in between: call reader.commit() early, or leave out commit: 'manual'`
+    this.#cluster.warnings.warn(`loose-end:${topic}`, message, { topic })
   }
 
   #drop({ partition, ending }: Effect<'drop'>): void {
