@@ -9,6 +9,7 @@ import type { TopicPartition } from '../cluster/by-leader.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { BrokerMetadata } from '../cluster/metadata-cache.ts'
 import { isTooOld } from '../cluster/older-brokers.ts'
+import { REQUEST_ITEMS_MAX } from '../cluster/request-parts.ts'
 import { ConnectionError, TimeoutError } from '../errors.ts'
 import type { CallScope } from '../retry/call-scope.ts'
 
@@ -66,13 +67,14 @@ async function askBroker(
   topics: readonly string[] | null,
   signal: AbortSignal,
 ): Promise<Answer | null> {
-  const request = {
-    topics:
-      topics?.flatMap((topic) => {
-        const partitions = cluster.metadata.topic(topic)?.partitions.map(({ partition }) => partition)
-        return partitions === undefined ? [] : [{ topic, partitions }]
-      }) ?? null,
-  }
+  const named =
+    topics?.flatMap((topic) => {
+      const partitions = cluster.metadata.topic(topic)?.partitions.map(({ partition }) => partition)
+      return partitions === undefined ? [] : [{ topic, partitions }]
+    }) ?? null
+  const count = named?.reduce((sum, { partitions }) => sum + partitions.length, 0) ?? 0
+  // A request can't name any number of partitions, but it can ask for all. `Collected` keeps those of the topics.
+  const request = { topics: count > REQUEST_ITEMS_MAX ? null : named }
   const timeoutMs = Math.min(cluster.options.requestTimeoutMs, BROKER_TIMEOUT_MS)
   try {
     return await cluster.request(broker, 'DescribeLogDirs', request, { timeoutMs, signal })

@@ -5,6 +5,7 @@ import { brokerTimeoutMs } from '../client-options.ts'
 import { byTopic, partitionName } from '../cluster/by-leader.ts'
 import type { TopicPartition } from '../cluster/by-leader.ts'
 import type { Cluster } from '../cluster/cluster.ts'
+import { requestParts } from '../cluster/request-parts.ts'
 import { PartialFailureError } from '../cluster/settle.ts'
 import { BrokerError } from '../errors.ts'
 import type { CallScope } from '../retry/call-scope.ts'
@@ -19,6 +20,8 @@ export interface ElectionOutcome extends TopicPartition {
   /** False: there was no need of an election. */
   readonly elected: boolean
 }
+
+type Results = ResponseOf<'ElectLeaders'>['replicaElectionResults']
 
 const ELECTION_TYPE = { preferred: 0, unclean: 1 } as const
 
@@ -35,7 +38,18 @@ export async function electLeaders(
   partitions: readonly TopicPartition[] | null,
   scope: CallScope,
 ): Promise<ElectionOutcome[]> {
-  if (partitions?.length === 0) return []
+  const answered: Results[] = []
+  for (const part of partitions === null ? [null] : requestParts(partitions))
+    answered.push(await elect(cluster, type, part, scope))
+  return outcomes(answered.flat(), type)
+}
+
+async function elect(
+  cluster: Cluster,
+  type: ElectionType,
+  partitions: readonly TopicPartition[] | null,
+  scope: CallScope,
+): Promise<Results> {
   const what = `elect ${type} leaders`
   const request = {
     electionType: ELECTION_TYPE[type],
@@ -53,7 +67,7 @@ export async function electLeaders(
     throwIfUndecided(response, what)
     return response
   })
-  return outcomes(answer, type)
+  return answer.replicaElectionResults
 }
 
 /** No decision about partitions: there was no controller to take one, or it refused the request as a whole. */
@@ -69,13 +83,10 @@ function throwIfUndecided(
   }
 }
 
-function outcomes(
-  { replicaElectionResults }: ResponseOf<'ElectLeaders'>,
-  type: ElectionType,
-): ElectionOutcome[] {
+function outcomes(results: Results, type: ElectionType): ElectionOutcome[] {
   const found: ElectionOutcome[] = []
   const failures = new Map<string, BrokerError>()
-  for (const { topic, partitionResult } of replicaElectionResults) {
+  for (const { topic, partitionResult } of results) {
     for (const { partitionId: partition, errorCode, errorMessage } of partitionResult) {
       const elected = errorCode === ErrorCode.NONE
       if (elected || errorCode === ErrorCode.ELECTION_NOT_NEEDED) found.push({ topic, partition, elected })

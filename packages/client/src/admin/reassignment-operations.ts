@@ -7,14 +7,12 @@ import { brokerTimeoutMs } from '../client-options.ts'
 import { byTopic, partitionName } from '../cluster/by-leader.ts'
 import type { TopicPartition } from '../cluster/by-leader.ts'
 import type { Cluster } from '../cluster/cluster.ts'
+import { requestParts } from '../cluster/request-parts.ts'
 import { outcomeOf, settle } from '../cluster/settle.ts'
 import type { Outcome } from '../cluster/settle.ts'
 import type { CallScope } from '../retry/call-scope.ts'
 import { mayBeDone } from '../retry/retry-policy.ts'
 import { requireSuccess } from './quorum-operations.ts'
-
-/** Keeps a request within the entries that Millrace's brokers always accept. */
-const REQUEST_PARTITIONS_MAX = 5000
 
 export interface PartitionReassignment extends TopicPartition {
   /** The brokers that are to have it, the preferred leader first; null: cancel the reassignment that is going on. */
@@ -42,8 +40,9 @@ export async function alterPartitionReassignments(
 ): Promise<void> {
   const what = 'reassign partitions'
   const byName = new Map(reassignments.map((reassignment) => [partitionName(reassignment), reassignment]))
-  let wasTried = false
-  const ask = async (pending: readonly string[], isRepeated: boolean, signal: AbortSignal) => {
+  /** Partitions of earlier requests that may have been carried out. */
+  const tried = new Set<string>()
+  const ask = async (pending: readonly string[], signal: AbortSignal) => {
     const request = {
       timeoutMs: brokerTimeoutMs(cluster.options.requestTimeoutMs),
       topics: byTopic(pending.map((name) => byName.get(name)!)).map(([name, asked]) => ({
@@ -59,16 +58,15 @@ export async function alterPartitionReassignments(
       answer = await cluster.requestController('AlterPartitionReassignments', request, signal)
       requireSuccess(answer, what)
     } catch (error) {
-      wasTried ||= mayBeDone(error)
+      if (mayBeDone(error)) for (const name of pending) tried.add(name)
       throw error
     }
-    wasTried = true
     const outcomes = new Map<string, Outcome<true>>()
     for (const { name: topic, partitions } of answer.responses) {
       for (const { partitionIndex: partition, errorCode, errorMessage } of partitions) {
         const name = partitionName({ topic, partition })
         // The answer to the try that cancelled it may have been lost.
-        const isCancelled = isRepeated && errorCode === ErrorCode.NO_REASSIGNMENT_IN_PROGRESS
+        const isCancelled = tried.has(name) && errorCode === ErrorCode.NO_REASSIGNMENT_IN_PROGRESS
         const code = isCancelled ? ErrorCode.NONE : errorCode
         outcomes.set(
           name,
@@ -76,15 +74,10 @@ export async function alterPartitionReassignments(
         )
       }
     }
+    for (const name of pending) tried.add(name)
     return outcomes
   }
-  await settle(cluster, { what, keys: [...byName.keys()] }, scope, async (pending, signal) => {
-    const isRepeated = wasTried
-    const outcomes: [string, Outcome<true>][] = []
-    for (let start = 0; start < pending.length; start += REQUEST_PARTITIONS_MAX)
-      outcomes.push(...(await ask(pending.slice(start, start + REQUEST_PARTITIONS_MAX), isRepeated, signal)))
-    return new Map(outcomes)
-  })
+  await settle(cluster, { what, keys: [...byName.keys()] }, scope, ask)
 }
 
 /** @param partitions null: all */
@@ -94,20 +87,25 @@ export async function listPartitionReassignments(
   scope: CallScope,
 ): Promise<OngoingReassignment[]> {
   const what = 'list reassignments'
-  const topics =
-    partitions === null
-      ? null
-      : byTopic(partitions).map(([name, asked]) => ({
-          name,
-          partitionIndexes: asked.map(({ partition }) => partition),
-        }))
-  const answer = await cluster.retrying(what, scope, async (signal) => {
-    const request = { timeoutMs: brokerTimeoutMs(cluster.options.requestTimeoutMs), topics }
-    const response = await cluster.requestController('ListPartitionReassignments', request, signal)
-    requireSuccess(response, what)
-    return response
-  })
-  return answer.topics
+  const answered: ResponseOf<'ListPartitionReassignments'>['topics'][] = []
+  for (const part of partitions === null ? [null] : requestParts(partitions)) {
+    const topics =
+      part === null
+        ? null
+        : byTopic(part).map(([name, asked]) => ({
+            name,
+            partitionIndexes: asked.map(({ partition }) => partition),
+          }))
+    const answer = await cluster.retrying(what, scope, async (signal) => {
+      const request = { timeoutMs: brokerTimeoutMs(cluster.options.requestTimeoutMs), topics }
+      const response = await cluster.requestController('ListPartitionReassignments', request, signal)
+      requireSuccess(response, what)
+      return response
+    })
+    answered.push(answer.topics)
+  }
+  return answered
+    .flat()
     .flatMap(({ name: topic, partitions: ongoing }) =>
       ongoing.map(({ partitionIndex: partition, replicas, addingReplicas, removingReplicas }) => ({
         topic,

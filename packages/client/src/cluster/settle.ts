@@ -1,10 +1,11 @@
 /**
  * Batch operations whose items succeed or fail one by one: items that failed retriably are sent again, without those
- * that are done.
+ * that are done. Very many items go out in several requests, one after another.
  */
 import { KIND } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import type { Cluster } from './cluster.ts'
+import { requestParts } from './request-parts.ts'
 import { BrokerError, MillraceError } from '../errors.ts'
 import type { CallScope } from '../retry/call-scope.ts'
 
@@ -51,14 +52,15 @@ export async function settle<Result>(
   if (keys.length === 0) return []
   const knownByMs = cluster.env.clock.monoMs() + unknownTopicTimeoutMs
   await cluster.retrying(what, scope, async (signal) => {
-    const pending = keys.filter((key) => !settled.has(key))
-    const outcomes = await attempt(pending, signal)
-    const isLate = cluster.env.clock.monoMs() >= knownByMs
     let retriable: BrokerError | null = null
-    for (const [key, outcome] of outcomes) {
-      if (!isWorthRetrying(outcome, isLate)) settled.set(key, outcome)
-      // The one that asks for new metadata speaks for all: without it the retry would fail in the same way.
-      else if (retriable === null || outcome.refreshMetadata) retriable = outcome
+    for (const part of requestParts(keys.filter((key) => !settled.has(key)))) {
+      const outcomes = await attempt(part, signal)
+      const isLate = cluster.env.clock.monoMs() >= knownByMs
+      for (const [key, outcome] of outcomes) {
+        if (!isWorthRetrying(outcome, isLate)) settled.set(key, outcome)
+        // The one that asks for new metadata speaks for all: without it the retry would fail in the same way.
+        else if (retriable === null || outcome.refreshMetadata) retriable = outcome
+      }
     }
     if (retriable !== null) throw retriable
   })

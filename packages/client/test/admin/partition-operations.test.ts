@@ -268,3 +268,43 @@ it('many reassignments are sent in several requests', async () => {
   const sizes = fake.requests('AlterPartitionReassignments').map(({ topics }) => topics[0]!.partitions.length)
   expect(sizes).toEqual([5000, 1])
 })
+
+describe('a call that names more than a request may', () => {
+  const names = Array.from({ length: 10_001 }, (_, index) => `t${index}`)
+  const places = names.map((topic) => ({ topic, partition: 0 }))
+
+  it('elects leaders in several requests, and tells of all', async () => {
+    fake.intercept('ElectLeaders', ({ topicPartitions }) => ({
+      replicaElectionResults: topicPartitions!.map(({ topic }) => ({
+        topic,
+        partitionResult: [{ partitionId: 0 }],
+      })),
+    }))
+    const outcomes = await fake.until(admin.electLeaders('preferred', places))
+    expect(outcomes.map(({ topic }) => topic)).toEqual(names)
+    expect(fake.requests('ElectLeaders').map(({ topicPartitions }) => topicPartitions!.length)).toEqual([
+      5000, 5000, 1,
+    ])
+  })
+
+  it('lists reassignments in several requests', async () => {
+    const ongoing = { partitionIndex: 0, replicas: [], addingReplicas: [], removingReplicas: [] }
+    fake.intercept('ListPartitionReassignments', ({ topics }) => ({
+      errorCode: 0,
+      errorMessage: null,
+      topics: topics!.map(({ name }) => ({ name, partitions: [ongoing] })),
+    }))
+    expect(await fake.until(admin.listPartitionReassignments(places))).toHaveLength(names.length)
+    expect(fake.requests('ListPartitionReassignments')).toHaveLength(3)
+  })
+
+  it('does not delete topics again when a later request gets no answer', async () => {
+    let tries = 0
+    fake.intercept('DeleteTopics', ({ topics }) =>
+      ++tries === 2 ? 'drop' : { responses: topics.map(({ name }) => ({ name, errorCode: 0 })) },
+    )
+    await fake.until(admin.deleteTopics(names))
+    const firstNames = fake.requests('DeleteTopics').map(({ topics }) => topics[0]!.name)
+    expect(firstNames).toEqual(['t0', 't5000', 't5000', 't10000'])
+  })
+})

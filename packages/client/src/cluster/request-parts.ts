@@ -1,0 +1,12 @@
+/** Brokers limit the entries of a request, so a call that names very many topics or partitions sends several requests. */
+
+/** Millrace's brokers accept this many topics or partitions in any request, however short their names are. */
+export const REQUEST_ITEMS_MAX = 5000
+
+/** @returns the items in their order, cut into one part for each request */
+export function requestParts<Item>(items: readonly Item[]): Item[][] {
+  const parts: Item[][] = []
+  for (let start = 0; start < items.length; start += REQUEST_ITEMS_MAX)
+    parts.push(items.slice(start, start + REQUEST_ITEMS_MAX))
+  return parts
+}
