@@ -30,6 +30,8 @@ type Response = ResponseInputOf<'CreateTopics'>
 type Result = Response['topics'][number]
 type ResultConfigs = NonNullable<Result['configs']>
 
+const NO_CONFIGS: ResultConfigs = []
+
 /** A topic that can be created. */
 interface Plan {
   readonly assignment: Assignment
@@ -48,6 +50,8 @@ export function topicIdsNeeded(request: Request, config: ControllerConfig): numb
  */
 export function handleCreateTopics(request: Request, context: DecisionContext): Decision<Response> {
   const tooMuch = oversized(request, context.config)
+  if (tooMuch !== null && request.topics.length > context.config.partitionsPerRequestMax)
+    return { records: [], response: { topics: refusedAll(request, tooMuch) } }
   const described = new ConfigDescriber(context)
   const names = new RequestedNames(request, context.image)
   const records: MetadataRecord[] = []
@@ -56,7 +60,13 @@ export function handleCreateTopics(request: Request, context: DecisionContext): 
   const topics = names.distinct.map((topic): Result => {
     const problem = tooMuch ?? names.problem(topic.name)
     const plan = problem ?? planTopic(topic, context, placed)
-    if (isRefusal(plan)) return { name: topic.name, ...plan, configs: [] }
+    if (isRefusal(plan))
+      return {
+        name: topic.name,
+        errorCode: plan.errorCode,
+        errorMessage: plan.errorMessage,
+        configs: NO_CONFIGS,
+      }
     names.take(topic.name)
     placed += plan.assignment.replicas.length
     // An id of a topic that was only checked would name a topic that never exists.
@@ -72,6 +82,16 @@ export function handleCreateTopics(request: Request, context: DecisionContext): 
     }
   })
   return { records, response: { topics } }
+}
+
+/** Only the first topic gets the message: repeated for tens of thousands, it would be twenty times the request's size. */
+function refusedAll({ topics }: Request, { errorCode, errorMessage }: Refusal): Result[] {
+  return [...new Set(topics.map(({ name }) => name))].map((name, at) => ({
+    name,
+    errorCode,
+    errorMessage: at === 0 ? errorMessage : null,
+    configs: NO_CONFIGS,
+  }))
 }
 
 function oversized(request: Request, config: ControllerConfig): Refusal | null {

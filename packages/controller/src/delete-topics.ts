@@ -20,6 +20,9 @@ interface Target {
   readonly topicId: Uuid
 }
 
+/** A topic that exists, or the name or id of one that does not. */
+type TopicKey = TopicImage | string
+
 /**
  * Errors per topic: UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, INVALID_REQUEST (twice, both ways, or neither),
  * POLICY_VIOLATION (an internal topic).
@@ -27,38 +30,49 @@ interface Target {
 export function handleDeleteTopics(request: Request, { image }: DecisionContext): Decision<Response> {
   const records: MetadataRecord[] = []
   const responses: Result[] = []
-  const byTopic = new Map<string, { readonly topic: TopicImage | Refusal; readonly targets: Target[] }>()
+  const distinct = new Map<TopicKey, Target>()
+  const namedTwice = new Set<TopicKey>()
   for (const target of targets(request)) {
     const problem = shapeProblem(target)
     if (problem !== null) {
-      responses.push({ ...target, ...problem })
+      responses.push(refused(target, problem))
       continue
     }
-    const topic = findTopic(target, image)
-    const key = 'id' in topic ? topic.id : `${target.topicId} ${target.name}`
-    const known = byTopic.get(key)
-    if (known === undefined) byTopic.set(key, { topic, targets: [target] })
-    else known.targets.push(target)
+    const key = findTopic(target, image) ?? target.name ?? `\0${target.topicId}`
+    const known = distinct.get(key)
+    if (known !== undefined) namedTwice.add(key)
+    // The answer has the topic's name if any of the items has it.
+    if (known === undefined || (known.name === null && target.name !== null)) distinct.set(key, target)
   }
-  for (const { topic, targets } of byTopic.values()) {
-    const target = targets.find(({ name }) => name !== null) ?? targets[0]!
-    const forbidden = 'id' in topic ? internalDeletionProblem(topic.name) : null
-    if (targets.length > 1) responses.push({ ...target, ...NAMED_TWICE })
-    else if ('errorCode' in topic) responses.push({ ...target, ...topic })
-    else if (forbidden !== null) responses.push({ ...target, ...forbidden })
+  for (const [topic, target] of distinct) {
+    if (namedTwice.has(topic)) responses.push(refused(target, NAMED_TWICE))
+    else if (typeof topic === 'string')
+      responses.push(refused(target, target.name === null ? UNKNOWN_ID : UNKNOWN_NAME))
     else {
-      records.push(metadataRecord('RemoveTopicRecord', { topicId: topic.id }))
-      responses.push({ name: topic.name, topicId: topic.id, errorCode: ErrorCode.NONE })
+      const forbidden = internalDeletionProblem(topic.name)
+      if (forbidden === null) records.push(metadataRecord('RemoveTopicRecord', { topicId: topic.id }))
+      responses.push(
+        forbidden === null
+          ? { name: topic.name, topicId: topic.id, errorCode: ErrorCode.NONE }
+          : refused(target, forbidden),
+      )
     }
   }
   return { records, response: { responses } }
 }
 
 const NAMED_TWICE = refusal(ErrorCode.INVALID_REQUEST, 'The topic is named more than once in this request.')
+// The answer has the name or id beside the message, so all topics share one text.
+const UNKNOWN_NAME = refusal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'The topic does not exist.')
+const UNKNOWN_ID = refusal(ErrorCode.UNKNOWN_TOPIC_ID, 'There is no topic with this id.')
 
-function targets(request: Request): Target[] {
-  const byName = request.topicNames.map((name) => ({ name, topicId: ZERO_UUID }))
-  return [...byName, ...request.topics.map(({ name, topicId }) => ({ name, topicId }))]
+function refused({ name, topicId }: Target, { errorCode, errorMessage }: Refusal): Result {
+  return { name, topicId, errorCode, errorMessage }
+}
+
+function* targets(request: Request): Iterable<Target> {
+  for (const name of request.topicNames) yield { name, topicId: ZERO_UUID }
+  yield* request.topics
 }
 
 function shapeProblem({ name, topicId }: Target): Refusal | null {
@@ -70,10 +84,6 @@ function shapeProblem({ name, topicId }: Target): Refusal | null {
     : null
 }
 
-function findTopic({ name, topicId }: Target, { topics }: MetadataImage): TopicImage | Refusal {
-  return name === null
-    ? (topics.byId(topicId) ??
-        refusal(ErrorCode.UNKNOWN_TOPIC_ID, `There is no topic with the id ${topicId}.`))
-    : (topics.byName(name) ??
-        refusal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, `The topic '${name}' does not exist.`))
+function findTopic({ name, topicId }: Target, { topics }: MetadataImage): TopicImage | undefined {
+  return name === null ? topics.byId(topicId) : topics.byName(name)
 }

@@ -33,13 +33,15 @@ export function handleElectLeaders(request: Request, context: DecisionContext): 
   const replicaElectionResults: Result[] = []
   for (const { topic, partitions } of topicPartitions ?? allPartitions(context.image)) {
     const found = context.image.topics.byName(topic)
-    const partitionResult: PartitionResult[] = []
-    for (const partitionId of partitions) {
+    const all = partitions.map((partitionId): PartitionResult => {
       const located = found && changes.find(found, partitionId)
-      const outcome = located === undefined ? UNKNOWN_PARTITION : elect(located, electionType, changes)
-      if (isForAll && outcome.errorCode === ErrorCode.ELECTION_NOT_NEEDED) continue
-      partitionResult.push({ partitionId, ...outcome })
-    }
+      const { errorCode, errorMessage } =
+        located === undefined ? UNKNOWN_PARTITION : elect(located, electionType, changes)
+      return { partitionId, errorCode, errorMessage }
+    })
+    const partitionResult = isForAll
+      ? all.filter(({ errorCode }) => errorCode !== ErrorCode.ELECTION_NOT_NEEDED)
+      : all
     if (!isForAll || partitionResult.length > 0) replicaElectionResults.push({ topic, partitionResult })
   }
   const { records, uncleanElections } = changes
@@ -57,7 +59,8 @@ function refusedElection(asked: NonNullable<Request['topicPartitions']>): Respon
 }
 
 function* allPartitions({ topics }: MetadataImage) {
-  for (const { name: topic, partitions } of topics.values()) yield { topic, partitions: partitions.keys() }
+  for (const { name: topic, partitions } of topics.values())
+    yield { topic, partitions: [...partitions.keys()] }
 }
 
 function elect(

@@ -13,6 +13,8 @@ const ENTRIES_MAX = 50_000
 const ENTRIES_MAX_BY_API: Partial<Record<ApiName, number>> = {
   // There is one quorum.
   DescribeQuorum: 1000,
+  // Each topic comes with a partition at least.
+  DeleteRecords: 100_000,
   // These name every partition of a large broker or group, and do little for each.
   Produce: 150_000,
   Fetch: 150_000,
@@ -25,9 +27,9 @@ const ENTRIES_MAX_BY_API: Partial<Record<ApiName, number>> = {
 const SHARE_BY_API: Partial<Record<ApiName, number>> = {
   // A topic with a short name and one partition has too few bytes to pay for its entries.
   OffsetFetch: 5 / 4,
+  DeleteRecords: 5 / 4,
   // The broker passes these on, so each entry and its error message are encoded twice.
-  ElectLeaders: 1 / 2,
-  DeleteTopics: 1 / 2,
+  DeleteTopics: 3 / 4,
   CreatePartitions: 1 / 2,
   AlterConfigs: 1 / 2,
   IncrementalAlterConfigs: 1 / 2,

@@ -15,8 +15,8 @@ describe.each([
   ['kafka', encodeKafkaRequest, decodeKafkaRequest],
   ['native', encodeNativeRequest, decodeNativeRequest],
 ] as const)('on the %s wire', (_, encode, decode) => {
-  function verdict(api: ApiName, body: object): string {
-    const chunks = encode(api, apiOf(api).served.max, { correlationId: 1, clientId: null }, body as never)
+  function verdict(api: ApiName, body: object, version = apiOf(api).served.max): string {
+    const chunks = encode(api, version, { correlationId: 1, clientId: null }, body as never)
     const decoded = decode(Buffer.concat(chunks).subarray(4))
     return decoded.kind === 'corrupt' ? decoded.reason : decoded.kind
   }
@@ -57,6 +57,26 @@ describe.each([
     for (const api of ['AlterConfigs', 'IncrementalAlterConfigs', 'DescribeConfigs'] as const)
       expect(verdict(api, { resources, validateOnly: false })).toBe('request')
   })
+
+  const topicNames = times(30_000, (index) => `topic${String(index).padStart(5, '0')}`)
+
+  it('30,000 topics can be deleted, or their records', () => {
+    expect(verdict('DeleteTopics', { topics: topicNames.map((name) => ({ name })), timeoutMs: 1 })).toBe(
+      'request',
+    )
+    expect(verdict('DeleteTopics', { topicNames, timeoutMs: 1 }, 5)).toBe('request')
+    const topics = topicNames.map((name) => ({ name, partitions: [{ partitionIndex: 0, offset: -1 }] }))
+    expect(verdict('DeleteRecords', { topics, timeoutMs: 1 })).toBe('request')
+  })
+
+  it.each([1, 2, 3, 10, 100, 30_000])(
+    'leaders can be elected for 30,000 partitions, %i in each topic',
+    (count) => {
+      const partitions = times(count, (index) => index)
+      const topicPartitions = topicNames.slice(0, 30_000 / count).map((topic) => ({ topic, partitions }))
+      expect(verdict('ElectLeaders', { topicPartitions })).toBe('request')
+    },
+  )
 
   it('a group can ask for the offsets of 30,000 topics with short names', () => {
     const topics = times(30_000, (topic) => ({ name: `t${topic}`, partitionIndexes: [0] }))

@@ -65,8 +65,9 @@ export async function fuzzRequests(
       result.requests += 1
       try {
         const { cost, answerBytes } = await measure(target, ports[aim.listener], aim, frame)
+        const percent = Math.round((100 * cost.bytes) / allowedBytes(aim, frame.length, answerBytes))
         trace?.(
-          `${label} (${text}): ${frame.length} bytes in, ${answerBytes} out, ${Math.round(cost.bytes / 1e6)} MB, ${Math.round(cost.pauseMs)} ms`,
+          `${label} (${text}): ${frame.length} bytes in, ${answerBytes} out, ${Math.round(cost.bytes / 1e6)} MB (${percent} % of the limit), ${Math.round(cost.pauseMs)} ms`,
         )
         result.answered += Number(answerBytes > 0)
         result.longestPauseMs = Math.max(result.longestPauseMs, cost.pauseMs)
@@ -123,19 +124,23 @@ async function measure(
   }
 }
 
+function allowedBytes({ api }: Aim, requestBytes: number, answerBytes: number): number {
+  const fetchedBytes = api === 'Fetch' || api === 'FetchSnapshot' ? answerBytes : 0
+  return COST_FACTOR * requestBytes + COST_BYTES_FREE + fetchedBytes
+}
+
 function judge(
-  { api }: Aim,
+  aim: Aim,
   { pauseMs, bytes, failures }: Cost,
   requestBytes: number,
   answerBytes: number,
 ): string[] {
-  const fetchedBytes = api === 'Fetch' || api === 'FetchSnapshot' ? answerBytes : 0
-  const allowedBytes = COST_FACTOR * requestBytes + COST_BYTES_FREE + fetchedBytes
+  const limitBytes = allowedBytes(aim, requestBytes, answerBytes)
   const costBytes = Math.max(bytes, answerBytes)
   return [
     ...(pauseMs > PAUSE_MS_MAX ? [`a pause of ${Math.round(pauseMs)} ms`] : []),
-    ...(costBytes > allowedBytes
-      ? [`it cost ${Math.round(costBytes / 1e6)} MB, and may cost ${Math.round(allowedBytes / 1e6)}`]
+    ...(costBytes > limitBytes
+      ? [`it cost ${Math.round(costBytes / 1e6)} MB, and may cost ${Math.round(limitBytes / 1e6)}`]
       : []),
     ...failures.slice(0, 1),
   ]

@@ -31,41 +31,57 @@ export function deleteRecordsHandler({
   readonly topics: TopicTable
 }): Handler<'DeleteRecords', RequestContext> {
   return async (request) => {
-    const results = [...distinctPartitions(request.topics)].map(([name, partitions]) =>
-      deleteInTopic(topics, name, [...partitions.values()], request.timeoutMs),
-    )
-    return { topics: await Promise.all(results) }
+    // Only partitions that this shard leads get a promise: a request may name tens of thousands of others.
+    const deletions: Promise<unknown>[] = []
+    const results: TopicResponse[] = []
+    for (const [name, named] of partitionsByTopic(request.topics)) {
+      const partitions = distinct(named).map((asked, at): PartitionResponse => {
+        const find = (): Partition | number => ledPartition(topics.byName(name), asked.partitionIndex)
+        const known = find()
+        if (typeof known === 'number') return failed(asked, known)
+        const deletion = deleteWhenReadable(known, find, asked, request.timeoutMs)
+        deletions.push(deletion.then((result) => (partitions[at] = result)))
+        // The result replaces this.
+        return failed(asked, ErrorCode.REQUEST_TIMED_OUT)
+      })
+      results.push({ name, partitions })
+    }
+    await Promise.all(deletions)
+    return { topics: results }
   }
 }
 
-/** By topic and index. */
-function distinctPartitions(topics: readonly TopicRequest[]): Map<string, Map<number, PartitionRequest>> {
-  const distinct = new Map<string, Map<number, PartitionRequest>>()
+function partitionsByTopic(topics: readonly TopicRequest[]): Map<string, PartitionRequest[]> {
+  const byName = new Map<string, PartitionRequest[]>()
   for (const { name, partitions } of topics) {
-    const byIndex = distinct.get(name) ?? new Map<number, PartitionRequest>()
-    distinct.set(name, byIndex)
-    for (const asked of partitions) byIndex.set(asked.partitionIndex, asked)
+    const known = byName.get(name)
+    if (known === undefined) byName.set(name, partitions.slice())
+    else for (const asked of partitions) known.push(asked)
   }
-  return distinct
+  return byName
 }
 
-async function deleteInTopic(
-  topics: TopicTable,
-  name: string,
-  partitions: readonly PartitionRequest[],
+/** The last entry for each index. */
+function distinct(partitions: PartitionRequest[]): PartitionRequest[] {
+  if (partitions.length < 2) return partitions
+  const byIndex = new Map<number, PartitionRequest>()
+  for (const asked of partitions) byIndex.set(asked.partitionIndex, asked)
+  return [...byIndex.values()]
+}
+
+/** @param find looks the partition up again, because its leader may change during the wait */
+async function deleteWhenReadable(
+  known: Partition,
+  find: () => Partition | number,
+  asked: PartitionRequest,
   timeoutMs: number,
-): Promise<TopicResponse> {
-  const results = partitions.map(async (asked) => {
-    const find = (): Partition | number => ledPartition(topics.byName(name), asked.partitionIndex)
-    const known = find()
-    const wait = typeof known === 'number' ? null : known.whenReadable()
-    if (wait !== null) await wait
-    const partition = wait === null ? known : find()
-    return typeof partition === 'number'
-      ? failed(asked, partition)
-      : deleteInPartition(partition, asked, timeoutMs)
-  })
-  return { name, partitions: await Promise.all(results) }
+): Promise<PartitionResponse> {
+  const wait = known.whenReadable()
+  if (wait !== null) await wait
+  const partition = wait === null ? known : find()
+  return typeof partition === 'number'
+    ? failed(asked, partition)
+    : deleteInPartition(partition, asked, timeoutMs)
 }
 
 async function deleteInPartition(

@@ -8,6 +8,7 @@ import { DecodeError } from '../decode-error.ts'
 import { entryWeight } from '../entry-budget.ts'
 import { defaultMaker } from '../schema/default-value.ts'
 import type { FieldSpec, TypeSpec } from '../schema/field.ts'
+import { sizedArray } from '../schema/sized-array.ts'
 import { includesVersion } from '../schema/version-range.ts'
 import type { KafkaReader } from './reader.ts'
 
@@ -133,8 +134,8 @@ function arrayDecoder(element: TypeSpec, format: WireFormat, nullable: boolean, 
       throw new DecodeError(`${name}: ${count} elements in ${reader.remaining} bytes`)
     }
     reader.entries.take(count * weight)
-    const values: unknown[] = []
-    for (let i = 0; i < count; i++) values.push(decode(reader))
+    const values = sizedArray(count)
+    for (let i = 0; i < count; i++) values[i] = decode(reader)
     return values
   }
 }

@@ -9,14 +9,15 @@ import { EncodeError } from '../message.ts'
 import { defaultMaker, defaultTest } from '../schema/default-value.ts'
 import { isErrorMessage, shortened } from '../schema/error-message.ts'
 import { isNullable, type FieldSpec, type TypeSpec } from '../schema/field.ts'
+import { sizedArray } from '../schema/sized-array.ts'
 import { isUuid, valueCheck } from './value-check.ts'
 
 export type Attachments = Uint8Array[]
 type Packer = (value: unknown, attachments: Attachments) => unknown
 type Struct = Readonly<Record<string, unknown>>
 
-/** Appends the fields of a struct to `target`. */
-export type FieldsPacker = (struct: unknown, target: unknown[], attachments: Attachments) => void
+/** Appends the fields of a struct to `target`, or to a new array when that is null. @returns the array */
+export type FieldsPacker = (struct: unknown, target: unknown[] | null, attachments: Attachments) => unknown[]
 
 export function byPosition(fields: readonly FieldSpec[]): FieldSpec[] {
   return [...fields].sort((a, b) => a.position - b.position)
@@ -37,7 +38,10 @@ export function fieldsPacker(fields: readonly FieldSpec[]): FieldsPacker {
     const struct = value as Struct
     let arity = names.length
     while (arity > least && tests[arity - 1]!(struct[names[arity - 1]!])) arity--
-    for (let i = 0; i < arity; i++) target.push(packers[i]!(struct[names[i]!], attachments))
+    const base = target === null ? 0 : target.length
+    const packed = target ?? sizedArray(arity)
+    for (let i = 0; i < arity; i++) packed[base + i] = packers[i]!(struct[names[i]!], attachments)
+    return packed
   }
 }
 
@@ -88,19 +92,15 @@ function typePacker(type: TypeSpec, name: string): Packer {
 
 function structPacker(fields: readonly FieldSpec[]): Packer {
   const packFields = fieldsPacker(fields)
-  return (value, attachments) => {
-    const packed: unknown[] = []
-    packFields(value, packed, attachments)
-    return packed
-  }
+  return (value, attachments) => packFields(value, null, attachments)
 }
 
 function arrayPacker(element: TypeSpec, name: string): Packer {
   const pack = typePacker(element, name)
   return (value, attachments) => {
     if (!Array.isArray(value)) throw new EncodeError(`${name} must be an array`)
-    const packed: unknown[] = []
-    for (const item of value) packed.push(pack(item, attachments))
+    const packed = sizedArray(value.length)
+    for (let i = 0; i < packed.length; i++) packed[i] = pack(value[i], attachments)
     return packed
   }
 }

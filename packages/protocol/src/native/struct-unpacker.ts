@@ -115,9 +115,9 @@ function arrayUnpacker(element: TypeSpec, name: string): Unpacker {
   return (value, attachments) => {
     const packed = expectArray(value, name)
     attachments.entries.take(packed.length * weight)
-    const items: unknown[] = []
-    for (const item of packed) items.push(unpack(item, attachments))
-    return items
+    // In place, because nothing else reads what msgpack has made, and a copy would double the arrays of a message.
+    for (let i = 0; i < packed.length; i++) packed[i] = unpack(packed[i], attachments)
+    return packed
   }
 }
 
