@@ -1,6 +1,7 @@
 /** One seed of the request fuzzer: an extreme request for every API, on each wire and each kind of port, and the verdict on each. */
 import { once } from 'node:events'
 import { connect } from 'node:net'
+import { setTimeout as delay } from 'node:timers/promises'
 import { messageOf, seededRng } from '@millrace/base'
 import { type ApiName, apiNames, apiOf, NATIVE_PREAMBLE } from '@millrace/protocol'
 import { type Aim, extremeRequest } from './extreme-request.ts'
@@ -27,6 +28,8 @@ export interface SeedResult {
 const PAUSE_MS_MAX = 1000
 const COST_FACTOR = 50
 const COST_BYTES_FREE = 16e6
+/** An unregistered broker finds out by its next heartbeat, and loads its groups again. Later requests must not be charged for that. */
+const HEARTBEAT_WAIT_MS = 700
 /** These change the topic or the group, so later requests get new ones. */
 const RUINING: readonly ApiName[] = [
   'JoinGroup',
@@ -98,7 +101,7 @@ export async function fuzzRequests(
 async function measure(
   target: Target,
   port: number,
-  { wire }: Aim,
+  { api, wire }: Aim,
   frame: Buffer,
 ): Promise<{ cost: Cost; answerBytes: number }> {
   await target.ask('begin')
@@ -118,6 +121,7 @@ async function measure(
     const written = new Promise((resolve) => socket.write(frame, resolve))
     await Promise.race([answered, target.ask('rest')])
     await Promise.race([answered, written])
+    if (api === 'UnregisterBroker') await delay(HEARTBEAT_WAIT_MS).then(() => target.ask('rest'))
     return { cost: await target.ask('end'), answerBytes }
   } finally {
     socket.destroy()
