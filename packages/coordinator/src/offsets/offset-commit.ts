@@ -48,7 +48,8 @@ export function handleOffsetCommit(commit: Commit): void {
   if (errorCode !== ErrorCode.NONE) {
     return turn.respond(requestId, refusal({ api: 'OffsetCommit', version, body: request }, errorCode))
   }
-  const records: CoordinatorRecord[] = []
+  // One for each partition, however often it is named: every later load of the log would read the repetitions.
+  const records = new Map<string, CoordinatorRecord>()
   const hasRoom = live.hasRoomForState()
   const topics = request.topics.map((topic) => {
     const view = version >= 10 ? commit.topics.byId(topic.topicId as Uuid) : commit.topics.byName(topic.name)
@@ -64,9 +65,9 @@ export function handleOffsetCommit(commit: Commit): void {
       live.quiet.disturb(request.groupId, to.now.monoMs)
     to.respond(requestId, { topics }, committedOffset)
   }
-  if (records.length === 0) return answer(turn, live.store.get(request.groupId)?.endOffset ?? AT_ONCE)
+  if (records.size === 0) return answer(turn, live.store.get(request.groupId)?.endOffset ?? AT_ONCE)
   turn.write({
-    records,
+    records: [...records.values()],
     isAtomic: true,
     onAppended: answer,
     onRefused: (to, error) =>
@@ -101,7 +102,7 @@ function commitPartition(
   { live, turn, version, request }: Commit,
   topic: TopicView | undefined,
   partition: Partition,
-  records: CoordinatorRecord[],
+  records: Map<string, CoordinatorRecord>,
   hasRoom: boolean,
 ): ErrorCode {
   if (topic === undefined && version >= 10) return ErrorCode.UNKNOWN_TOPIC_ID
@@ -123,7 +124,7 @@ function commitPartition(
   const value = valueOf(partition, topic.id, request.retentionTimeMs, turn.now.wallMs)
   if (before === undefined || !isSame(before, value)) {
     const key = { group: request.groupId, topic: topic.name, partition: partitionIndex }
-    records.push(coordinatorRecord('OffsetCommit', key, value))
+    records.set(`${partitionIndex} ${topic.name}`, coordinatorRecord('OffsetCommit', key, value))
   }
   return ErrorCode.NONE
 }
