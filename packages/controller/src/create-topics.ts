@@ -40,7 +40,7 @@ interface Plan {
 
 /** How many ids `handleCreateTopics` may use. */
 export function topicIdsNeeded(request: Request, config: ControllerConfig): number {
-  return Math.min(request.topics.length, config.partitionsPerRequestMax)
+  return request.topics.length > config.partitionsPerRequestMax ? 0 : request.topics.length
 }
 
 /**

@@ -221,7 +221,7 @@ test('a request for too much at once is refused before anything is made of it', 
     ErrorCode.POLICY_VIOLATION,
   ])
   const many = createTopics(Array.from({ length: 20_000 }, (_, index) => topic(`t${index}`)))
-  expect(topicIdsNeeded(many, cluster.config)).toBe(10_000)
+  expect(topicIdsNeeded(many, cluster.config)).toBe(0)
   expect(cluster.run(handleCreateTopics, many).topics.every(({ errorCode }) => errorCode !== 0)).toBe(true)
 })
 

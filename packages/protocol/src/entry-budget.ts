@@ -29,6 +29,7 @@ const SHARE_BY_API: Partial<Record<ApiName, number>> = {
   OffsetFetch: 5 / 4,
   DeleteRecords: 5 / 4,
   // The broker passes these on, so each entry and its error message are encoded twice.
+  CreateTopics: 3 / 4,
   DeleteTopics: 3 / 4,
   CreatePartitions: 1 / 2,
   AlterConfigs: 1 / 2,
