@@ -1966,9 +1966,11 @@ declare const apis: {
       port: number;
       rack: string | null;
       isFenced: boolean;
+      isDiskFull: boolean;
     }[], readonly {
       readonly brokerId: NodeId;
       readonly host: string;
+      readonly isDiskFull?: boolean | undefined;
       readonly isFenced?: boolean | undefined;
       readonly port: number;
       readonly rack?: string | null | undefined;
@@ -2016,6 +2018,7 @@ declare const apis: {
     wantFence: Field<boolean, boolean, false>;
     wantShutDown: Field<boolean, boolean, false>;
     offlineLogDirs: Field<Uuid[], readonly Uuid[], true>;
+    isDiskFull: Field<boolean, boolean, true>;
   }, {
     throttleTimeMs: Field<number, number, true>;
     errorCode: Field<number, number, true>;
@@ -2289,6 +2292,7 @@ declare const metadataRecordSchemas: readonly [RecordSchema<"RegisterBrokerRecor
   inControlledShutdown: boolean;
   logDirs: Uuid[];
   acknowledgesUnflushed: boolean;
+  isDiskFull: boolean;
 }, {
   readonly acknowledgesUnflushed?: boolean | undefined;
   readonly brokerEpoch: number;
@@ -2307,6 +2311,7 @@ declare const metadataRecordSchemas: readonly [RecordSchema<"RegisterBrokerRecor
   readonly fenced?: boolean | undefined;
   readonly inControlledShutdown?: boolean | undefined;
   readonly incarnationId: Uuid;
+  readonly isDiskFull?: boolean | undefined;
   readonly isMigratingZkBroker?: boolean | undefined;
   readonly logDirs?: readonly Uuid[] | undefined;
   readonly rack: string | null;
@@ -2408,9 +2413,11 @@ declare const metadataRecordSchemas: readonly [RecordSchema<"RegisterBrokerRecor
   fenced: number;
   inControlledShutdown: number;
   logDirs: Uuid[];
+  diskFull: number;
 }, {
   readonly brokerEpoch: number;
   readonly brokerId: NodeId;
+  readonly diskFull?: number | undefined;
   readonly fenced?: number | undefined;
   readonly inControlledShutdown?: number | undefined;
   readonly logDirs?: readonly Uuid[] | undefined;
@@ -2989,6 +2996,8 @@ interface DescribeClusterOptions extends CallOptions {
 interface BrokerDescription extends BrokerMetadata {
   /** Registered, but neither leading partitions nor shown to clients. */
   readonly isFenced: boolean;
+  /** It runs, but has no room for records. Always false with Apache Kafka, which does not tell. */
+  readonly isDiskFull: boolean;
 }
 interface ClusterDescription {
   readonly clusterId: string;
@@ -3311,8 +3320,10 @@ export declare class Admin {
   listOffsets(queries: readonly OffsetQuery[], options?: CallOptions & {
     readonly isolationLevel?: IsolationLevel | undefined;
   }): Promise<FoundOffset[]>;
-  /** All groups that brokers coordinate, by name. */
-  listGroups(options?: CallOptions): Promise<GroupListing[]>;
+  /** All groups that brokers coordinate, by name; with `broker`, only those of the broker with this id. */
+  listGroups(options?: CallOptions & {
+    readonly broker?: number | undefined;
+  }): Promise<GroupListing[]>;
   /** State and members, in the order of `groups`. @throws BrokerError GROUP_ID_NOT_FOUND */
   describeGroups(groups: readonly string[], options?: CallOptions): Promise<GroupDescription[]>;
   /** How far a group has got, by topic and partition. With `listOffsets` at the end that is its lag. */
@@ -3577,14 +3588,22 @@ type Problem = {
 {
   readonly kind: 'thrown';
   readonly error: unknown;
-} | {
+} |
+/** `cause` is why the commit failed for good, where that came before the partition went. */
+{
   readonly kind: 'partition-lost';
   readonly partition: TopicPartition$1;
+  readonly cause?: Problem;
 } | {
   readonly kind: 'timeout';
   readonly what: string;
   readonly afterMs: number;
   readonly last: Problem | null;
+} |
+/** A closing member has given its last commit up, because no broker answers. */
+{
+  readonly kind: 'unreachable';
+  readonly last: Problem;
 } | {
   readonly kind: 'bad-answer';
   readonly message: string;
@@ -3641,7 +3660,7 @@ interface GroupOptions {
 interface SubscribeOptions {
   /**
    * Where a partition starts for which the group has no offset. Default `beginning`, so that a new group skips
-   * nothing. Topics and partitions that appear while the member runs always start at their beginning.
+   * nothing. With `end`, topics and partitions that appear while the member runs start at their beginning.
    */
   readonly from?: Position | undefined;
   /**
@@ -3981,6 +4000,8 @@ declare class PartitionCursor {
   seekCount: number;
   /** The leader epochs of what was delivered lately, oldest first. */
   epochs: readonly EpochStart[];
+  /** Where reading began, if that was the end of the log; else −1. */
+  startOffset: number;
   /** Whether the position has ever moved over a record. */
   hasDelivered: boolean;
   /** The reader does not have the partition any more. */
@@ -4067,7 +4088,7 @@ declare class PartitionCursor {
   recover(): void;
   onRequestEnd(request: object): void;
   onSuccess(): void;
-  /** This is the leader now: what has failed at another one has no reason to wait. */
+  /** This is the leader now: a fetch that has failed at another one has no reason to wait. */
   onLeader(leader: NodeId, leaderEpoch: LeaderEpoch, nowMs: number): void;
   /** It can be tried again: the time in which nobody did is none in which it failed. */
   onRetry(nowMs: number): void;
@@ -4100,7 +4121,7 @@ export declare class Message<Key, Value, Name extends string = string> {
   /** Milliseconds since 1970: the producer's time, or the broker's where the topic stores that. */
   get timestamp(): TimestampMs;
   /**
-   * Aborts when the message's partition goes to another member of the group before this one has finished: pass it to what
+   * Aborts when the member no longer has the message's partition, after a loss or a handover: pass it to what
    * takes long. Without a group, never.
    */
   get signal(): AbortSignal;
@@ -4140,6 +4161,8 @@ declare class OpenBatch<Key, Value> {
   readonly leaderEpoch: LeaderEpoch;
   /** Behind the last message that was taken out of it. */
   nextOffset: number;
+  /** The message at which a loop over this batch was left; −1: none was. */
+  leftAtOffset: number;
   constructor(cursor: PartitionCursor, source: MessageSource<Key, Value>, records: RecordReader, stored: StoredBatch, offset?: number, endOffset?: number);
   /** Whether its messages are being taken out, or have been validated. */
   get isBegun(): boolean;
@@ -4507,7 +4530,8 @@ export declare class GroupReader<Key, Value, Item = Message<Key, Value>, Batch =
   /**
    * Commits everything that was handed out so far, the message in hand included; or of one partition what lies before and with
    * `upTo`. Resolves when the group has it. With several loops it never passes a message that another loop has not finished: it
-   * stores what lies below that, and the rest follows when that loop is done.
+   * stores what lies below that, and the rest follows when that loop is done. Without `upTo`, a batch that is being read
+   * counts up to the last message that was taken out of it.
    *
    * @throws MillraceError `PARTITION_LOST` when the partition is not this member's any more; any other error leaves it this member's
    */
@@ -4943,6 +4967,8 @@ interface BrokerImage {
   readonly logDirs: readonly Uuid[];
   /** A crash of this process may take what it acknowledged for topics that leave `flush.policy` open. */
   readonly acknowledgesUnflushed: boolean;
+  /** The broker's last heartbeat said that it has no room for records. */
+  readonly isDiskFull: boolean;
 }
 type BrokersImage = ReadonlyMap<NodeId, BrokerImage>;
 /** One topic's partitions before and after a change; undefined: was not there, or is gone. */

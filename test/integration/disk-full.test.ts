@@ -29,6 +29,15 @@ afterAll(() => {
   rmSync(mountPoint, { recursive: true, force: true })
 })
 
+function emptyDisk(): void {
+  for (const path of [data, ballast]) rmSync(path, { recursive: true, force: true })
+  mkdirSync(data)
+}
+
+function fillDisk(): void {
+  expect(() => writeFileSync(ballast, Buffer.alloc(17 << 20))).toThrow('ENOSPC')
+}
+
 function batch(bytes: number): Buffer {
   const builder = new RecordBatchBuilder({ maxBytes: 1 << 20 })
   builder.tryAppend(Date.now(), null, Buffer.alloc(bytes, 'x'))
@@ -105,10 +114,41 @@ it.runIf(mounted)('starts on it after a kill, serves reads, and deletes', async 
     while ((await produce(connection)).errorCode === ErrorCode.NONE);
     await broker.kill()
   }
-  expect(() => writeFileSync(ballast, Buffer.alloc(16 << 20))).toThrow('ENOSPC')
+  fillDisk()
   await using broker = await BrokerProcess.start({ data })
   using connection = await RawConnection.open(broker.port, 'kafka')
   expect(await fetchedBytes(connection, 0)).toBeGreaterThan(200_000)
   await connection.request('DeleteTopics', 5, { topicNames: [topic], timeoutMs: 10_000 })
   await expect.poll(() => broker.output, { timeout: 60_000 }).toContain('the disk has room again')
+})
+
+it.runIf(mounted).each(['stop', 'kill'] as const)(
+  'starts on it without a reserve, as older releases left their folders after a %s',
+  async (end) => {
+    emptyDisk()
+    {
+      await using broker = await BrokerProcess.start({ data, config: { 'log.dir.reserve.bytes': 0 } })
+      using connection = await RawConnection.open(broker.port, 'kafka')
+      const configs = [{ name: 'segment.bytes', value: '1048576' }]
+      const topics = [{ name: topic, numPartitions: 1, replicationFactor: 1, assignments: [], configs }]
+      await connection.request('CreateTopics', 7, { topics, timeoutMs: 10_000 })
+      for (let sent = 0; sent < 40; sent += 1)
+        expect((await produce(connection)).errorCode).toBe(ErrorCode.NONE)
+      await broker[end]()
+    }
+    fillDisk()
+    await using broker = await BrokerProcess.start({ data })
+    using connection = await RawConnection.open(broker.port, 'kafka')
+    for (const offset of [0, 22, 39]) expect(await fetchedBytes(connection, offset)).toBeGreaterThan(200_000)
+    const described = async () => (await connection.request('DescribeCluster', 2, {})).brokers
+    await expect.poll(described, { timeout: 60_000 }).toMatchObject([{ isFenced: false, isDiskFull: true }])
+    await connection.request('DeleteTopics', 5, { topicNames: [topic], timeoutMs: 10_000 })
+    await expect.poll(() => broker.output, { timeout: 60_000 }).toContain('the disk has room again')
+  },
+)
+
+it.runIf(mounted)('says what to free when the folder has nothing to spare', async () => {
+  emptyDisk()
+  fillDisk()
+  await expect(BrokerProcess.start({ data })).rejects.toThrow(`Free 1 MiB on the disk of ${data}`)
 })

@@ -36,7 +36,7 @@ export function quorum(
 }
 
 export function broker(id: number, isFenced = false): BrokerDescription {
-  return { nodeId: nodeId(id), host: '127.0.0.1', port: 9091 + id, rack: null, isFenced }
+  return { nodeId: nodeId(id), host: '127.0.0.1', port: 9091 + id, rack: null, isFenced, isDiskFull: false }
 }
 
 /** @param partitions replicas of each, the leader first; a leader of −1 stands for none */

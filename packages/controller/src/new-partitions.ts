@@ -7,7 +7,13 @@ import { type BrokersImage, isAvailable } from '@millrace/metadata'
 import { ErrorCode, metadataRecord, type MetadataRecord } from '@millrace/protocol'
 import { type Refusal, refusal } from './decision.ts'
 import { directoryOf } from './log-directory.ts'
-import { availableBrokers, placeReplicas, type Placement, unavailableBrokers } from './replica-placement.ts'
+import {
+  availableAmong,
+  availableBrokers,
+  placeReplicas,
+  type Placement,
+  unavailableBrokers,
+} from './replica-placement.ts'
 
 /** Replicas of each new partition, or why they can't be placed. */
 export type Assignment = { readonly replicas: readonly (readonly NodeId[])[] }
@@ -84,7 +90,8 @@ export function partitionRecords(
   firstPartition: number,
 ): MetadataRecord[] {
   return assignment.replicas.map((replicas, index) => {
-    const isr = replicas.filter((id) => isAvailable(brokers.get(id)!))
+    // A full broker can't create the log. In the ISR it would hold up the first writes.
+    const isr = availableAmong(replicas.map((id) => brokers.get(id)!)).map(({ id }) => id)
     return metadataRecord('PartitionRecord', {
       partitionId: firstPartition + index,
       topicId,

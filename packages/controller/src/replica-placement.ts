@@ -13,14 +13,22 @@ export interface Placement {
   readonly start: number
 }
 
-/** Brokers that may get replicas: registered, not fenced, not shutting down. */
+/** Brokers that may get replicas: registered, not fenced, not shutting down, and not full unless all of them are. */
 export function availableBrokers(brokers: BrokersImage): BrokerImage[] {
-  return [...brokers.values()].filter(isAvailable)
+  return availableAmong([...brokers.values()])
 }
 
-/** Brokers that may get replicas only where there are not enough others: they come back, or so it is to be hoped. */
+/** As `availableBrokers`, in the given order. */
+export function availableAmong(brokers: readonly BrokerImage[]): BrokerImage[] {
+  const live = brokers.filter(isAvailable)
+  const withRoom = live.filter(({ isDiskFull }) => !isDiskFull)
+  return withRoom.length > 0 ? withRoom : live
+}
+
+/** Brokers that get replicas only where there are not enough others, in the hope that they come back or get room. */
 export function unavailableBrokers(brokers: BrokersImage): BrokerImage[] {
-  return [...brokers.values()].filter((broker) => !isAvailable(broker))
+  const available = new Set(availableBrokers(brokers))
+  return [...brokers.values()].filter((broker) => !available.has(broker))
 }
 
 /**

@@ -64,6 +64,7 @@ test('a heartbeat that changes nothing does not look at partitions', () => {
     wantFence: false,
     wantShutDown: false,
     offlineLogDirs: [],
+    isDiskFull: false,
   }
   expect(handleBrokerHeartbeat(request, context).response).toEqual(running)
 })

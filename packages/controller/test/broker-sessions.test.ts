@@ -21,6 +21,7 @@ const heartbeat = (id: number, brokerEpoch: number, applied = 0, wantShutDown = 
   wantFence: false,
   wantShutDown,
   offlineLogDirs: [],
+  isDiskFull: false,
 })
 const expiredIds = (sessions: BrokerSessions, nowMs: number) =>
   sessions.expired(nowMs).map(({ brokerId }) => brokerId as number)

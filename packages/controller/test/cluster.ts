@@ -14,6 +14,7 @@ import { metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/
 import { handleBrokerHeartbeat } from '../src/broker-heartbeat.ts'
 import { BrokerSessions } from '../src/broker-sessions.ts'
 import type { ControllerConfig, DecidedChanges, Decision, DecisionContext } from '../src/decision.ts'
+import { noteDiskState } from '../src/disk-state.ts'
 import { type BrokerProcess, fenceBroker } from '../src/fence-broker.ts'
 import type { UncleanElection } from '../src/partition-changes.ts'
 import { handleBrokerRegistration } from '../src/register-broker.ts'
@@ -123,6 +124,7 @@ export class TestCluster {
       wantFence: false,
       wantShutDown: false,
       offlineLogDirs: [],
+      isDiskFull: false,
       ...fields,
     }
     const before = this.image
@@ -130,6 +132,7 @@ export class TestCluster {
     if (response.errorCode !== undefined) return response
     const decided = this.image === before ? null : this.image.position.lastOffset
     this.sessions.heard(request, decided, this.nowMs)
+    this.carryOut(noteDiskState(request, this))
     return response
   }
 

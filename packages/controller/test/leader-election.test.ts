@@ -249,7 +249,13 @@ test('a broker that is fenced and unfenced costs as much for each of its partiti
     for (const id of [1, 2, 3]) cluster.fence(brokerOf(id))
     const without = cluster.context()
     const { lastOffset: currentMetadataOffset } = cluster.image.position
-    const heartbeat = { wantFence: false, wantShutDown: false, offlineLogDirs: [], currentMetadataOffset }
+    const heartbeat = {
+      wantFence: false,
+      wantShutDown: false,
+      offlineLogDirs: [],
+      isDiskFull: false,
+      currentMetadataOffset,
+    }
     const unfenced = callsFor(() => handleBrokerHeartbeat({ ...brokerOf(3), ...heartbeat }, without).records)
     return [...fenced, ...unfenced]
   }

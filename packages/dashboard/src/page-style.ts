@@ -130,7 +130,7 @@ table { border-collapse: collapse; }
 .brokers thead td { border-bottom: 1px solid var(--line); }
 .brokers thead span { display: block; color: var(--soft); font-size: 12.5px; }
 .brokers thead strong { white-space: nowrap; }
-.brokers thead .away strong, .brokers thead .away span:first-of-type { color: var(--bad); }
+.brokers thead :is(.away, .full) :is(strong, span:first-of-type) { color: var(--bad); }
 .brokers thead .address { font: 11.5px/1.6 var(--mono); }
 .brokers tbody th { font-size: 13px; max-width: 260px; overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
 .squares { display: flex; flex-wrap: wrap; gap: 3px; max-width: 220px; padding-top: 3px; }

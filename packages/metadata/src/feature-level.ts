@@ -2,7 +2,7 @@
  * The cluster's feature level (KIP-584): what may be written because every node can read it. The active controller raises it
  * when the last node is updated, and it never falls.
  *
- * Level 0: releases that know no levels. Level 1: nodes say what they can read.
+ * Level 0: releases that know no levels. Level 1: nodes say what they can read, and registrations say whether a disk is full.
  *
  * To add a record type, or a version of one: raise `FEATURE_LEVEL_MAX` (once in a release), enter the type in `RECORD_LEVELS`, and
  * let the decision that writes it ask `mayWrite` first. The metadata log refuses a record that comes too early. Anything else

@@ -107,11 +107,15 @@ function registeredBroker(
   const broker = { brokerId, brokerEpoch }
   switch (kind) {
     case 'fence':
-      return metadataRecord('BrokerRegistrationChangeRecord', { ...broker, fenced: 1 })
+      return metadataRecord('BrokerRegistrationChangeRecord', { ...broker, fenced: 1, diskFull: 1 })
     case 'unfence':
       return metadataRecord('BrokerRegistrationChangeRecord', { ...broker, fenced: -1 })
     case 'shutDown':
-      return metadataRecord('BrokerRegistrationChangeRecord', { ...broker, inControlledShutdown: 1 })
+      return metadataRecord('BrokerRegistrationChangeRecord', {
+        ...broker,
+        inControlledShutdown: 1,
+        diskFull: -1,
+      })
     case 'unregister':
       return metadataRecord('UnregisterBrokerRecord', broker)
   }

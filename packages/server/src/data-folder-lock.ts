@@ -77,6 +77,11 @@ export function lockDataFolder(dataDir: string, isServed = false): DataFolderLoc
   }
 }
 
+/** Frees the block of a lock whose holder is gone. @throws StartupError DATA_FOLDER_IN_USE while its holder lives */
+export function removeStaleLock(dataDir: string, isServed: boolean): void {
+  clearIfStale(join(dataDir, LOCK_FILE), dataDir, isServed)
+}
+
 /** @returns what it says */
 function writeLock(path: string, folder: string): string {
   const file = openSync(path, 'wx')

@@ -11,9 +11,9 @@ import {
 } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { nodeDisk } from '@millrace/base/node'
-import { drawOnReserve } from '@millrace/storage'
-import { type DataFolderLock, lockDataFolder } from './data-folder-lock.ts'
-import { StartupError } from './startup-error.ts'
+import { drawOnReserve, secureStartReserve } from '@millrace/storage'
+import { type DataFolderLock, lockDataFolder, removeStaleLock } from './data-folder-lock.ts'
+import { fullDisk, StartupError } from './startup-error.ts'
 
 export { StartupError }
 
@@ -32,18 +32,26 @@ export function claimDataFolder(path: string, isServed = false): DataFolderLock 
     return lockWithReserve(path, isServed)
   } catch (error) {
     if (error instanceof StartupError) throw error
+    if ((error as NodeJS.ErrnoException).code === 'ENOSPC') throw fullDisk(path)
     throw unwritable(path, reasonOf(error))
   }
 }
 
 /** The lock is a file too, and the first that a node writes to a full disk. */
 function lockWithReserve(path: string, isServed: boolean): DataFolderLock {
-  for (;;) {
+  const disk = nodeDisk()
+  for (let isFirstTry = true; ; isFirstTry = false) {
     try {
       return lockDataFolder(path, isServed)
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException
-      if ((code !== 'ENOSPC' && code !== 'EDQUOT') || !drawOnReserve(nodeDisk(), path)) throw error
+      if (code !== 'ENOSPC' && code !== 'EDQUOT') throw error
+      if (isFirstTry) {
+        // This throws if a node runs here, before any of its files is touched.
+        removeStaleLock(path, isServed)
+        if (existsSync(join(path, 'meta.properties'))) secureStartReserve(disk, path)
+      }
+      if (!drawOnReserve(disk, path) && !isFirstTry) throw fullDisk(path)
     }
   }
 }

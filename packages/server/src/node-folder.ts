@@ -6,9 +6,11 @@ import {
   type MetaProperties,
   readFile,
   readMetaProperties,
+  secureStartReserve,
 } from '@millrace/storage'
 import type { NodeConfig } from './config/node-config.ts'
 import { newIdentity, requireIdentity } from './identity.ts'
+import { whatToFree } from './startup-error.ts'
 
 export interface NodeFolder {
   readonly directory: LogDirectory
@@ -30,7 +32,10 @@ export async function openNodeFolder(env: Env, config: NodeConfig): Promise<Node
   const { dataDirectory: path } = config
   // Before opening: that removes the clean mark, which a folder of somebody else must keep.
   const known = readMetaProperties(env.disk, path)
-  if (known !== null) requireIdentity(known, config)
+  if (known !== null) {
+    requireIdentity(known, config)
+    makeRoomToStart(env, config)
+  }
   const previousBrokerEpoch = brokerEpochOf(readFile(env.disk, `${path}/${CLEAN_MARK}`))
   const directory = await new Promise<LogDirectory>((resolve, reject) => {
     const onFailed = (reason: string): never => env.host.halt(`${FOLDER_FAILED} (${reason}). ${CHECK_DISK}`)
@@ -45,6 +50,19 @@ export async function openNodeFolder(env: Env, config: NodeConfig): Promise<Node
   }
   const isClean = known === null || directory.cleanShutdown
   return { directory, identity, previousBrokerEpoch, isClean }
+}
+
+function makeRoomToStart({ disk, log }: Env, { dataDirectory: directory, reserveBytes }: NodeConfig): void {
+  const made = secureStartReserve(disk, directory, reserveBytes)
+  if (made === null) return
+  const { removedFiles, isEnough } = made
+  if (removedFiles > 0)
+    log.warn(
+      { directory, removedFiles },
+      'the disk is full and has no reserve: indexes and deleted files were removed for one',
+    )
+  if (!isEnough)
+    log.error({ directory }, `the disk may be too full for the node to serve. ${whatToFree(directory)}`)
 }
 
 /** Where no broker has opened it, nobody else does it: it is left as clean as it was found. @throws DiskError */

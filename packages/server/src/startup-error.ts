@@ -38,3 +38,16 @@ export class StartupError extends Error {
     return isOfKind(this, value)
   }
 }
+
+/** What to do when a full disk leaves a node too little to start. */
+export function whatToFree(folder: string): string {
+  return (
+    `Free 1 MiB on the disk of ${folder}: remove files outside this folder, or enlarge the disk. ` +
+    'Remove nothing inside it. Once the node runs, delete topics or records to make more room.'
+  )
+}
+
+export function fullDisk(folder: string): StartupError {
+  const message = `data folder ${folder} cannot be used: the disk is full`
+  return new StartupError('DATA_FOLDER_UNWRITABLE', message, whatToFree(folder))
+}

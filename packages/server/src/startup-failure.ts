@@ -2,9 +2,9 @@
 import { DiskError, type Endpoint, NetError } from '@millrace/base'
 import { BrokerRegistrationError } from '@millrace/broker'
 import { MetadataLogError } from '@millrace/metadata-log'
-import { CorruptLogError, DamagedFileError, TopicIdMismatchError } from '@millrace/storage'
+import { CorruptLogError, DamagedFileError, isDiskFull, TopicIdMismatchError } from '@millrace/storage'
 import { formatEndpoint } from './listener.ts'
-import { StartupError } from './startup-error.ts'
+import { fullDisk, StartupError } from './startup-error.ts'
 
 /** @returns the error itself when it is none of those */
 export function asStartupError(error: unknown, dataDirectory: string, listener: Endpoint): unknown {
@@ -17,6 +17,7 @@ export function asStartupError(error: unknown, dataDirectory: string, listener: 
       'Start the broker with a higher limit: `ulimit -n`, `LimitNOFILE=` of systemd, `--ulimit nofile=` of docker.',
     )
   }
+  if (error instanceof DiskError && isDiskFull(error)) return fullDisk(dataDirectory)
   if (error instanceof DiskError) {
     return new StartupError(
       'DATA_FOLDER_UNWRITABLE',

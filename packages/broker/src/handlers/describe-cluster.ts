@@ -39,7 +39,8 @@ export function describeClusterHandler({
       controllerId: cluster.controllerId(brokers),
       brokers: listed.map(({ nodeId: brokerId, host, port, rack }) => {
         const isFenced = !cluster.isAlive(brokerId)
-        return { brokerId, host, port, rack, isFenced }
+        const isDiskFull = !isFenced && cluster.image.brokers.get(brokerId)!.isDiskFull
+        return { brokerId, host, port, rack, isFenced, isDiskFull }
       }),
       ...(request.includeClusterAuthorizedOperations && {
         clusterAuthorizedOperations: ALL_CLUSTER_OPERATIONS,

@@ -56,6 +56,7 @@ export interface BrokerLifecycleOptions {
   >
   readonly identity: BrokerIdentity
   readonly quorum: QuorumView
+  readonly space?: { readonly isFull: boolean }
   readonly controller: Pick<ControllerRoute, 'request' | 'close'>
   /**
    * No controller has answered for as long as a session lasts, counted from the last answer, when the controller had
@@ -409,6 +410,7 @@ export class BrokerLifecycle {
       wantFence: !serves,
       wantShutDown: this.#state === 'shutting-down',
       offlineLogDirs: [],
+      isDiskFull: this.#options.space?.isFull ?? false,
     }
   }
 

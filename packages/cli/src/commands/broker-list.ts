@@ -1,4 +1,5 @@
 import { formatEndpoint } from '@millrace/client'
+import { brokerState } from '../broker-state.ts'
 import { defineCommand } from '../command.ts'
 import { describeAllTopics, partitionCounts } from '../hosted-partitions.ts'
 import { addConnectionOptions, type ConnectionOptions } from '../options.ts'
@@ -35,7 +36,7 @@ export default defineCommand<ConnectionOptions>({
         ],
         brokers.map((broker) => [
           broker.nodeId,
-          broker.isFenced ? 'fenced' : 'up',
+          brokerState(broker),
           formatEndpoint(broker),
           broker.rack ?? '',
           broker.leads,

@@ -5,6 +5,7 @@ import {
   MillraceError,
   type QuorumDescription,
 } from '@millrace/client'
+import { brokerState } from '../broker-state.ts'
 import { defineCommand } from '../command.ts'
 import { describeAllTopics, type PartitionCounts, partitionCounts } from '../hosted-partitions.ts'
 import { addConnectionOptions, type ConnectionOptions } from '../options.ts'
@@ -66,12 +67,13 @@ async function quorumIfLed(admin: Admin, timeoutMs: number): Promise<Description
 }
 
 function descriptionText({ clusterId, brokers, quorum, features, counts }: Description): string {
-  const fenced = brokers.filter(({ isFenced }) => isFenced).length
+  const inState = (state: string): number => brokers.filter((broker) => brokerState(broker) === state).length
+  const states = ['up', 'full', 'fenced'].filter((state) => state === 'up' || inState(state) > 0)
   const leaderless = counts.leaderless === 0 ? '' : `, ${counts.leaderless} without a leader`
   const head = [
     `${paint('bold', 'cluster')}  ${clusterId}`,
     `quorum   ${quorumText(quorum)}`,
-    `brokers  ${brokers.length - fenced} up${fenced === 0 ? '' : `, ${fenced} fenced`}`,
+    `brokers  ${states.map((state) => `${inState(state)} ${state}`).join(', ')}`,
     `topics   ${plural(counts.topics, 'topic')}, ${plural(counts.partitions, 'partition')}${leaderless}`,
     `level    ${features.map(featureText).join(', ') || 'none'}`,
   ].join('\n')
@@ -85,7 +87,7 @@ function descriptionText({ clusterId, brokers, quorum, features, counts }: Descr
     ],
     brokers.map((broker) => [
       broker.nodeId,
-      broker.isFenced ? 'fenced' : 'up',
+      brokerState(broker),
       formatEndpoint(broker),
       counts.byBroker.get(broker.nodeId)?.leads ?? 0,
       counts.byBroker.get(broker.nodeId)?.replicas ?? 0,

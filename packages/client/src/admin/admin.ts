@@ -209,9 +209,9 @@ export class Admin {
     return listOffsets(this.#cluster, queries, this.#cluster.scope(options), options.isolationLevel)
   }
 
-  /** All groups that brokers coordinate, by name. */
-  listGroups(options: CallOptions = {}): Promise<GroupListing[]> {
-    return listGroups(this.#cluster, this.#cluster.scope(options))
+  /** All groups that brokers coordinate, by name; with `broker`, only those of the broker with this id. */
+  listGroups(options: CallOptions & { readonly broker?: number | undefined } = {}): Promise<GroupListing[]> {
+    return listGroups(this.#cluster, this.#cluster.scope(options), options.broker)
   }
 
   /** State and members, in the order of `groups`. @throws BrokerError GROUP_ID_NOT_FOUND */

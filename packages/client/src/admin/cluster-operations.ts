@@ -20,6 +20,8 @@ export interface DescribeClusterOptions extends CallOptions {
 export interface BrokerDescription extends BrokerMetadata {
   /** Registered, but neither leading partitions nor shown to clients. */
   readonly isFenced: boolean
+  /** It runs, but has no room for records. Always false with Apache Kafka, which does not tell. */
+  readonly isDiskFull: boolean
 }
 
 export interface ClusterDescription {
@@ -40,7 +42,14 @@ export async function describeCluster(
     const answer = await askCluster(cluster, includeFenced, signal)
     requireSuccess(answer, what)
     const brokers = answer.brokers
-      .map(({ brokerId, host, port, rack, isFenced }) => ({ nodeId: brokerId, host, port, rack, isFenced }))
+      .map(({ brokerId, host, port, rack, isFenced, isDiskFull }) => ({
+        nodeId: brokerId,
+        host,
+        port,
+        rack,
+        isFenced,
+        isDiskFull,
+      }))
       .toSorted((left, right) => left.nodeId - right.nodeId)
     return { clusterId: answer.clusterId, controllerId: answer.controllerId, brokers }
   })
@@ -75,6 +84,7 @@ async function askMetadata(cluster: Cluster, signal: AbortSignal): Promise<Answe
       port,
       rack,
       isFenced: false,
+      isDiskFull: false,
     })),
   }
 }

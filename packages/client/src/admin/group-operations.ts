@@ -44,11 +44,14 @@ export interface CommittedOffset extends TopicPartition {
 }
 
 /** Of all brokers, by name. */
-export async function listGroups(cluster: Cluster, scope: CallScope): Promise<GroupListing[]> {
+export async function listGroups(cluster: Cluster, scope: CallScope, only?: number): Promise<GroupListing[]> {
   return await cluster.retrying('list groups', scope, async (signal) => {
     await cluster.refresh()
+    const asked = cluster.metadata.brokers.filter(({ nodeId }) => only === undefined || nodeId === only)
+    if (asked.length === 0 && only !== undefined)
+      throw new BrokerError(ErrorCode.COORDINATOR_NOT_AVAILABLE, `list groups of broker ${only}`)
     const answers = await Promise.all(
-      cluster.metadata.brokers.map((broker) => cluster.request(broker, 'ListGroups', {}, { signal })),
+      asked.map((broker) => cluster.request(broker, 'ListGroups', {}, { signal })),
     )
     const found = new Map<string, GroupListing>()
     for (const { errorCode, groups } of answers) {

@@ -14,8 +14,15 @@ beforeEach(async () => {
 
 /** A cluster that serves DescribeCluster up to this version, whatever ours serves. */
 function adminOf(versionMax: 1 | 2): Admin {
-  const fencedBroker = { brokerId: nodeId(2), host: 'b', port: 2, rack: null, isFenced: true }
-  const broker = { brokerId: nodeId(1), host: 'a', port: 1, rack: 'r', isFenced: false }
+  const fencedBroker = {
+    brokerId: nodeId(2),
+    host: 'b',
+    port: 2,
+    rack: null,
+    isFenced: true,
+    isDiskFull: false,
+  }
+  const broker = { brokerId: nodeId(1), host: 'a', port: 1, rack: 'r', isFenced: false, isDiskFull: true }
   const request: Link['request'] = (api, body) => {
     if (api === 'Metadata') return Promise.resolve({ brokers: [], topics: [] } as never)
     const withFenced = 'includeFencedBrokers' in (body as object)
@@ -30,8 +37,8 @@ function adminOf(versionMax: 1 | 2): Admin {
 describe('listBrokers', () => {
   it('lists the fenced ones with the others, by id', async () => {
     expect(await fake.until(adminOf(2).listBrokers())).toEqual([
-      { nodeId: 1, host: 'a', port: 1, rack: 'r', isFenced: false },
-      { nodeId: 2, host: 'b', port: 2, rack: null, isFenced: true },
+      { nodeId: 1, host: 'a', port: 1, rack: 'r', isFenced: false, isDiskFull: true },
+      { nodeId: 2, host: 'b', port: 2, rack: null, isFenced: true, isDiskFull: false },
     ])
   })
 

@@ -52,6 +52,7 @@ export interface BrokerView {
   readonly address: string
   readonly rack: string | null
   readonly isAway: boolean
+  readonly isDiskFull: boolean
   readonly leads: number
   readonly replicas: number
   /** Null: not known. */

@@ -18,10 +18,13 @@ export function brokerChanges(
   after: readonly BrokerDescription[],
 ): Change[] {
   const earlier = new Map(before.map((broker) => [broker.nodeId as number, broker]))
-  const changes = after.flatMap(({ nodeId, isFenced }) => {
+  const changes = after.flatMap(({ nodeId, isFenced, isDiskFull }) => {
     const known = earlier.get(nodeId)
     earlier.delete(nodeId)
-    if (known?.isFenced === isFenced) return []
+    if (known?.isFenced === isFenced) {
+      if (known.isDiskFull === isDiskFull) return []
+      return [`The disk of broker ${nodeId} ${isDiskFull ? 'is full' : 'has room again'}`]
+    }
     if (isFenced) return [`Broker ${nodeId} is gone`]
     return [known === undefined ? `Broker ${nodeId} has joined` : `Broker ${nodeId} is back`]
   })

@@ -44,6 +44,8 @@ export class ClusterMemory {
   readonly #written = new Map<string, Series>()
   readonly #lastTimes = new Map<string, number>()
   #groups: readonly GroupSeen[] | null = null
+  /** Groups that gave no answer at the last look. They stay listed, but their old commits would show a false lag. */
+  #silentGroups: ReadonlySet<GroupSeen> = new Set()
   /** The ends when the groups were asked. Later ends would show lag where a group keeps up. */
   #endsAtGroups: Offsets = new Map()
   readonly #lags = new Map<string, Series>()
@@ -115,17 +117,26 @@ export class ClusterMemory {
     this.#minimums = minimums
   }
 
+  /** Partitions that are left out keep the start that was seen before. */
   seeStarts(starts: Offsets): void {
-    this.#starts = starts
+    const keys = [...(this.#topics?.values() ?? [])].flatMap(({ name, partitions }) =>
+      partitions.map(({ partition }) => placeKey(name, partition)),
+    )
+    const existing = new Set(keys)
+    this.#starts = new Map([...[...this.#starts].filter(([key]) => existing.has(key)), ...starts])
   }
 
-  /** Partitions without a leader keep the end that was seen before. */
+  /** Partitions that are left out keep the end that was seen before. */
   seeEnds(now: number, ends: Offsets): void {
     const before = this.#ends
     this.#ends = before === null ? ends : new Map([...before, ...ends])
     for (const { name, partitions } of this.#topics?.values() ?? []) {
       const sum = partitions.reduce((total, { partition }) => total + (this.#end(name, partition) ?? 0), 0)
-      seriesIn(this.#written, name).add(now, sum)
+      const series = seriesIn(this.#written, name)
+      // The records of a partition that answers for the first time were not written just now.
+      const keys = partitions.map(({ partition }) => placeKey(name, partition))
+      if (keys.some((key) => (ends.get(key) ?? 0) > 0 && before?.has(key) !== true)) series.clear()
+      series.add(now, sum)
       const hasGrown = partitions.some(
         ({ partition }) =>
           (ends.get(placeKey(name, partition)) ?? 0) > (before?.get(placeKey(name, partition)) ?? Infinity),
@@ -149,8 +160,20 @@ export class ClusterMemory {
     for (const { name } of asked) this.#lastTimes.set(name, times.get(name) ?? -1)
   }
 
-  seeGroups(now: number, groups: readonly GroupSeen[], ends: Offsets, starts: Offsets = new Map()): void {
-    this.#groupFailures = null
+  /** @param failure why groups or offsets are missing; null: all have answered */
+  seeGroups(
+    now: number,
+    answered: readonly GroupSeen[],
+    ends: Offsets,
+    starts: Offsets = new Map(),
+    failure: string | null = null,
+  ): void {
+    if (failure === null) this.#groupFailures = null
+    else this.seeGroupsFail(failure)
+    const names = new Set(answered.map(({ group }) => group))
+    const silent = failure === null ? [] : (this.#groups ?? []).filter(({ group }) => !names.has(group))
+    const groups = [...answered, ...silent]
+    this.#silentGroups = new Set(silent)
     this.#starts = new Map([...this.#starts, ...starts])
     if (this.#groups !== null) this.#happened(now, groupChanges(this.#groups, groups))
     this.#groups = groups
@@ -245,7 +268,9 @@ export class ClusterMemory {
     const [topics, ends] = [this.#topics, this.#endsAtGroups]
     if (topics === null) return []
     return (this.#groups ?? [])
-      .flatMap((group) => readingsOf(group, topics, this.#starts, ends))
+      .flatMap((group) =>
+        readingsOf(group, topics, this.#starts, this.#silentGroups.has(group) ? new Map() : ends),
+      )
       .map((reading) => ({
         ...reading,
         lagPerSecond: this.#trendOf(reading),
@@ -272,6 +297,7 @@ export class ClusterMemory {
       address: formatEndpoint(broker),
       rack: broker.rack,
       isAway: broker.isFenced || this.#unreachable !== null,
+      isDiskFull: broker.isDiskFull,
       leads: leads.get(broker.nodeId) ?? 0,
       replicas: replicas.get(broker.nodeId) ?? 0,
       sizeBytes: this.#sizes?.ofBrokers.get(broker.nodeId) ?? null,

@@ -3,6 +3,7 @@ import { PartialFailureError } from '@millrace/client'
 import type {
   Admin,
   ClusterDescription,
+  FoundOffset,
   GroupDescription,
   GroupListing,
   OffsetQuery,
@@ -12,6 +13,8 @@ import type {
 
 /** A broker that does not answer must not hold up the picture. */
 const TIMEOUT_MS = 3000
+/** Longer than the client waits for one broker's sizes, so that those of the others arrive. */
+const SIZES_TIMEOUT_MS = 8000
 const GROUPS_AT_ONCE = 16
 const MINIMUM_KEY = 'min.insync.replicas'
 
@@ -21,6 +24,9 @@ export interface GroupSeen extends GroupDescription {
 
 /** By `topicPartition`. */
 export type Offsets = ReadonlyMap<string, number>
+
+/** Is told why a part of the cluster gave no answer while the rest did. */
+export type OnUnanswered = (error: unknown) => void
 
 export interface SizesSeen {
   /** By broker and by topic, of all replicas; null where a broker did not answer. */
@@ -59,13 +65,14 @@ export class ClusterReader {
     return new Map(topics.map((topic) => [topic.name, topic]))
   }
 
-  /** Of partitions that have a leader. */
+  /** Partitions are left out when they have no leader, or when it does not answer. */
   async offsets(
     topics: Iterable<TopicDescription>,
     at: 'beginning' | 'end',
     signal: AbortSignal,
+    onUnanswered?: OnUnanswered,
   ): Promise<Offsets> {
-    const found = await this.#admin().listOffsets(queries(topics, at), { timeoutMs: TIMEOUT_MS, signal })
+    const found = await this.#listOffsets(topics, at, signal, onUnanswered)
     return new Map(found.map(({ topic, partition, offset }) => [placeKey(topic, partition), offset]))
   }
 
@@ -74,8 +81,7 @@ export class ClusterReader {
     topics: Iterable<TopicDescription>,
     signal: AbortSignal,
   ): Promise<ReadonlyMap<string, number>> {
-    const asked = queries(topics, 'maxTimestamp')
-    const found = await this.#admin().listOffsets(asked, { timeoutMs: TIMEOUT_MS, signal })
+    const found = await this.#listOffsets(topics, 'maxTimestamp', signal)
     const times = new Map<string, number>()
     for (const { topic, timestamp } of found)
       if (timestamp >= 0) times.set(topic, Math.max(timestamp, times.get(topic) ?? 0))
@@ -90,19 +96,25 @@ export class ClusterReader {
     return new Map(described.map(({ name, configs }) => [name, Number(configs[0]?.value ?? 1)]))
   }
 
-  async groups(signal: AbortSignal): Promise<GroupSeen[]> {
-    const listed = await this.#admin().listGroups({ timeoutMs: TIMEOUT_MS, signal })
+  /** Groups are left out when their coordinator does not answer. */
+  async groups(signal: AbortSignal, onUnanswered: OnUnanswered): Promise<GroupSeen[]> {
+    const options = { timeoutMs: TIMEOUT_MS, signal }
+    const { brokers } = await this.#admin().describeCluster(options)
+    const asked = brokers.map(({ nodeId: broker }) => this.#admin().listGroups({ ...options, broker }))
+    const listings = (await answered(asked, signal, onUnanswered)).flat()
+    // Two brokers may list a group whose coordinator moves.
+    const byName = new Map(listings.map((listing) => [listing.group, listing]))
+    const listed = [...byName.keys()].toSorted().map((name) => byName.get(name)!)
     const seen: GroupSeen[] = []
     for (let at = 0; at < listed.length; at += GROUPS_AT_ONCE) {
-      const some = listed.slice(at, at + GROUPS_AT_ONCE)
-      const answers = await Promise.all(some.map((listing) => this.#group(listing, signal)))
-      seen.push(...answers.filter((answer) => answer !== null))
+      const some = listed.slice(at, at + GROUPS_AT_ONCE).map((listing) => this.#group(listing, signal))
+      seen.push(...(await answered(some, signal, onUnanswered)).filter((answer) => answer !== null))
     }
     return seen
   }
 
   async sizes(signal: AbortSignal): Promise<SizesSeen> {
-    const { replicas } = await this.#admin().describeReplicas(null, { timeoutMs: TIMEOUT_MS, signal })
+    const { replicas } = await this.#admin().describeReplicas(null, { timeoutMs: SIZES_TIMEOUT_MS, signal })
     const ofBrokers = new Map<number, number>()
     const ofTopics = new Map<string, number>()
     const faults = new Map<string, string>()
@@ -114,6 +126,17 @@ export class ClusterReader {
       if (compaction?.fault) faults.set(`${topic}-${partition} on broker ${broker}`, compaction.fault)
     }
     return { ofBrokers, ofTopics, faults }
+  }
+
+  async #listOffsets(
+    topics: Iterable<TopicDescription>,
+    at: OffsetQuery['at'],
+    signal: AbortSignal,
+    onUnanswered: OnUnanswered = () => {},
+  ): Promise<FoundOffset[]> {
+    const options = { timeoutMs: TIMEOUT_MS, signal }
+    const asked = queriesByLeader(topics, at).map((queries) => this.#admin().listOffsets(queries, options))
+    return (await answered(asked, signal, onUnanswered)).flat()
   }
 
   /** Null: it has been deleted since it was listed. */
@@ -145,8 +168,32 @@ function isGone(error: unknown): boolean {
   })
 }
 
-function queries(topics: Iterable<TopicDescription>, at: OffsetQuery['at']): OffsetQuery[] {
-  return [...topics].flatMap(({ name: topic, partitions }) =>
-    partitions.flatMap(({ partition, leader }) => (leader < 0 ? [] : [{ topic, partition, at }])),
+/** The answers of the calls that succeed. @throws the signal's reason */
+async function answered<T>(
+  calls: readonly Promise<T>[],
+  signal: AbortSignal,
+  onUnanswered: OnUnanswered,
+): Promise<T[]> {
+  const outcomes = await Promise.allSettled(calls)
+  signal.throwIfAborted()
+  for (const outcome of outcomes) if (outcome.status === 'rejected') onUnanswered(outcome.reason)
+  return outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []))
+}
+
+/**
+ * A call fails as a whole, so each leader gets its own. Partitions that lack replicas are asked for apart, by the size of their
+ * ISR: a new leader tells no end offset until `min.insync.replicas` are in sync.
+ */
+function queriesByLeader(topics: Iterable<TopicDescription>, at: OffsetQuery['at']): OffsetQuery[][] {
+  const led = [...topics].flatMap(({ name: topic, partitions }) =>
+    partitions.filter(({ leader }) => leader >= 0).map((described) => ({ topic, described })),
+  )
+  const calls = Map.groupBy(
+    led,
+    ({ described: { leader, isr, replicas } }) =>
+      `${leader} ${isr.length < replicas.length ? isr.length : 'all'}`,
+  )
+  return [...calls.values()].map((places) =>
+    places.map(({ topic, described: { partition } }) => ({ topic, partition, at })),
   )
 }

@@ -136,15 +136,17 @@ export class ClusterWatch {
   }
 
   async #lookAtGroups(signal: AbortSignal): Promise<number> {
-    const groups = await this.#reader.groups(signal)
+    let failure: string | null = null
+    const onUnanswered = (error: unknown): void => void (failure ??= (error as Error).message)
+    const groups = await this.#reader.groups(signal, onUnanswered)
     const read = new Set(groups.flatMap(({ offsets }) => offsets.map(({ topic }) => topic)))
     const known = this.#memory.topics ?? (await this.#reader.describeTopics(signal))
     const topics = [...known.values()].filter(({ name }) => read.has(name))
     const [starts, ends] = await Promise.all([
-      this.#reader.offsets(topics, 'beginning', signal),
-      this.#reader.offsets(topics, 'end', signal),
+      this.#reader.offsets(topics, 'beginning', signal, onUnanswered),
+      this.#reader.offsets(topics, 'end', signal, onUnanswered),
     ])
-    this.#memory.seeGroups(Date.now(), groups, ends, starts)
+    this.#memory.seeGroups(Date.now(), groups, ends, starts, failure)
     return groups.length * 4 + (starts.size + ends.size) / PARTITIONS_PER_ANSWER
   }
 

@@ -86,13 +86,15 @@ interface Harm {
 
 /** One cause, such as a broker that is gone, is one problem, whatever follows from it. */
 function partitionProblems(
-  { topics, minimums, quorum, now }: Facts,
+  { brokers, topics, minimums, quorum, now }: Facts,
   away: readonly BrokerDescription[],
 ): Problem[] {
   const harm = harmOf(topics, minimums)
   const effect = effectOf(harm)
   const level = harm.leaderless + harm.refusing > 0 ? 'bad' : 'warning'
+  const full = brokers.filter(({ isDiskFull }) => isDiskFull)
   if (away.length === 0) {
+    if (full.length > 0) return [fullDisks(full, topics, level, effect)]
     if (effect === null) return []
     const help =
       harm.leaderless > 0
@@ -114,7 +116,33 @@ function partitionProblems(
       help: `Start ${ids.length === 1 ? 'it' : 'them'} again: what is missing is copied by itself. If a broker won’t come back, have others take over what it held:`,
       command: `millrace broker decommission ${first!.nodeId}`,
     },
+    ...(full.length > 0 ? [fullDisks(full, topics, 'warning', null)] : []),
   ]
+}
+
+/** A full broker that still leads has found no successor, so writes to those partitions fail. */
+function fullDisks(
+  full: readonly BrokerDescription[],
+  topics: Facts['topics'],
+  level: Problem['level'],
+  effect: string | null,
+): Problem {
+  const ids = full.map(({ nodeId }) => nodeId as number)
+  const leads = [...topics.values()].some(({ partitions }) =>
+    partitions.some(({ leader }) => ids.includes(leader)),
+  )
+  const what =
+    ids.length === 1
+      ? `The disk of broker ${ids[0]} is full`
+      : `The disks of brokers ${ids.join(', ')} are full`
+  return {
+    ...problem(
+      `disks ${ids.join(' ')}`,
+      leads ? 'bad' : level,
+      effect === null ? what : `${what}; ${effect}`,
+    ),
+    help: 'Enlarge the disk, delete a topic, or lower retention.bytes. With a few megabytes free a broker returns by itself.',
+  }
 }
 
 function harmOf(topics: Facts['topics'], minimums: Facts['minimums']): Harm {
@@ -205,7 +233,7 @@ function unseenGroups(failures: Facts['groupFailures']): Problem[] {
     {
       ...problem('groups', 'warning', 'The cluster does not say how far its groups are'),
       isSinceExact: false,
-      help: `The lag below may be out of date. The last attempt failed: ${failures.reason}`,
+      help: `The lag below may be missing or out of date. The last attempt failed: ${failures.reason}`,
     },
   ]
 }

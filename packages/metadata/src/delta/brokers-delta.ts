@@ -32,6 +32,7 @@ export class BrokersDelta {
       inControlledShutdown: record.inControlledShutdown,
       logDirs: record.logDirs,
       acknowledgesUnflushed: record.acknowledgesUnflushed,
+      isDiskFull: record.isDiskFull,
     })
   }
 
@@ -47,6 +48,7 @@ export class BrokersDelta {
       fenced: record.fenced === 0 ? broker.fenced : record.fenced > 0,
       inControlledShutdown: broker.inControlledShutdown || record.inControlledShutdown > 0,
       logDirs: record.logDirs.length === 0 ? broker.logDirs : record.logDirs,
+      isDiskFull: record.diskFull === 0 ? broker.isDiskFull : record.diskFull > 0,
     })
   }
 

@@ -30,6 +30,8 @@ export interface BrokerImage {
   readonly logDirs: readonly Uuid[]
   /** A crash of this process may take what it acknowledged for topics that leave `flush.policy` open. */
   readonly acknowledgesUnflushed: boolean
+  /** The broker's last heartbeat said that it has no room for records. */
+  readonly isDiskFull: boolean
 }
 
 export type BrokersImage = ReadonlyMap<NodeId, BrokerImage>

@@ -41,6 +41,7 @@ export function brokerRecord(broker: BrokerImage): MetadataRecord {
     inControlledShutdown: broker.inControlledShutdown,
     logDirs: broker.logDirs,
     acknowledgesUnflushed: broker.acknowledgesUnflushed,
+    isDiskFull: broker.isDiskFull,
   })
 }
 

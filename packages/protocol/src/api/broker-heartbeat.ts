@@ -21,6 +21,8 @@ export const brokerHeartbeat = defineApi({
     wantFence: bool(),
     wantShutDown: bool(),
     offlineLogDirs: array(uuid(), { versions: '1+', tag: 0, default: [] }),
+    /** The broker has no room for records. Not part of Kafka's schema. */
+    isDiskFull: bool({ tag: 10_000, default: false, ignorable: true }),
   },
   response: {
     throttleTimeMs: int32({ default: 0 }),

@@ -30,6 +30,8 @@ export const describeCluster = defineApi({
         port: int32(),
         rack: string({ nullable: '0+', default: null }),
         isFenced: bool({ versions: '2+', default: false, ignorable: true }),
+        /** The broker runs, but has no room for records. Not part of Kafka's schema. */
+        isDiskFull: bool({ tag: 10_000, default: false, ignorable: true }),
       }),
     ),
     /** Bits; the smallest int32: not asked for. */

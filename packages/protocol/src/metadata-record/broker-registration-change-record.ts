@@ -1,7 +1,7 @@
 import { array, int64, int8, nodeId, uuid } from '../schema/field.ts'
 import { defineRecord } from '../schema/define-record.ts'
 
-/** A registered broker was fenced or unfenced, or began a controlled shutdown. */
+/** A registered broker was fenced or unfenced, began a controlled shutdown, or its disk became full or free. */
 export const brokerRegistrationChangeRecord = defineRecord({
   key: 17,
   name: 'BrokerRegistrationChangeRecord',
@@ -15,5 +15,7 @@ export const brokerRegistrationChangeRecord = defineRecord({
     inControlledShutdown: int8({ versions: '1+', tag: 1, default: 0 }),
     /** Empty: no change. */
     logDirs: array(uuid(), { versions: '2+', tag: 2 }),
+    /** -1 the disk has room, 0 no change, 1 it is full. Not part of Kafka's schema. */
+    diskFull: int8({ tag: 10_000, default: 0 }),
   },
 })

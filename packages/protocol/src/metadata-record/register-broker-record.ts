@@ -22,5 +22,7 @@ export const registerBrokerRecord = defineRecord({
     logDirs: array(uuid(), { versions: '3+', tag: 0 }),
     /** As the broker says it in BrokerRegistration. Not part of Kafka's schema. */
     acknowledgesUnflushed: bool({ tag: 10_000, default: false }),
+    /** As the broker last said it in BrokerHeartbeat. Not part of Kafka's schema. */
+    isDiskFull: bool({ tag: 10_001, default: false }),
   },
 })

@@ -20,6 +20,7 @@ import {
   type Decision,
   type DecisionContext,
   fenceBroker,
+  noteDiskState,
   firstRecords,
   growInternalTopics,
   topicIdsNeeded,
@@ -259,7 +260,25 @@ export class ActiveController implements ControllerChannel {
     if ((response.errorCode ?? ErrorCode.NONE) !== ErrorCode.NONE) return answer
     this.#watch.onHeartbeat(request, decidedOffset)
     if (records.length > 0 && response.isFenced === true) this.#applies.release(request.brokerId)
+    void this.#noteDiskState(request)
     return answer
+  }
+
+  async #noteDiskState(heartbeat: RequestOf<'BrokerHeartbeat'>): Promise<void> {
+    if (!this.#mayDecide) return
+    const { quorum, env } = this.#options
+    const changes = noteDiskState(heartbeat, { image: quorum.latestImage })
+    if (changes.records.length === 0) return
+    try {
+      await this.#append(changes)
+    } catch (error) {
+      if (!isForeseen(error)) throw error
+      // The next heartbeat says it again.
+      env.log.error(
+        { brokerId: heartbeat.brokerId, error },
+        "the state of a broker's disk could not be stored",
+      )
+    }
   }
 
   /** Nobody is waited for: whoever asks reads the answer, and others the metadata log. */

@@ -98,6 +98,7 @@ function heartbeat(id: number, wantShutDown = false): RequestOf<'BrokerHeartbeat
     wantFence: false,
     wantShutDown,
     offlineLogDirs: [],
+    isDiskFull: false,
   }
 }
 

@@ -57,6 +57,26 @@ const fullBroker: ScriptedScenario = {
   },
 }
 
+const fullPlacement: ScriptedScenario = {
+  id: 'create-beside-full-broker',
+  title: 'new partitions avoid a broker while its disk is full',
+  shape: { controllers: 1, brokers: 3, reserveBytes: RESERVE_BYTES },
+  script(cluster) {
+    const client = new ScriptedClient(cluster)
+    const full = cluster.brokers[0]!
+    const getsReplicas = (topic: string): boolean => {
+      cluster.world.runFor(HANDOVER_MS)
+      client.createTopic(topic, 3, 2)
+      const { partitions } = requireActive(cluster, HANDOVER_MS).quorum!.image.topics.byName(topic)!
+      return partitions.some(({ replicas }) => replicas.includes(nodeId(full.id)))
+    }
+    fill(full)
+    assert(!getsReplicas('first'), 'the full broker got new replicas')
+    free(full)
+    assert(getsReplicas('second'), 'the broker gets no replicas although it has room again')
+  },
+}
+
 const fullIdleLeader: ScriptedScenario = {
   id: 'full-idle-leader',
   title:
@@ -128,6 +148,7 @@ const fullController: ScriptedScenario = {
 
 export const fullDiskScenarios: readonly ScriptedScenario[] = [
   fullBroker,
+  fullPlacement,
   fullIdleLeader,
   fullStart,
   fullController,

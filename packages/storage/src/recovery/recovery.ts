@@ -284,7 +284,7 @@ class Recovery {
         this.#reportDamage(baseOffset, segment.sizeBytes, segment.endOffset, problem)
       }
       if (segment.offsetIndex.file.inMemory) {
-        segment.persistIndexes()
+        segment.persistIndexesThatFit()
         this.#writtenIndexes.push(baseOffset)
       }
       this.#segments.push(segment.state)

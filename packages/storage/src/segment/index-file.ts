@@ -122,6 +122,17 @@ export class IndexFile {
     }
   }
 
+  /** Drops all entries but those that `isKept` chooses. */
+  retain(isKept: (entry: number) => boolean): void {
+    const memory = this.#memory
+    assert(memory !== null, `thinning of a closed index: ${this.path}`)
+    const { entryBytes } = this
+    const kept = Array.from({ length: this.#entries }, (_, entry) => entry).filter(isKept)
+    this.truncate(0)
+    for (const entry of kept)
+      memory.copy(memory, this.#entries++ * entryBytes, entry * entryBytes, (entry + 1) * entryBytes)
+  }
+
   /** Brings the entries into memory, so that the index can change. */
   load(): void {
     if (this.#memory !== null) return

@@ -61,6 +61,13 @@ export class OffsetIndex {
   last(): OffsetPosition | null {
     return this.#entry(this.file.entries - 1)
   }
+
+  /** Keeps every second entry, the last one among them. */
+  thin(): void {
+    const last = this.file.entries - 1
+    this.file.retain((entry) => (last - entry) % 2 === 0)
+  }
+
   /** Drops the entries of batches that end at or behind `offset`. */
   truncateTo(offset: Offset): void {
     this.file.truncate(this.#floor((offset - 1) as Offset) + 1)

@@ -9,8 +9,9 @@
 import { NO_TIMESTAMP } from '@millrace/base'
 import type { Disk, FileId, Offset, TimestampMs } from '@millrace/base'
 import { RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
-import { orClose } from '../files/disk-step.ts'
+import { diskErrorOf, orClose } from '../files/disk-step.ts'
 import { FileSuffix, segmentFileName } from '../files/file-name.ts'
+import { isDiskFull } from '../files/out-of-space.ts'
 import { OffsetIndex } from './offset-index.ts'
 import { TimeIndex } from './time-index.ts'
 import { readFully } from '../files/transfer.ts'
@@ -190,6 +191,23 @@ export class Segment {
   persistIndexes(): void {
     this.timeIndex.maybeAppend(this.maxTimestamp, this.maxTimestampOffset)
     this.writeIndexes()
+  }
+
+  /**
+   * As `persistIndexes`, but on a full disk with as few entries as fit, or none: searches get slower, and the log can be read. Empty
+   * indexes are filled again at the next start.
+   */
+  persistIndexesThatFit(): void {
+    const files = [this.offsetIndex.file, this.timeIndex.file]
+    let error = diskErrorOf(() => this.persistIndexes())
+    while (error !== null) {
+      if (!isDiskFull(error) || files.every(({ entries }) => entries === 0)) throw error
+      if (this.offsetIndex.file.entries > 1) {
+        this.offsetIndex.thin()
+        this.timeIndex.thinLike(this.offsetIndex)
+      } else for (const file of files) file.truncate(0)
+      error = diskErrorOf(() => this.writeIndexes())
+    }
   }
 
   writeIndexes(): void {

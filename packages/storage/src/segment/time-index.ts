@@ -8,6 +8,7 @@
 import { assert, readInt64, writeInt64 } from '@millrace/base'
 import type { Disk, Offset, TimestampMs } from '@millrace/base'
 import { IndexFile } from './index-file.ts'
+import type { OffsetIndex } from './offset-index.ts'
 
 const ENTRY_BYTES = 12
 
@@ -70,6 +71,15 @@ export class TimeIndex {
     let entries = this.file.entries
     while (entries > 0 && this.#offset(entries - 1) >= offset) entries--
     this.file.truncate(entries)
+  }
+
+  /** Keeps the last entry, and the last before each entry of `offsets`: a replay from there takes the largest timestamp from it. */
+  thinLike(offsets: OffsetIndex): void {
+    const last = this.file.entries - 1
+    this.file.retain(
+      (entry) =>
+        entry === last || (offsets.floor(this.#offset(entry + 1))?.offset ?? -1) > this.#offset(entry),
+    )
   }
 
   /** Drops everything from the first entry on that breaks the order. */

@@ -47,11 +47,24 @@ function legend(): Description {
   )
 }
 
-function brokerHead({ id, address, rack, isAway, leads, replicas, sizeBytes }: BrokerView): Description {
-  const facts = [`leads ${count(leads)} of ${count(replicas)}`, sizeBytes === null ? null : size(sizeBytes)]
+function brokerHead({
+  id,
+  address,
+  rack,
+  isAway,
+  isDiskFull,
+  leads,
+  replicas,
+  sizeBytes,
+}: BrokerView): Description {
+  const facts = [
+    isDiskFull ? 'disk full' : null,
+    `leads ${count(leads)} of ${count(replicas)}`,
+    sizeBytes === null ? null : size(sizeBytes),
+  ]
   return h(
     'th',
-    { key: id, scope: 'col', class: isAway ? 'away' : '' },
+    { key: id, scope: 'col', class: isAway ? 'away' : isDiskFull ? 'full' : '' },
     h('strong', null, `Broker ${id}`),
     h('span', null, isAway ? 'gone' : facts.filter((fact) => fact !== null).join(' · ')),
     h('span', { class: 'address' }, rack === null ? address : `${address} · ${plainText(rack)}`),

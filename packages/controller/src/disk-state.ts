@@ -1,0 +1,21 @@
+/**
+ * Writes into a broker's registration whether its disk is full, as its heartbeats say. This is apart from the heartbeat's own
+ * decision: a controller on the same full disk may be unable to append, and the session must not end because of that.
+ */
+import { featureLevel } from '@millrace/metadata'
+import { metadataRecord, type RequestOf } from '@millrace/protocol'
+import type { DecidedChanges, DecisionContext } from './decision.ts'
+
+/** Nodes below this feature level don't know the field, and their snapshots would lose it. */
+const DISK_STATE_LEVEL = 1
+
+export function noteDiskState(
+  { brokerId, brokerEpoch, isDiskFull }: RequestOf<'BrokerHeartbeat'>,
+  { image }: Pick<DecisionContext, 'image'>,
+): DecidedChanges {
+  const broker = image.brokers.get(brokerId)
+  const isNews = broker?.epoch === brokerEpoch && broker.isDiskFull !== isDiskFull
+  if (!isNews || featureLevel(image) < DISK_STATE_LEVEL) return { records: [] }
+  const change = { brokerId, brokerEpoch, diskFull: isDiskFull ? 1 : -1 }
+  return { records: [metadataRecord('BrokerRegistrationChangeRecord', change)] }
+}

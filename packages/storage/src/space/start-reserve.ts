@@ -1,0 +1,88 @@
+/**
+ * Gets a reserve for a node that starts on a full disk without one: the folder is from a release that kept none, or it is used up.
+ * The space comes from files that hold nothing of their own: what was deleted already, and then indexes, which recovery makes anew
+ * as far as they fit. No log of the folder may be open.
+ */
+import type { Disk } from '@millrace/base'
+import { diskErrorOf } from '../files/disk-step.ts'
+import {
+  FileSuffix,
+  isDeletedFolderName,
+  parsePartitionFolderName,
+  parseSegmentFileName,
+} from '../files/file-name.ts'
+import { isDiskFull } from '../files/out-of-space.ts'
+import { fillReserve, reserveSize } from './reserve-file.ts'
+
+/** A start usually needs less than this. */
+const LEAST_BYTES = 64 * 1024
+const WANTED_BYTES = 256 * 1024
+const BLOCK_BYTES = 4096
+
+interface SpareFile {
+  readonly path: string
+  readonly bytes: number
+  readonly isDeleted: boolean
+}
+
+/**
+ * @param bytesMax `log.dir.reserve.bytes`
+ * @returns null when there was no lack of space; else how many files were removed, and whether that was enough. @throws DiskError
+ */
+export function secureStartReserve(
+  disk: Disk,
+  folder: string,
+  bytesMax = WANTED_BYTES,
+): { readonly removedFiles: number; readonly isEnough: boolean } | null {
+  const isEnough = (): boolean => reserveSize(disk, folder) >= Math.min(LEAST_BYTES, bytesMax)
+  const wantedBytes = Math.min(WANTED_BYTES, bytesMax)
+  const fill = (): void => {
+    const error = diskErrorOf(() => fillReserve(disk, folder, wantedBytes))
+    if (error !== null && !isDiskFull(error)) throw error
+  }
+  if (isEnough()) return null
+  fill()
+  if (isEnough()) return null
+  let removedFiles = 0
+  let freedBytes = 0
+  for (const { path, bytes } of spareFiles(disk, folder)) {
+    if (freedBytes >= wantedBytes) break
+    disk.unlink(path)
+    removedFiles += 1
+    freedBytes += Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES
+  }
+  fill()
+  return { removedFiles, isEnough: isEnough() }
+}
+
+/** Deleted files come first. Large indexes come before small ones, so that few segments have to be read again. */
+function spareFiles(disk: Disk, folder: string): SpareFile[] {
+  const found: SpareFile[] = []
+  for (const { name: partition, kind } of disk.list(folder)) {
+    const isFolderDeleted = isDeletedFolderName(partition)
+    if (kind !== 'directory' || (!isFolderDeleted && parsePartitionFolderName(partition) === null)) continue
+    for (const { name } of disk.list(`${folder}/${partition}`)) {
+      const parsed = parseSegmentFileName(name)
+      if (parsed === null) continue
+      const { suffix, stage } = parsed
+      const isDeleted = isFolderDeleted || stage === FileSuffix.deleted
+      const isIndex = stage === '' && (suffix === FileSuffix.offsetIndex || suffix === FileSuffix.timeIndex)
+      if (!isDeleted && !isIndex) continue
+      const path = `${folder}/${partition}/${name}`
+      const bytes = sizeOf(disk, path)
+      if (bytes > 0) found.push({ path, bytes, isDeleted })
+    }
+  }
+  return found.toSorted(
+    (one, other) => Number(other.isDeleted) - Number(one.isDeleted) || other.bytes - one.bytes,
+  )
+}
+
+function sizeOf(disk: Disk, path: string): number {
+  const file = disk.open(path, 'read')
+  try {
+    return disk.size(file)
+  } finally {
+    disk.close(file)
+  }
+}

@@ -1,0 +1,28 @@
+import { Admin } from '@millrace/client'
+import { Consumer } from '@millrace/consumer-client'
+import { expect, it } from 'vitest'
+import { simulate } from '../../src/index.ts'
+
+const GROUPS = ['a', 'b', 'c', 'd', 'e', 'f']
+
+it.each(['kill', 'cutOff'] as const)(
+  'all groups can be described while one of three brokers is lost: %s',
+  (lose) =>
+    simulate({ seed: 1, brokers: 3, config: { 'offsets.topic.num.partitions': 3 } }, async (sim) => {
+      await sim.createTopic('orders')
+      for (const group of GROUPS) {
+        sim.start(group, async () => {
+          await using consumer = new Consumer({ bootstrap: sim.bootstrap, group })
+          for await (const message of consumer.subscribe('orders', { from: 'beginning' })) void message
+        })
+      }
+      // The broker goes while groups are being written, so that answers wait for records that it never gets.
+      await sim.consumerReady('a')
+      await using admin = new Admin({ bootstrap: sim.bootstrap })
+      await sim[lose](1 + Math.floor(Math.random() * 3))
+      for (const pauseMs of [8000, 5000, 60_000]) {
+        await sim.sleep(pauseMs)
+        expect(await admin.describeGroups(GROUPS, { timeoutMs: 20_000 })).toHaveLength(GROUPS.length)
+      }
+    }),
+)
