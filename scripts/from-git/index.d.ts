@@ -30,7 +30,7 @@ interface Env {
   readonly disk: Disk;
   readonly jobs: JobRunner;
   readonly host: Host;
-  readonly log: Log;
+  readonly log: Logger$1;
 }
 /** Clients need no disk, no job pools and no process control. */
 interface ClientEnv extends Pick<Env, 'clock' | 'timers' | 'rng' | 'entropy' | 'net' | 'log'> {
@@ -100,13 +100,13 @@ interface Rng {
 interface Entropy {
   bytes(length: number): Uint8Array<ArrayBuffer>;
 }
-interface Log {
+interface Logger$1 {
   debug(fields: object, message: string): void;
   info(fields: object, message: string): void;
   warn(fields: object, message: string): void;
   error(fields: object, message: string): void;
   /** A log that adds `fields` to every line. */
-  child(fields: object): Log;
+  child(fields: object): Logger$1;
 }
 interface Host {
   /** Stops the process because going on would be wrong; logs `reason`. */
@@ -2717,7 +2717,7 @@ export declare function onClientEvent<Name extends ClientEventName = ClientEvent
 declare class Warnings {
   #private;
   /** @param log null: warnings go to `process.emitWarning` */
-  constructor(log: Log | null);
+  constructor(log: Logger$1 | null);
   /**
    * Does nothing for a cause that has been warned of.
    * @param cause tells warnings apart, such as `schema:orders`; never shown
@@ -5395,7 +5395,7 @@ interface ClusterOptions {
   /** For every node: key and value, as in docs/config.md. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
   /** Silent when left out. */
-  readonly log?: Log;
+  readonly log?: Logger$1;
 }
 interface ClusterNode {
   readonly id: number;
@@ -5441,7 +5441,7 @@ interface ServerOptions {
   /** Variables MILLRACE_…; none when left out. */
   readonly environment?: Readonly<Record<string, string | undefined>>;
   /** Silent when left out. */
-  readonly log?: Log;
+  readonly log?: Logger$1;
 }
 /**
  * Starts a server in this process, with a broker's defaults: alone it is a whole cluster, with `process.roles` and

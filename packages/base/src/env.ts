@@ -18,7 +18,7 @@ export interface Env {
   readonly disk: Disk
   readonly jobs: JobRunner
   readonly host: Host
-  readonly log: Log
+  readonly log: Logger
 }
 
 /** Clients need no disk, no job pools and no process control. */
@@ -93,13 +93,13 @@ export interface Entropy {
   bytes(length: number): Uint8Array<ArrayBuffer>
 }
 
-export interface Log {
+export interface Logger {
   debug(fields: object, message: string): void
   info(fields: object, message: string): void
   warn(fields: object, message: string): void
   error(fields: object, message: string): void
-  /** A log that adds `fields` to every line. */
-  child(fields: object): Log
+  /** A logger that adds `fields` to every line. */
+  child(fields: object): Logger
 }
 
 export interface Host {

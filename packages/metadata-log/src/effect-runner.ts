@@ -10,7 +10,7 @@ import {
   assert,
   DiskError,
   type Env,
-  type Log as Logger,
+  type Logger,
   type TimerId,
   timestampMs,
   unreachable,

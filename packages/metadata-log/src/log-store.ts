@@ -9,7 +9,7 @@ import {
   BufferPool,
   type DiskError,
   type LeaderEpoch,
-  type Log as Logger,
+  type Logger,
   type Offset,
   queueMicrotask,
   type TimerId,

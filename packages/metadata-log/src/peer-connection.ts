@@ -5,7 +5,7 @@
  * Invariants: each request is answered exactly once, with null when there is no answer; nothing is called back after
  * `close`.
  */
-import type { BufferPool, Endpoint, Log, TimerId } from '@millrace/base'
+import type { BufferPool, Endpoint, Logger, TimerId } from '@millrace/base'
 import {
   type ClientConnection,
   connect,
@@ -22,7 +22,7 @@ import { fromWireResponse } from './wire-response.ts'
 
 export interface PeerOptions {
   readonly env: ConnectOptions['env']
-  readonly log: Log
+  readonly log: Logger
   readonly pool: BufferPool
   /** By which the peer's log knows us. */
   readonly clientId: string

@@ -1,12 +1,12 @@
 /** The ways to all other replicas of the metadata log, by node. */
-import { BufferPool, type Log, type NodeId } from '@millrace/base'
+import { BufferPool, type Logger, type NodeId } from '@millrace/base'
 import type { ConnectOptions } from '@millrace/net'
 import type { RaftEffect } from '@millrace/raft'
 import { type Answered, PeerConnection } from './peer-connection.ts'
 
 export interface PeerConnectionsOptions {
   readonly env: ConnectOptions['env']
-  readonly log: Log
+  readonly log: Logger
   readonly clusterId: string
   readonly nodeId: NodeId
   readonly requestTimeoutMs: number

@@ -5,11 +5,11 @@
  * Invariants: peers that are away for a moment, as in every start and stop of a cluster, are no warning; a peer that stays
  * away is one, and again only after a long while.
  */
-import type { Clock, Endpoint, Log } from '@millrace/base'
+import type { Clock, Endpoint, Logger } from '@millrace/base'
 
 export interface PeerProblemsOptions {
   readonly clock: Clock
-  readonly log: Log
+  readonly log: Logger
   readonly endpoint: Endpoint
 }
 

@@ -4,7 +4,7 @@
  * Invariant: what is returned is durable: a killed process may have left bytes that were written and never flushed, and one
  * whose disk failed bytes and names that only look as if they were on it (`storage/src/flush/failed-sync.ts`).
  */
-import { BufferPool, type Clock, type Disk, DiskError, type Log as Logger, type Offset } from '@millrace/base'
+import { BufferPool, type Clock, type Disk, DiskError, type Logger, type Offset } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
 import type { LogSummary, QuorumState } from '@millrace/raft'
 import { RecordBatchView } from '@millrace/record'

@@ -9,7 +9,7 @@
  * What was flushed later can't be told from the torn tail of the crash and is cut: a voter that is hit by a crash and by
  * damage of those very bytes forgets them, and they are lost if all others of the majority that had them do so as well.
  */
-import type { Log as Logger, TimerId, Timers } from '@millrace/base'
+import type { Logger, TimerId, Timers } from '@millrace/base'
 import type { Log } from '@millrace/storage'
 import type { RecoveryPoint } from './recovery-point.ts'
 

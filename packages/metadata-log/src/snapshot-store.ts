@@ -11,7 +11,7 @@ import {
   type Disk,
   DiskError,
   type FileId,
-  type Log as Logger,
+  type Logger,
   type Offset,
   type TimerId,
   type Timers,

@@ -7,7 +7,7 @@ import {
   type Disk,
   type Endpoint,
   type Host,
-  type Log,
+  type Logger,
   type Net,
   nodeId,
   type NodeId,
@@ -348,7 +348,7 @@ export class QuorumCluster {
   #env(process: Process, disk: Disk, id: number): MetadataQuorumOptions['env'] {
     const rng = this.#rng.fork(`node ${id} ${this.world.clock.monoMs()}`)
     const { clock } = this.world
-    const log: Log = this.world.log
+    const log: Logger = this.world.log
     const entropy = { bytes: (length: number) => Uint8Array.from({ length }, () => rng.below(256)) }
     return { clock, timers: process.timers, rng, entropy, net: process.net, disk, log, host: process.host }
   }

@@ -6,7 +6,7 @@
  * Invariants: no frame's memory is reused before `beforeReuse` has run; answers of one read callback, and those that
  * become ready within one turn, leave in one write; after `onClose` nothing is sent and every waiter has been told.
  */
-import type { BufferPool, Clock, CloseReason, Conn, ConnEvents, Endpoint, Log } from '@millrace/base'
+import type { BufferPool, Clock, CloseReason, Conn, ConnEvents, Endpoint, Logger } from '@millrace/base'
 import {
   apis,
   encodeUnsupportedApiVersions,
@@ -41,7 +41,7 @@ const NOTHING: readonly Uint8Array[] = []
 export interface ConnectionHost {
   readonly limits: ServerLimits
   readonly clock: Clock
-  readonly log: Log
+  readonly log: Logger
   readonly pool: BufferPool
   readonly memory: RequestMemory
   readonly unansweredProduce: UnansweredProduce

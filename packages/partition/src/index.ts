@@ -3,7 +3,7 @@ export { BatchValidator } from './batch-validator.ts'
 export { type Deadline, Deadlines } from './deadlines.ts'
 export { FetchWait } from './fetch-wait.ts'
 export type { CommitWaiter, LeadershipObserver } from './leadership-observer.ts'
-export { Partition, type PartitionRead, type PartitionSurroundings } from './partition.ts'
+export { Partition, type PartitionRead, type PartitionDependencies } from './partition.ts'
 export { AlterPartitionQueue } from './replica/alter-partition-queue.ts'
 export { ReplicaFetcher } from './replica/fetcher/replica-fetcher.ts'
 export { ReplicaClock } from './replica/replica-clock.ts'
@@ -12,8 +12,8 @@ export type { ReplicaFetchWaiter, ServingReplica } from './replica/replica-fetch
 export type {
   ProposingReplica,
   ReplicaCheckpoint,
-  ReplicaSurroundings,
-} from './replica/replica-surroundings.ts'
+  ReplicaDependencies,
+} from './replica/replica-dependencies.ts'
 export type { ReplicationQuota } from './replica/replication-quota.ts'
 export { newQuotaMemory, ReplicationQuotas } from './replica/replication-quotas.ts'
 export { StagedWrites } from './staged-writes.ts'

@@ -9,7 +9,7 @@
  * used again, and before the replica hears of another role from the metadata.
  */
 import { DiskError, looksLikeSeconds } from '@millrace/base'
-import type { BufferPool, Clock, LeaderEpoch, Log as Journal, NodeId, Offset, Uuid } from '@millrace/base'
+import type { BufferPool, Clock, LeaderEpoch, Logger, NodeId, Offset, Uuid } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import type { PartitionImage } from '@millrace/metadata'
 import type { AckError, AckWait, ReplicaRole } from '@millrace/replication'
@@ -18,7 +18,7 @@ import type { Log, ProducerVerdict } from '@millrace/storage'
 import { refuseProducer } from './producer-refusal.ts'
 import { ReplicaDriver } from './replica/replica-driver.ts'
 import { errorCodeOf } from './replica/replica-error.ts'
-import type { ReplicaCheckpoint, ReplicaEvents, ReplicaSurroundings } from './replica/replica-surroundings.ts'
+import type { ReplicaCheckpoint, ReplicaEvents, ReplicaDependencies } from './replica/replica-dependencies.ts'
 import type { CommitWaiter, LeadershipObserver } from './leadership-observer.ts'
 import { batchLimitsAt } from './topic-settings.ts'
 import type { TopicSettings } from './topic-settings.ts'
@@ -36,13 +36,13 @@ import type { WaitingBytes } from './waiting-bytes.ts'
 import { WrittenBytes } from './written-bytes.ts'
 
 /** What all partitions of a shard share. */
-export interface PartitionSurroundings {
+export interface PartitionDependencies {
   readonly clock: Clock
   readonly stagedWrites: StagedWrites
   readonly validator: BatchValidator
   readonly waitingBytes: WaitingBytes
-  readonly journal: Journal
-  readonly replicas: ReplicaSurroundings
+  readonly logger: Logger
+  readonly replicas: ReplicaDependencies
   /** Whether the shard has memory for one more producer in this partition. If so, the producer is counted. */
   admitProducer(partition: Partition): boolean
 }
@@ -57,7 +57,7 @@ export interface PartitionOptions {
   readonly checkpoint: ReplicaCheckpoint
   /** The log was in use by this process before: see `ReplicaOptions`. */
   readonly resumesEpochs: boolean
-  readonly surroundings: PartitionSurroundings
+  readonly dependencies: PartitionDependencies
   /** Null: nobody. */
   readonly observer?: LeadershipObserver | null
   /** Of all its topic's partitions here; its own when left out. */
@@ -96,7 +96,7 @@ export class Partition implements ReplicaEvents {
   readonly traffic: TopicTraffic
   /** Registered and removed by the waits themselves. */
   readonly fetchWaits = new Set<FetchWait>()
-  readonly #surroundings: PartitionSurroundings
+  readonly #dependencies: PartitionDependencies
   readonly #validationQueue: ValidationQueue
   readonly #early: EarlyAppends
   readonly #acknowledged: AcknowledgedEnd
@@ -110,7 +110,7 @@ export class Partition implements ReplicaEvents {
   #refused = { atMs: -Infinity, errorCode: ErrorCode.NONE as number }
   /** When a new producer was last refused for lack of memory. */
   #noRoomAtMs = -Infinity
-  readonly #admitProducer = (): boolean => this.#surroundings.admitProducer(this)
+  readonly #admitProducer = (): boolean => this.#dependencies.admitProducer(this)
   #hasWarnedOfSeconds = false
   readonly #observer: LeadershipObserver | null
   #hasLeaderRole = false
@@ -128,10 +128,10 @@ export class Partition implements ReplicaEvents {
     this.log = options.log
     this.#image = options.image
     this.#settings = options.settings
-    this.#surroundings = options.surroundings
+    this.#dependencies = options.dependencies
     this.#observer = options.observer ?? null
     this.traffic = options.traffic ?? new TopicTraffic()
-    const { replicas, stagedWrites, waitingBytes } = options.surroundings
+    const { replicas, stagedWrites, waitingBytes } = options.dependencies
     this.#validationQueue = new ValidationQueue(waitingBytes, (append, batch, verdict) => {
       this.#onVerdict(append, batch, verdict)
       // No read of a connection comes after this that would have it written.
@@ -143,7 +143,7 @@ export class Partition implements ReplicaEvents {
     this.#acknowledged = new AcknowledgedEnd(replicas.deadlines)
     this.replica = new ReplicaDriver({
       ...options,
-      surroundings: replicas,
+      dependencies: replicas,
       traffic: this.traffic,
       events: this,
     })
@@ -217,7 +217,7 @@ export class Partition implements ReplicaEvents {
       append.tellsLogStart = refusal === 'NOT_ENOUGH_REPLICAS'
       return this.#refuse(append, errorCodeOf(refusal))
     }
-    const { validator, clock } = this.#surroundings
+    const { validator, clock } = this.#dependencies
     const limits = batchLimitsAt(this.#settings, clock.wallMs())
     if (this.#validationQueue.isEmpty && validator.isQuick(batch)) {
       this.#onVerdict(append, batch, validator.validate(batch, limits))
@@ -243,11 +243,11 @@ export class Partition implements ReplicaEvents {
       const read = this.log.read({ offset, maxBytes, endOffset, atLeastOneBatch, pool, passesEmpty: true })
       if (read.kind === 'ok') return read
       if (read.kind === 'out-of-range') return { kind: 'failed', errorCode: ErrorCode.OFFSET_OUT_OF_RANGE }
-      this.#surroundings.journal.error({ ...read.corruption }, 'corrupt batch, not served')
+      this.#dependencies.logger.error({ ...read.corruption }, 'corrupt batch, not served')
       this.replica.damaged(read.corruption.offset)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#surroundings.journal.error({ topic: this.topic, partition: this.index, error }, 'read failed')
+      this.#dependencies.logger.error({ topic: this.topic, partition: this.index, error }, 'read failed')
     }
     return { kind: 'failed', errorCode: ErrorCode.KAFKA_STORAGE_ERROR }
   }
@@ -273,7 +273,7 @@ export class Partition implements ReplicaEvents {
       this.log.writeStaged()
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#surroundings.journal.error({ topic: this.topic, partition: this.index, error }, 'append failed')
+      this.#dependencies.logger.error({ topic: this.topic, partition: this.index, error }, 'append failed')
       // A full disk leaves the log as it was.
       const isRefused = this.log.failure === null
       if (!isRefused) this.replica.logFailed()
@@ -360,16 +360,13 @@ export class Partition implements ReplicaEvents {
    * that is still written to ends with a later record, as in Kafka: ended here, each import of old records would leave one.
    */
   applyRetention(): void {
-    const nowWallMs = this.#surroundings.clock.wallMs()
+    const nowWallMs = this.#dependencies.clock.wallMs()
     const { logStartOffset } = this.log
     try {
       this.log.applyRetention(nowWallMs, this.isLed ? this.highWatermark : logStartOffset)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#surroundings.journal.error(
-        { topic: this.topic, partition: this.index, error },
-        'retention failed',
-      )
+      this.#dependencies.logger.error({ topic: this.topic, partition: this.index, error }, 'retention failed')
     }
     if (this.log.logStartOffset !== logStartOffset) this.replica.logStartAdvanced()
   }
@@ -381,7 +378,7 @@ export class Partition implements ReplicaEvents {
   async deleteRecords(before: Offset, timeoutMs: number): Promise<number> {
     const stored = new Promise<DiskError | null>((resolve) => this.log.advanceLogStart(before, resolve))
     const followed = new Promise<number>((resolve) => {
-      const { deadlines } = this.#surroundings.replicas
+      const { deadlines } = this.#dependencies.replicas
       const deadline = deadlines.after(timeoutMs, () => resolve(ErrorCode.REQUEST_TIMED_OUT))
       const settle = (errorCode: number): void => {
         deadlines.cancel(deadline)
@@ -414,7 +411,7 @@ export class Partition implements ReplicaEvents {
   /* ------------------------------------------------ what the replica says */
 
   onRole(role: ReplicaRole): void {
-    const { clock } = this.#surroundings
+    const { clock } = this.#dependencies
     if (this.#hasLeaderRole && role !== 'leader') this.#ledUntilMs = clock.monoMs()
     this.#hasLeaderRole = role === 'leader'
     this.#observer?.onLedNoMore()
@@ -451,13 +448,13 @@ export class Partition implements ReplicaEvents {
   /* ------------------------------------------------ appends */
 
   get #nodeId(): NodeId {
-    return this.#surroundings.replicas.nodeId
+    return this.#dependencies.replicas.nodeId
   }
 
   /** It can be elected, or is already and has not begun, and its clients are none of those that it had as leader. */
   get #mayLeadSoon(): boolean {
     if (this.#closed || this.log.failure !== null || !this.#image.isr.includes(this.#nodeId)) return false
-    return this.#surroundings.clock.monoMs() - this.#ledUntilMs > FORMER_LEADER_MS
+    return this.#dependencies.clock.monoMs() - this.#ledUntilMs > FORMER_LEADER_MS
   }
 
   /**
@@ -466,11 +463,11 @@ export class Partition implements ReplicaEvents {
    * librdkafka's producer.
    */
   get #isGapOfRefused(): boolean {
-    return this.#surroundings.clock.monoMs() - this.#refused.atMs < PIPELINE_MS
+    return this.#dependencies.clock.monoMs() - this.#refused.atMs < PIPELINE_MS
   }
 
   #refuse(append: Append, errorCode: number, message: string | null = null): void {
-    this.#refused = { atMs: this.#surroundings.clock.monoMs(), errorCode }
+    this.#refused = { atMs: this.#dependencies.clock.monoMs(), errorCode }
     append.fail(errorCode, message)
   }
 
@@ -478,7 +475,7 @@ export class Partition implements ReplicaEvents {
   #releaseEarly(): void {
     if (this.#early.isEmpty) return
     this.#early.release((batch, append) => this.append(batch, append))
-    this.#surroundings.stagedWrites.writeSoon()
+    this.#dependencies.stagedWrites.writeSoon()
   }
 
   #onVerdict(append: Append, batch: Buffer, verdict: Verdict): void {
@@ -490,7 +487,7 @@ export class Partition implements ReplicaEvents {
   #stage(append: Append, batch: Buffer): void {
     const verdict = this.log.checkProducers(batch, this.#admitProducer)
     if (verdict.kind === 'refused') {
-      const nowMs = this.#surroundings.clock.monoMs()
+      const nowMs = this.#dependencies.clock.monoMs()
       if (verdict.refusal === 'no-room') this.#noRoomAtMs = nowMs
       // This batch may follow a first one that found no room. Known producers still hear of their gaps.
       if (verdict.refusal === 'unknown-producer-id' && nowMs - this.#noRoomAtMs < PIPELINE_MS)
@@ -509,7 +506,7 @@ export class Partition implements ReplicaEvents {
     this.traffic.recordsIn += append.endOffset - info.baseOffset
     this.traffic.bytesIn += batch.length
     if (looksLikeSeconds(info.maxTimestamp)) this.#warnOfSeconds(info.maxTimestamp)
-    if (this.#staged.length === 0) this.#surroundings.stagedWrites.add(this)
+    if (this.#staged.length === 0) this.#dependencies.stagedWrites.add(this)
     this.#staged.push(append)
     this.#stagedBytes += batch.length
   }
@@ -518,7 +515,7 @@ export class Partition implements ReplicaEvents {
   #warnOfSeconds(timestamp: number): void {
     if (this.#hasWarnedOfSeconds) return
     this.#hasWarnedOfSeconds = true
-    this.#surroundings.journal.warn(
+    this.#dependencies.logger.warn(
       { topic: this.topic, partition: this.index, timestamp },
       'a producer sends timestamps that look like seconds, and not like milliseconds: retention.ms takes its records for decades old',
     )
@@ -530,7 +527,7 @@ export class Partition implements ReplicaEvents {
     append.endOffset = this.log.logEndOffset
     if (this.log.config.messageTimestampType === 'LogAppendTime') append.logAppendTimeMs = timestamp
     if (lastOffset < this.highWatermark) return append.succeed()
-    if (this.#staged.length === 0) this.#surroundings.stagedWrites.add(this)
+    if (this.#staged.length === 0) this.#dependencies.stagedWrites.add(this)
     this.#staged.push(append)
   }
 
@@ -549,7 +546,7 @@ export class Partition implements ReplicaEvents {
   }
 
   #onWriteFailed(staged: readonly Append[], error: DiskError): void {
-    this.#surroundings.journal.error({ topic: this.topic, partition: this.index, error }, 'append failed')
+    this.#dependencies.logger.error({ topic: this.topic, partition: this.index, error }, 'append failed')
     for (const append of staged) this.#refuse(append, ErrorCode.KAFKA_STORAGE_ERROR, error.message)
     if (this.log.failure !== null) this.replica.logFailed()
   }

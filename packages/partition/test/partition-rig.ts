@@ -17,7 +17,7 @@ import { WaitingBytes } from '../src/waiting-bytes.ts'
 import { topicSettings } from '../src/topic-settings.ts'
 import type { TopicSettings } from '../src/topic-settings.ts'
 import { NODE } from './support/node.ts'
-import { replicaSurroundings } from './support/replica-surroundings.ts'
+import { replicaDependencies } from './support/replica-dependencies.ts'
 import { VirtualTime } from './support/virtual-time.ts'
 import { valuesOf } from './support/batches.ts'
 
@@ -70,7 +70,7 @@ export class PartitionRig {
     image: PartitionImage = IMAGE,
     index = 0,
     waitingBytes = new WaitingBytes(),
-    journal = silentLog,
+    logger = silentLog,
     observer: LeadershipObserver | null = null,
   ) {
     this.disk.mkdir('/data')
@@ -92,15 +92,15 @@ export class PartitionRig {
       checkpoint: { highWatermark: offset(0), owedEndOffset: null },
       resumesEpochs: false,
       log: this.#openLog(settings),
-      surroundings: {
+      dependencies: {
         clock: this.time,
         stagedWrites: this.stagedWrites,
         validator: new BatchValidator({ run }, INLINE_BYTES_MAX),
         waitingBytes,
         admitProducer: () => true,
-        journal,
+        logger,
         replicas: {
-          ...replicaSurroundings(this.time, this.deadlines),
+          ...replicaDependencies(this.time, this.deadlines),
           ...(image.replicas.length > 1 && SILENT),
         },
       },

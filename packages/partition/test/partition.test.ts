@@ -307,8 +307,8 @@ describe('a follower', () => {
 describe('a partition', () => {
   it('warns once of timestamps in seconds, which retention would take for decades old', () => {
     const warnings: object[] = []
-    const journal = { ...silentLog, warn: (fields: object) => void warnings.push(fields) }
-    const rig = new PartitionRig({}, IMAGE, 0, new WaitingBytes(), journal)
+    const logger = { ...silentLog, warn: (fields: object) => void warnings.push(fields) }
+    const rig = new PartitionRig({}, IMAGE, 0, new WaitingBytes(), logger)
     for (const timestamp of [5, Date.UTC(2026, 10, 23), 1_797_998_655, 1_797_998_656])
       rig.append(batchOf(['a'], { timestamp }))
     expect(warnings).toEqual([{ topic: 'flights', partition: 0, timestamp: 1_797_998_655 }])

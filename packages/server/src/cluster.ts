@@ -7,7 +7,7 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { listenersAtPlace, type Log, type Net, randomUuid } from '@millrace/base'
+import { listenersAtPlace, type Logger, type Net, randomUuid } from '@millrace/base'
 import { nodeEnv, silentLog } from '@millrace/base/node'
 import { claimPort } from '@millrace/net'
 import type { ProcessRole } from './config/node-roles.ts'
@@ -26,7 +26,7 @@ export interface ClusterOptions {
   /** For every node: key and value, as in docs/config.md. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>
   /** Silent when left out. */
-  readonly log?: Log
+  readonly log?: Logger
 }
 
 export interface ClusterNode {
@@ -128,13 +128,13 @@ class Node implements ClusterNode {
   readonly role: ProcessRole
   readonly listen: string
   readonly data: string
-  readonly #log: Log
+  readonly #log: Logger
   readonly #settings: NonNullable<ClusterOptions['settings']>
   #abort = new AbortController()
   #starting: Promise<RunningNode> | null = null
   #server: RunningNode | null = null
 
-  constructor(plan: NodePlan, log: Log, shared: NonNullable<ClusterOptions['settings']>) {
+  constructor(plan: NodePlan, log: Logger, shared: NonNullable<ClusterOptions['settings']>) {
     const { id, role, listen, data } = plan
     this.id = id
     this.role = role

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Log } from '@millrace/base'
+import type { Logger } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
 import { type LoadedConfig, loadConfig } from './config/load-config.ts'
 import type { Setting } from './config/setting.ts'
@@ -18,7 +18,7 @@ export interface ServerOptions {
   /** Variables MILLRACE_…; none when left out. */
   readonly environment?: Readonly<Record<string, string | undefined>>
   /** Silent when left out. */
-  readonly log?: Log
+  readonly log?: Logger
 }
 
 /**

@@ -2,16 +2,16 @@
  * A log that writes each complaint about a full disk once a minute. Every partition meets a full disk with every retry, and the
  * log may well be on that disk.
  */
-import type { Clock, Log } from '@millrace/base'
+import type { Clock, Logger } from '@millrace/base'
 
 const REPEAT_MS = 60_000
 /** Errors from other threads keep their message, but not their code. */
 const NO_SPACE = /^(ENOSPC|EDQUOT)\b/
 
-export function fullDiskLog(log: Log, clock: Clock): Log {
+export function fullDiskLog(log: Logger, clock: Clock): Logger {
   const byMessage = new Map<string, { readonly atMs: number; leftOut: number }>()
 
-  function write(target: Log, level: 'warn' | 'error', fields: object, message: string): void {
+  function write(target: Logger, level: 'warn' | 'error', fields: object, message: string): void {
     const { error } = fields as { readonly error?: { readonly message?: string } | null }
     if (!NO_SPACE.test(error?.message ?? '')) return target[level](fields, message)
     const atMs = clock.monoMs()
@@ -21,7 +21,7 @@ export function fullDiskLog(log: Log, clock: Clock): Log {
     target[level](last === undefined ? fields : { ...fields, similarLeftOut: last.leftOut }, message)
   }
 
-  const around = (target: Log): Log => ({
+  const around = (target: Logger): Logger => ({
     debug: (fields, message) => target.debug(fields, message),
     info: (fields, message) => target.info(fields, message),
     warn: (fields, message) => write(target, 'warn', fields, message),

@@ -2,7 +2,7 @@
  * A node as a process: configuration, log, signals, exit. A signal stops it cleanly: leaderships are handed over, requests
  * under way answered, logs flushed, the clean mark written. A second one ends it at once, as a crash would.
  */
-import { DiskError, type Log } from '@millrace/base'
+import { DiskError, type Logger } from '@millrace/base'
 import { nodeHost, openFilesMax, tidyUpWhenCalm } from '@millrace/base/node'
 import { onStopSignal, STOP_EXIT_CODES } from '@millrace/base/node/stop-signals'
 import { DEFAULT_HTTP_LISTENERS } from './config/http-listeners.ts'
@@ -54,7 +54,7 @@ export async function runNode(
 /** A broker may wait for a controller for a long time: a signal ends that, too. */
 async function startUnlessStopped(
   loaded: LoadedConfig,
-  log: Log,
+  log: Logger,
   options: ProcessOptions & { readonly signal: AbortSignal },
 ): Promise<RunningNode | null> {
   try {
@@ -66,7 +66,7 @@ async function startUnlessStopped(
 }
 
 /** What it acknowledged from then on, the next start would not find. */
-function haltWithoutFolder({ dataDirectory }: RunningNode, log: Log): void {
+function haltWithoutFolder({ dataDirectory }: RunningNode, log: Logger): void {
   const reason = `The data folder ${dataDirectory} is gone: it was removed, renamed or unmounted. The next start would not find what is written now.`
   watchDataFolder(dataDirectory, () => nodeHost(log).halt(reason))
 }
@@ -85,7 +85,7 @@ async function closeNode(node: RunningNode): Promise<void> {
   }
 }
 
-function reportReady(node: RunningNode, { values, explicit }: LoadedConfig, log: Log): void {
+function reportReady(node: RunningNode, { values, explicit }: LoadedConfig, log: Logger): void {
   const {
     nodeId,
     clusterId,
@@ -113,7 +113,7 @@ function nameOf({ bootstrap }: RunningNode): string {
   return bootstrap === null ? 'controller' : 'broker'
 }
 
-function stopSignal(log: Log): { readonly requested: Promise<void>; readonly signal: AbortSignal } {
+function stopSignal(log: Logger): { readonly requested: Promise<void>; readonly signal: AbortSignal } {
   const { promise, resolve } = Promise.withResolvers<void>()
   const abort = new AbortController()
   onStopSignal((signal) => {
@@ -129,7 +129,7 @@ function stopSignal(log: Log): { readonly requested: Promise<void>; readonly sig
 }
 
 /** An error that nobody expected leaves the process in an unknown state: stop, and let recovery sort it out. */
-function dieOnDefects(log: Log): void {
+function dieOnDefects(log: Logger): void {
   const die = (error: unknown): void => {
     log.error({ error }, 'stopping because of a defect')
     process.exit(EXIT_UNEXPECTED)

@@ -1,5 +1,5 @@
 /** Nodes in the real world: the real environment, and a data folder that no other process has. */
-import type { Env, Log } from '@millrace/base'
+import type { Env, Logger } from '@millrace/base'
 import { nodeEnv } from '@millrace/base/node'
 import { dataDirectory } from './config/broker-config.ts'
 import { type HttpListenerConfig, httpListeners } from './config/http-listeners.ts'
@@ -24,7 +24,7 @@ export interface ProcessOptions extends StartOptions {
 /** @throws StartupError when configuration, data folder, address or cluster do not permit it; the signal's reason */
 export async function startConfigured(
   loaded: LoadedConfig,
-  log: Log,
+  log: Logger,
   options: ProcessOptions = {},
 ): Promise<RunningNode> {
   // What is wrong with the configuration is said before the folder is touched.

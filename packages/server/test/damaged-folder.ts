@@ -1,7 +1,7 @@
 /** Damage to the files of a data folder, as disks, tools and people do it, and what comes of a start with it. */
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Log } from '@millrace/base'
+import type { Logger } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
 import { Admin } from '../../client/src/index.ts'
 import { Consumer } from '../../consumer-client/src/index.ts'
@@ -69,7 +69,7 @@ export async function readAll(bootstrap: string, signal?: AbortSignal): Promise<
 /** Everything that is logged with a level that people look at. */
 export class Complaints {
   readonly lines: string[] = []
-  readonly log: Log = {
+  readonly log: Logger = {
     ...silentLog,
     warn: (fields, message) => void this.lines.push(lineOf(fields, message)),
     error: (fields, message) => this.#onError(lineOf(fields, message)),

@@ -3,7 +3,7 @@ import { connect } from 'node:net'
 import { once } from 'node:events'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Log } from '@millrace/base'
+import type { Logger } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { Admin } from '../../client/src/index.ts'
@@ -75,7 +75,7 @@ describe('an embedded server', () => {
 
   test('says when the cluster does not go by the minimum of in-sync replicas that it is configured with', async () => {
     const warnings: string[] = []
-    const log: Log = { ...silentLog, child: () => log, warn: (_, message) => void warnings.push(message) }
+    const log: Logger = { ...silentLog, child: () => log, warn: (_, message) => void warnings.push(message) }
     for (const minimum of [1, 1, 2]) {
       const settings = { 'data.dir': folder, 'min.insync.replicas': minimum }
       await (await startEmbeddedServer({ settings, log })).close()

@@ -1,7 +1,7 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type Disk, DiskError, type Log, type Net } from '@millrace/base'
+import { type Disk, DiskError, type Logger, type Net } from '@millrace/base'
 import { nodeEnv, silentLog } from '@millrace/base/node'
 import { connect } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
@@ -36,7 +36,7 @@ const QUIET: Settings = {
 async function start(
   settings: Settings,
   options: StartOptions = {},
-  log: Log = silentLog,
+  log: Logger = silentLog,
 ): Promise<RunningNode> {
   const data = join(folder, `node-${String(settings['node.id'] ?? 1)}`)
   const loaded = await loadSettings({ settings: { ...QUIET, 'log.dirs': data, ...settings } })
@@ -90,12 +90,12 @@ function failingDisk(disk: Disk): { readonly disk: Disk; readonly fail: () => vo
 }
 
 /** Collects lines, and resolves `seen` at the first with these words. */
-function logFor(words: string): { readonly log: Log; readonly seen: Promise<object> } {
+function logFor(words: string): { readonly log: Logger; readonly seen: Promise<object> } {
   const { promise, resolve } = Promise.withResolvers<object>()
   const look = (fields: object, message: string): void => {
     if (message.includes(words)) resolve(fields)
   }
-  const log: Log = { debug: look, info: look, warn: look, error: look, child: () => log }
+  const log: Logger = { debug: look, info: look, warn: look, error: look, child: () => log }
   return { log, seen: promise }
 }
 

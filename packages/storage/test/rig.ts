@@ -1,6 +1,6 @@
 /** Logs on a simulated disk, and batches to put into them. */
 import { BufferPool, DiskError, seededRng } from '@millrace/base'
-import type { Clock, Disk, LeaderEpoch, Log as Logger, Offset, TimestampMs, Uuid } from '@millrace/base'
+import type { Clock, Disk, LeaderEpoch, Logger, Offset, TimestampMs, Uuid } from '@millrace/base'
 import { type BuildOptions, RecordBatchBuilder, RecordBatchView } from '@millrace/record'
 import { SimDisk, type SimDiskOptions } from '@millrace/sim'
 import {

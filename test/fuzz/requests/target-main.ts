@@ -4,7 +4,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { GCProfiler } from 'node:v8'
-import { type Log, messageOf } from '@millrace/base'
+import { type Logger, messageOf } from '@millrace/base'
 import { startCluster } from '../../../packages/server/src/index.ts'
 import type { Command, Cost, Ports } from './target.ts'
 
@@ -22,7 +22,7 @@ function usedBytes(): number {
 }
 
 let failures: string[] = []
-const log: Log = {
+const log: Logger = {
   debug() {},
   info() {},
   warn() {},

@@ -6,7 +6,7 @@
 import { flushCompileCache } from 'node:module'
 import { performance } from 'node:perf_hooks'
 import { getHeapStatistics } from 'node:v8'
-import type { Log } from '../env.ts'
+import type { Logger } from '../env.ts'
 import { silentLog } from './log.ts'
 
 /** How long this thread has to have been calm, and what share of that it may have worked. */
@@ -34,7 +34,7 @@ export function whenCalm(work: () => void): void {
 }
 
 /** Once, when this thread is calm after its start. Blocks it for some 10 ms then. */
-export function tidyUpWhenCalm(log: Log = silentLog): void {
+export function tidyUpWhenCalm(log: Logger = silentLog): void {
   whenCalm(() => {
     flushCompileCache()
     // Nobody depends on it: a thread that can't give memory back goes on with what it has.

@@ -2,7 +2,7 @@
  * The real world for clients. Its own module, so that importing a client loads no file system, no thread pool and
  * nothing else that a client does not use.
  */
-import type { ClientEnv, Log } from '../env.ts'
+import type { ClientEnv, Logger } from '../env.ts'
 import { nodeClock } from './clock.ts'
 import { silentLog } from './log.ts'
 import { nodeNet } from './net.ts'
@@ -16,7 +16,7 @@ import { nodeTimers } from './timers.ts'
  */
 export const SIMULATED_ENV: unique symbol = Symbol.for('millrace.simulatedEnv')
 
-export function nodeClientEnv({ log = silentLog }: { log?: Log | undefined } = {}): ClientEnv {
+export function nodeClientEnv({ log = silentLog }: { log?: Logger | undefined } = {}): ClientEnv {
   const simulated = (globalThis as { [SIMULATED_ENV]?: () => ClientEnv })[SIMULATED_ENV]
   if (simulated !== undefined) return simulated()
   return {

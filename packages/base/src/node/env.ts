@@ -1,5 +1,5 @@
 /** The real world for servers. */
-import type { Env, Log } from '../env.ts'
+import type { Env, Logger } from '../env.ts'
 import { nodeClock } from './clock.ts'
 import { nodeDisk, type NodeDiskOptions } from './disk.ts'
 import { nodeHost } from './host.ts'
@@ -10,7 +10,7 @@ import { nodeEntropy, nodeRng } from './random.ts'
 import { nodeTimers } from './timers.ts'
 
 export interface NodeEnvOptions extends NodeDiskOptions {
-  readonly log?: Log | undefined
+  readonly log?: Logger | undefined
 }
 
 /** Jobs run inline: a server replaces `jobs` by its thread pools. */

@@ -1,11 +1,11 @@
-import type { Host, Log } from '../env.ts'
+import type { Host, Logger } from '../env.ts'
 import { silentLog, stderrLog } from './log.ts'
 
 /** sysexits.h EX_SOFTWARE: an internal error. */
 const EXIT_CODE = 70
 
 /** Ends this process; in a worker thread it ends the thread, and the supervisor sees it die. */
-export function nodeHost(log: Log): Host {
+export function nodeHost(log: Logger): Host {
   return {
     halt(reason) {
       // Who wants no log, as in a test, has to learn all the same why the process is gone.

@@ -12,7 +12,7 @@ import {
   type Endpoint,
   type ListenHandlers,
   type ListenOptions,
-  type Log,
+  type Logger,
 } from '../env.ts'
 import { bindPort } from './bound-port.ts'
 import { withPortLock } from './port-lock.ts'
@@ -33,7 +33,7 @@ export interface Accepting {
   /** Gets each accepted socket. */
   accept(socket: Socket): void
   /** Failed `accept` calls, which concern nobody yet, go here. */
-  readonly log: Log
+  readonly log: Logger
 }
 
 export function listen(

@@ -2,9 +2,9 @@
  * The logs that need no dependency: none at all, and plain lines on standard error. A server passes a better one.
  */
 import { isError } from '../any-realm.ts'
-import type { Log } from '../env.ts'
+import type { Logger } from '../env.ts'
 
-export const silentLog: Log = {
+export const silentLog: Logger = {
   debug() {},
   info() {},
   warn() {},
@@ -13,7 +13,7 @@ export const silentLog: Log = {
 }
 
 /** One line per message, `level message {fields}`; `debug` is left out. */
-export function stderrLog(context: object = {}): Log {
+export function stderrLog(context: object = {}): Logger {
   const line = (level: string, fields: object, message: string): void => {
     const all = { ...context, ...fields }
     const suffix = Object.keys(all).length === 0 ? '' : ` ${JSON.stringify(all, errorAsMessage)}`

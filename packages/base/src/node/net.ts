@@ -4,7 +4,7 @@
  * buffer can serve them all because the kernel fills it and the callback consumes it in one uninterrupted step.
  */
 import { connect, isIP, type Socket, type TcpNetConnectOpts } from 'node:net'
-import type { Conn, ConnEvents, Endpoint, ListenHandlers, Log, Net } from '../env.ts'
+import type { Conn, ConnEvents, Endpoint, ListenHandlers, Logger, Net } from '../env.ts'
 import { NodeConn } from './conn.ts'
 import { listen } from './listen.ts'
 import { silentLog } from './log.ts'
@@ -26,7 +26,7 @@ const SOCKET_OPTIONS = {
 } as const
 
 /** One per thread. Failed `accept` calls, which concern nobody yet, go to `log`. */
-export function nodeNet({ log = silentLog }: { log?: Log | undefined } = {}): Net {
+export function nodeNet({ log = silentLog }: { log?: Logger | undefined } = {}): Net {
   const receiveBuffer = Buffer.allocUnsafeSlow(RECEIVE_BUFFER_BYTES)
 
   function accept(socket: Socket, handlers: ListenHandlers): void {

@@ -13,7 +13,7 @@ import {
 import type { LeadershipObserver } from '@millrace/partition'
 import { ErrorCode, LateAnswer } from '@millrace/protocol'
 import { GROUPS_TOPIC } from './group-partition.ts'
-import { type CoordinatorSurroundings, PartitionCoordinator } from './partition-coordinator.ts'
+import { type CoordinatorDependencies, PartitionCoordinator } from './partition-coordinator.ts'
 import { StateBudget, type StateBudgetOptions } from './state-budget.ts'
 
 /** A request for the groups of one partition. Cloneable. */
@@ -26,15 +26,15 @@ export interface GroupShare {
 
 export class GroupCoordinators {
   readonly budget: StateBudget
-  readonly #surroundings: CoordinatorSurroundings
+  readonly #dependencies: CoordinatorDependencies
   readonly #byPartition = new Map<number, PartitionCoordinator>()
   /** Those that a connection has asked, until it closes. */
   readonly #askedBy = new Map<number, Set<PartitionCoordinator>>()
 
   constructor(
-    surroundings: CoordinatorSurroundings & Pick<StateBudgetOptions, 'heapBytes' | 'producerBytes'>,
+    dependencies: CoordinatorDependencies & Pick<StateBudgetOptions, 'heapBytes' | 'producerBytes'>,
   ) {
-    const { heapBytes, producerBytes, clock, journal: log } = surroundings
+    const { heapBytes, producerBytes, clock, logger: log } = dependencies
     this.budget = new StateBudget({
       heapBytes,
       producerBytes,
@@ -42,13 +42,13 @@ export class GroupCoordinators {
       log,
       replicas: () => this.#byPartition.values(),
     })
-    this.#surroundings = surroundings
+    this.#dependencies = dependencies
   }
 
   /** For a replica that is opened; null where it has nothing to do with groups. */
   observerOf(topic: string, partition: number): LeadershipObserver | null {
     if (topic !== GROUPS_TOPIC) return null
-    const coordinator = new PartitionCoordinator(this.#surroundings, () => this.budget.fill())
+    const coordinator = new PartitionCoordinator(this.#dependencies, () => this.budget.fill())
     this.#byPartition.set(partition, coordinator)
     return coordinator
   }

@@ -3,7 +3,7 @@
  *
  * Invariant: one request for it is under way at a time, however many clients ask.
  */
-import type { Log as Journal } from '@millrace/base'
+import type { Logger } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
 import type { Requester } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
@@ -14,7 +14,7 @@ import { GROUPS_TOPIC } from './group-partition.ts'
 export interface GroupsTopicOptions {
   readonly controller: ControllerChannel<ForwardedApi>
   readonly config: ShardConfig['groups']['topic']
-  readonly journal: Journal
+  readonly logger: Logger
   readonly image: () => MetadataImage
 }
 
@@ -39,7 +39,7 @@ export class GroupsTopic {
   }
 
   async #request(requester: Requester): Promise<void> {
-    const { controller, config, journal, image } = this.#options
+    const { controller, config, logger, image } = this.#options
     const brokers = [...image().brokers.values()].filter(({ fenced }) => !fenced)
     const topic = {
       name: GROUPS_TOPIC,
@@ -59,7 +59,7 @@ export class GroupsTopic {
     const response = await controller.request('CreateTopics', request, { ...requester, apiVersion: 7 })
     const { errorCode, errorMessage } = response.topics[0]!
     if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) return
-    journal.warn(
+    logger.warn(
       { topic: GROUPS_TOPIC, errorCode, errorMessage },
       'the topic of consumer groups could not be created',
     )

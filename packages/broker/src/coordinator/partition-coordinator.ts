@@ -7,7 +7,7 @@
  * Invariants: one event at a time; an answer leaves when what it tells of is committed, or says that it may be lost; each
  * request is answered once, also when the leadership ends.
  */
-import { AssertionError, BufferPool, type Clock, type Log as Journal, type Offset } from '@millrace/base'
+import { AssertionError, BufferPool, type Clock, type Logger, type Offset } from '@millrace/base'
 import {
   type CoordinatorEffect,
   coordinatorError,
@@ -37,10 +37,10 @@ export interface GroupCore {
 }
 
 /** What all coordinators of a shard share. */
-export interface CoordinatorSurroundings {
+export interface CoordinatorDependencies {
   readonly clock: Clock
   readonly deadlines: Deadlines
-  readonly journal: Journal
+  readonly logger: Logger
   readonly pool: BufferPool
   /** `offsets.commit.timeout.ms`: how long an answer waits for the other replicas. */
   readonly commitTimeoutMs: number
@@ -61,7 +61,7 @@ const RECOVERY_PAUSE_MS = 100
 const WARNING_PAUSE_MS = 60_000
 
 export class PartitionCoordinator implements LeadershipObserver {
-  readonly #surroundings: CoordinatorSurroundings
+  readonly #dependencies: CoordinatorDependencies
   readonly #waiting = new Map<number, WaitingRequest>()
   /** Null while another broker coordinates these groups. */
   #partition: Partition | null = null
@@ -77,9 +77,9 @@ export class PartitionCoordinator implements LeadershipObserver {
   readonly #shardFill: () => number
 
   /** @param shardFill the used part of the budget that all coordinators of the shard share */
-  constructor(surroundings: CoordinatorSurroundings, shardFill = (): number => 0) {
+  constructor(dependencies: CoordinatorDependencies, shardFill = (): number => 0) {
     this.#shardFill = shardFill
-    this.#surroundings = surroundings
+    this.#dependencies = dependencies
   }
 
   get isActive(): boolean {
@@ -128,7 +128,7 @@ export class PartitionCoordinator implements LeadershipObserver {
   }
 
   onTopicsChanged(): void {
-    this.#step({ kind: 'metadata', topics: this.#surroundings.topics() })
+    this.#step({ kind: 'metadata', topics: this.#dependencies.topics() })
   }
 
   /** The shard is about to stop: nobody is kept waiting. */
@@ -139,7 +139,7 @@ export class PartitionCoordinator implements LeadershipObserver {
   /* ------------------------------------------------ one core after another */
 
   #begin(): void {
-    const { newCore, topics, deadlines, clock, pool, journal } = this.#surroundings
+    const { newCore, topics, deadlines, clock, pool, logger } = this.#dependencies
     const partition = this.#partition!
     const core = newCore(topics(), this.#shardFill)
     this.#core = core
@@ -151,7 +151,7 @@ export class PartitionCoordinator implements LeadershipObserver {
       onRecords: (records, isLast) => this.#step({ kind: 'loaded', records, isLast }),
       onFailed: (reason) => {
         const { topic, index } = partition
-        journal.error({ topic, partition: index, reason }, 'groups could not be loaded')
+        logger.error({ topic, partition: index, reason }, 'groups could not be loaded')
         this.#setTimer(clock.monoMs() + RELOAD_PAUSE_MS, () => this.#reload())
       },
     })
@@ -184,7 +184,7 @@ export class PartitionCoordinator implements LeadershipObserver {
   #step(event: CoordinatorEvent): void {
     const core = this.#core
     if (core === null) return
-    const { clock } = this.#surroundings
+    const { clock } = this.#dependencies
     const now = { monoMs: clock.monoMs(), wallMs: clock.wallMs() }
     try {
       for (const effect of core.step(now, event)) {
@@ -200,8 +200,8 @@ export class PartitionCoordinator implements LeadershipObserver {
 
   /** A step that threw may have changed half of the state. Clients are told to ask again, and the log is loaded anew. */
   #recover(error: unknown, { kind }: CoordinatorEvent): void {
-    const { clock, journal } = this.#surroundings
-    journal.error(
+    const { clock, logger } = this.#dependencies
+    logger.error(
       { partition: this.#partition?.index, event: kind, error },
       'a group coordinator failed and is loaded again',
     )
@@ -265,7 +265,7 @@ export class PartitionCoordinator implements LeadershipObserver {
   #encode(records: readonly CoordinatorRecord[], isAtomic: boolean): Buffer[] | ErrorCode {
     const { maxBatchBytes, topic } = this.#partition!
     try {
-      const batches = recordBatchesOf(records, this.#surroundings.clock.wallMs(), { maxBatchBytes, isAtomic })
+      const batches = recordBatchesOf(records, this.#dependencies.clock.wallMs(), { maxBatchBytes, isAtomic })
       if (batches !== null) return batches
       this.#warn(
         records,
@@ -283,11 +283,11 @@ export class PartitionCoordinator implements LeadershipObserver {
 
   /** Logs once a minute at most, because clients retry. */
   #warn(records: readonly CoordinatorRecord[], fields: object, message: string): void {
-    const { clock, journal } = this.#surroundings
+    const { clock, logger } = this.#dependencies
     if (clock.monoMs() - this.#warnedAtMonoMs < WARNING_PAUSE_MS) return
     this.#warnedAtMonoMs = clock.monoMs()
     const { type, key } = records[0]!
-    journal.warn(
+    logger.warn(
       {
         group: ('group' in key ? key.group : key.groupId).slice(0, 200),
         type,
@@ -302,7 +302,7 @@ export class PartitionCoordinator implements LeadershipObserver {
     const partition = this.#partition
     if (partition === null || committedOffset <= partition.highWatermark)
       return this.#answer(requestId, response)
-    const { deadlines, commitTimeoutMs } = this.#surroundings
+    const { deadlines, commitTimeoutMs } = this.#dependencies
     const fail = (errorCode: ErrorCode): void => {
       const waiting = this.#waiting.get(requestId)
       if (waiting === undefined) return
@@ -332,7 +332,7 @@ export class PartitionCoordinator implements LeadershipObserver {
   }
 
   #setTimer(atMonoMs: number | null, onDue = (): void => this.#step({ kind: 'timer' })): void {
-    const { deadlines, clock } = this.#surroundings
+    const { deadlines, clock } = this.#dependencies
     if (this.#timer !== null) deadlines.cancel(this.#timer)
     this.#timer = atMonoMs === null ? null : deadlines.after(Math.max(0, atMonoMs - clock.monoMs()), onDue)
   }

@@ -4,7 +4,7 @@
  * A failover can make the shard the leader of every partition that it has a replica of, and loading can't refuse anything. So the
  * partitions that it leads get only their part of the budget, and the rest is kept free for the others.
  */
-import type { Clock, Log } from '@millrace/base'
+import type { Clock, Logger } from '@millrace/base'
 import { stateBytesMax } from '../heap-shares.ts'
 
 const WARNING_PAUSE_MS = 60_000
@@ -18,7 +18,7 @@ interface Replica {
 export interface StateBudgetOptions {
   readonly heapBytes: number
   readonly clock: Pick<Clock, 'monoMs'>
-  readonly log: Pick<Log, 'warn'>
+  readonly log: Pick<Logger, 'warn'>
   /** The shard's replicas of `__consumer_offsets`. */
   readonly replicas: () => Iterable<Replica>
   /** What idempotent producers take of the same heap. */

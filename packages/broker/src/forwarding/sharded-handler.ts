@@ -27,29 +27,29 @@ import { fetchedPartitions } from './share-records.ts'
 import { promised } from './shard-peers.ts'
 import type { SharedApi, ShardPeers } from './shard-peers.ts'
 
-interface Surroundings {
+interface Dependencies {
   readonly topics: TopicTable
   readonly peers: ShardPeers
   readonly pool: BufferPool
 }
 
 /** All handlers, those of partitioned APIs extended to the partitions of the other shards. */
-export function shardedHandlers(local: LocalHandlers, surroundings: Surroundings): LocalHandlers {
+export function shardedHandlers(local: LocalHandlers, dependencies: Dependencies): LocalHandlers {
   return {
     ...local,
-    Produce: shardedProduce(local.Produce, surroundings),
-    Fetch: shardedFetch(local.Fetch, surroundings),
-    ListOffsets: sharded(partitionedListOffsets, local.ListOffsets, surroundings),
-    DeleteRecords: sharded(partitionedDeleteRecords, local.DeleteRecords, surroundings),
-    OffsetForLeaderEpoch: sharded(partitionedOffsetForLeaderEpoch, local.OffsetForLeaderEpoch, surroundings),
-    DescribeLogDirs: everywhere(local.DescribeLogDirs, surroundings),
+    Produce: shardedProduce(local.Produce, dependencies),
+    Fetch: shardedFetch(local.Fetch, dependencies),
+    ListOffsets: sharded(partitionedListOffsets, local.ListOffsets, dependencies),
+    DeleteRecords: sharded(partitionedDeleteRecords, local.DeleteRecords, dependencies),
+    OffsetForLeaderEpoch: sharded(partitionedOffsetForLeaderEpoch, local.OffsetForLeaderEpoch, dependencies),
+    DescribeLogDirs: everywhere(local.DescribeLogDirs, dependencies),
   }
 }
 
 function sharded<N extends SharedApi, T, P>(
   api: PartitionedApi<N, T, P>,
   local: Handler<N, RequestContext>,
-  { topics, peers }: Surroundings,
+  { topics, peers }: Dependencies,
 ): Handler<N, RequestContext> {
   return (request, context) => {
     const shares = split(api, request, topics)
@@ -61,7 +61,7 @@ function sharded<N extends SharedApi, T, P>(
 /** What all shards have in the data folder that is theirs together. Those of a shard that died are missing. */
 function everywhere(
   local: Handler<'DescribeLogDirs', RequestContext>,
-  { peers }: Surroundings,
+  { peers }: Dependencies,
 ): Handler<'DescribeLogDirs', RequestContext> {
   return async (request, context) => {
     const remote = peers.shards().map((shard) => peers.ask(shard, 'DescribeLogDirs', request, context).answer)
@@ -74,9 +74,9 @@ function everywhere(
 /** A produce request with acks=0 is answered only by the connection's end, when something went wrong. */
 function shardedProduce(
   local: Handler<'Produce', RequestContext>,
-  surroundings: Surroundings,
+  dependencies: Dependencies,
 ): Handler<'Produce', RequestContext> {
-  const handler = sharded(partitionedProduce, local, surroundings)
+  const handler = sharded(partitionedProduce, local, dependencies)
   return (request, context) => {
     const answer = handler(request, context)
     if (request.acks !== 0 || !(answer instanceof Promise)) return answer
@@ -92,16 +92,16 @@ function shardedProduce(
 /** Records that came from other shards lie in memory that is this shard's now: it goes to the pool once they are sent. */
 function shardedFetch(
   local: Handler<'Fetch', RequestContext>,
-  surroundings: Surroundings,
+  dependencies: Dependencies,
 ): Handler<'Fetch', RequestContext> {
-  const handler = sharded(partitionedFetch, local, surroundings)
+  const handler = sharded(partitionedFetch, local, dependencies)
   return (request, context) => {
     // Another shard's partitions are fetched from that shard: it is named in the answer.
     if (ReplicaServing.isReplicas(request, context)) return local(request, context)
     const answer = handler(request, context)
     if (!(answer instanceof Promise)) return answer
     return answer.then((response) => {
-      if (response !== NO_RESPONSE) context.afterWritten(() => adoptRecords(response, surroundings.pool))
+      if (response !== NO_RESPONSE) context.afterWritten(() => adoptRecords(response, dependencies.pool))
       return response
     })
   }

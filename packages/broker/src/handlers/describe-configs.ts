@@ -5,7 +5,7 @@
 import type { RequestContext } from '@millrace/net'
 import type { Handler, RequestOf, ResponseInputOf } from '@millrace/protocol'
 
-interface DescribeConfigsSurroundings {
+interface DescribeConfigsDependencies {
   readonly describeConfigs: (
     request: RequestOf<'DescribeConfigs'>,
   ) => Promise<ResponseInputOf<'DescribeConfigs'>>
@@ -13,6 +13,6 @@ interface DescribeConfigsSurroundings {
 
 export function describeConfigsHandler({
   describeConfigs,
-}: DescribeConfigsSurroundings): Handler<'DescribeConfigs', RequestContext> {
+}: DescribeConfigsDependencies): Handler<'DescribeConfigs', RequestContext> {
   return (request) => describeConfigs(request)
 }

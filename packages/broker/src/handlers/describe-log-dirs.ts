@@ -16,7 +16,7 @@ type Directory = ResponseInputOf<'DescribeLogDirs'>['results'][number]
 type DirectoryTopic = Directory['topics'][number]
 type DirectoryPartition = DirectoryTopic['partitions'][number]
 
-interface Surroundings {
+interface Dependencies {
   readonly config: Pick<ShardConfig, 'dataDirectory'>
   readonly topics: TopicTable
   /** Null: its topic is not compacted. */
@@ -24,21 +24,21 @@ interface Surroundings {
 }
 
 export function describeLogDirsHandler(
-  surroundings: Surroundings,
+  dependencies: Dependencies,
 ): Handler<'DescribeLogDirs', RequestContext> {
-  const { config } = surroundings
+  const { config } = dependencies
   return ({ topics: asked }) => ({
-    results: [{ logDir: config.dataDirectory, topics: hostedTopics(surroundings, asked) }],
+    results: [{ logDir: config.dataDirectory, topics: hostedTopics(dependencies, asked) }],
   })
 }
 
-function hostedTopics(surroundings: Surroundings, asked: Asked): DirectoryTopic[] {
-  const { topics: table } = surroundings
+function hostedTopics(dependencies: Dependencies, asked: Asked): DirectoryTopic[] {
+  const { topics: table } = dependencies
   const described =
     asked === null
-      ? [...table.values()].map((topic) => describeTopic(surroundings, topic, topic.slots.keys()))
+      ? [...table.values()].map((topic) => describeTopic(dependencies, topic, topic.slots.keys()))
       : [...distinct(asked)].map(([topic, partitions]) =>
-          describeTopic(surroundings, table.byName(topic), partitions),
+          describeTopic(dependencies, table.byName(topic), partitions),
         )
   return described.filter(({ partitions }) => partitions.length > 0)
 }
@@ -55,7 +55,7 @@ function distinct(asked: NonNullable<Asked>): ReadonlyMap<string, ReadonlySet<nu
 }
 
 function describeTopic(
-  { compactionOf }: Surroundings,
+  { compactionOf }: Dependencies,
   topic: TopicEntry | undefined,
   indexes: Iterable<number>,
 ): DirectoryTopic {

@@ -21,7 +21,7 @@ type PartitionRequest = FetchRequest['topics'][number]['partitions'][number]
 type TopicResponse = ResponseInputOf<'Fetch'>['responses'][number]
 type PartitionResponse = TopicResponse['partitions'][number]
 
-export interface FetchReadSurroundings {
+export interface FetchReadDependencies {
   readonly topics: TopicTable
   readonly cluster: ClusterView
   readonly pool: BufferPool
@@ -48,7 +48,7 @@ export class FetchRead {
   /** A partition has something to say that no more records will change, or more records than it may give now. */
   mustAnswer: boolean
 
-  readonly #surroundings: FetchReadSurroundings
+  readonly #dependencies: FetchReadDependencies
   readonly #listener: string
   readonly #apiVersion: number
   readonly #committedOnly: boolean
@@ -71,10 +71,10 @@ export class FetchRead {
     request: FetchRequest,
     apiVersion: number,
     rotation: number,
-    surroundings: FetchReadSurroundings,
+    dependencies: FetchReadDependencies,
     listener: string,
   ) {
-    this.#surroundings = surroundings
+    this.#dependencies = dependencies
     this.#listener = listener
     this.#apiVersion = apiVersion
     this.#committedOnly = request.isolationLevel === READ_COMMITTED
@@ -82,7 +82,7 @@ export class FetchRead {
     const readerId = Math.min(request.replicaId, request.replicaState.replicaId)
     this.#isDebugging = readerId === DEBUGGING_CONSUMER && apiVersion >= FOLLOWERS_SINCE_VERSION
     this.#namesLeaders = apiVersion >= LEADERS_SINCE_VERSION
-    this.#bytesLeft = Math.min(request.maxBytes, surroundings.unsentRecords.answerBytesMax)
+    this.#bytesLeft = Math.min(request.maxBytes, dependencies.unsentRecords.answerBytesMax)
     this.mustAnswer = request.topics.length === 0
     this.responses = this.#readTopics(request.topics, rotation)
     if (this.#isCutShort && this.bytes > 0) this.mustAnswer = true
@@ -121,7 +121,7 @@ export class FetchRead {
     for (let step = 0; step < topics.length; step++) {
       const position = (first + step) % topics.length
       const { topic, topicId, partitions } = topics[position]!
-      const entry = this.#surroundings.topics.find(topic, topicId)
+      const entry = this.#dependencies.topics.find(topic, topicId)
       const unknown =
         topicId === ZERO_UUID ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.UNKNOWN_TOPIC_ID
       const read = this.#readPartitions(entry, unknown, partitions, partitionRotation)
@@ -155,7 +155,7 @@ export class FetchRead {
   }
 
   #hinted({ name, id }: TopicEntry, response: PartitionResponse): PartitionResponse {
-    this.#hints ??= new LeaderHints(this.#surroundings.cluster, this.#listener)
+    this.#hints ??= new LeaderHints(this.#dependencies.cluster, this.#listener)
     return { ...response, ...this.#hints.of(response.errorCode, name, id, response.partitionIndex) }
   }
 
@@ -203,7 +203,7 @@ export class FetchRead {
     const { nextOffset } = read
     if (isUnreadableTail(records, this.#apiVersion)) {
       const { fetchOffset } = request
-      const { pool } = this.#surroundings
+      const { pool } = this.#dependencies
       const across = batchAcross({ partition, fetchOffset, endOffset, apiVersion: this.#apiVersion, pool })
       if (across === null) {
         read.release()
@@ -225,7 +225,7 @@ export class FetchRead {
 
   /** The first batch of the answer may be larger than `maxBytes`, as far as there is memory. */
   #readBatches(partition: Partition, offset: Offset, maxBytes: number, endOffset: Offset): PartitionRead {
-    const { pool, unsentRecords } = this.#surroundings
+    const { pool, unsentRecords } = this.#dependencies
     const isFirst = this.bytes === 0
     const { firstBatchBytesMax } = unsentRecords
     if (isFirst && firstBatchBytesMax < Infinity) {

@@ -21,11 +21,11 @@ import { ShareContext } from '../forwarding/share-context.ts'
 import { promised } from '../forwarding/shard-peers.ts'
 import { ReplicaServing } from './replica-fetch/replica-serving.ts'
 import { FetchRead } from './fetch-read.ts'
-import type { FetchReadSurroundings } from './fetch-read.ts'
+import type { FetchReadDependencies } from './fetch-read.ts'
 
 type FetchResponse = ResponseInputOf<'Fetch'>
 
-interface FetchSurroundings extends FetchReadSurroundings {
+interface FetchDependencies extends FetchReadDependencies {
   /** The shard is about to stop: nothing may be parked any more. */
   readonly isDraining: () => boolean
   readonly deadlines: Deadlines
@@ -47,7 +47,7 @@ const ROTATION_STEP = (Math.sqrt(5) - 1) / 2
 const PARKED_PARTITIONS_MAX = 1_000_000
 
 export function fetchHandler(
-  surroundings: FetchSurroundings,
+  dependencies: FetchDependencies,
   replicas: ReplicaServing,
 ): Handler<'Fetch', RequestContext> {
   // Where reading starts, so that a client whose first partition fills every response also gets the others.
@@ -60,20 +60,20 @@ export function fetchHandler(
     if (request.sessionEpoch > 0) return { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND, responses: [] }
     rotation = (rotation + ROTATION_STEP) % 1
     const { listener, apiVersion } = context.requester
-    const readNow = (): FetchRead => new FetchRead(request, apiVersion, rotation, surroundings, listener)
+    const readNow = (): FetchRead => new FetchRead(request, apiVersion, rotation, dependencies, listener)
     const answer = (read: FetchRead): FetchResponse | LateAnswer<FetchResponse | NoResponse> => {
       const minBytes = Math.min(request.minBytes, request.maxBytes, MIN_BYTES_MAX)
       const enough = read.bytes >= minBytes || read.mustAnswer || read.isHeldUp
       const partitionCount = request.topics.reduce((sum, topic) => sum + topic.partitions.length, 0)
-      const mayPark = !surroundings.isDraining() && parkedPartitions + partitionCount <= PARKED_PARTITIONS_MAX
+      const mayPark = !dependencies.isDraining() && parkedPartitions + partitionCount <= PARKED_PARTITIONS_MAX
       const mustPark = read.isHeldUp || (!enough && request.maxWaitMs > 0)
-      if (!mayPark || !mustPark) return sent(read, context, surroundings)
+      if (!mayPark || !mustPark) return sent(read, context, dependencies)
 
       parkedPartitions += partitionCount
       const { bytes, partitions, isHeldUp } = read
       read.release()
       const late = new LateAnswer<FetchResponse | NoResponse>()
-      const { deadlines, unsentRecords } = surroundings
+      const { deadlines, unsentRecords } = dependencies
       /** What it waits for: records, or memory to read them. */
       let wait: Wait
       const finish = (mayWaitForRoom: boolean): void => {
@@ -83,12 +83,12 @@ export function fetchHandler(
           return
         }
         parkedPartitions -= partitionCount
-        late.give(sent(again, context, surroundings))
+        late.give(sent(again, context, dependencies))
       }
       wait = isHeldUp
         ? unsentRecords.whenRoom(() => finish(false))
         : new FetchWait(minBytes - bytes, request.maxWaitMs, partitions, deadlines, () =>
-            finish(!surroundings.isDraining()),
+            finish(!dependencies.isDraining()),
           )
       context.onClosed(() => {
         parkedPartitions -= partitionCount
@@ -98,7 +98,7 @@ export function fetchHandler(
       return late
     }
     const read = readNow()
-    const isWhole = !read.mustAnswer && !read.isHeldUp && !surroundings.isDraining()
+    const isWhole = !read.mustAnswer && !read.isHeldUp && !dependencies.isDraining()
     const readable = isWhole ? readableEnds(read) : []
     if (readable.length === 0) return answer(read)
     read.release()
@@ -124,7 +124,7 @@ function readableEnds({ partitions, bytes }: FetchRead): Promise<void>[] {
 function sent(
   read: FetchRead,
   context: RequestContext,
-  { unsentRecords }: FetchReadSurroundings,
+  { unsentRecords }: FetchReadDependencies,
 ): FetchResponse {
   if (read.bytes > 0) {
     const { bytes } = read

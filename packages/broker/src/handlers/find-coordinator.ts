@@ -22,7 +22,7 @@ const NOT_SUPPORTED = {
 
 const GROUP = 0
 
-export interface FindCoordinatorSurroundings {
+export interface FindCoordinatorDependencies {
   readonly cluster: ClusterView
   readonly groupsTopic: Pick<GroupsTopic, 'create'>
 }
@@ -30,7 +30,7 @@ export interface FindCoordinatorSurroundings {
 export function findCoordinatorHandler({
   cluster,
   groupsTopic,
-}: FindCoordinatorSurroundings): Handler<'FindCoordinator', RequestContext> {
+}: FindCoordinatorDependencies): Handler<'FindCoordinator', RequestContext> {
   const coordinatorOf = (groupId: string, requester: Requester) => {
     const partitions = cluster.image.topics.byName(GROUPS_TOPIC)?.partitions ?? []
     const leader = partitions[groupPartition(groupId, partitions.length)]?.leader ?? NO_NODE

@@ -20,7 +20,7 @@ import { produceHandler } from './produce.ts'
 import { handleSaslHandshake } from './sasl-handshake.ts'
 
 /** Whatever the handlers need of their shard. */
-export type HandlerSurroundings = Parameters<typeof produceHandler>[0] &
+export type HandlerDependencies = Parameters<typeof produceHandler>[0] &
   Parameters<typeof fetchHandler>[0] &
   Parameters<typeof metadataHandler>[0] &
   Parameters<typeof alterReplicaLogDirsHandler>[0] &
@@ -37,32 +37,32 @@ export type HandlerSurroundings = Parameters<typeof produceHandler>[0] &
 export type LocalHandlers = Omit<Handlers<RequestContext>, GroupApiName>
 
 /** Handlers that answer from this shard's own partitions; `forwarding` extends them to the other shards'. */
-export function localHandlers(surroundings: HandlerSurroundings): LocalHandlers {
-  const { controller } = surroundings
+export function localHandlers(dependencies: HandlerDependencies): LocalHandlers {
+  const { controller } = dependencies
   return {
-    Produce: produceHandler(surroundings),
-    Fetch: fetchHandler(surroundings, surroundings.replicaServing),
-    ListOffsets: listOffsetsHandler(surroundings),
-    Metadata: metadataHandler(surroundings),
-    FindCoordinator: findCoordinatorHandler(surroundings),
+    Produce: produceHandler(dependencies),
+    Fetch: fetchHandler(dependencies, dependencies.replicaServing),
+    ListOffsets: listOffsetsHandler(dependencies),
+    Metadata: metadataHandler(dependencies),
+    FindCoordinator: findCoordinatorHandler(dependencies),
     SaslHandshake: handleSaslHandshake,
-    ApiVersions: apiVersionsHandler(surroundings),
+    ApiVersions: apiVersionsHandler(dependencies),
     CreateTopics: controllerHandler('CreateTopics', controller),
     DeleteTopics: controllerHandler('DeleteTopics', controller),
     CreatePartitions: controllerHandler('CreatePartitions', controller),
-    DescribeConfigs: describeConfigsHandler(surroundings),
+    DescribeConfigs: describeConfigsHandler(dependencies),
     AlterConfigs: controllerHandler('AlterConfigs', controller),
     IncrementalAlterConfigs: controllerHandler('IncrementalAlterConfigs', controller),
     ElectLeaders: controllerHandler('ElectLeaders', controller),
     AlterPartitionReassignments: controllerHandler('AlterPartitionReassignments', controller),
     ListPartitionReassignments: controllerHandler('ListPartitionReassignments', controller),
-    DeleteRecords: deleteRecordsHandler(surroundings),
-    InitProducerId: initProducerIdHandler(surroundings),
-    OffsetForLeaderEpoch: offsetForLeaderEpochHandler(surroundings),
-    DescribeCluster: describeClusterHandler(surroundings),
-    AlterReplicaLogDirs: alterReplicaLogDirsHandler(surroundings),
-    DescribeLogDirs: describeLogDirsHandler(surroundings),
-    DescribeTopicPartitions: describeTopicPartitionsHandler(surroundings),
+    DeleteRecords: deleteRecordsHandler(dependencies),
+    InitProducerId: initProducerIdHandler(dependencies),
+    OffsetForLeaderEpoch: offsetForLeaderEpochHandler(dependencies),
+    DescribeCluster: describeClusterHandler(dependencies),
+    AlterReplicaLogDirs: alterReplicaLogDirsHandler(dependencies),
+    DescribeLogDirs: describeLogDirsHandler(dependencies),
+    DescribeTopicPartitions: describeTopicPartitionsHandler(dependencies),
     DescribeQuorum: controllerHandler('DescribeQuorum', controller),
     UnregisterBroker: controllerHandler('UnregisterBroker', controller),
     AddRaftVoter: controllerHandler('AddRaftVoter', controller),

@@ -8,14 +8,14 @@ import type { Handler, ResponseInputOf } from '@millrace/protocol'
 import { NoProducerIdError } from './producer-ids.ts'
 import type { ProducerIds } from './producer-ids.ts'
 
-export interface InitProducerIdSurroundings {
+export interface InitProducerIdDependencies {
   readonly producerIds: Pick<ProducerIds, 'take'>
 }
 
 /** Errors: UNSUPPORTED_VERSION, INVALID_REQUEST; COORDINATOR_LOAD_IN_PROGRESS while the controller gives no ids. */
 export function initProducerIdHandler({
   producerIds,
-}: InitProducerIdSurroundings): Handler<'InitProducerId', RequestContext> {
+}: InitProducerIdDependencies): Handler<'InitProducerId', RequestContext> {
   return ({ transactionalId }) => {
     if (transactionalId === '') return { errorCode: ErrorCode.INVALID_REQUEST }
     if (transactionalId !== null) return { errorCode: ErrorCode.UNSUPPORTED_VERSION }

@@ -29,7 +29,7 @@ type TopicRequest = NonNullable<MetadataRequest['topics']>[number]
 type TopicResponse = MetadataResponse['topics'][number]
 type PartitionResponse = TopicResponse['partitions'][number]
 
-interface MetadataSurroundings {
+interface MetadataDependencies {
   readonly config: Pick<ShardConfig, 'clusterId' | 'autoCreateTopics'>
   readonly cluster: ClusterView
   readonly topics: TopicTable
@@ -37,8 +37,8 @@ interface MetadataSurroundings {
   readonly metadataWaits: MetadataWaits
 }
 
-export function metadataHandler(surroundings: MetadataSurroundings): Handler<'Metadata', RequestContext> {
-  const { config, cluster, topicCreation, metadataWaits } = surroundings
+export function metadataHandler(dependencies: MetadataDependencies): Handler<'Metadata', RequestContext> {
+  const { config, cluster, topicCreation, metadataWaits } = dependencies
   const hold = new MetadataHold(cluster, metadataWaits)
   return (request, context) => {
     const answer = (refused: ReadonlyMap<string, number>): MetadataResponse => {
@@ -48,7 +48,7 @@ export function metadataHandler(surroundings: MetadataSurroundings): Handler<'Me
         brokers,
         clusterId: config.clusterId,
         controllerId: cluster.controllerId(brokers),
-        topics: new TopicAnswers(surroundings, request, { requester, refused }).all(),
+        topics: new TopicAnswers(dependencies, request, { requester, refused }).all(),
         ...(request.includeClusterAuthorizedOperations && {
           clusterAuthorizedOperations: ALL_CLUSTER_OPERATIONS,
         }),
@@ -81,19 +81,19 @@ interface AnswerContext {
 }
 
 class TopicAnswers {
-  readonly #surroundings: MetadataSurroundings
+  readonly #dependencies: MetadataDependencies
   readonly #request: MetadataRequest
   readonly #context: AnswerContext
 
-  constructor(surroundings: MetadataSurroundings, request: MetadataRequest, context: AnswerContext) {
-    this.#surroundings = surroundings
+  constructor(dependencies: MetadataDependencies, request: MetadataRequest, context: AnswerContext) {
+    this.#dependencies = dependencies
     this.#request = request
     this.#context = context
   }
 
   all(): TopicResponse[] {
     const { topics } = this.#request
-    const { image } = this.#surroundings.cluster
+    const { image } = this.#dependencies.cluster
     if (topics === null || (this.#context.requester.apiVersion === 0 && topics.length === 0)) {
       return [...image.topics.values()].map((topic) => this.#found(topic))
     }
@@ -104,7 +104,7 @@ class TopicAnswers {
   #answer(asked: TopicRequest): TopicResponse {
     const { topicId } = asked
     const name = askedName(asked)
-    const { topics } = this.#surroundings.cluster.image
+    const { topics } = this.#dependencies.cluster.image
     if (name === null) {
       // Ids came with version 10, but versions 10 and 11 could not look topics up by them.
       if (this.#context.requester.apiVersion < 12) return failed('', ErrorCode.INVALID_REQUEST)
@@ -133,7 +133,7 @@ class TopicAnswers {
   }
 
   #partition(topic: TopicImage, partition: PartitionImage, partitionIndex: number): PartitionResponse {
-    const { cluster, topics } = this.#surroundings
+    const { cluster, topics } = this.#dependencies
     const { leaderEpoch, replicas, isr } = partition
     const leader = cluster.shownLeader(partition)
     // A shard that follows has the partition, too, but its port is none of the leader's.

@@ -24,7 +24,7 @@ import { LeaderHints } from './leader-hints.ts'
 type ProduceResponse = ResponseInputOf<'Produce'>
 type PartitionResponse = ProduceResponse['responses'][number]['partitionResponses'][number]
 
-interface ProduceSurroundings {
+interface ProduceDependencies {
   readonly topics: TopicTable
   readonly cluster: ClusterView
   readonly deadlines: Deadlines
@@ -34,7 +34,7 @@ export function produceHandler({
   topics,
   cluster,
   deadlines,
-}: ProduceSurroundings): Handler<'Produce', RequestContext> {
+}: ProduceDependencies): Handler<'Produce', RequestContext> {
   const view = new RecordBatchView(Buffer.alloc(0))
 
   return (request, context) => {

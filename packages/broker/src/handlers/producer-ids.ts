@@ -5,13 +5,13 @@
  * Invariant: no id is given out twice, by any shard, broker or process: what is left of a block at the end is lost.
  */
 import { messageOf } from '@millrace/base'
-import type { Clock, Log } from '@millrace/base'
+import type { Clock, Logger } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import type { ResponseInputOf } from '@millrace/protocol'
 
 export interface ProducerIdsOptions {
   readonly clock: Pick<Clock, 'monoMs'>
-  readonly log: Log
+  readonly log: Logger
   /** Asks the active controller once; rejects when no answer comes. */
   allocate(): Promise<ResponseInputOf<'AllocateProducerIds'>>
 }

@@ -17,7 +17,7 @@ import type { ControllerRoute } from '../controller/controller-route.ts'
 import type { QuorumView } from '../quorum-view.ts'
 import { BrokerStoppedError, registrationError } from './broker-registration-error.ts'
 import { SessionClock } from './session-clock.ts'
-import { WaitJournal } from './wait-journal.ts'
+import { WaitLogger } from './wait-logger.ts'
 
 /**
  * registering → (`register` was called, and the controller has answered) catching-up → (own registration seen in the
@@ -87,7 +87,7 @@ const API_VERSION = { BrokerRegistration: 4, BrokerHeartbeat: 1 } as const
 export class BrokerLifecycle {
   readonly incarnationId: Uuid
   readonly #options: BrokerLifecycleOptions
-  readonly #waiting: WaitJournal
+  readonly #waiting: WaitLogger
   readonly #session: SessionClock
   readonly #unsubscribe: () => void
   #state: LifecycleState = 'starting'
@@ -118,7 +118,7 @@ export class BrokerLifecycle {
   constructor(options: BrokerLifecycleOptions) {
     this.#options = options
     this.incarnationId = randomUuid(options.env.entropy)
-    this.#waiting = new WaitJournal(options.env)
+    this.#waiting = new WaitLogger(options.env)
     this.#session = new SessionClock(options.env, options.config.sessionTimeoutMs, options.onSession)
     this.#unsubscribe = options.quorum.onLeaderChange(() => this.#hurry())
   }

@@ -4,7 +4,7 @@
  *
  * Owns: the pools. Must not know: what a job does.
  */
-import { type Job, type JobRunner, keepReportsOffNetwork, type Log } from '@millrace/base'
+import { type Job, type JobRunner, keepReportsOffNetwork, type Logger } from '@millrace/base'
 import type { Piscina } from 'piscina'
 
 type PoolName = Job<unknown, unknown>['pool']
@@ -12,7 +12,7 @@ type PoolName = Job<unknown, unknown>['pool']
 export interface PooledJobsOptions {
   /** Threads of each pool; 0 runs its jobs on the calling thread. */
   readonly threads: Readonly<Record<PoolName, number>>
-  readonly log: Log
+  readonly log: Logger
 }
 
 const IDLE_TIMEOUT_MS = 10_000

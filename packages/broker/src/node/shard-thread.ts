@@ -7,7 +7,7 @@
 import { MessageChannel } from 'node:worker_threads'
 import type { MessagePort, Worker } from 'node:worker_threads'
 import { NetError } from '@millrace/base'
-import type { Log, Timers } from '@millrace/base'
+import type { Logger, Timers } from '@millrace/base'
 import type {
   ShardListen,
   ShardPorts,
@@ -31,7 +31,7 @@ export interface ShardThreadOptions {
   readonly supervisor: SupervisorCalls
   readonly jobs: PooledJobs
   readonly timers: Timers
-  readonly log: Log
+  readonly log: Logger
   readonly onDeath: (reason: Error) => void
 }
 

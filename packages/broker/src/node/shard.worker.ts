@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { getHeapStatistics } from 'node:v8'
 import { parentPort } from 'node:worker_threads'
 import { AssertionError } from '@millrace/base'
-import type { Env, Job, JobRunner, Log } from '@millrace/base'
+import type { Env, Job, JobRunner, Logger } from '@millrace/base'
 import { nodeEnv, nodeTimers, tidyUpWhenCalm } from '@millrace/base/node'
 import { reservedDisk } from '@millrace/storage'
 import { Shard } from '../shard/shard.ts'
@@ -82,7 +82,7 @@ function remoteJobs(calls: SupervisorChannel): JobRunner {
   }
 }
 
-function remoteLog(calls: SupervisorChannel, context: object): Log {
+function remoteLog(calls: SupervisorChannel, context: object): Logger {
   const line =
     (level: LogLine['level']) =>
     (fields: object, message: string): void => {

@@ -1,5 +1,5 @@
 /** What passes between the supervisor's thread and a shard's worker thread. */
-import type { Job, Log } from '@millrace/base'
+import type { Job, Logger } from '@millrace/base'
 import type { MessagePort } from 'node:worker_threads'
 import type { ShardControl, ShardStart, SupervisorCalls } from '../shard/shard-control.ts'
 
@@ -15,7 +15,7 @@ export type WorkerCalls = ShardControl & {
 }
 
 export interface LogLine {
-  readonly level: Exclude<keyof Log, 'child'>
+  readonly level: Exclude<keyof Logger, 'child'>
   readonly fields: object
   readonly message: string
 }

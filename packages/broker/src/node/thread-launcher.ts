@@ -1,5 +1,5 @@
 /** Runs shards on worker threads of this process, joined pairwise by pipes. */
-import type { Log, Timers } from '@millrace/base'
+import type { Logger, Timers } from '@millrace/base'
 import type { ShardStart, SupervisorCalls } from '../shard/shard-control.ts'
 import type { ShardLauncher } from '../supervisor/shard-launcher.ts'
 import type { PooledJobs } from './pooled-jobs.ts'
@@ -7,10 +7,10 @@ import { ShardThread } from './shard-thread.ts'
 
 export class ThreadLauncher implements ShardLauncher<ShardThread> {
   readonly #timers: Timers
-  readonly #log: Log
+  readonly #log: Logger
   readonly #jobs: PooledJobs
 
-  constructor(timers: Timers, log: Log, jobs: PooledJobs) {
+  constructor(timers: Timers, log: Logger, jobs: PooledJobs) {
     this.#timers = timers
     this.#log = log
     this.#jobs = jobs

@@ -13,7 +13,7 @@ import { ErrorCode } from '@millrace/protocol'
 import type { Log } from '@millrace/storage'
 import type { ShardConfig } from '../config.ts'
 import { Partition, topicSettings } from '@millrace/partition'
-import type { LeadershipObserver, PartitionSurroundings, TopicSettings } from '@millrace/partition'
+import type { LeadershipObserver, PartitionDependencies, TopicSettings } from '@millrace/partition'
 import type { Slot, TopicEntry, TopicTable } from '../view/topic-table.ts'
 import { FolderRemovals } from './folder-removals.ts'
 import type { Removal } from './folder-removals.ts'
@@ -26,7 +26,7 @@ export interface PartitionHostOptions {
   readonly config: Pick<ShardConfig, 'nodeId' | 'staticEntries'>
   readonly topics: TopicTable
   readonly logs: LogOpener
-  readonly surroundings: PartitionSurroundings
+  readonly dependencies: PartitionDependencies
   /** Who is told when this broker leads the partition. */
   observerOf(topic: string, partition: number): LeadershipObserver | null
   readonly folders: Pick<SupervisorCalls, 'forgetPartition' | 'folderRemoved'>
@@ -46,7 +46,7 @@ export class PartitionHost {
   constructor(options: PartitionHostOptions) {
     this.#options = options
     this.#topics = options.topics
-    this.#removals = new FolderRemovals({ ...options, deadlines: options.surroundings.replicas.deadlines })
+    this.#removals = new FolderRemovals({ ...options, deadlines: options.dependencies.replicas.deadlines })
     this.#image = MetadataImage.empty('')
   }
 
@@ -168,7 +168,7 @@ export class PartitionHost {
     log: Log,
     { image, settings, resumesEpochs }: Opening,
   ): Partition {
-    const { surroundings, logs } = this.#options
+    const { dependencies, logs } = this.#options
     const checkpoint = logs.checkpointOf(identityOf(entry, index))
     const { name: topic, id: topicId } = entry
     const traffic = this.#topics.trafficOf(entry)
@@ -177,7 +177,7 @@ export class PartitionHost {
     const partition = new Partition({
       ...{ topic, topicId, index, log, observer, traffic },
       ...state,
-      surroundings,
+      dependencies,
     })
     // Whatever its first steps lead to has to find it.
     entry.slots[index] = partition
@@ -191,15 +191,15 @@ export class PartitionHost {
     { image, resumesEpochs }: Pick<Opening, 'image' | 'resumesEpochs'>,
     error: unknown,
   ): UnopenedReplica {
-    const { env, surroundings } = this.#options
+    const { env, dependencies } = this.#options
     env.log.error({ topic: entry.name, partition: index, error }, 'a partition could not be opened')
-    const replica = new UnopenedReplica(identityOf(entry, index), image, surroundings.replicas)
+    const replica = new UnopenedReplica(identityOf(entry, index), image, dependencies.replicas)
     this.#openLater({ entry, index, replica, resumesEpochs, pauseMs: REOPEN_PAUSE_MS })
     return replica
   }
 
   #openLater(again: Reopening): void {
-    this.#options.surroundings.replicas.deadlines.after(again.pauseMs, () => {
+    this.#options.dependencies.replicas.deadlines.after(again.pauseMs, () => {
       if (this.#isUnopened(again)) again.replica.opening = this.#openAgain(again)
     })
   }
@@ -299,7 +299,7 @@ export class PartitionHost {
     }
     const partition = this.#waitingFor(NOT_HERE, entry, index)
     if (partition === null) return
-    const { replicas } = this.#options.surroundings
+    const { replicas } = this.#options.dependencies
     const waiting = new UnopenedReplica(identityOf(entry, index), partition, replicas)
     entry.slots[index] = waiting
     void ended.then(() => this.#createInPlaceOf(waiting, entry, index))

@@ -5,7 +5,7 @@
  * Followers keep the same state as their leader and count it, so a failover adds nothing. But they can't refuse. A shard with three
  * replicas of each partition therefore admits only a third of its budget as a leader, and leaves the rest for the other leaders.
  */
-import type { Clock, Log } from '@millrace/base'
+import type { Clock, Logger } from '@millrace/base'
 import type { PartitionImage } from '@millrace/metadata'
 import { stateBytesMax } from '../heap-shares.ts'
 
@@ -24,7 +24,7 @@ interface Replica {
 interface ProducerBudgetOptions {
   readonly heapBytes: number
   readonly clock: Pick<Clock, 'monoMs'>
-  readonly log: Pick<Log, 'warn'>
+  readonly log: Pick<Logger, 'warn'>
   /** All replicas of the shard, led or followed. */
   readonly partitions: () => Iterable<Replica>
   /** What groups take of the same heap. */

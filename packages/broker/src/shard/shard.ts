@@ -27,7 +27,7 @@ import {
   StagedWrites,
   WaitingBytes,
 } from '@millrace/partition'
-import type { ReplicaDriver, ReplicaSurroundings } from '@millrace/partition'
+import type { ReplicaDriver, ReplicaDependencies } from '@millrace/partition'
 import type { TopicPartition } from '@millrace/storage'
 import { GroupCoordinators } from '../coordinator/group-coordinators.ts'
 import { type GroupHandlers, GroupRouter } from '../coordinator/group-router.ts'
@@ -334,7 +334,7 @@ export class Shard implements ShardControl {
       groupsTopic: new GroupsTopic({
         controller,
         config: config.groups.topic,
-        journal: log,
+        logger: log,
         image: () => this.#cluster.image,
       }),
       isDraining: () => this.#draining,
@@ -357,7 +357,7 @@ export class Shard implements ShardControl {
     return new GroupCoordinators({
       clock: this.#env.clock,
       deadlines: this.#deadlines,
-      journal: this.#env.log,
+      logger: this.#env.log,
       pool,
       commitTimeoutMs,
       heapBytes: this.#config.shardHeapBytes ?? Infinity,
@@ -409,14 +409,14 @@ export class Shard implements ShardControl {
     return this.#cluster.image.brokers.get(this.#config.nodeId)?.epoch ?? -1
   }
 
-  #replicaSurroundings(supervisor: SupervisorCalls): ReplicaSurroundings {
+  #replicaDependencies(supervisor: SupervisorCalls): ReplicaDependencies {
     const { clock, log } = this.#env
     const { nodeId, replicaLagTimeMaxMs } = this.#config
     return {
       nodeId,
       clock,
       replicaLagTimeMaxMs,
-      journal: log,
+      logger: log,
       flushTimes: this.#flushTimes,
       deadlines: this.#deadlines,
       fetches: this.#fetcher,
@@ -459,14 +459,14 @@ export class Shard implements ShardControl {
         saveCheckpoint: (checkpoint) => supervisor.saveCheckpoint(checkpoint),
         onFailed: ({ path, message }) => void supervisor.logFailed({ path, message }),
       }),
-      surroundings: {
+      dependencies: {
         clock: env.clock,
         stagedWrites: this.#stagedWrites,
         validator: new BatchValidator(env.jobs, config.inlineValidationBytesMax),
         waitingBytes: new WaitingBytes(),
         admitProducer: (partition) => this.#producerBudget.admit(partition),
-        journal: env.log,
-        replicas: this.#replicaSurroundings(supervisor),
+        logger: env.log,
+        replicas: this.#replicaDependencies(supervisor),
       },
     })
   }

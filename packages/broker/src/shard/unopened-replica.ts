@@ -9,7 +9,7 @@ import { NO_LEADER_EPOCH } from '@millrace/base'
 import type { LeaderEpoch } from '@millrace/base'
 import type { PartitionImage } from '@millrace/metadata'
 import { ErrorCode } from '@millrace/protocol'
-import type { ProposingReplica, ReplicaSurroundings } from '@millrace/partition'
+import type { ProposingReplica, ReplicaDependencies } from '@millrace/partition'
 import type { Unavailable } from '../view/topic-table.ts'
 import type { LogIdentity } from './log-opener.ts'
 
@@ -20,18 +20,18 @@ export class UnopenedReplica implements Unavailable, ProposingReplica {
   readonly index: number
   /** The last try to open it after all. */
   opening: Promise<void> = Promise.resolve()
-  readonly #surroundings: Pick<ReplicaSurroundings, 'nodeId' | 'brokers' | 'proposals'>
+  readonly #dependencies: Pick<ReplicaDependencies, 'nodeId' | 'brokers' | 'proposals'>
   #leaderEpoch: LeaderEpoch
 
   constructor(
     { topic, topicId, partition }: LogIdentity,
     image: PartitionImage,
-    surroundings: Pick<ReplicaSurroundings, 'nodeId' | 'brokers' | 'proposals'>,
+    dependencies: Pick<ReplicaDependencies, 'nodeId' | 'brokers' | 'proposals'>,
   ) {
     this.topic = topic
     this.topicId = topicId
     this.index = partition
-    this.#surroundings = surroundings
+    this.#dependencies = dependencies
     this.#leaderEpoch = image.leaderEpoch
     this.update(image)
   }
@@ -42,7 +42,7 @@ export class UnopenedReplica implements Unavailable, ProposingReplica {
 
   /** The metadata has another state of the partition, or of the brokers. */
   update({ leader, leaderEpoch, isr, eligibleLeaderReplicas }: PartitionImage): void {
-    const { nodeId, brokers, proposals } = this.#surroundings
+    const { nodeId, brokers, proposals } = this.#dependencies
     this.#leaderEpoch = leaderEpoch
     const hasSuccessor = [...isr, ...eligibleLeaderReplicas].some(
       (id) => id !== nodeId && brokers.eligibleEpoch(id) !== null,

@@ -4,7 +4,7 @@
  * Owns: what was written last, so that an idle broker writes nothing. Must not know: shards.
  */
 import { DiskError } from '@millrace/base'
-import type { Log } from '@millrace/base'
+import type { Logger } from '@millrace/base'
 import type { LogDirectory, TopicPartition } from '@millrace/storage'
 import type {
   LogFailure,
@@ -24,14 +24,14 @@ export class CheckpointWriter implements Omit<
   | 'leaderLost'
 > {
   readonly #directory: LogDirectory
-  readonly #log: Log
+  readonly #log: Logger
   readonly #written = new Map<string, PartitionCheckpoint>()
   /** Partitions that were heard of since all shards were asked: what is reported of them may be older. */
   readonly #heardOf = new Set<string>()
   /** The latest write, with everything that was remembered before. */
   #writing: Promise<void> = Promise.resolve()
 
-  constructor(directory: LogDirectory, log: Log) {
+  constructor(directory: LogDirectory, log: Logger) {
     this.#directory = directory
     this.#log = log
   }

@@ -54,7 +54,7 @@ class Rig {
     this.coordinator = coordinator = new PartitionCoordinator({
       clock: this.rig.time,
       deadlines: this.rig.deadlines,
-      journal: { ...silentLog, warn: (_fields, message) => void this.warnings.push(message) },
+      logger: { ...silentLog, warn: (_fields, message) => void this.warnings.push(message) },
       pool: new BufferPool({ maxPooledBytes: 1 << 20 }),
       commitTimeoutMs: 5000,
       topics: () => ({ byName: () => undefined, byId: () => undefined }),

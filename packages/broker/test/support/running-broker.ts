@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { randomUuid } from '@millrace/base'
-import type { Endpoint, Log } from '@millrace/base'
+import type { Endpoint, Logger } from '@millrace/base'
 import { nodeClientEnv, nodeEnv, silentLog } from '@millrace/base/node'
 import { connect } from '@millrace/net'
 import type { ClientConnection, WireName } from '@millrace/net'
@@ -22,7 +22,7 @@ import { LocalMetadata, NODE } from './local-metadata.ts'
 
 const TIMEOUT_MS = 10_000
 
-/** A broker that waits to be started, and its surroundings; the quorum has no leader at first. */
+/** A broker that waits to be started, and its dependencies; the quorum has no leader at first. */
 export interface BrokerParts {
   readonly broker: Broker
   readonly quorum: FakeQuorum
@@ -35,7 +35,7 @@ interface PartsOptions {
   readonly metadata?: LocalMetadata
   readonly path?: string
   readonly publisher?: MetadataPublisher
-  readonly log?: Log
+  readonly log?: Logger
   /** In place of the one that the number of shards asks for. */
   readonly launcher?: ShardLauncher
 }
@@ -94,7 +94,7 @@ export class RunningBroker {
   static async start(
     changes: Partial<BrokerConfig> = {},
     { metadata, path }: Pick<PartsOptions, 'metadata' | 'path'> = {},
-    log: Log = silentLog,
+    log: Logger = silentLog,
   ): Promise<RunningBroker> {
     const parts = await brokerParts(changes, {
       ...(metadata !== undefined && { metadata }),

@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { assert, offset } from '@millrace/base'
-import type { Env, Log } from '@millrace/base'
+import type { Env, Logger } from '@millrace/base'
 import { nodeEnv, silentLog } from '@millrace/base/node'
 import { describeConfigs, imageRecords } from '@millrace/metadata'
 import {
@@ -38,7 +38,7 @@ export interface FixtureOptions {
   readonly topics?: Readonly<Record<string, number>>
   readonly config?: Partial<BrokerConfig>
   readonly flushPolicy?: 'commit' | 'interval' | 'os'
-  readonly log?: Log
+  readonly log?: Logger
   /** Index of this shard, and what to share with other fixtures of the same broker. */
   readonly shard?: number
   readonly broker?: SharedBroker

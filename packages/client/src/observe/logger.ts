@@ -1,6 +1,6 @@
 /** The application's logger, as the `log` of a client's env. */
 import { isError } from '@millrace/base'
-import type { Log } from '@millrace/base'
+import type { Logger as EnvLogger } from '@millrace/base'
 
 /** Any logger with pino's methods. An error is in the field `err`, where pino prints its message and stack. */
 export interface Logger {
@@ -17,7 +17,7 @@ export function isLogger(value: unknown): value is Logger {
 }
 
 /** @param context is added to every line */
-export function logOf(logger: Logger, context: object = {}): Log {
+export function logOf(logger: Logger, context: object = {}): EnvLogger {
   const at = (level: keyof Logger) => (fields: object, message: string) =>
     logger[level](withErr({ ...context, ...fields }), message)
   return {

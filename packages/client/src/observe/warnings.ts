@@ -1,6 +1,6 @@
 /** What a client has to tell the people who run it, although no call fails: said once for each cause. */
 import { nearestName } from '@millrace/base'
-import type { Log } from '@millrace/base'
+import type { Logger } from '@millrace/base'
 
 const CAUSES_MAX = 1000
 
@@ -25,11 +25,11 @@ class RecentCauses {
 const emitted = new RecentCauses()
 
 export class Warnings {
-  readonly #log: Log | null
+  readonly #log: Logger | null
   readonly #said = new RecentCauses()
 
   /** @param log null: warnings go to `process.emitWarning` */
-  constructor(log: Log | null) {
+  constructor(log: Logger | null) {
     this.#log = log
   }
 

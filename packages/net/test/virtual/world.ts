@@ -1,7 +1,7 @@
 /**
  * Virtual time for tests: a clock that moves only when told, timers, ends of turns, and a log that remembers.
  */
-import type { Clock, Log, TimerId, Timers } from '@millrace/base'
+import type { Clock, Logger, TimerId, Timers } from '@millrace/base'
 
 interface VirtualTimer {
   readonly dueMs: number
@@ -36,7 +36,7 @@ export class VirtualWorld {
     endOfTurn: (callback) => void this.#turnEnds.push(callback),
   }
 
-  readonly log: Log = {
+  readonly log: Logger = {
     debug: (fields, message) => void this.lines.push({ level: 'debug', fields, message }),
     info: (fields, message) => void this.lines.push({ level: 'info', fields, message }),
     warn: (fields, message) => void this.lines.push({ level: 'warn', fields, message }),

@@ -5,7 +5,7 @@
  * Owns: the request under way. Must not know: why anything is proposed, and when it is tried again: that is the core's.
  * Invariant: each proposal is answered at most once; one whose fate is unknown is answered null.
  */
-import type { LeaderEpoch, Log, NodeId, Timers, Uuid } from '@millrace/base'
+import type { LeaderEpoch, Logger, NodeId, Timers, Uuid } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type {
@@ -14,13 +14,13 @@ import type {
   LeadershipRefusal,
   ReplicationEffect,
 } from '@millrace/replication'
-import type { PartitionProposals, ProposingReplica } from './replica-surroundings.ts'
+import type { PartitionProposals, ProposingReplica } from './replica-dependencies.ts'
 
 export interface AlterPartitionQueueOptions {
   readonly nodeId: NodeId
   brokerEpoch(): number
   readonly timers: Timers
-  readonly log: Log
+  readonly log: Logger
   /** To the active controller; rejects, or answers with an error code, when there is none. */
   ask(request: RequestOf<'AlterPartition'>): Promise<ResponseInputOf<'AlterPartition'>>
 }

@@ -1,13 +1,13 @@
 /**
  * Cuts one replica's log where the replication core wants it cut: at its end, or all of it. What goes is written to the
- * journal where somebody may miss it.
+ * logger where somebody may miss it.
  *
  * Must not know: why a log is cut.
  * Invariants: what a damaged log owes is on disk before anything of it goes; a cut of records is told when it is on disk; one
  * that finds no space waits for it.
  */
 import { DiskError } from '@millrace/base'
-import type { Log as Journal, Offset } from '@millrace/base'
+import type { Logger, Offset } from '@millrace/base'
 import type { ReplicationEffect } from '@millrace/replication'
 import { isOutOfSpace } from '@millrace/storage'
 import type { Log } from '@millrace/storage'
@@ -16,7 +16,7 @@ import type { Deadlines } from '../deadlines.ts'
 export interface LogCutsOptions {
   readonly log: Log
   readonly name: { readonly topic: string; readonly partition: number }
-  readonly journal: Journal
+  readonly logger: Logger
   readonly deadlines: Deadlines
   /** Makes what the checkpoints say of the replica durable. */
   saveCheckpoint(): Promise<void>
@@ -51,11 +51,11 @@ export class LogCuts {
   }
 
   truncate({ generation, offset, reason }: Truncate): void {
-    const { journal, log, name } = this.#options
+    const { logger, log, name } = this.#options
     const facts = { ...name, offset, logEndOffset: log.logEndOffset }
     if (reason === 'unclean')
-      journal.warn(facts, 'committed records are dropped: an unclean leader was elected')
-    else if (reason === 'damage') journal.warn(facts, 'damaged records are dropped, to be fetched again')
+      logger.warn(facts, 'committed records are dropped: an unclean leader was elected')
+    else if (reason === 'damage') logger.warn(facts, 'damaged records are dropped, to be fetched again')
     if (reason !== 'damage' && this.#endsDurablyAt(offset)) return this.#dropEpochsAtEnd(generation, offset)
     const cut = (): void => this.#cut(generation, () => log.truncateTo(offset))
     if (reason === 'damage') this.#afterCheckpoint(cut)
@@ -63,14 +63,11 @@ export class LogCuts {
   }
 
   restart({ generation, offset, reason }: RestartLog): void {
-    const { log, journal, name } = this.#options
+    const { log, logger, name } = this.#options
     const facts = { ...name, offset, logEndOffset: log.logEndOffset }
-    if (reason === 'unclean') journal.warn(facts, 'the log begins anew after an unclean election')
+    if (reason === 'unclean') logger.warn(facts, 'the log begins anew after an unclean election')
     if (reason === 'deletions-missed')
-      journal.info(
-        facts,
-        'the log begins anew: its new leader has compacted deletions away that it never got',
-      )
+      logger.info(facts, 'the log begins anew: its new leader has compacted deletions away that it never got')
     this.#cut(generation, () => log.truncateFullyAndStartAt(offset))
   }
 
@@ -92,14 +89,14 @@ export class LogCuts {
   }
 
   #afterCheckpoint(cut: () => void): void {
-    const { journal, name, saveCheckpoint, begins } = this.#options
+    const { logger, name, saveCheckpoint, begins } = this.#options
     const isWanted = begins()
     saveCheckpoint().then(
       () => {
         if (isWanted()) cut()
       },
       (error: unknown) => {
-        journal.error({ ...name, error }, 'the checkpoint of a damaged replica could not be written')
+        logger.error({ ...name, error }, 'the checkpoint of a damaged replica could not be written')
         if (isWanted()) this.#onFailed(error, isWanted, () => this.#afterCheckpoint(cut))
       },
     )
@@ -114,12 +111,12 @@ export class LogCuts {
   }
 
   #cutNow(generation: number, isWanted: () => boolean, change: () => void): void {
-    const { journal, name } = this.#options
+    const { logger, name } = this.#options
     try {
       change()
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      journal.error({ ...name, error }, 'truncation failed')
+      logger.error({ ...name, error }, 'truncation failed')
       return this.#onFailed(error, isWanted, () => this.#cut(generation, change))
     }
     this.#isUnderWay = true
@@ -127,11 +124,11 @@ export class LogCuts {
   }
 
   #flush(generation: number, isWanted: () => boolean): void {
-    const { log, journal, name, onCut } = this.#options
+    const { log, logger, name, onCut } = this.#options
     log.flush((error) => {
       if (!isWanted()) return
       if (error !== null) {
-        journal.error({ ...name, error }, 'a truncation is not on disk')
+        logger.error({ ...name, error }, 'a truncation is not on disk')
         return this.#onFailed(error, isWanted, () => this.#flush(generation, isWanted))
       }
       this.#isUnderWay = false

@@ -2,7 +2,7 @@
 import type { LeaderEpoch } from '@millrace/base'
 import type { LogSummary } from '@millrace/replication'
 import type { Log } from '@millrace/storage'
-import type { ReplicaCheckpoint } from './replica-surroundings.ts'
+import type { ReplicaCheckpoint } from './replica-dependencies.ts'
 
 /** @param hasPeers without others, nobody has what a damaged log lacks, and what is sound of it is all there is */
 export function summaryOf(log: Log, checkpoint: ReplicaCheckpoint, hasPeers: boolean): LogSummary {

@@ -5,7 +5,7 @@
  * Owns: one timer, which runs only while there is somebody to wake, so that idle replicas cost nothing.
  */
 import type { TimerId, Timers } from '@millrace/base'
-import type { ReplicaTicks, TickedReplica } from './replica-surroundings.ts'
+import type { ReplicaTicks, TickedReplica } from './replica-dependencies.ts'
 
 /** A fetch that failed is tried again within so long: most of a failover that is not detection. */
 const TICK_MS = 20

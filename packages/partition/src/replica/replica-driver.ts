@@ -1,5 +1,5 @@
 /**
- * The hands of one replica: carries out on its log, and through its surroundings, what the replication core decides, and
+ * The hands of one replica: carries out on its log, and through its dependencies, what the replication core decides, and
  * tells the core what happened.
  *
  * Owns: the core, and the order of what happens to it. Must not know: requests, connections, records.
@@ -34,7 +34,7 @@ import { LogCuts } from './log-cuts.ts'
 import { summaryOf } from './log-summary.ts'
 import type { FetchingReplica, ReplicaFetchWaiter, ReplicaRead, ServingReplica } from './replica-fetch.ts'
 import { ReplicaFlusher } from './replica-flusher.ts'
-import type { ReplicaCheckpoint, ReplicaEvents, ReplicaSurroundings } from './replica-surroundings.ts'
+import type { ReplicaCheckpoint, ReplicaEvents, ReplicaDependencies } from './replica-dependencies.ts'
 import { type ReadRange, SharedReads } from './shared-reads.ts'
 import { WaitingFetches } from './waiting-fetches.ts'
 
@@ -51,7 +51,7 @@ export interface ReplicaDriverOptions {
   readonly checkpoint: ReplicaCheckpoint
   /** See `ReplicaOptions`. */
   readonly resumesEpochs: boolean
-  readonly surroundings: ReplicaSurroundings
+  readonly dependencies: ReplicaDependencies
   readonly events: ReplicaEvents
   readonly traffic?: TopicTraffic
 }
@@ -68,7 +68,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   readonly topicId: Uuid
   readonly index: number
   readonly log: Log
-  readonly #surroundings: ReplicaSurroundings
+  readonly #dependencies: ReplicaDependencies
   readonly #events: ReplicaEvents
   readonly #traffic: TopicTraffic | null
   readonly #flusher: ReplicaFlusher
@@ -96,7 +96,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     this.topicId = options.topicId
     this.index = options.index
     this.log = options.log
-    this.#surroundings = options.surroundings
+    this.#dependencies = options.dependencies
     this.#events = options.events
     this.#traffic = options.traffic ?? null
     this.#image = options.image
@@ -130,7 +130,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
 
   /** The only replica, whose log has failed: nobody else could lead. */
   get isStranded(): boolean {
-    const { nodeId } = this.#surroundings
+    const { nodeId } = this.#dependencies
     return this.log.failure !== null && !this.#hasPeers && this.#image.leader === nodeId && !this.#isStopped
   }
 
@@ -147,7 +147,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   }
 
   get isInSync(): boolean {
-    return this.#image.isr.includes(this.#surroundings.nodeId)
+    return this.#image.isr.includes(this.#dependencies.nodeId)
   }
 
   get isThrottledAsLeader(): boolean {
@@ -274,11 +274,11 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
       if (read.kind === 'out-of-range') return { kind: 'failed', errorCode: ErrorCode.OFFSET_OUT_OF_RANGE }
       // A new replica of a damaged one asks again and again.
       if (read.corruption !== known)
-        this.#surroundings.journal.error({ ...read.corruption }, 'corrupt batch, not replicated')
+        this.#dependencies.logger.error({ ...read.corruption }, 'corrupt batch, not replicated')
       this.damaged(read.corruption.offset)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#surroundings.journal.error({ ...this.#name, error }, 'read failed')
+      this.#dependencies.logger.error({ ...this.#name, error }, 'read failed')
     }
     return { kind: 'failed', errorCode: ErrorCode.KAFKA_STORAGE_ERROR }
   }
@@ -305,7 +305,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
 
   #quit(): void {
     this.#step({ kind: 'stop' })
-    const { deadlines, ticks } = this.#surroundings
+    const { deadlines, ticks } = this.#dependencies
     if (this.#reopening !== null) deadlines.cancel(this.#reopening)
     this.#reopening = null
     this.#waiting.clear()
@@ -319,22 +319,22 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   /** Others may have what this log lacks: not those that are being added, before they are in sync. */
   get #hasPeers(): boolean {
     const { replicas, isr, addingReplicas } = this.#image
-    const { nodeId } = this.#surroundings
+    const { nodeId } = this.#dependencies
     return replicas.some((id) => id !== nodeId && (isr.includes(id) || !addingReplicas.includes(id)))
   }
 
   #newFlusher(): ReplicaFlusher {
     const { log } = this
-    const { deadlines, journal } = this.#surroundings
+    const { deadlines, logger } = this.#dependencies
     return new ReplicaFlusher({
       log,
       name: this.#name,
       deadlines,
-      journal,
+      logger,
       begins: () => {
         const core = this.#core
         const { generation, logEndOffset: endOffset } = core
-        const { clock, flushTimes } = this.#surroundings
+        const { clock, flushTimes } = this.#dependencies
         const beganAtMs = clock.monoMs()
         return () => {
           flushTimes?.add(clock.monoMs() - beganAtMs)
@@ -346,13 +346,13 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   }
 
   #newCuts(): LogCuts {
-    const { journal, deadlines } = this.#surroundings
+    const { logger, deadlines } = this.#dependencies
     return new LogCuts({
       log: this.log,
       name: this.#name,
-      journal,
+      logger,
       deadlines,
-      saveCheckpoint: () => this.#surroundings.saveCheckpoint(this),
+      saveCheckpoint: () => this.#dependencies.saveCheckpoint(this),
       begins: () => {
         const core = this.#core
         return () => core === this.#core && !this.#isStopped
@@ -368,7 +368,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   }
 
   #newCore(resumesEpochs: boolean): PartitionReplica {
-    const { nodeId, brokers, clock, brokerEpoch } = this.#surroundings
+    const { nodeId, brokers, clock, brokerEpoch } = this.#dependencies
     return new PartitionReplica({
       id: nodeId,
       brokerEpoch: brokerEpoch(),
@@ -385,8 +385,8 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
 
   #config(): ReplicationConfig {
     const { flushPolicy, minInsyncReplicas } = this.#settings
-    const { replicaLagTimeMaxMs } = this.#surroundings
-    const isDiskFull = this.#surroundings.isDiskFull?.() ?? false
+    const { replicaLagTimeMaxMs } = this.#dependencies
+    const isDiskFull = this.#dependencies.isDiskFull?.() ?? false
     return {
       flushPolicy,
       minInsyncReplicas,
@@ -413,16 +413,16 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
       this.#isToServe = false
       this.#events.onServing()
     }
-    this.#surroundings.ticks.consider(this)
-    if (this.#core.isDoubted) this.#surroundings.onDoubted()
+    this.#dependencies.ticks.consider(this)
+    if (this.#core.isDoubted) this.#dependencies.onDoubted()
   }
 
   #stepOnce(event: ReplicationEvent): void {
-    for (const effect of this.#core.step(this.#surroundings.clock.monoMs(), event)) this.#carryOut(effect)
+    for (const effect of this.#core.step(this.#dependencies.clock.monoMs(), event)) this.#carryOut(effect)
   }
 
   #carryOut(effect: ReplicationEffect): void {
-    const { fetches, proposals, journal } = this.#surroundings
+    const { fetches, proposals, logger } = this.#dependencies
     switch (effect.kind) {
       case 'role':
         this.#isToServe = effect.role === 'leader'
@@ -431,10 +431,10 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
         if (this.isStranded) return
         // The node reports a full disk once, for all its partitions.
         if (effect.reason !== 'disk-full')
-          journal.error({ ...this.#name, reason: effect.reason }, 'this replica must not lead')
+          logger.error({ ...this.#name, reason: effect.reason }, 'this replica must not lead')
         return proposals.refuseLeadership(this, effect.leaderEpoch, effect.reason)
       case 'fault':
-        return journal.error({ ...this.#name, why: effect.why }, 'the replica stops rather than lies')
+        return logger.error({ ...this.#name, why: effect.why }, 'the replica stops rather than lies')
       case 'assign-epoch-start':
         return this.log.assignEpochStart(effect.leaderEpoch)
       case 'flush':
@@ -501,7 +501,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
         this.#unflushedStartOffset = null
         return this.#step({ kind: 'log-start-flushed', logStartOffset })
       }
-      this.#surroundings.deadlines.after(REOPEN_PAUSE_MS, () => {
+      this.#dependencies.deadlines.after(REOPEN_PAUSE_MS, () => {
         // Meanwhile the log may have begun anew.
         if (isLatest()) this.#advanceLogStart(this.log.logStartOffset)
       })
@@ -510,10 +510,10 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
 
   /** The core counts on what could not be written, so it begins anew with what is there. */
   #onAppendFailed(error: DiskError): void {
-    this.#surroundings.journal.error({ ...this.#name, error }, 'what was fetched could not be written')
+    this.#dependencies.logger.error({ ...this.#name, error }, 'what was fetched could not be written')
     if (this.log.failure !== null) return this.logFailed()
     this.#step({ kind: 'stop' })
-    this.#reopening ??= this.#surroundings.deadlines.after(REOPEN_PAUSE_MS, () => {
+    this.#reopening ??= this.#dependencies.deadlines.after(REOPEN_PAUSE_MS, () => {
       this.#reopening = null
       this.reopen()
     })

@@ -5,7 +5,7 @@
  * Owns: the flush under way, and the one that is to follow. Must not know: what waits for a flush.
  * Invariant: what a flush is told to have made durable is what was written when it began.
  */
-import type { DiskError, Log as Journal } from '@millrace/base'
+import type { DiskError, Logger } from '@millrace/base'
 import type { Log } from '@millrace/storage'
 import type { Deadline, Deadlines } from '../deadlines.ts'
 
@@ -13,7 +13,7 @@ export interface ReplicaFlusherOptions {
   readonly log: Pick<Log, 'flush' | 'failure'>
   readonly name: { readonly topic: string; readonly partition: number }
   readonly deadlines: Deadlines
-  readonly journal: Journal
+  readonly logger: Logger
   /** A flush begins. @returns what to do when that is on disk */
   readonly begins: () => () => void
   /** The log takes no more appends. */
@@ -82,9 +82,9 @@ export class ReplicaFlusher {
   }
 
   #onFailed(error: DiskError): void {
-    const { log, name, journal, onLogFailed } = this.#options
+    const { log, name, logger, onLogFailed } = this.#options
     this.#flushesAgain = false
-    journal.error({ ...name, error }, 'flush failed')
+    logger.error({ ...name, error }, 'flush failed')
     if (log.failure === null) this.flushWithin(FLUSH_RETRY_MS)
     else onLogFailed()
   }

@@ -6,7 +6,7 @@ import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { AlterPartitionAnswer, ReplicationEffect } from '@millrace/replication'
 import { describe, expect, it } from 'vitest'
 import { AlterPartitionQueue } from '../../src/replica/alter-partition-queue.ts'
-import type { ProposingReplica } from '../../src/replica/replica-surroundings.ts'
+import type { ProposingReplica } from '../../src/replica/replica-dependencies.ts'
 import { microtasks, VirtualTime } from '../support/virtual-time.ts'
 
 type Request = RequestOf<'AlterPartition'>

@@ -35,7 +35,7 @@ class Rig {
     this.cuts = new LogCuts({
       log: this.log as unknown as Log,
       name: { topic: 'flights', partition: 0 },
-      journal: { ...silentLog, warn: (_fields, message) => void this.warnings.push(message) },
+      logger: { ...silentLog, warn: (_fields, message) => void this.warnings.push(message) },
       deadlines: new Deadlines(this.time, this.time),
       saveCheckpoint: () => {
         this.done.push('checkpoint')

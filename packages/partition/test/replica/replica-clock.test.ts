@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { ReplicaClock } from '../../src/replica/replica-clock.ts'
-import type { TickedReplica } from '../../src/replica/replica-surroundings.ts'
+import type { TickedReplica } from '../../src/replica/replica-dependencies.ts'
 import { VirtualTime } from '../support/virtual-time.ts'
 
 class Replica implements TickedReplica {

@@ -18,7 +18,7 @@ function rig() {
     log,
     name: { topic: 'flights', partition: 0 },
     deadlines: new Deadlines(time, time),
-    journal: silentLog,
+    logger: silentLog,
     begins: () => {
       const number = ++counts.begun
       return () => void flushed.push(number)

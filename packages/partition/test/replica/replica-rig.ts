@@ -9,7 +9,7 @@ import { Deadlines } from '../../src/deadlines.ts'
 import { fetchedRecords } from '../../src/replica/fetcher/fetched-records.ts'
 import { ReplicaClock } from '../../src/replica/replica-clock.ts'
 import { ReplicaDriver, type ReplicaImage } from '../../src/replica/replica-driver.ts'
-import type { ReplicaSurroundings } from '../../src/replica/replica-surroundings.ts'
+import type { ReplicaDependencies } from '../../src/replica/replica-dependencies.ts'
 import type { ReplicaFetchWaiter, ServingReplica } from '../../src/replica/replica-fetch.ts'
 import { batchOf } from '../support/batches.ts'
 import { VirtualTime } from '../support/virtual-time.ts'
@@ -85,7 +85,7 @@ export class ReplicaRig implements ReplicaFetchWaiter {
       settings,
       checkpoint: { highWatermark: offset(0), owedEndOffset: null },
       resumesEpochs: false,
-      surroundings: this.#surroundings(),
+      dependencies: this.#dependencies(),
       events: {
         onServing: () => undefined,
         onRole: (role) => void this.roles.push(role),
@@ -154,7 +154,7 @@ export class ReplicaRig implements ReplicaFetchWaiter {
     read?.release()
   }
 
-  #surroundings(): ReplicaSurroundings {
+  #dependencies(): ReplicaDependencies {
     return {
       nodeId: this.id,
       brokerEpoch: () => 10 + this.id,
@@ -165,7 +165,7 @@ export class ReplicaRig implements ReplicaFetchWaiter {
       },
       clock: this.time,
       deadlines: new Deadlines(this.time, this.time),
-      journal: silentLog,
+      logger: silentLog,
       fetches: {
         fetch: (_replica, _leaderId, fetch) => void this.fetches.push(fetch),
         cancel: () => {},

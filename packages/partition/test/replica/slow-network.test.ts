@@ -22,8 +22,8 @@ const RECORDS = {
 function serve({ world, net, pool }: FetcherRig, records: Buffer, onAbsent: () => void): void {
   const { clock, timers, log } = world
   const deadlines = new Deadlines(clock, timers)
-  const surroundings = { timers, deadlines, pool, responseBytesMax: 8 << 20, quota: testQuota(clock) }
-  const session = new ReplicaSession(surroundings, onAbsent)
+  const dependencies = { timers, deadlines, pool, responseBytesMax: 8 << 20, quota: testQuota(clock) }
+  const session = new ReplicaSession(dependencies, onAbsent)
   const take = (index: number, fetchId: number, bytesMax: number): void => {
     const replica = new TestLeader(index)
     const droppedTombstonesEnd = offset(0)

@@ -36,7 +36,7 @@ export interface Partitioner {
   onAppended(partition: number, bytes: number): void
 }
 
-interface Surroundings {
+interface Dependencies {
   readonly rng: Rng
   /** How much a partition gets before records without key move on. */
   readonly stickyBytes: number
@@ -47,10 +47,10 @@ interface Surroundings {
 export function createPartitioner(
   option: PartitionerOption,
   topic: string,
-  surroundings: Surroundings,
+  dependencies: Dependencies,
 ): Partitioner {
-  if (option === 'default') return new DefaultPartitioner(surroundings)
-  if (option === 'round-robin') return new RoundRobinPartitioner(surroundings)
+  if (option === 'default') return new DefaultPartitioner(dependencies)
+  if (option === 'round-robin') return new RoundRobinPartitioner(dependencies)
   return new FunctionPartitioner(option, topic)
 }
 
@@ -74,7 +74,7 @@ class DefaultPartitioner implements Partitioner {
   #stickyPartition = -1
   #bytesSince = 0
 
-  constructor({ rng, stickyBytes, hasLeader }: Surroundings) {
+  constructor({ rng, stickyBytes, hasLeader }: Dependencies) {
     this.#rng = rng
     this.#stickyBytes = stickyBytes
     this.#hasLeader = hasLeader
@@ -110,7 +110,7 @@ class RoundRobinPartitioner implements Partitioner {
   readonly #hasLeader: (partition: number) => boolean
   #next: number
 
-  constructor({ rng, hasLeader }: Surroundings) {
+  constructor({ rng, hasLeader }: Dependencies) {
     this.#hasLeader = hasLeader
     this.#next = rng.below(0x1_0000)
   }

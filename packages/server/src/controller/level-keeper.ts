@@ -5,7 +5,7 @@
  * Owns: what each replica has said last. Must not know: what a level allows.
  * Invariant: a voter counts as level 0 until it has fetched in this quorum epoch, because it may have been replaced since.
  */
-import { DiskError, type Log, type NodeId } from '@millrace/base'
+import { DiskError, type Logger, type NodeId } from '@millrace/base'
 import { raiseFeatureLevel } from '@millrace/controller'
 import { FEATURE_LEVEL_MAX, featureLevel, readableLevel, tooOld } from '@millrace/metadata'
 import { MetadataLogError, type MetadataQuorum, NotControllerError } from '@millrace/metadata-log'
@@ -13,7 +13,7 @@ import type { RequestOf } from '@millrace/protocol'
 
 export interface LevelKeeperOptions {
   readonly nodeId: NodeId
-  readonly log: Log
+  readonly log: Logger
   readonly quorum: Pick<MetadataQuorum, 'append' | 'isActive' | 'latestImage' | 'leader' | 'voters'>
 }
 

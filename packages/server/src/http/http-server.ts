@@ -7,7 +7,7 @@
 import { once } from 'node:events'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import type { Endpoint, Log } from '@millrace/base'
+import type { Endpoint, Logger } from '@millrace/base'
 import type { HttpListenerConfig } from '../config/http-listeners.ts'
 import { formatEndpoint } from '../listener.ts'
 import { StartupError } from '../startup-error.ts'
@@ -31,7 +31,7 @@ export interface HttpPages {
 }
 
 export interface HttpServerOptions {
-  readonly log: Log
+  readonly log: Logger
   /** Answers by path, for GET and HEAD, under any host name. */
   readonly paths: ReadonlyMap<string, () => HttpAnswer | Promise<HttpAnswer>>
   /** For all other paths; called with the first request for one of them. Null: there are none (yet). */

@@ -1,7 +1,7 @@
 /**
  * The server's log: pino behind `Log`. JSON, one object a line, for machines; readable lines on a terminal.
  */
-import type { Log } from '@millrace/base'
+import type { Logger } from '@millrace/base'
 import pino from 'pino'
 import { humanLine } from './human-line.ts'
 
@@ -15,7 +15,7 @@ export interface LogOptions {
 }
 
 /** A log on standard output. Lines are written before the call returns, so that none is lost when the process dies. */
-export function createLog({ level, format }: LogOptions): Log {
+export function createLog({ level, format }: LogOptions): Logger {
   const human = format === 'human' || (format === 'auto' && process.stdout.isTTY)
   const destination = pino.destination({ fd: 1, sync: true })
   // A reader that went away (`millrace broker | head`) must not take the broker down.

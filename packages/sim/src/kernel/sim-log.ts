@@ -1,7 +1,7 @@
 /**
  * The log of all nodes: the last lines, kept as they came and made into text only when somebody reads them.
  */
-import type { Log } from '@millrace/base'
+import type { Logger } from '@millrace/base'
 import type { Incarnation } from './incarnation.ts'
 import type { Scheduler } from './scheduler.ts'
 
@@ -33,7 +33,7 @@ export class SimLog {
     return [...this.#ring.slice(this.#next), ...this.#ring.slice(0, this.#next)]
   }
 
-  of(owner: Incarnation, context: object = {}): Log {
+  of(owner: Incarnation, context: object = {}): Logger {
     const line = (level: LogLevel, fields: object, message: string): void => {
       owner.assertAlive()
       this.#add({

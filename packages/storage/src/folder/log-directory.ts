@@ -10,7 +10,7 @@
  * fresh.
  */
 import { assert, queueMicrotask } from '@millrace/base'
-import type { Clock, Disk, DiskError, Log as Logger, Offset, Uuid } from '@millrace/base'
+import type { Clock, Disk, DiskError, Logger, Offset, Uuid } from '@millrace/base'
 import { DeletedFolders } from './deleted-folders.ts'
 import { diskErrorOf, step } from '../files/disk-step.ts'
 import type { DiskDone } from '../files/disk-step.ts'

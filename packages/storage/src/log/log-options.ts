@@ -1,5 +1,5 @@
 /** What a log is opened with. */
-import type { Clock, Disk, DiskError, Log as Logger, Offset, Uuid } from '@millrace/base'
+import type { Clock, Disk, DiskError, Logger, Offset, Uuid } from '@millrace/base'
 import type { DiskDone } from '../files/disk-step.ts'
 import type { LogConfig } from './log-config.ts'
 import type { Log } from './log.ts'

@@ -1,5 +1,5 @@
 /** Which segments a log need not keep any longer, and why: sizes and times in, rules out. */
-import type { Log as Logger, Offset, TimestampMs } from '@millrace/base'
+import type { Logger, Offset, TimestampMs } from '@millrace/base'
 import type { LogConfig } from './log-config.ts'
 
 export interface RetainedSegment {

@@ -8,7 +8,7 @@
  * Must not know: open logs, replicas. Runs inline or in the maintenance pool (`recover-segments.job.ts`).
  */
 import { assert, BufferPool } from '@millrace/base'
-import type { Disk, Log as Logger, Offset } from '@millrace/base'
+import type { Disk, Logger, Offset } from '@millrace/base'
 import type { RecordBatchView } from '@millrace/record'
 import { NEVER_COMPACTED, parseCompactionRecord } from '../compaction/compaction-history.ts'
 import type { CompactionRecord } from '../compaction/compaction-history.ts'

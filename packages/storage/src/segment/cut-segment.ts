@@ -1,6 +1,6 @@
 /** Cutting off a segment's tail: its facts and indexes end before an offset. The file is the caller's to shorten. */
 import { BufferPool } from '@millrace/base'
-import type { Disk, Log as Logger, Offset } from '@millrace/base'
+import type { Disk, Logger, Offset } from '@millrace/base'
 import type { LogConfig } from '../log/log-config.ts'
 import { replaySegment } from './segment-replay.ts'
 import type { Segment } from './segment.ts'

@@ -12,7 +12,7 @@ import {
   type Clock,
   type Disk,
   type LeaderEpoch,
-  type Log as Logger,
+  type Logger,
   type Offset,
   type Uuid,
 } from '@millrace/base'

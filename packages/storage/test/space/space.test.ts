@@ -1,4 +1,4 @@
-import type { Disk, Log, TimerId, Timers } from '@millrace/base'
+import type { Disk, Logger, TimerId, Timers } from '@millrace/base'
 import { expect, test } from 'vitest'
 import { diskErrorOf, reservedDisk, SpaceWatch, writeFully } from '../../src/index.ts'
 import { reserveSize } from '../../src/space/reserve-file.ts'
@@ -6,7 +6,7 @@ import { simDisk } from '../rig.ts'
 
 const KIB = 1024
 const RESERVE = 256 * KIB
-const silent: Log = { debug() {}, info() {}, warn() {}, error() {}, child: () => silent }
+const silent: Logger = { debug() {}, info() {}, warn() {}, error() {}, child: () => silent }
 
 function rig() {
   const raw = simDisk()

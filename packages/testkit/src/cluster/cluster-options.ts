@@ -1,4 +1,4 @@
-import type { Log } from '@millrace/base'
+import type { Logger } from '@millrace/base'
 
 export interface ClusterOptions {
   /** How many; default 1. Their ids are 1, 2, … */
@@ -8,5 +8,5 @@ export interface ClusterOptions {
   /** For every node: keys of the broker's configuration, such as `{ 'num.partitions': 3 }`. */
   readonly config?: Readonly<Record<string, string | number | boolean>> | undefined
   /** What the nodes have to say; silent when left out. */
-  readonly log?: Log | undefined
+  readonly log?: Logger | undefined
 }

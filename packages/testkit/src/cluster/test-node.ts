@@ -3,7 +3,7 @@
  *
  * Owns: its machine, and the process that runs there. Invariant: whoever waits for a process hears of its end.
  */
-import type { Log } from '@millrace/base'
+import type { Logger } from '@millrace/base'
 import { nodeTimers } from '@millrace/base/node'
 import { type RunningNode, startNode } from '@millrace/server'
 import { Machine } from '../machine/machine.ts'
@@ -20,10 +20,10 @@ interface Life {
 export class TestNode {
   readonly plan: NodePlan
   readonly #machine: Machine
-  readonly #log: Log
+  readonly #log: Logger
   #life: Life | null = null
 
-  constructor(plan: NodePlan, log: Log) {
+  constructor(plan: NodePlan, log: Logger) {
     this.plan = plan
     this.#log = log.child({ node: plan.id })
     this.#machine = new Machine(`node ${plan.id}`, this.#log)

@@ -5,7 +5,7 @@
  * Invariants: nothing of a killed process runs any more; what it wrote stays, because nothing here waits for a disk: the folder
  * is a test's, and a power cut ends the test, too.
  */
-import type { Env, Log, TimerId, Timers } from '@millrace/base'
+import type { Env, Logger, TimerId, Timers } from '@millrace/base'
 import { nodeEnv } from '@millrace/base/node'
 import { MachineDisk } from './machine-disk.ts'
 import { MachineNet } from './machine-net.ts'
@@ -18,11 +18,11 @@ interface Process {
 
 export class Machine {
   readonly #name: string
-  readonly #log: Log
+  readonly #log: Logger
   #process: Process | null = null
   #isCutOff = false
 
-  constructor(name: string, log: Log) {
+  constructor(name: string, log: Logger) {
     this.#name = name
     this.#log = log
   }

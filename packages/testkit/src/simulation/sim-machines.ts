@@ -1,6 +1,6 @@
 /** The machines of one run: nodes, applications, and one for the test itself, which no fault hits. */
 import { inspect } from 'node:util'
-import type { Log } from '@millrace/base'
+import type { Logger } from '@millrace/base'
 import { type LoadedConfig, startNode } from '@millrace/server'
 import type { World } from '@millrace/sim'
 import { type Program, SimMachine } from './sim-machine.ts'
@@ -48,7 +48,7 @@ export class SimMachines {
     throw new RangeError(`there is no node or application ${inspect(target)}; there are: ${known}`)
   }
 
-  addNode(id: number, config: LoadedConfig, log: Log): SimMachine {
+  addNode(id: number, config: LoadedConfig, log: Logger): SimMachine {
     return this.#add(id, hostOf(id), `node ${id}`, async (env) => {
       const halt = (reason: string): never => {
         throw this.#world.scheduler.violate(

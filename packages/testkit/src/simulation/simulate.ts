@@ -5,7 +5,7 @@
  * processes are dead.
  */
 import { randomInt } from 'node:crypto'
-import type { Log } from '@millrace/base'
+import type { Logger } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
 import { type LoadedConfig, preloadInlineShard } from '@millrace/server'
 import { simulate as simulateWorld, Violation, type World } from '@millrace/sim'
@@ -21,7 +21,7 @@ import type { SimulateOptions, Simulation } from './simulation.ts'
 
 interface ClusterPlan extends Omit<SimulationFacts, 'seed'> {
   readonly nodes: readonly { readonly id: number; readonly config: LoadedConfig }[]
-  readonly log: Log
+  readonly log: Logger
 }
 
 type Test = (sim: Simulation) => unknown

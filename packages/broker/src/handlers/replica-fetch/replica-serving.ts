@@ -11,14 +11,14 @@ import type { NoResponse, RequestOf } from '@millrace/protocol'
 import { Partition } from '@millrace/partition'
 import type { ClusterView } from '../../view/cluster-view.ts'
 import type { TopicTable } from '../../view/topic-table.ts'
-import { type FetchResponse, ReplicaSession, type ReplicaSessionSurroundings } from './replica-session.ts'
+import { type FetchResponse, ReplicaSession, type ReplicaSessionDependencies } from './replica-session.ts'
 
 type FetchRequest = RequestOf<'Fetch'>
 type TopicRequest = FetchRequest['topics'][number]
 type PartitionRequest = TopicRequest['partitions'][number]
 type Answer = FetchResponse | NoResponse
 
-export interface ReplicaServingOptions extends ReplicaSessionSurroundings {
+export interface ReplicaServingOptions extends ReplicaSessionDependencies {
   readonly topics: TopicTable
   readonly clusterId: string
   readonly cluster: Pick<ClusterView, 'ports'>

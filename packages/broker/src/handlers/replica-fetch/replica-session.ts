@@ -27,7 +27,7 @@ export type FetchResponse = ResponseInputOf<'Fetch'>
 type TopicResponse = FetchResponse['responses'][number]
 export type PartitionResponse = TopicResponse['partitions'][number]
 
-export interface ReplicaSessionSurroundings {
+export interface ReplicaSessionDependencies {
   readonly timers: Timers
   readonly deadlines: Deadlines
   readonly pool: BufferPool
@@ -76,7 +76,7 @@ const CATCH_UP_SHARE = 4
 const NO_RECORDS = Buffer.alloc(0)
 
 export class ReplicaSession implements ReplicaFetchWaiter {
-  readonly #surroundings: ReplicaSessionSurroundings
+  readonly #dependencies: ReplicaSessionDependencies
   readonly #onAbsent: (waited: boolean) => void
   /** By partition, until they are told about, dropped, or replaced. */
   readonly #fetches = new Map<string, { readonly fetch: SessionFetch; isReplied: boolean }>()
@@ -90,10 +90,10 @@ export class ReplicaSession implements ReplicaFetchWaiter {
   #isScheduled = false
 
   /** @param onAbsent the follower asks no more; `waited`: although it has fetches here, which it might still count on */
-  constructor(surroundings: ReplicaSessionSurroundings, onAbsent: (waited: boolean) => void = () => {}) {
-    this.#surroundings = surroundings
+  constructor(dependencies: ReplicaSessionDependencies, onAbsent: (waited: boolean) => void = () => {}) {
+    this.#dependencies = dependencies
     this.#onAbsent = onAbsent
-    this.#bytesMax = surroundings.responseBytesMax
+    this.#bytesMax = dependencies.responseBytesMax
   }
 
   get hasSomethingToTell(): boolean {
@@ -102,7 +102,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
 
   /** A request is here, whose fetches follow. @param bytesMax what its follower can take at once; 0: a sign of life only */
   onRequest(bytesMax: number): void {
-    this.#bytesMax = Math.min(this.#surroundings.responseBytesMax, bytesMax)
+    this.#bytesMax = Math.min(this.#dependencies.responseBytesMax, bytesMax)
     this.#cancelAbsence()
   }
 
@@ -149,7 +149,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
   /** The connection is gone. */
   close(): void {
     for (const key of [...this.#fetches.keys()]) this.#drop(key)
-    const { deadlines } = this.#surroundings
+    const { deadlines } = this.#dependencies
     for (const { deadline } of this.#parked) deadlines.cancel(deadline)
     this.#cancelWait()
     this.#cancelAbsence()
@@ -160,7 +160,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
 
   /** Everything that is to be told and fits. To be sent by the request of `context`. */
   answer(context: ConnectedContext): FetchResponse {
-    const answer = new SessionAnswer(this.#surroundings.pool)
+    const answer = new SessionAnswer(this.#dependencies.pool)
     const catchUpBytesMax = Math.floor(this.#bytesMax / CATCH_UP_SHARE)
     this.#ready = this.#tellInSync(answer, this.#bytesMax - catchUpBytesMax)
     this.#catchingUp = this.#tellCatchingUp(answer, catchUpBytesMax)
@@ -178,14 +178,14 @@ export class ReplicaSession implements ReplicaFetchWaiter {
       if (answer.bytes >= endBytes) break
       told += 1
       const bytes = this.#tell(ready, answer, endBytes - answer.bytes)
-      if (bytes > 0 && isThrottled(ready)) this.#surroundings.quota.count(bytes)
+      if (bytes > 0 && isThrottled(ready)) this.#dependencies.quota.count(bytes)
     }
     return this.#ready.slice(told)
   }
 
   /** @returns what did not fit, or is held up */
   #tellCatchingUp(answer: SessionAnswer, bytesMax: number): Ready[] {
-    const { quota } = this.#surroundings
+    const { quota } = this.#dependencies
     const endBytes = answer.bytes + bytesMax
     return this.#catchingUp.filter((ready) => {
       if (answer.bytes >= endBytes || this.#isHeldUp(ready)) return true
@@ -219,12 +219,12 @@ export class ReplicaSession implements ReplicaFetchWaiter {
   }
 
   #isHeldUp(ready: Ready): boolean {
-    return isThrottled(ready) && this.#surroundings.quota.waitMs > 0
+    return isThrottled(ready) && this.#dependencies.quota.waitMs > 0
   }
 
   /** As long as it takes; another rate ends it. */
   #waitForQuota(): void {
-    const { waitMs } = this.#surroundings.quota
+    const { waitMs } = this.#dependencies.quota
     if (this.#catchingUp.length === 0 || this.#quotaWait !== null || waitMs === Infinity) return
     this.#quotaWait = this.#after(waitMs, () => {
       this.#quotaWait = null
@@ -233,7 +233,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
   }
 
   #cancelWait(): void {
-    if (this.#quotaWait !== null) this.#surroundings.deadlines.cancel(this.#quotaWait)
+    if (this.#quotaWait !== null) this.#dependencies.deadlines.cancel(this.#quotaWait)
     this.#quotaWait = null
   }
 
@@ -241,7 +241,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
   #schedule(): void {
     if (this.#isScheduled) return
     this.#isScheduled = true
-    this.#surroundings.timers.endOfTurn(() => {
+    this.#dependencies.timers.endOfTurn(() => {
       this.#isScheduled = false
       if (this.hasSomethingToTell) this.#answerOldest()
       else this.#waitForQuota()
@@ -255,7 +255,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
 
   #answerParked(parked: Parked): void {
     this.#parked.splice(this.#parked.indexOf(parked), 1)
-    this.#surroundings.deadlines.cancel(parked.deadline)
+    this.#dependencies.deadlines.cancel(parked.deadline)
     parked.answer.give(this.answer(parked.context))
   }
 
@@ -278,12 +278,12 @@ export class ReplicaSession implements ReplicaFetchWaiter {
   }
 
   #cancelAbsence(): void {
-    if (this.#absence !== null) this.#surroundings.deadlines.cancel(this.#absence)
+    if (this.#absence !== null) this.#dependencies.deadlines.cancel(this.#absence)
     this.#absence = null
   }
 
   #after(delayMs: number, onDue: () => void): Deadline {
-    return this.#surroundings.deadlines.after(delayMs, onDue)
+    return this.#dependencies.deadlines.after(delayMs, onDue)
   }
 }
 

@@ -2,15 +2,7 @@
  * What one replica is surrounded by: what all replicas of a shard share, whom they ask, whom they tell. The driver's whole
  * outside but for its log.
  */
-import type {
-  Clock,
-  DurationHistogram,
-  LeaderEpoch,
-  Log as Journal,
-  NodeId,
-  Offset,
-  Uuid,
-} from '@millrace/base'
+import type { Clock, DurationHistogram, LeaderEpoch, Logger, NodeId, Offset, Uuid } from '@millrace/base'
 import type {
   AckError,
   AckWait,
@@ -25,14 +17,14 @@ import type { ReplicaDriver } from './replica-driver.ts'
 import type { ReplicaFetches } from './replica-fetch.ts'
 
 /** What all replicas of a shard share. */
-export interface ReplicaSurroundings {
+export interface ReplicaDependencies {
   readonly nodeId: NodeId
   /** Of this process, as the metadata has it now. */
   brokerEpoch(): number
   readonly brokers: BrokerLiveness
   readonly clock: Clock
   readonly deadlines: Deadlines
-  readonly journal: Journal
+  readonly logger: Logger
   /** Of flushes. Left out: nobody wants to know. */
   readonly flushTimes?: DurationHistogram
   readonly fetches: ReplicaFetches

@@ -3,10 +3,10 @@ import type { Clock, Timers } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
 import type { Deadlines } from '../../src/deadlines.ts'
 import { ReplicaClock } from '../../src/replica/replica-clock.ts'
-import type { ReplicaSurroundings } from '../../src/replica/replica-surroundings.ts'
+import type { ReplicaDependencies } from '../../src/replica/replica-dependencies.ts'
 import { NODE } from './node.ts'
 
-export function replicaSurroundings(time: Clock & Timers, deadlines: Deadlines): ReplicaSurroundings {
+export function replicaDependencies(time: Clock & Timers, deadlines: Deadlines): ReplicaDependencies {
   const unexpected = (): never => {
     throw new Error('a replica without peers asked for something')
   }
@@ -16,7 +16,7 @@ export function replicaSurroundings(time: Clock & Timers, deadlines: Deadlines):
     brokers: { brokerEpoch: () => 1, eligibleEpoch: () => 1, isOwnSessionOver: () => false },
     clock: time,
     deadlines,
-    journal: silentLog,
+    logger: silentLog,
     fetches: { fetch: unexpected, cancel: unexpected, onImage: unexpected, close: unexpected },
     proposals: { alterPartition: unexpected, refuseLeadership: unexpected },
     ticks: new ReplicaClock(time),

@@ -4,7 +4,7 @@ import type { Env } from '@millrace/base'
 const FIRST_MS = 2000
 const INTERVAL_MS = 10_000
 
-export class WaitJournal {
+export class WaitLogger {
   readonly #env: Pick<Env, 'clock' | 'log'>
   #sinceMs: number | null = null
   #nextLineMs = 0
