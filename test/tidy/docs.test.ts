@@ -72,6 +72,7 @@ describe('top level', () => {
         'README.md',
         'ARCHITECTURE.md',
         'CHANGELOG.md',
+        'CONTRIBUTING.md',
         'LICENSE',
         'layers.json',
         'vitest.config.ts',
