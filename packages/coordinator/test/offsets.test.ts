@@ -43,6 +43,21 @@ describe('a committed offset', () => {
     ])
   })
 
+  it('is the last one, in one record at most, when a commit names its partition many times', () => {
+    const driver = new GroupDriver()
+    const commitAll = (...offsets: number[]) => {
+      const partitions = offsets.map((offset) => ({
+        partitionIndex: 0,
+        committedOffset: offset as never,
+        committedMetadata: '',
+      }))
+      driver.ask('OffsetCommit', { groupId: 'g', topics: [{ name: 't', partitions }] })
+      return [committed(driver), driver.log.length]
+    }
+    expect(commitAll(1, 2, 3)).toEqual([3, 1])
+    expect(commitAll(9, 3)).toEqual([3, 1])
+  })
+
   it('has empty metadata when the client committed null', () => {
     const driver = new GroupDriver()
     commit(driver, 1, { metadata: null })

@@ -122,9 +122,11 @@ function commitPartition(
     return ErrorCode.INVALID_COMMIT_OFFSET_SIZE
   }
   const value = valueOf(partition, topic.id, request.retentionTimeMs, turn.now.wallMs)
-  if (before === undefined || !isSame(before, value)) {
+  const place = `${partitionIndex} ${topic.name}`
+  if (before !== undefined && isSame(before, value)) records.delete(place)
+  else {
     const key = { group: request.groupId, topic: topic.name, partition: partitionIndex }
-    records.set(`${partitionIndex} ${topic.name}`, coordinatorRecord('OffsetCommit', key, value))
+    records.set(place, coordinatorRecord('OffsetCommit', key, value))
   }
   return ErrorCode.NONE
 }
