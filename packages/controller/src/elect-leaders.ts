@@ -16,6 +16,9 @@ type PartitionResult = Result['partitionResult'][number]
 /** Numbers of the protocol. */
 const ElectionType = { PREFERRED: 0, UNCLEAN: 1 } as const
 
+/** Later results have only their error code. A message is ten times the size of the entry that asked for it. */
+const MESSAGES_MAX = 1000
+
 const ELECTED = { errorCode: ErrorCode.NONE, errorMessage: null }
 
 /**
@@ -31,13 +34,15 @@ export function handleElectLeaders(request: Request, context: DecisionContext): 
   const changes = new PartitionChanges(context)
   const isForAll = topicPartitions === null
   const replicaElectionResults: Result[] = []
+  let messages = 0
   for (const { topic, partitions } of topicPartitions ?? allPartitions(context.image)) {
     const found = context.image.topics.byName(topic)
     const all = partitions.map((partitionId): PartitionResult => {
       const located = found && changes.find(found, partitionId)
       const { errorCode, errorMessage } =
         located === undefined ? UNKNOWN_PARTITION : elect(located, electionType, changes)
-      return { partitionId, errorCode, errorMessage }
+      const hasMessage = errorMessage !== null && (isForAll || messages++ < MESSAGES_MAX)
+      return { partitionId, errorCode, errorMessage: hasMessage ? errorMessage : null }
     })
     const partitionResult = isForAll
       ? all.filter(({ errorCode }) => errorCode !== ErrorCode.ELECTION_NOT_NEEDED)

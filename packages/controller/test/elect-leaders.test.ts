@@ -32,6 +32,17 @@ test('the preferred replica leads again once it is in sync', () => {
   expect(cluster.partition()).toMatchObject({ leader: 1, leaderEpoch: 2, isr: [1, 2, 3] })
 })
 
+test('a long answer has an error code for every partition, and messages for the first ones', () => {
+  const topicPartitions = [{ topic: 'missing', partitions: Array.from({ length: 3000 }, (_, i) => i) }]
+  const request = { electionType: PREFERRED, topicPartitions, timeoutMs: 1 }
+  const [{ partitionResult }] = new ReplicatedCluster().run(
+    handleElectLeaders,
+    request,
+  ).replicaElectionResults
+  expect(partitionResult.filter(({ errorCode }) => errorCode !== ErrorCode.NONE)).toHaveLength(3000)
+  expect(partitionResult.filter(({ errorMessage }) => errorMessage !== null)).toHaveLength(1000)
+})
+
 test('for all partitions: those that need no election are left out of the answer', () => {
   const cluster = new ReplicatedCluster([
     [1, 2],
