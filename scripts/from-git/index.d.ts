@@ -105,7 +105,7 @@ interface Logger$1 {
   info(fields: object, message: string): void;
   warn(fields: object, message: string): void;
   error(fields: object, message: string): void;
-  /** A log that adds `fields` to every line. */
+  /** A logger that adds `fields` to every line. */
   child(fields: object): Logger$1;
 }
 interface Host {
@@ -5372,14 +5372,14 @@ interface RunningNode extends AsyncDisposable {
   readonly bootstrap: string | null;
   /** Where this controller listens, as `host:port`; null when others need not reach it. */
   readonly controllerListener: string | null;
-  /** Where it answers HTTP, as `host:port`; null: nowhere. */
+  /** Where it serves HTTP, as `host:port`; null if it does not. */
   readonly httpListener: string | null;
   /** Worker threads; 0: all on the main thread. */
   readonly shards: number;
   readonly quorum: MetadataQuorum;
   /**
-   * Resolves when the node finds that it can never take part in the cluster that its voters make: whoever started it
-   * should close it and say so. Else it stays pending.
+   * Resolves if the node finds that it can never join the cluster of its voters. The caller should then close it and
+   * report the error. Otherwise it stays pending.
    */
   readonly refused: Promise<StartupError>;
   /** Hands leaderships over, drains, flushes, writes the clean mark. Calling it again is harmless. */
@@ -5390,7 +5390,7 @@ interface ClusterOptions {
   readonly controllers?: number;
   /** How many; 3 when left out. Their ids are 1, 2, … */
   readonly brokers?: number;
-  /** Folder that gets a folder for each node, and stays; a temporary one when left out. */
+  /** Parent of the nodes' data folders; it is kept after closing. Default: a temporary folder. */
   readonly data?: string;
   /** For every node: key and value, as in docs/config.md. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
@@ -5408,7 +5408,7 @@ interface ClusterNode {
   readonly server: RunningNode | null;
 }
 interface RunningCluster extends AsyncDisposable {
-  /** Of all brokers, comma-separated. */
+  /** Addresses of all brokers, comma-separated. */
   readonly bootstrap: string;
   /** Controllers first. */
   readonly nodes: readonly ClusterNode[];

@@ -1,6 +1,6 @@
 /**
- * The broker of a node: started as soon as there is a controller, given up when none comes, when the controllers turn out
- * to be another cluster's, or when whoever started it wants it no more.
+ * The broker role of a node. It starts as soon as there is a controller. The start is given up if no controller
+ * appears, if the controllers belong to another cluster, or if the caller aborts it.
  */
 import { type Endpoint, type Env, NO_NODE, type TimerId } from '@millrace/base'
 import { type BrokerConfig, type ControllerChannel, createBroker, type ShardMetrics } from '@millrace/broker'
@@ -15,7 +15,7 @@ export interface BrokerRoleOptions {
   readonly folder: NodeFolder
   readonly space: SpaceWatch
   readonly quorum: MetadataQuorum
-  /** Of the same process. */
+  /** The controller in the same process, if there is one. */
   readonly localController: ControllerChannel | null
   /** How long a start waits for an active controller. */
   readonly registrationTimeoutMs: number
@@ -41,36 +41,36 @@ export class BrokerRole {
       space: options.space,
       identity: { directoryId, previousBrokerEpoch: folder.previousBrokerEpoch },
     })
-    // Giving up may come before anybody waits.
+    // The start may be given up before anything awaits this promise.
     this.#givenUp.promise.catch(() => {})
   }
 
-  /** Why it does not serve now, in one line; null: it serves. */
+  /** One line that says why the broker is not serving; null while it serves. */
   get obstacle(): string | null {
     return this.#broker.obstacle
   }
 
-  /** What each shard has counted, by its number. */
+  /** The metrics of each shard, by shard number. */
   metrics(): Promise<ReadonlyMap<number, ShardMetrics>> {
     return this.#broker.metrics()
   }
 
   /**
    * @returns where clients connect
-   * @throws StartupError CONTROLLER_UNAVAILABLE, what `giveUp` was told, the signal's reason, what keeps a broker from starting
+   * @throws StartupError CONTROLLER_UNAVAILABLE, the reason given to `giveUp` or the signal, or the broker's own error
    */
   async start(): Promise<Endpoint> {
     const { env, signal } = this.#options
     const onAbort = (): void => this.giveUp(signal!.reason as Error)
     signal?.addEventListener('abort', onAbort, { once: true })
-    // Begun all the same: whoever has begun leaves the folder as it was.
+    // Start even if already aborted: the broker's own cleanup leaves the folder as it was.
     if (signal?.aborted === true) onAbort()
     this.#armTimeout()
     const starting = this.#broker.start()
     try {
       return await Promise.race([starting, this.#givenUp.promise])
     } catch (error) {
-      // A broker that could not start has cleaned up behind itself; one that was given up is still at it.
+      // A broker that failed to start has cleaned up. One that we gave up on is still starting, so stop it.
       if (this.#isGivenUp) {
         starting.catch(() => {})
         await this.#stopAfterFailure()
@@ -92,7 +92,7 @@ export class BrokerRole {
     return this.#broker.stop()
   }
 
-  /** Why it was given up is what counts. */
+  /** Only logs a failure: the caller needs the reason why the start was given up. */
   async #stopAfterFailure(): Promise<void> {
     try {
       await this.#broker.stop()
@@ -104,7 +104,7 @@ export class BrokerRole {
   #armTimeout(): void {
     const { env, quorum, registrationTimeoutMs } = this.#options
     this.#timer = env.timers.after(registrationTimeoutMs, () => {
-      // With a controller it is recovery that takes so long, or the broker says itself why it is refused.
+      // If there is a controller, keep waiting: either recovery is slow, or the broker will report its refusal itself.
       if (quorum.leader.id === NO_NODE) this.giveUp(controllerUnavailable(registrationTimeoutMs))
       else this.#armTimeout()
     })

@@ -21,7 +21,7 @@ export interface ClusterOptions {
   readonly controllers?: number
   /** How many; 3 when left out. Their ids are 1, 2, … */
   readonly brokers?: number
-  /** Folder that gets a folder for each node, and stays; a temporary one when left out. */
+  /** Parent of the nodes' data folders; it is kept after closing. Default: a temporary folder. */
   readonly data?: string
   /** For every node: key and value, as in docs/config.md. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>
@@ -41,7 +41,7 @@ export interface ClusterNode {
 }
 
 export interface RunningCluster extends AsyncDisposable {
-  /** Of all brokers, comma-separated. */
+  /** Addresses of all brokers, comma-separated. */
   readonly bootstrap: string
   /** Controllers first. */
   readonly nodes: readonly ClusterNode[]
@@ -55,10 +55,10 @@ export interface RunningCluster extends AsyncDisposable {
 const HOST = '127.0.0.1'
 const FIRST_BROKER = 1
 const FIRST_CONTROLLER = 101
-/** In the cluster's folder. */
+/** File in the cluster's folder that stores the cluster id and the addresses. */
 const CLUSTER_FILE = 'cluster.json'
 
-/** What suits a test, as for `startEmbeddedServer`. */
+/** Defaults that suit a test, as in `startEmbeddedServer`. */
 const CLUSTER_SETTINGS = {
   shards: 0,
   'flush.policy': 'os',
@@ -154,24 +154,24 @@ class Node implements ClusterNode {
     return this.#server
   }
 
-  /** Once, also when it is asked for twice. */
+  /** Starts the node only once, even if called twice. */
   async start(): Promise<void> {
     this.#starting ??= this.#begin()
     this.#server = await this.#starting
   }
 
-  /** Also while it is starting. It has stopped even where that throws: it could not leave its folder clean. */
+  /** Also aborts a start in progress. If it throws, the node has stopped but could not leave its folder clean. */
   async stop(): Promise<void> {
     const starting = this.#starting
     this.#abort.abort(new Error(`node ${this.id} was stopped while it was starting`))
     try {
-      // Whoever started it is told why it did not come about.
+      // A failed start is reported to the caller of `start`.
       await starting?.then(
         (server) => server.close(),
         () => {},
       )
     } finally {
-      // Somebody else who stopped it may have started it again.
+      // A concurrent `restart` may have started the node again.
       if (this.#starting === starting) {
         this.#starting = null
         this.#server = null
@@ -188,7 +188,7 @@ class Node implements ClusterNode {
 
 class Cluster implements RunningCluster {
   readonly nodes: readonly Node[]
-  /** Goes away with the cluster. */
+  /** Temporary folder, removed when the cluster closes. */
   readonly #temporary: string | null
   #closing: Promise<void> | null = null
 
@@ -224,8 +224,8 @@ class Cluster implements RunningCluster {
   }
 
   /**
-   * Brokers first: they hand over what they lead as long as there is a controller.
-   * @throws the first of what kept nodes from stopping cleanly, when all have stopped
+   * Stops brokers first, because they need a controller to hand over their leaderships.
+   * @throws the first error of a node that did not stop cleanly, once all have stopped
    */
   async #close(): Promise<void> {
     const outcomes: PromiseSettledResult<void>[] = []
@@ -252,8 +252,8 @@ interface Remembered {
 }
 
 /**
- * Cluster id and addresses as they were in this folder before, because the quorum remembers where its voters are; what is
- * missing is chosen, and remembered for the next time.
+ * Reuses the cluster id and addresses stored in this folder, because the quorum remembers its voters' addresses.
+ * Missing ones are chosen and stored for the next start.
  */
 async function remembered(folder: string, ids: readonly number[]): Promise<Remembered> {
   const { net, entropy } = nodeEnv()
@@ -271,7 +271,7 @@ async function remembered(folder: string, ids: readonly number[]): Promise<Remem
   return cluster
 }
 
-/** All held until the last is known, so that they differ. */
+/** Holds all ports until the last is chosen, so that they differ. */
 async function freePorts(net: Net, count: number): Promise<number[]> {
   const claims = await Promise.all(
     Array.from({ length: count }, () => claimPort(net, { host: HOST, port: 0 })),

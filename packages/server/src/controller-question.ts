@@ -1,4 +1,4 @@
-/** Asks whoever listens at an address whether it is a controller, and of which cluster. */
+/** Asks the process at an address whether it is a controller, and for its cluster id. */
 import type { Endpoint, Env } from '@millrace/base'
 import { type ClientConnection, connect } from '@millrace/net'
 import { EndpointType } from '@millrace/protocol'
@@ -20,7 +20,7 @@ export async function askForCluster(
     })
     return errorCode === 0 ? clusterId : null
   } catch {
-    // Refused, silent, or something else that listens there: no controller answers.
+    // The connection was refused or timed out, or the listener is not a controller.
     return null
   } finally {
     connection?.close()

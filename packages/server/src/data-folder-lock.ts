@@ -1,11 +1,11 @@
 /**
- * One process per data folder: a file `.lock` that names its holder by pid, start time of that process and boot of
- * the machine. The start time tells a living holder from another process that got its pid: a container's broker is
- * pid 1 before and after a crash. It also names itself, because a folder is copied with its lock while its broker runs: a copy
- * is nobody's yet.
+ * Allows one process per data folder. The file `.lock` names its holder by pid, process start time and boot id. The
+ * start time distinguishes the holder from a later process with the same pid: a container's broker is pid 1 before and
+ * after a crash. The file also records its own location, because a folder may be copied with its lock while the broker
+ * runs, and the copy is free to use.
  *
  * Owns: `.lock` in the data folder.
- * Invariant: the file appears complete (made beside, then linked), so nobody ever reads half a holder.
+ * Invariant: the file appears complete (written under another name, then linked), so it is never read half written.
  */
 import { randomUUID } from 'node:crypto'
 import {
@@ -35,24 +35,24 @@ interface LockHolder {
   readonly bootId: string
 }
 
-/** Where the lock was made; older releases wrote down none. */
+/** Where the lock was created. Older releases did not record this. */
 interface LockPlace {
-  /** Of the data folder. */
+  /** Real path of the data folder. */
   readonly folder: string
   /** Device and inode of the lock file. */
   readonly file: string
 }
 
 export interface DataFolderLock {
-  /** Gives the folder free. Harmless when called again. */
+  /** Unlocks the folder. Harmless when called again. */
   release(): void
 }
 
 /**
- * Takes the folder for this process. A lock left by a process that is gone is replaced.
- * @param isServed somebody serves the folder, so that a holder that can't be found is in another container, and one without
- * a lock has had it taken away
- * @throws StartupError DATA_FOLDER_IN_USE while its holder lives
+ * Locks the folder for this process. A lock left by a dead process is replaced.
+ * @param isServed a process listens on the folder's socket. If the lock's holder can't be found, it runs in another
+ * container; if there is no lock, it was removed.
+ * @throws StartupError DATA_FOLDER_IN_USE while the holder lives
  */
 export function lockDataFolder(dataDir: string, isServed = false): DataFolderLock {
   const path = join(dataDir, LOCK_FILE)
@@ -77,12 +77,15 @@ export function lockDataFolder(dataDir: string, isServed = false): DataFolderLoc
   }
 }
 
-/** Frees the block of a lock whose holder is gone. @throws StartupError DATA_FOLDER_IN_USE while its holder lives */
+/**
+ * Removes a lock left by a dead process, to free its disk block.
+ * @throws StartupError DATA_FOLDER_IN_USE while the holder lives
+ */
 export function removeStaleLock(dataDir: string, isServed: boolean): void {
   clearIfStale(join(dataDir, LOCK_FILE), dataDir, isServed)
 }
 
-/** @returns what it says */
+/** @returns the text written */
 function writeLock(path: string, folder: string): string {
   const file = openSync(path, 'wx')
   try {
@@ -110,8 +113,8 @@ function clearIfStale(path: string, dataDir: string, isServed: boolean): void {
   if (isServed)
     throw inUse(dataDir, 'a process in another container', `Stop that container first, ${OR_ANOTHER}`)
 
-  // Two processes may have found the same stale lock. The rename takes whatever is there now, which can be the new
-  // lock of the faster one: look at what was taken, and put a living lock back.
+  // Two processes may have found the same stale lock. The rename takes whatever is there now, which may be the faster
+  // process's new lock. So check what was taken, and put a live lock back.
   const taken = `${path}.stale.${randomUUID()}`
   if (!renameIfPresent(path, taken)) return
   try {
@@ -128,7 +131,7 @@ function inUse(dataDir: string, holder: string, hint: string): StartupError {
   return new StartupError('DATA_FOLDER_IN_USE', `data folder ${dataDir} is in use by ${holder}`, hint)
 }
 
-/** @param path of the lock that says `text` */
+/** @param path the lock file that contains `text` */
 function refuseIfAlive(text: string, path: string, dataDir: string): void {
   const holder = parseHolder(text)
   if (holder === null || !isAlive(holder) || isCopied(holder, path, dataDir)) return
@@ -140,7 +143,10 @@ function refuseIfAlive(text: string, path: string, dataDir: string): void {
   throw inUse(dataDir, `process ${pid}`, `Stop that broker first (kill ${pid}), ${OR_ANOTHER}${copied}`)
 }
 
-/** The holder has another folder. Some file systems number their files anew now and then, so that the path has to differ, too. */
+/**
+ * Whether the lock was copied from another folder. Some file systems renumber their inodes now and then, so the path
+ * has to differ, too.
+ */
 function isCopied({ folder, file }: Partial<LockPlace>, path: string, dataDir: string): boolean {
   if (file === undefined || folder === undefined || folder === realpathSync(dataDir)) return false
   const stats = statSync(path, { throwIfNoEntry: false })
@@ -152,7 +158,7 @@ function parseHolder(text: string): (LockHolder & Partial<LockPlace>) | null {
   try {
     parsed = JSON.parse(text)
   } catch {
-    // Not written by this code: nobody can be said to hold it.
+    // We did not write this file, so it has no holder.
     return null
   }
   const { pid, startTime, bootId, folder, file } = (parsed ?? {}) as Partial<LockHolder & LockPlace>

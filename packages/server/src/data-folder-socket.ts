@@ -1,10 +1,10 @@
 /**
- * A socket in the data folder, on which a process listens as long as it serves the folder. Each container counts processes
- * for itself, so the pid in the lock tells nothing of one in another container; the kernel knows who listens, and forgets
- * it with the process, however that ended.
+ * A socket in the data folder, on which a process listens while it serves the folder. Each container has its own pids,
+ * so the pid in the lock says nothing about a process in another container. The kernel knows whether a socket has a
+ * listener, however its process ended.
  *
- * Owns: `.lock.socket` in the data folder. Where there can't be one, the lock alone has to do: some file systems have no
- * sockets, and their paths are short.
+ * Owns: `.lock.socket` in the data folder. If it can't be created, only the lock protects the folder: some file systems
+ * have no sockets, and socket paths must be short.
  */
 import { unlink } from 'node:fs/promises'
 import { connect, createServer } from 'node:net'
@@ -28,14 +28,17 @@ export function isServed(dataDir: string): Promise<boolean> {
   })
 }
 
-/** To be called by the holder of the lock. @returns what ends it */
+/**
+ * Starts listening on the socket. Only the holder of the lock may call it.
+ * @returns a function that stops listening
+ */
 export async function showServing(dataDir: string): Promise<() => Promise<void>> {
   const path = pathIn(dataDir)
   if (path === null) return async () => {}
   // Left by a process that was killed.
   await unlink(path).catch(() => {})
   const server = createServer((socket) => socket.destroy())
-  // It is there to be seen, and keeps no process alive.
+  // The socket must not keep the process alive.
   server.unref()
   await new Promise<void>((resolve) => {
     server.once('error', () => resolve())

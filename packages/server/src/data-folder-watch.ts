@@ -1,11 +1,11 @@
 /**
- * Notices when the data folder is taken away from under its process: removed, renamed or unmounted. Files that are open
- * still take what is written then, and new ones are made where no later start looks, so that everything seems to go well.
+ * Notices when the data folder is removed, renamed or unmounted while the process runs. All would seem well otherwise:
+ * open files still accept writes, and new files are created where no later start will look.
  */
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 
-/** In every data folder from its first start on. */
+/** Every data folder has this file from its first start on. */
 const IDENTITY_FILE = 'meta.properties'
 const INTERVAL_MS = 1000
 
@@ -18,7 +18,7 @@ export function watchDataFolder(path: string, onGone: () => void): void {
   void look()
 }
 
-/** Other errors are of the disk: whoever writes notices them. */
+/** Other errors are disk faults, which the next write will report. */
 async function isGone(file: string): Promise<boolean> {
   try {
     await stat(file)

@@ -1,4 +1,4 @@
-/** The data folder before anything reads it: there, writable, and ours alone. */
+/** Prepares the data folder before anything reads it: it must exist, be writable, and be locked by this process. */
 import {
   accessSync,
   constants,
@@ -37,7 +37,7 @@ export function claimDataFolder(path: string, isServed = false): DataFolderLock 
   }
 }
 
-/** The lock is a file too, and the first that a node writes to a full disk. */
+/** The lock is the first file that a node writes, so on a full disk it needs space from the reserve. */
 function lockWithReserve(path: string, isServed: boolean): DataFolderLock {
   const disk = nodeDisk()
   for (let isFirstTry = true; ; isFirstTry = false) {
@@ -57,7 +57,7 @@ function lockWithReserve(path: string, isServed: boolean): DataFolderLock {
 }
 
 /**
- * Has the folder of a node that is not running belong to another cluster, if it belongs to `from`.
+ * Changes the cluster id in the folder of a stopped node from `from` to `to`. Any other id is left alone.
  * @throws StartupError DATA_FOLDER_UNWRITABLE
  */
 export function renameCluster(path: string, from: string, to: string): void {
@@ -67,7 +67,7 @@ export function renameCluster(path: string, from: string, to: string): void {
     const known = readFileSync(file, 'utf8')
     const renamed = known.replace(`cluster.id=${from}\n`, `cluster.id=${to}\n`)
     if (renamed === known) return
-    // Beside it first: a run that is interrupted here must not leave half a file.
+    // Write a new file and rename it, so that an interruption can't leave half a file.
     writeFileSync(`${file}.new`, renamed, { flush: true })
     renameSync(`${file}.new`, file)
   } catch (error) {
@@ -75,7 +75,7 @@ export function renameCluster(path: string, from: string, to: string): void {
   }
 }
 
-/** By hand, because `recursive` never returns where a parent exists in which nothing can be made, as in /proc. */
+/** Avoids `recursive`, which never returns if a parent exists but allows no new entries, as in /proc. */
 function makeFolder(path: string): void {
   if (existsSync(path)) return
   const parent = dirname(path)
@@ -83,7 +83,7 @@ function makeFolder(path: string): void {
   try {
     mkdirSync(path)
   } catch (error) {
-    // Nodes that are started together may share a parent: another one has made it in the meantime.
+    // Nodes started together may share a parent folder, and another node may just have created it.
     if (!existsSync(path)) throw error
   }
 }

@@ -41,8 +41,8 @@ async function serve(loaded: LoadedConfig, { log = silentLog }: ServerOptions): 
 }
 
 /**
- * The configuration that `settings` and the other sources make together.
- * @param defaults where none of them says anything
+ * Loads the configuration from `settings` and the other sources.
+ * @param defaults apply to keys that no source sets
  * @throws StartupError
  */
 export function loadSettings(options: ServerOptions, defaults: Settings = {}): Promise<LoadedConfig> {
@@ -59,7 +59,7 @@ function settingsFrom(settings: Settings, origin: string): Setting[] {
   return Object.entries(settings).map(([key, value]) => ({ key, value: String(value), origin }))
 }
 
-/** What suits a test: one thread, a port that the system chooses, no waiting for the disk. */
+/** Defaults that suit a test: one thread, a port that the system chooses, no waiting for the disk. */
 const EMBEDDED_SETTINGS = {
   listeners: '127.0.0.1:0',
   shards: 0,

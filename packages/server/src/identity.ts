@@ -1,6 +1,6 @@
 /**
- * Who this node is, as the data folder remembers it: cluster, node, and the folder itself. Chosen at the first start,
- * checked at every later one, so that a folder is never served under another name.
+ * The node's identity as stored in its data folder: cluster id, node id and directory id. It is chosen at the first
+ * start and checked at every later one, so that a folder is never served under another identity.
  */
 import { type Entropy, randomUuid } from '@millrace/base'
 import type { MetaProperties } from '@millrace/storage'
@@ -8,7 +8,7 @@ import type { NodeConfig } from './config/node-config.ts'
 import { clusterIdOf } from './config/voters.ts'
 import { StartupError } from './startup-error.ts'
 
-/** For a folder that nobody has used. Named voters make the same cluster id on every node; alone it is a new one. */
+/** The identity for an unused folder. The cluster id is derived from the voters, or random if there are none. */
 export function newIdentity({ clusterId, nodeId, roles }: NodeConfig, entropy: Entropy): MetaProperties {
   const { voters } = roles
   return {

@@ -1,13 +1,13 @@
 /** Listeners as Kafka writes them: `NAME://host:port`, `CONTROLLER://host:port`, or `host:port` for short. */
 import type { Endpoint } from '@millrace/base'
 
-/** Of the controller's; every other name is a broker's. */
+/** Name of the controller's listener. Every other name belongs to the broker. */
 export const CONTROLLER = 'CONTROLLER'
-/** What a broker's is called unless somebody calls it otherwise. */
+/** Default name of a broker's listener. */
 export const PLAINTEXT = 'PLAINTEXT'
 
 export interface ParsedListener extends Endpoint {
-  /** In capitals; null: as the roles of the process suggest. */
+  /** Upper case; null if the text has no name, so that the process's roles decide. */
   readonly name: string | null
 }
 
@@ -38,7 +38,7 @@ export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || /^127(\.\d{1,3}){3}$/.test(host)
 }
 
-/** All addresses of the machine: fine to listen on, and nothing that anybody could dial. */
+/** Whether the host means all addresses of the machine: fine to listen on, but impossible to dial. */
 export function isWildcard(host: string): boolean {
   return host === '0.0.0.0' || /^(0{0,4}:){2,7}0{0,4}$/.test(host)
 }

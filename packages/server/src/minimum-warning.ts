@@ -1,14 +1,14 @@
 /**
- * Says where `min.insync.replicas` of a broker's own configuration is not in force. What the first active controller of a
- * cluster was started with is written down for all brokers (`controller/src/first-records.ts`): from then on that holds, until
- * somebody changes it at run time, and whoever raises it in a file must not believe that records are safer.
+ * Warns if `min.insync.replicas` in a broker's own configuration is not in force. The value that the cluster's first
+ * active controller started with is stored for all brokers (`controller/src/first-records.ts`) and holds until it is
+ * changed at run time. An operator raising it in a file must not believe that records are now safer.
  */
 import type { NodeId } from '@millrace/base'
 import type { ConfigEntries, MetadataImage } from '@millrace/metadata'
 
 const KEY = 'min.insync.replicas'
 
-/** @returns null where it is in force, or was not set */
+/** @returns null if the configured value is in force, or none is set */
 export function minimumWarning(
   { configs }: MetadataImage,
   brokerId: NodeId,

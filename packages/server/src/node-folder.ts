@@ -1,4 +1,4 @@
-/** The data folder of a node as it is found at a start: whose it is, and how the process before this one left it. */
+/** Opens a node's data folder at start: checks its identity, and finds out how the previous process left it. */
 import type { Env } from '@millrace/base'
 import {
   isIdentityWritten,
@@ -17,7 +17,7 @@ export interface NodeFolder {
   readonly identity: MetaProperties
   /** From the clean mark; −1 when there was none. */
   readonly previousBrokerEpoch: number
-  /** No broker has left anything in it that was not closed. */
+  /** The folder is new or was shut down cleanly. */
   readonly isClean: boolean
 }
 
@@ -25,12 +25,12 @@ const CLEAN_MARK = '.kafka_cleanshutdown'
 const NO_BROKER_EPOCH = -1
 const FOLDER_FAILED = 'The disk could not sync the data folder'
 const CHECK_DISK =
-  'Nothing new in it is durable. Check the disk and restart: what is in doubt is written again then.'
+  'Nothing new in it is durable. Check the disk and restart: the restart rewrites whatever is in doubt.'
 
 /** @throws StartupError DATA_FOLDER_FOREIGN; DamagedFileError, DiskError */
 export async function openNodeFolder(env: Env, config: NodeConfig): Promise<NodeFolder> {
   const { dataDirectory: path } = config
-  // Before opening: that removes the clean mark, which a folder of somebody else must keep.
+  // Check the identity first: opening removes the clean mark, which another node's folder must keep.
   const known = readMetaProperties(env.disk, path)
   if (known !== null) {
     requireIdentity(known, config)
@@ -45,7 +45,7 @@ export async function openNodeFolder(env: Env, config: NodeConfig): Promise<Node
   })
   const identity = known ?? newIdentity(config, env.entropy)
   if (!isIdentityWritten(env.disk, path, identity)) {
-    if (known !== null) env.log.info({ path }, 'whose folder this is, is written down again')
+    if (known !== null) env.log.info({ path }, 'rewriting the identity files of the data folder')
     await completion((done) => directory.format(identity, done))
   }
   const isClean = known === null || directory.cleanShutdown
@@ -65,7 +65,10 @@ function makeRoomToStart({ disk, log }: Env, { dataDirectory: directory, reserve
     log.error({ directory }, `the disk may be too full for the node to serve. ${whatToFree(directory)}`)
 }
 
-/** Where no broker has opened it, nobody else does it: it is left as clean as it was found. @throws DiskError */
+/**
+ * Closes a folder that no broker has opened, leaving it as clean as it was found.
+ * @throws DiskError
+ */
 export async function closeFolder({ directory, previousBrokerEpoch, isClean }: NodeFolder): Promise<void> {
   if (isClean) await completion((done) => directory.close(previousBrokerEpoch, done))
 }
@@ -76,7 +79,7 @@ function brokerEpochOf(mark: Buffer | null): number {
     const { brokerEpoch } = JSON.parse(mark.toString('utf8')) as { brokerEpoch?: unknown }
     return typeof brokerEpoch === 'number' ? brokerEpoch : NO_BROKER_EPOCH
   } catch {
-    // A mark that cannot be read still says "clean"; which life it ended is then unknown.
+    // An unreadable mark still means a clean shutdown; only the broker epoch is unknown.
     return NO_BROKER_EPOCH
   }
 }

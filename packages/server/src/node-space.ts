@@ -1,4 +1,4 @@
-/** What prepares a node for a full disk: the watch, and a world whose disk draws on the reserve and whose log stays short. */
+/** Prepares a node for a full disk: the space watch, a disk that draws on the reserve, and a rate-limited logger. */
 import type { Env } from '@millrace/base'
 import { reservedDisk, SpaceWatch } from '@millrace/storage'
 import type { NodeConfig } from './config/node-config.ts'

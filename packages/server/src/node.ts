@@ -1,6 +1,6 @@
 /**
- * One node with the roles that its configuration gives it, wired from its parts in the order of their start. They stop in
- * the opposite order, on every path. The outside world comes in by `env` alone: the simulator starts nodes here, too.
+ * One node with its configured roles, wired from its parts in start order. They stop in the opposite order on every
+ * path. All access to the outside goes through `env`, so the simulator starts its nodes here, too.
  */
 import type { Endpoint, Env, NodeId } from '@millrace/base'
 import type { ListenerConfig, ShardMetrics } from '@millrace/broker'
@@ -30,14 +30,14 @@ export interface RunningNode extends AsyncDisposable {
   readonly bootstrap: string | null
   /** Where this controller listens, as `host:port`; null when others need not reach it. */
   readonly controllerListener: string | null
-  /** Where it answers HTTP, as `host:port`; null: nowhere. */
+  /** Where it serves HTTP, as `host:port`; null if it does not. */
   readonly httpListener: string | null
   /** Worker threads; 0: all on the main thread. */
   readonly shards: number
   readonly quorum: MetadataQuorum
   /**
-   * Resolves when the node finds that it can never take part in the cluster that its voters make: whoever started it
-   * should close it and say so. Else it stays pending.
+   * Resolves if the node finds that it can never join the cluster of its voters. The caller should then close it and
+   * report the error. Otherwise it stays pending.
    */
   readonly refused: Promise<StartupError>
   /** Hands leaderships over, drains, flushes, writes the clean mark. Calling it again is harmless. */
@@ -47,31 +47,31 @@ export interface RunningNode extends AsyncDisposable {
 export interface StartOptions {
   /** Gives up a start that is still waiting for a controller. */
   readonly signal?: AbortSignal | undefined
-  /** Told of the node's replica of the metadata as soon as it is open, before it takes part in anything. */
+  /** Called with the node's metadata replica as soon as it is open, before it joins the quorum. */
   readonly onQuorum?: ((quorum: MetadataQuorum) => void) | undefined
-  /** Told of the node as soon as it has its parts, before its broker starts. */
+  /** Called as soon as the node's parts are created, before its broker starts. */
   readonly onParts?: ((node: NodeView) => void) | undefined
 }
 
-/** A node as somebody sees it who watches it, from its start to its end. */
+/** A read-only view of a node for monitoring, valid from its start until it has stopped. */
 export interface NodeView {
   readonly nodeId: NodeId
   readonly isBroker: boolean
   readonly isController: boolean
   readonly quorum: MetadataQuorum
-  /** What was set in its file, flags and environment. */
+  /** The keys set in its file, flags and environment. */
   readonly staticEntries: ReadonlyMap<string, string>
-  /** Why it does not serve now, in one line; null: it serves. */
+  /** One line that says why the node is not serving; null while it serves. */
   obstacle(): string | null
-  /** What each shard has counted, by its number. */
+  /** The metrics of each shard, by shard number. */
   shardMetrics(): Promise<ReadonlyMap<number, ShardMetrics>>
-  /** That this node has decided, as the active controller. */
+  /** Number of unclean elections that this node made as the active controller. */
   uncleanElections(): number
 }
 
 /**
- * A controller is there when it listens, whether or not it has found the others; a broker when it serves.
- * @throws StartupError when configuration, data folder, address or cluster do not permit it; the signal's reason
+ * Resolves for a controller once it listens, whether or not it has found the others, and for a broker once it serves.
+ * @throws StartupError if the configuration, data folder, address or cluster prevents the start; the signal's reason
  */
 export async function startNode(
   world: Env,
@@ -116,7 +116,7 @@ export async function startNode(
             registrationTimeoutMs: config.membership.registrationTimeoutMs,
             signal,
           })
-    // A controller listens by now. Whether it has found the others says nothing: they may wait for it to be ready.
+    // A controller is ready once it listens. It must not wait for the others, because they may be waiting for it.
     onParts?.({
       nodeId: config.nodeId,
       isBroker: config.roles.isBroker,
@@ -165,7 +165,7 @@ function watchQuorum(
     onForeignCluster: (id) => {
       const error = foreignCluster(clusterId, id)
       broker?.giveUp(error)
-      // A log that names its voters is part of this cluster: then it is the others who are wrong here.
+      // If our log already names its voters, this node is in the right cluster and the others are wrong.
       if (!quorum.voters.isResolved) refuse(error)
     },
   })
@@ -174,7 +174,7 @@ function watchQuorum(
   return refused
 }
 
-/** Why the node did not start is what whoever started it has to hear, not what else went wrong because of it. */
+/** Only logs a failure: the caller needs the reason why the node did not start, not the errors that followed. */
 async function closeAfterFailure(env: Env, opened: AsyncDisposableStack): Promise<void> {
   try {
     await opened.disposeAsync()
@@ -183,7 +183,7 @@ async function closeAfterFailure(env: Env, opened: AsyncDisposableStack): Promis
   }
 }
 
-/** @throws the first of what went wrong; the rest is logged */
+/** @throws the first error; later ones are logged */
 async function closeAll(env: Env, opened: AsyncDisposableStack): Promise<void> {
   try {
     await opened.disposeAsync()
@@ -196,13 +196,13 @@ async function closeAll(env: Env, opened: AsyncDisposableStack): Promise<void> {
 }
 
 /**
- * Two controllers of one number would take the vote from each other, each with the right to replace a lost disk. Asked
- * before this node listens, so that it cannot be itself that answers.
+ * Two controllers with the same id would take the vote from each other, each acting as the replacement for a lost disk.
+ * The check runs before this node listens, so the answer can't come from itself.
  */
 async function refuseTwin(env: Env, { controllerListener, roles: { ownVoter } }: NodeConfig): Promise<void> {
   if (ownVoter === null || controllerListener === null) return
   const { host, port } = controllerListener
-  // Where it is about to listen itself, a twin shows as an address in use.
+  // If this node is about to listen at that address, a twin shows up as an address in use.
   if (host === ownVoter.host && port === ownVoter.port) return
   if ((await askForCluster(env, ownVoter, `controller-${ownVoter.id}`)) === null) return
   const address = formatEndpoint(ownVoter)
@@ -227,7 +227,7 @@ function openQuorum(env: Env, config: NodeConfig, { identity }: NodeFolder): Pro
   })
 }
 
-/** Of a quorum of one, to which nobody ever speaks. */
+/** Placeholder address for a quorum of one, which is never dialled. */
 const UNREACHABLE: Endpoint = { host: 'localhost', port: 0 }
 
 function advertised({ port, advertisedHost, advertisedPort, reachableHost }: ListenerConfig): Endpoint {

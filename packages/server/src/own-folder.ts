@@ -1,12 +1,12 @@
-/** Whether a data folder is a node's own, or other things lie in it. */
+/** Checks that a data folder holds no foreign data that could be mistaken for partitions. */
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { IDENTITY_FILES, isPartitionFile, parsePartitionFolderName } from '@millrace/storage'
 import { StartupError } from './startup-error.ts'
 
 /**
- * A node takes sub-folders that are named like partitions for its own, and sets aside those that it has no use for. Before its
- * first start in a folder, these may be anybody's: projects, or the brokers of `millrace dev`.
+ * A node treats sub-folders named like partitions as its own, and sets aside those it does not need. Before its first
+ * start in a folder, they could be anything: projects, or the brokers of `millrace dev`.
  * @throws StartupError DATA_FOLDER_FOREIGN
  */
 export function requireOwnFolder(path: string): void {

@@ -14,7 +14,7 @@ export interface QuorumWatchOptions {
   readonly nodeId: NodeId
   readonly clusterId: string
   readonly quorum: Pick<MetadataQuorum, 'leader' | 'voters'>
-  /** More than half of the voters belong to this other cluster. */
+  /** Called if more than half of the voters belong to this other cluster. */
   readonly onForeignCluster: (clusterId: string) => void
 }
 

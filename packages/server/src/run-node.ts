@@ -65,13 +65,13 @@ async function startUnlessStopped(
   }
 }
 
-/** What it acknowledged from then on, the next start would not find. */
+/** Halts if the data folder disappears, because the next start would not find records acknowledged after that. */
 function haltWithoutFolder({ dataDirectory }: RunningNode, log: Logger): void {
   const reason = `The data folder ${dataDirectory} is gone: it was removed, renamed or unmounted. The next start would not find what is written now.`
   watchDataFolder(dataDirectory, () => nodeHost(log).halt(reason))
 }
 
-/** A full disk, for one, is no defect of ours. */
+/** Reports a disk error, such as a full disk, as a StartupError: it is not a defect of ours. */
 async function closeNode(node: RunningNode): Promise<void> {
   try {
     await node.close()
@@ -128,7 +128,7 @@ function stopSignal(log: Logger): { readonly requested: Promise<void>; readonly 
   return { requested: promise, signal: abort.signal }
 }
 
-/** An error that nobody expected leaves the process in an unknown state: stop, and let recovery sort it out. */
+/** An unexpected error leaves the process in an unknown state: exit, and let recovery sort it out. */
 function dieOnDefects(log: Logger): void {
   const die = (error: unknown): void => {
     log.error({ error }, 'stopping because of a defect')

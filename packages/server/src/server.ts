@@ -1,4 +1,4 @@
-/** Nodes in the real world: the real environment, and a data folder that no other process has. */
+/** Starts a node in the real environment, with a data folder locked against other processes. */
 import type { Env, Logger } from '@millrace/base'
 import { nodeEnv } from '@millrace/base/node'
 import { dataDirectory } from './config/broker-config.ts'
@@ -17,17 +17,17 @@ export interface RunningServer extends RunningNode {
 }
 
 export interface ProcessOptions extends StartOptions {
-  /** Told where the node answers HTTP, as `host:port`, as soon as it does: before it starts. */
+  /** Called with the HTTP address, as `host:port`, as soon as it is served. That is before the node starts. */
   readonly onHttp?: ((address: string) => void) | undefined
 }
 
-/** @throws StartupError when configuration, data folder, address or cluster do not permit it; the signal's reason */
+/** @throws StartupError if the configuration, data folder, address or cluster prevents it; the signal's reason */
 export async function startConfigured(
   loaded: LoadedConfig,
   log: Logger,
   options: ProcessOptions = {},
 ): Promise<RunningNode> {
-  // What is wrong with the configuration is said before the folder is touched.
+  // Report configuration errors before touching the folder.
   nodeConfig(loaded)
   const listeners = httpListeners(loaded)
   const folder = dataDirectory(loaded)
@@ -41,7 +41,7 @@ export async function startConfigured(
   }
   try {
     requireOwnFolder(folder)
-    // Before the node starts, because that may take long, and somebody asks how it is.
+    // Open HTTP first: the start may take long, and health checks need an answer meanwhile.
     const env = nodeEnv({ log })
     http = await openHttp(listeners, env, loaded.values['dashboard.read.only'])
     if (http !== null) options.onHttp?.(http.addresses[0]!)

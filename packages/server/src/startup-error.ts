@@ -1,6 +1,6 @@
 /**
- * Why a server does not start, in words for the person who started it: one line that says what is wrong and, where
- * there is one, a second that says what to do. Everything else that is thrown is a defect of ours.
+ * Why a server does not start, worded for the operator: one line that says what is wrong and, if there is a remedy, a
+ * second that says what to do. Any other thrown error is a defect of ours.
  */
 
 import { isOfKind, KIND } from '@millrace/base'

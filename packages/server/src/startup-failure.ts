@@ -1,4 +1,4 @@
-/** What goes wrong at a start and is no defect, in words for the person who started it. */
+/** Turns expected failures at start into a StartupError with a message for the operator. */
 import { DiskError, type Endpoint, NetError } from '@millrace/base'
 import { BrokerRegistrationError } from '@millrace/broker'
 import { MetadataLogError } from '@millrace/metadata-log'
@@ -6,7 +6,7 @@ import { CorruptLogError, DamagedFileError, isDiskFull, TopicIdMismatchError } f
 import { formatEndpoint } from './listener.ts'
 import { fullDisk, StartupError } from './startup-error.ts'
 
-/** @returns the error itself when it is none of those */
+/** @returns the error itself if it is not an expected failure */
 export function asStartupError(error: unknown, dataDirectory: string, listener: Endpoint): unknown {
   if (error instanceof NetError) return listenFailure(error, error.endpoint ?? listener)
   if (error instanceof BrokerRegistrationError) return refusal(error)
@@ -36,7 +36,7 @@ export function asStartupError(error: unknown, dataDirectory: string, listener: 
   return error
 }
 
-/** The controllers don't let this broker in, and won't. */
+/** The controllers have refused this broker for good. */
 function refusal({ code, message }: BrokerRegistrationError): StartupError {
   switch (code) {
     case 'DUPLICATE_BROKER_REGISTRATION':

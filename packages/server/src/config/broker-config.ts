@@ -14,8 +14,8 @@ const MINUTE_MS = 60_000
 const SHARD_HEAP_BYTES_MIN = 64 * 1024 * 1024
 
 /**
- * @param clusterId of the data folder
- * @throws StartupError CONFIG_INVALID where values that are fine alone do not fit together
+ * @param clusterId the cluster id stored in the data folder
+ * @throws StartupError CONFIG_INVALID if values that are valid alone conflict with each other
  */
 export function brokerConfig(
   loaded: LoadedConfig,
@@ -42,7 +42,7 @@ export function brokerConfig(
     bufferPoolBytesMax: values['buffer.pool.max.bytes'],
     replicaLagTimeMaxMs: values['replica.lag.time.max.ms'],
     producerIdExpirationMs: values['producer.id.expiration.ms'],
-    // One pass writes them all.
+    // All checkpoints are written in one pass.
     checkpointIntervalMs: Math.min(
       values['log.flush.offset.checkpoint.interval.ms'],
       values['replica.high.watermark.checkpoint.interval.ms'],
@@ -95,7 +95,7 @@ function groupsConfig({ values }: LoadedConfig): BrokerConfig['groups'] {
   }
 }
 
-/** What one listener allows its peers. */
+/** The limits that a listener applies to its connections. */
 export function serverLimits({ values }: LoadedConfig): Partial<ServerLimits> {
   return {
     connectionsMax: values['max.connections'],

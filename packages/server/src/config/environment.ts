@@ -5,13 +5,17 @@ const PREFIX = 'MILLRACE_'
 
 /** Variables of the command line, not of a broker. */
 const NOT_SETTINGS: ReadonlySet<string> = new Set(['MILLRACE_BOOTSTRAP', 'MILLRACE_WIRE', 'MILLRACE_DEBUG'])
-/** The command line's TLS and login. Keys that would secure a Kafka broker are still refused, or this one would seem secured. */
+/**
+ * The command line's TLS and login settings. Keys that would secure a Kafka broker are still refused, or this broker
+ * would seem secured.
+ */
 const CLIENT_SECURITY =
   /^MILLRACE_(?:COMMAND_CONFIG|SECURITY_PROTOCOL|SASL_(?:MECHANISMS?|USERNAME|PASSWORD|OAUTHBEARER_\w+)|SSL_(?:SERVERNAME|(?:CA|CERTIFICATE|KEY|ENDPOINT)_\w+)|ENABLE_SSL_CERTIFICATE_VERIFICATION)$/
 
 /**
- * What Kubernetes tells every container of a service that is called `millrace`, or begins with that, as in
- * `MILLRACE_PORT_9092_TCP_ADDR`. `MILLRACE_PORT` is its own only with an address: else somebody means a key.
+ * Variables that Kubernetes sets in every container for a service named `millrace…`, such as
+ * `MILLRACE_PORT_9092_TCP_ADDR`. `MILLRACE_PORT` counts as one only if its value is an address; otherwise it is read as
+ * a config key.
  */
 const OF_A_SERVICE = /_SERVICE_(?:HOST|PORT(?:_\w+)?)$|_PORT_\d+_(?:TCP|UDP|SCTP)(?:_(?:PROTO|PORT|ADDR))?$/
 const ADDRESS_OF_A_SERVICE = /^\w+_PORT=(?:tcp|udp|sctp):\/\//
@@ -19,7 +23,7 @@ const ADDRESS_OF_A_SERVICE = /^\w+_PORT=(?:tcp|udp|sctp):\/\//
 export function environmentSettings(environment: Readonly<Record<string, string | undefined>>): Setting[] {
   const settings: Setting[] = []
   for (const [given, value] of Object.entries(environment)) {
-    // An env file of Windows begins with a byte order mark, and with it the name on its first line.
+    // An env file written on Windows may begin with a byte order mark, which ends up in the first name.
     const name = given.replace(/^\ufeff/, '')
     if (!name.startsWith(PREFIX) || NOT_SETTINGS.has(name) || value === undefined) continue
     if (CLIENT_SECURITY.test(name)) continue

@@ -1,4 +1,4 @@
-/** Keys of consumer groups and of the topic that keeps them. */
+/** Keys for consumer groups and the topic that stores them. */
 import { intKey, longKey } from '@millrace/metadata'
 
 const INT_MAX = 2 ** 31 - 1
@@ -8,7 +8,7 @@ export const groupKeys = {
     default: 6000,
     min: 0,
     unit: 'ms',
-    text: 'Shortest session timeout that members may ask for. After a session without a heartbeat a member is taken for gone.',
+    text: 'Shortest session timeout that members may ask for. A member that sends no heartbeat for a whole session is removed.',
   }),
   'group.max.session.timeout.ms': intKey({
     default: 1_800_000,
@@ -20,7 +20,7 @@ export const groupKeys = {
     default: 3000,
     min: 0,
     unit: 'ms',
-    text: 'How long the first member of an empty group waits for others at most. It waits no longer once nobody has joined for 500 ms.',
+    text: 'Longest time that the first member of an empty group waits for others. The wait ends early once no member has joined for 500 ms.',
   }),
   'group.reconnect.timeout.ms': intKey({
     default: 2000,
@@ -38,7 +38,7 @@ export const groupKeys = {
   'offsets.retention.minutes': intKey({
     default: 43_200,
     min: 1,
-    text: "How long committed offsets are kept: in minutes since their group lost its last member, and for consumers that are no members since the commit. Kafka's default is a week.",
+    text: "How long committed offsets are kept, in minutes. The time counts from when the group lost its last member, or from the commit for consumers outside a group. Kafka's default is a week.",
   }),
   'offsets.retention.check.interval.ms': longKey({
     default: 600_000,
@@ -51,12 +51,12 @@ export const groupKeys = {
     default: 5000,
     min: 1,
     unit: 'ms',
-    text: "How long an answer to a group's member waits until what it tells of is replicated.",
+    text: "How long an answer to a group's member waits for the group's records to be replicated.",
   }),
   'offsets.topic.num.partitions': intKey({
     default: 50,
     min: 1,
-    text: 'Partitions of `__consumer_offsets`, which keeps groups and their committed offsets. Counts when the first consumer of a cluster has it created.',
+    text: 'Partitions of `__consumer_offsets`, which keeps groups and their committed offsets. Applies when the topic is created, for the first consumer of a cluster.',
   }),
   'offsets.topic.replication.factor': intKey({
     default: 3,
@@ -74,6 +74,6 @@ export const groupKeys = {
     default: 134_217_728,
     min: 1_048_576,
     unit: 'bytes',
-    text: 'Memory that the groups in one partition of `__consumer_offsets` may take. Beyond it there are no new groups, and no commits for partitions that have none yet. (ours)',
+    text: 'Memory that the groups in one partition of `__consumer_offsets` may take. Beyond it, new groups are refused, and so is the first commit for a partition. (ours)',
   }),
 }

@@ -1,4 +1,4 @@
-/** Where a node answers HTTP, out of `http.listeners`. */
+/** Parses `http.listeners`: the addresses where a node serves HTTP. */
 import { hostname } from 'node:os'
 import { isWildcard, parseListener } from '../listener.ts'
 import { invalidConfig, type LoadedConfig } from './load-config.ts'
@@ -9,11 +9,11 @@ export interface HttpListenerConfig {
   /** The first free port from here to `portMax` is taken; 0: any free one. */
   readonly port: number
   readonly portMax: number
-  /** Names by which a browser may call this node, beside addresses and `localhost`. In lower case. */
+  /** Lower-case host names that a browser may use for this node, besides IP addresses and `localhost`. */
   readonly names: ReadonlySet<string>
 }
 
-/** `http.listeners` of `millrace broker` and `millrace dev` unless somebody sets it. */
+/** The default `http.listeners` of `millrace broker` and `millrace dev`. */
 export const DEFAULT_HTTP_LISTENERS = '127.0.0.1:8092-8191'
 
 /** @throws StartupError CONFIG_INVALID, LISTENER_INSECURE */
@@ -25,9 +25,10 @@ export function httpListeners(loaded: LoadedConfig): HttpListenerConfig[] {
     const parsed = parseListener(first)
     if ('problem' in parsed) throw invalid(loaded, `"${text}" is not HOST:PORT or HOST:PORT-PORT`)
     const { name, host, port } = parsed
-    if (name !== null && name !== 'HTTP') throw invalid(loaded, `"${text}": only HTTP is spoken there`)
+    if (name !== null && name !== 'HTTP') throw invalid(loaded, `"${text}": only HTTP is supported`)
     const portMax = last === undefined ? port : Number(last)
-    if (portMax < port || portMax > 0xffff) throw invalid(loaded, `"${text}": ${last} ends no range of ports`)
+    if (portMax < port || portMax > 0xffff)
+      throw invalid(loaded, `"${text}": ${last} is not a valid end of the port range`)
     requireSecure({ host, port }, loaded)
     const names = [host, ...known, ...(isWildcard(host) ? [hostname()] : [])]
     return { host, port, portMax, names: new Set(names.map((each) => each.toLowerCase())) }

@@ -1,6 +1,6 @@
 /**
- * The configuration of one start: flags over environment over file over defaults, every entry checked, every problem
- * named with the place where it was written.
+ * Loads the configuration. Flags override the environment, which overrides the file, which overrides defaults. Every
+ * entry is checked, and each problem is reported with the place where the value was written.
  */
 import { existsSync } from 'node:fs'
 import type { ConfigValues } from '@millrace/metadata'
@@ -17,15 +17,15 @@ export interface ConfigSources {
   /** Variables that begin with MILLRACE_ are read, others ignored. */
   readonly environment?: Readonly<Record<string, string | undefined>>
   readonly flags?: readonly Setting[]
-  /** What holds where no other source says anything, in place of the keys' own defaults. */
+  /** Replace the keys' own defaults; every other source overrides them. */
   readonly defaults?: readonly Setting[]
 }
 
 export interface LoadedConfig {
   readonly values: ConfigValues<ServerKeys>
-  /** What was set, as opposed to left at its default: text by key. */
+  /** The text of each key that was set explicitly. */
   readonly explicit: ReadonlyMap<string, string>
-  /** Where each of those was written. */
+  /** Where each explicit key was written. */
   readonly origins: ReadonlyMap<string, string>
 }
 
@@ -57,7 +57,7 @@ export async function loadConfig(sources: ConfigSources): Promise<LoadedConfig> 
   return { values: configTable.resolve(explicit), explicit, origins }
 }
 
-/** A folder that is there is meant, whatever its name looks like. */
+/** The name of an existing folder is accepted, however odd it looks. */
 function textProblem(setting: Setting): string | null {
   if (setting.key === 'log.dirs' && existsSync(setting.value)) return null
   return writtenTextProblem(setting)
@@ -76,7 +76,7 @@ export function invalidConfig(problems: readonly string[]): StartupError {
   )
 }
 
-/** Settings under the names that the table has; where one source has both, the table's own name wins. */
+/** Replaces aliases with the names in the table. If one source sets both, the table's name wins. */
 function canonical(settings: readonly Setting[]): Setting[] {
   const renamed = settings.filter(({ key }) => configAliases.has(key))
   const plain = settings.filter(({ key }) => !configAliases.has(key))

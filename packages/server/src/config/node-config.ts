@@ -13,7 +13,7 @@ import { configTable } from './server-config.ts'
 
 export interface NodeConfig {
   readonly nodeId: NodeId
-  /** As set; null: of the data folder, or new. */
+  /** `cluster.id`; null: use the id in the data folder, or make a new one. */
   readonly clusterId: string | null
   /** Absolute path. */
   readonly dataDirectory: string
@@ -21,12 +21,12 @@ export interface NodeConfig {
   readonly reserveBytes: number
   readonly roles: NodeRoles
   readonly quorum: QuorumConfig
-  /** Null: without the role, or nobody else has to reach it. */
+  /** Null if the node is no controller, or if no other node has to reach it. */
   readonly controllerListener: ListenerConfig | null
-  /** Null without the role. Its cluster id is known only when the data folder is open. */
+  /** Null if the node is no broker. The cluster id is filled in once the data folder is open. */
   readonly broker: BrokerConfig | null
   readonly decisions: ControllerConfig
-  /** What the controller listener allows its peers; a broker's own go to its shards. */
+  /** Connection limits of the controller listener. A broker's limits go to its shards. */
   readonly limits: Partial<ServerLimits>
   readonly membership: MembershipConfig
   readonly leaderBalance: LeaderBalanceConfig
@@ -35,14 +35,14 @@ export interface NodeConfig {
 interface MembershipConfig {
   readonly registrationTimeoutMs: number
   readonly sessionTimeoutMs: number
-  /** For requests that say no time themselves. */
+  /** Applies to requests that carry no timeout of their own. */
   readonly propagationTimeoutMs: number
 }
 
-/** Longest that a leader holds back a fetch that has nothing to give; well below the fetch timeout of its peers. */
+/** Longest time that the leader holds an empty fetch; well below its peers' fetch timeout. */
 const FETCH_WAIT_MAX_MS = 500
 
-/** @throws StartupError CONFIG_INVALID where values that are fine alone do not fit together, LISTENER_INSECURE */
+/** @throws StartupError CONFIG_INVALID if values conflict with each other, LISTENER_INSECURE */
 export function nodeConfig(loaded: LoadedConfig): NodeConfig {
   const { values, explicit } = loaded
   const roles = nodeRoles(loaded)
@@ -81,7 +81,7 @@ export function nodeConfig(loaded: LoadedConfig): NodeConfig {
   }
 }
 
-/** Else every broker would be fenced between two heartbeats, again and again. */
+/** Otherwise every broker would keep being fenced between two heartbeats. */
 function requireHeartbeatsInSession({ values, origins }: LoadedConfig): void {
   const [session, interval] = ['broker.session.timeout.ms', 'broker.heartbeat.interval.ms'] as const
   if (values[session] >= 2 * values[interval]) return

@@ -1,4 +1,4 @@
-/** Where a node listens, by role, out of `listeners` and `advertised.listeners`. */
+/** Works out the listeners of each role from `listeners` and `advertised.listeners`. */
 import { hostname } from 'node:os'
 import type { Endpoint } from '@millrace/base'
 import type { ListenerConfig } from '@millrace/broker'
@@ -8,14 +8,14 @@ import { invalidConfig, type LoadedConfig } from './load-config.ts'
 import type { NodeRoles } from './node-roles.ts'
 
 export interface BrokerListeners {
-  /** For other nodes, and for clients. */
+  /** The listener that other nodes use. Clients may use it too. */
   readonly listener: ListenerConfig
   readonly clientListeners: readonly ListenerConfig[]
 }
 
 export interface NodeListeners {
   readonly broker: BrokerListeners | null
-  /** Null for a controller that nobody else has to reach. */
+  /** Null if no other node has to reach the controller. */
   readonly controller: ListenerConfig | null
 }
 
@@ -52,7 +52,7 @@ function brokerListeners(
   if (!names.includes(own)) {
     const choice = names.join(', ')
     const problem =
-      wanted === null ? `not set: by which do other nodes come in, ${choice}?` : `not among ${choice}`
+      wanted === null ? `not set: choose the listener for other nodes from ${choice}` : `not among ${choice}`
     throw invalid('inter.broker.listener.name', loaded, problem)
   }
   return { listener: configOf(own), clientListeners: names.filter((name) => name !== own).map(configOf) }
@@ -80,7 +80,7 @@ function byName(key: 'listeners' | 'advertised.listeners', loaded: LoadedConfig,
   return found
 }
 
-/** The voters say where a controller is to be found, so that nobody has to say it twice. */
+/** A pure controller listens at its address in the voter list by default, so that it need not be configured twice. */
 function boundTexts(
   { values, explicit }: LoadedConfig,
   { isBroker, ownVoter }: NodeRoles,
@@ -107,7 +107,7 @@ function roleProblem(bound: Named, { explicit }: LoadedConfig, roles: NodeRoles)
   return null
 }
 
-/** Everybody dials a voter where `controller.quorum.voters` says: another port would make it unreachable. */
+/** Other nodes dial a voter at its address in `controller.quorum.voters`, so another port makes it unreachable. */
 function voterProblem(bound: Named, advertised: Named, { ownVoter }: NodeRoles): string | null {
   const listener = bound.get(CONTROLLER)
   if (listener === undefined) return null
@@ -131,7 +131,7 @@ function portProblem(bound: Named): string | null {
   return null
 }
 
-/** Names that are protocols at the same time need not be mapped, as in Kafka. */
+/** As in Kafka, a listener that is named after a protocol needs no entry in the protocol map. */
 const PROTOCOLS: readonly string[] = [PLAINTEXT, 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL']
 
 function protocolProblem(bound: Named, { values }: LoadedConfig): string | null {
@@ -163,17 +163,17 @@ export function requireSecure({ host, port }: Endpoint, { values }: LoadedConfig
   )
 }
 
-/** @param known where everybody finds this node already */
+/** @param known this node's address in the voter list, if it has one */
 function listenerConfig(
   name: string,
   bind: Endpoint,
   advertised: Endpoint | undefined,
   known: Endpoint | null,
 ): ListenerConfig {
-  // Nobody can dial "all addresses" or "any port": who advertises that leaves it open.
+  // A wildcard host or port 0 can't be dialled, so it counts as not advertised.
   const advertisedHost = advertised === undefined || isWildcard(advertised.host) ? null : advertised.host
   const advertisedPort = advertised === undefined || advertised.port === 0 ? null : advertised.port
-  // By its name a machine, or a container, is found by its neighbours.
+  // Other machines or containers find this one by its host name.
   const reachableHost = known?.host ?? (isWildcard(bind.host) ? hostname() : bind.host)
   return { name, ...bind, advertisedHost, advertisedPort, reachableHost }
 }

@@ -1,4 +1,4 @@
-/** What a node is, and who votes beside it: `process.roles`, `controller.quorum.voters`, `node.id`. */
+/** A node's roles and the quorum's voters, from `process.roles`, `controller.quorum.voters` and `node.id`. */
 import type { BootstrapVoter } from '@millrace/metadata-log'
 import { invalidConfig, type LoadedConfig } from './load-config.ts'
 import { parseVoters } from './voters.ts'
@@ -8,13 +8,13 @@ export type ProcessRole = 'broker' | 'controller'
 export interface NodeRoles {
   readonly isBroker: boolean
   readonly isController: boolean
-  /** As configured, by id; empty: this node alone. */
+  /** The configured voters, sorted by id; empty if this node is alone. */
   readonly voters: readonly BootstrapVoter[]
   /** The entry of this node; null for a broker, and for a controller that is to be added later. */
   readonly ownVoter: BootstrapVoter | null
 }
 
-/** @throws StartupError CONFIG_INVALID where they do not fit together */
+/** @throws StartupError CONFIG_INVALID if these keys conflict */
 export function nodeRoles({ values, origins }: LoadedConfig): NodeRoles {
   const refuse = (key: string, problem: string): never => {
     const place = origins.get(key) ?? 'default'
@@ -48,17 +48,17 @@ export function nodeRoles({ values, origins }: LoadedConfig): NodeRoles {
   return { isBroker, isController, voters, ownVoter }
 }
 
-/** In Kafka's words and order. */
+/** The roles, with Kafka's names and in Kafka's order. */
 export function roleNames({ isBroker, isController }: NodeRoles): readonly ProcessRole[] {
   return [...(isBroker ? (['broker'] as const) : []), ...(isController ? (['controller'] as const) : [])]
 }
 
-/** What is allowed and seldom meant. */
+/** Warnings about setups that are allowed but rarely intended. */
 export function roleWarnings({ isController, ownVoter, voters }: NodeRoles, autoJoin: boolean): string[] {
   const warnings: string[] = []
   if (voters.length > 0 && voters.length % 2 === 0) {
     warnings.push(
-      `${voters.length} voters bear the loss of no more of them than ${voters.length - 1} do: an odd number is better`,
+      `${voters.length} voters tolerate no more failures than ${voters.length - 1} do: an odd number is better`,
     )
   }
   if (isController && voters.length > 0 && ownVoter === null) {

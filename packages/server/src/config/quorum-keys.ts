@@ -1,4 +1,4 @@
-/** The keys of roles, of the metadata quorum, and of what ties brokers to the active controller. */
+/** Keys for roles, the metadata quorum, and the brokers' sessions with the active controller. */
 import { booleanKey, intKey, listKey, longKey } from '@millrace/metadata'
 
 const INT_MAX = 2 ** 31 - 1
@@ -12,7 +12,7 @@ export const quorumKeys = {
   }),
   'controller.quorum.voters': listKey({
     default: [],
-    text: 'The controllers as `ID@HOST:PORT`, the same on every node: where they are first looked for, and who votes in a new cluster. Voters that are added or removed later are known to the quorum itself. An odd number, 3 or 5. Empty: this node alone.',
+    text: 'The controllers as `ID@HOST:PORT`, the same on every node: the addresses that are tried first, and the voters of a new cluster. Voters that are added or removed later are known to the quorum itself. An odd number, 3 or 5. Empty: this node alone.',
   }),
   'controller.quorum.fetch.timeout.ms': intKey({
     default: 1000,
@@ -109,7 +109,7 @@ export const membershipKeys = {
     min: 0,
     max: INT_MAX,
     unit: 'ms',
-    text: 'How long a broker keeps such a request while no controller is active, as in an election, before it answers NOT_CONTROLLER. (ours)',
+    text: 'How long a broker keeps a request for the controller while no controller is active, as in an election, before it answers NOT_CONTROLLER. (ours)',
   }),
   'controller.retry.backoff.ms': intKey({
     default: 20,
@@ -123,14 +123,14 @@ export const membershipKeys = {
     min: 1,
     max: DAY_MS,
     unit: 'ms',
-    text: 'Longest such pause. (ours)',
+    text: 'Upper limit of that doubling pause. (ours)',
   }),
   'metadata.propagation.timeout.ms': intKey({
     default: 5000,
     min: 0,
     max: INT_MAX,
     unit: 'ms',
-    text: 'How long the answer to a change of configuration waits until every broker knows of it; creations and deletions of topics bring a time of their own. (ours)',
+    text: 'How long the answer to a change of configuration waits until every broker knows of it; requests that create or delete topics carry their own timeout. (ours)',
   }),
   'auto.leader.rebalance.enable': booleanKey({
     default: true,
@@ -140,13 +140,13 @@ export const membershipKeys = {
     default: 300,
     min: 1,
     max: DAY_MS / 1000,
-    text: 'How often that is looked at, in seconds.',
+    text: 'How often the controller checks for leaderships to give back, in seconds.',
   }),
   'leader.imbalance.per.broker.percentage': intKey({
     default: 0,
     min: 0,
     max: 100,
-    text: 'Percentage of the partitions whose preferred replica a broker is that others may lead before that is changed. By default all go back, as with Kafka 4, which has no such key any more.',
+    text: 'Share of the preferred partitions of a broker, in percent, that other brokers may lead before the leaderships go back. By default all go back, as with Kafka 4, which has no such key any more.',
   }),
   'max.partitions.per.request': intKey({
     default: 10_000,

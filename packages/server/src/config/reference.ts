@@ -1,4 +1,4 @@
-/** The page about configuration, `docs/config.md`: written by the declarations, so that it is never out of date. */
+/** Generates `docs/config.md` from the key declarations, so that it is never out of date. */
 import { type ConfigKey, describeValidValues, formatConfigValue, NO_LIMIT } from '@millrace/metadata'
 import { environmentVariable } from './environment.ts'
 import { aliasesOf, configSections, configTable } from './server-config.ts'

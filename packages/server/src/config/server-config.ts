@@ -34,19 +34,11 @@ interface ConfigSection {
 }
 
 export const configSections: readonly ConfigSection[] = [
-  section('Identity and data', 'Who this node is, and where it keeps what it stores.', identityKeys),
-  section(
-    'Controllers',
-    'Who decides about the cluster, and how controllers find an active one among themselves.',
-    quorumKeys,
-  ),
+  section('Identity and data', 'The identity of this node, and where it stores its data.', identityKeys),
+  section('Controllers', 'Which nodes are controllers, and how they elect the active one.', quorumKeys),
   section('Membership', 'How brokers and the active controller keep in touch.', membershipKeys),
   section('Network', 'Where clients connect, and what a connection may demand.', networkKeys),
-  section(
-    'New topics',
-    'How topics come about, and what they get unless their creator says otherwise.',
-    topicCreationKeys,
-  ),
+  section('New topics', 'How topics are created, and their defaults.', topicCreationKeys),
   section(
     'Consumer groups',
     'What members of a group may ask for, and how their offsets are kept.',
@@ -58,16 +50,16 @@ export const configSections: readonly ConfigSection[] = [
     'How much of the network replicas that catch up may take (KIP-73). `millrace partition reassign --throttle` sets all of it.',
     replicationThrottleKeys,
   ),
-  section('Resources', 'Threads, memory and patience.', resourceKeys),
+  section('Resources', 'Threads, memory and timeouts.', resourceKeys),
   section('Logging', "The broker's own log, on standard output.", loggingKeys),
   section(
     'Defaults of topics',
-    'What holds for a topic that does not set the key itself: `millrace topic alter NAME --set KEY=VALUE`.',
+    'These apply to a topic unless it sets the key itself with `millrace topic alter NAME --set KEY=VALUE`.',
     topicDefaultKeys,
   ),
 ]
 
-/** Shorter or older names, each with the name in the table that it stands for. */
+/** Shorter or older key names, mapped to the names in the table. */
 export const configAliases: ReadonlyMap<string, string> = new Map([
   ['log.dir', 'log.dirs'],
   ['data.dir', 'log.dirs'],

@@ -1,6 +1,6 @@
 /**
- * The keys of the process, each declared once. Names and meanings are Kafka's where Kafka has one; keys of our own
- * say so in their text. Server-wide values of topic configuration are declared with the topics' keys and join here.
+ * The keys of the process, each declared once. Names and meanings are Kafka's where Kafka has the key; our own keys say
+ * so in their text. Server-wide defaults for topics are declared with the topic keys.
  */
 import {
   booleanKey,
@@ -25,7 +25,7 @@ export const identityKeys = {
   'cluster.id': optionalStringKey({
     text: 'Id of the cluster, 22 characters as `kafka-storage random-uuid` prints them. Not set: derived from `controller.quorum.voters`, or chosen at random without voters, at the first start; then kept in the data folder. Set it where a cluster began with other voters than are configured now. (ours)',
   }),
-  'broker.rack': optionalStringKey({ text: 'Where this broker stands, such as an availability zone.' }),
+  'broker.rack': optionalStringKey({ text: 'The location of this broker, such as an availability zone.' }),
   'log.dirs': listKey({
     default: ['./data'],
     text: 'Folder of all data, made when missing. Exactly one; relative to where the process was started. Also written `log.dir` or `data.dir`.',
@@ -45,14 +45,14 @@ export const networkKeys = {
   }),
   'advertised.listeners': listKey({
     default: [],
-    text: 'What clients, and with `CONTROLLER://` other nodes, are told to connect to, by the names of `listeners`: whoever came in by a listener is told the addresses of the same name of all brokers. Empty: the address at which each client came in, which is right unless something translates addresses in between; other brokers name the host of `listeners`, or the name of its machine where that is all addresses, such as 0.0.0.0.',
+    text: 'The addresses that clients are told to connect to, by the names in `listeners`; `CONTROLLER://` is for other nodes. A client gets, for every broker, the address of the listener that it used itself. Empty: this broker gives the address that the client connected to, which is right unless addresses are translated in between. Other brokers then give the host in `listeners`, or the name of the machine if that host is a wildcard such as 0.0.0.0.',
   }),
   'listener.security.protocol.map': listKey({
     default: [],
-    text: 'Security protocol of listeners that are not called after one, as `NAME:PROTOCOL`. There is only PLAINTEXT yet. `CONTROLLER` is PLAINTEXT unless it is said otherwise.',
+    text: 'Security protocol of listeners that are not named after one, as `NAME:PROTOCOL`. There is only PLAINTEXT yet. `CONTROLLER` is PLAINTEXT by default.',
   }),
   'inter.broker.listener.name': optionalStringKey({
-    text: 'The listener by which other nodes come in; they name it to each other. Not set: the only one, or PLAINTEXT.',
+    text: 'The listener that other nodes use to reach this broker. Not set: the only one, or PLAINTEXT.',
   }),
   'allow.insecure': booleanKey({
     default: false,
@@ -110,32 +110,32 @@ export const networkKeys = {
     default: 134_217_728,
     min: 65_536,
     unit: 'bytes',
-    text: 'Bytes of requests that may be arriving at a time, for each shard; at more, connections are not read until others are done.',
+    text: 'Bytes of requests that may be arriving at a time, for each shard; above it, connections are not read until others are done.',
   }),
   'connection.requests.max': intKey({
     default: 256,
     min: 1,
     max: 100_000,
-    text: 'Requests of one connection that may be under way; at more, the broker stops reading from it. (ours)',
+    text: 'Requests of one connection that may be under way; above it, the broker stops reading from it. (ours)',
   }),
   'connection.produce.max.bytes': intKey({
     default: 16_777_216,
     min: 65_536,
     unit: 'bytes',
-    text: 'Produce requests of one connection that may wait for their answers; at more, the broker stops reading from it. This keeps a producer with `acks=all` from running ahead of the followers. While four times as much waits in a shard, each connection gets a sixteenth of it. (ours)',
+    text: 'Produce requests of one connection that may wait for their answers; above it, the broker stops reading from it. This keeps a producer with `acks=all` from running ahead of the followers. While a shard holds four times this limit, each connection gets a sixteenth of the limit. (ours)',
   }),
   'connection.output.max.bytes': intKey({
     default: 8_388_608,
     min: 65_536,
     unit: 'bytes',
-    text: 'Bytes of answers that a client has not taken yet; at more, the broker stops reading from its connection. (ours)',
+    text: 'Bytes of answers that a client has not taken yet; above it, the broker stops reading from its connection. (ours)',
   }),
   'fetch.max.bytes': intKey({
     default: 57_671_680,
     min: 1024,
     max: INT_MAX,
     unit: 'bytes',
-    text: 'Upper bound of the records in one fetch response, whatever the client asks for. A single larger batch is still answered. The more clients leave unread, the less each response has, and large batches wait for their turn: each shard holds records of eight full ones at most, and one batch.',
+    text: 'Upper bound of the records in one fetch response, whatever the client asks for. A single larger batch is still answered. Each shard holds at most eight full responses plus one batch. As unread responses pile up, new ones get smaller and large batches wait for their turn.',
   }),
 }
 
@@ -148,13 +148,13 @@ export const topicCreationKeys = {
     default: 1,
     min: 1,
     max: INT_MAX,
-    text: "Partitions of a topic whose creator leaves the number open: that of the active controller counts, and for topics that a broker creates by itself the broker's, where it is set.",
+    text: "Default number of partitions of a new topic. The active controller's value applies; for automatically created topics the broker's value does, if it is set.",
   }),
   'default.replication.factor': intKey({
     default: 1,
     min: 1,
     max: 32_767,
-    text: 'Replicas of a topic whose creator leaves the number open: as with `num.partitions`. `millrace dev` and `docker/compose.yaml` set it to 3, and `min.insync.replicas` to 2, as far as there are brokers.',
+    text: 'Default number of replicas of a new topic, chosen like `num.partitions`. `millrace dev` and `docker/compose.yaml` set it to 3, and `min.insync.replicas` to 2, if there are enough brokers.',
   }),
   'auto.create.timeout.ms': longKey({
     default: 5000,
@@ -171,7 +171,7 @@ export const housekeepingKeys = {
     min: 1,
     max: INT_MAX,
     unit: 'ms',
-    text: 'A follower that lacks a record which the leader has had for so long leaves the ISR. One whose broker is gone leaves it as soon as that is fenced.',
+    text: 'A follower leaves the ISR if it lacks a record that the leader has had for this long, or as soon as its broker is fenced.',
   }),
   'producer.id.expiration.ms': intKey({
     default: 86_400_000,
@@ -183,7 +183,7 @@ export const housekeepingKeys = {
     default: 60_000,
     min: 1,
     unit: 'ms',
-    text: 'How often recovery points and log start offsets are written down. What lies above them is scanned after a crash, and damage there is taken for a torn write. They are written together with high watermarks, as often as the more frequent of the two.',
+    text: 'How often recovery points and log start offsets are written down. What lies above them is scanned after a crash, and damage there is taken for a torn write. They are written together with high watermarks, at the shorter of the two intervals.',
   }),
   'replica.high.watermark.checkpoint.interval.ms': longKey({
     default: 5000,
@@ -197,7 +197,7 @@ export const housekeepingKeys = {
     min: 1,
     max: INT_MAX,
     unit: 'ms',
-    text: 'Pause between two looks for logs to compact. The one with most new records comes first, and one at a time.',
+    text: 'Pause between two searches for logs to compact. Logs are compacted one at a time, starting with the one that has the most new records.',
   }),
   'log.cleaner.dedupe.buffer.size': longKey({
     default: 128 * 2 ** 20,
@@ -217,7 +217,7 @@ export const housekeepingKeys = {
     min: 1,
     max: INT_MAX,
     unit: 'ms',
-    text: 'How often segments are checked against retention. What is removed stands in the log, with the rule that said so.',
+    text: 'How often segments are checked against retention. Each removal is logged with the rule that caused it.',
   }),
 }
 
@@ -257,7 +257,7 @@ export const resourceKeys = {
     default: 33_554_432,
     min: 1_048_576,
     unit: 'bytes',
-    text: 'Memory that a shard keeps for responses and does not give back in between. (ours)',
+    text: 'Memory that a shard keeps pooled for responses. (ours)',
   }),
   'shard.restart.backoff.ms': longKey({
     default: 100,
@@ -271,7 +271,7 @@ export const resourceKeys = {
     min: 1,
     max: DAY_MS,
     unit: 'ms',
-    text: 'Longest such pause. (ours)',
+    text: 'Upper limit of that doubling pause. (ours)',
   }),
   'shutdown.drain.timeout.ms': longKey({
     default: 5000,

@@ -1,4 +1,4 @@
-/** One value as somebody gave it, and where: what the sources of configuration have in common. */
+/** One configured value and its origin. Every source of configuration yields these. */
 
 export interface Setting {
   readonly key: string

@@ -1,4 +1,4 @@
-/** `controller.quorum.voters`: the controllers as every node is told of them, `ID@HOST:PORT,…`. */
+/** Parses `controller.quorum.voters`, the list of controllers that every node is given: `ID@HOST:PORT,…`. */
 import { createHash } from 'node:crypto'
 import { type NodeId, type Uuid, uuidFromBytes } from '@millrace/base'
 import type { BootstrapVoter } from '@millrace/metadata-log'
@@ -32,7 +32,7 @@ function parseVoter(text: string): BootstrapVoter | null {
   if (match?.groups === undefined) return null
   const id = Number(match.groups['id'])
   const endpoint = parseEndpoint(match.groups['address']!)
-  // Where somebody is to be found can be neither "anywhere" nor "any port".
+  // Other nodes can't dial a wildcard host or port 0.
   const isDialable =
     endpoint !== null && endpoint.port > 0 && endpoint.port <= 0xffff && !isWildcard(endpoint.host)
   return id > NODE_ID_MAX || !isDialable ? null : { id: id as NodeId, ...endpoint }
@@ -43,8 +43,8 @@ export function formatVoters(voters: readonly BootstrapVoter[]): string {
 }
 
 /**
- * The id of the cluster that begins with these voters: the same on every node, so that nobody has to hand it round.
- * A v4 uuid in form, from the SHA-256 of the sorted text.
+ * The id of a cluster that starts with these voters. Every node derives the same one, so it need not be distributed. It
+ * has the form of a v4 uuid and comes from the SHA-256 of the sorted voter list.
  */
 export function clusterIdOf(voters: readonly BootstrapVoter[]): Uuid {
   for (let salt = 0; ; salt++) {

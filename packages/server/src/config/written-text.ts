@@ -1,6 +1,6 @@
 /**
- * Marks in a value that nobody means: quotation marks of a word processor or an env file, spaces that look like others,
- * comments where there are none. A folder of such a name would be a new, empty one. Pure.
+ * Finds unintended characters in a value: quotation marks from a word processor or an env file, unusual spaces, and
+ * trailing comments. In a folder name they would silently select a new, empty folder. Pure.
  */
 import type { Setting } from './setting.ts'
 
@@ -13,7 +13,7 @@ const ODD_CHARACTERS: ReadonlyMap<string, string> = new Map([
   ['\ufeff', 'a byte order mark'],
   ['\ufffd', 'a character that was not UTF-8'],
 ])
-/** Nobody can see them, or tell them from ordinary spaces. */
+/** Characters that are invisible or look like ordinary spaces. */
 // oxlint-disable-next-line no-control-regex -- control characters are what this is about
 const ODD = /[\0-\x1f\x7f-\xa0\xad\u200b\u200e\u200f\u2028-\u202f\u2060\u2066-\u2069\ufeff\ufffd]/u
 const QUOTED =
@@ -26,7 +26,7 @@ export function characterName(character: string): string {
   return `${ODD_CHARACTERS.get(character) ?? 'an invisible character'} (${code})`
 }
 
-/** @returns what is wrong, to follow the place where the value is written; null when nothing is */
+/** @returns the problem, worded to follow the value's origin; null if there is none */
 export function writtenTextProblem({ key, value, origin }: Setting): string | null {
   const text = value.trim()
   if (QUOTED.test(text))

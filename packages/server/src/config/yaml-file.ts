@@ -11,7 +11,7 @@ import { characterName } from './written-text.ts'
 
 /** @throws StartupError CONFIG_UNREADABLE, CONFIG_INVALID when it is no YAML mapping of keys to values */
 export async function yamlSettings(path: string): Promise<Setting[]> {
-  // All three are line ends in YAML; the parser takes a text with those of old Macs for a single line.
+  // CR, LF and CRLF all end a line in YAML, but the parser reads a text with bare CRs as a single line.
   const source = textOf(read(path), path).replace(/\r\n?/g, '\n')
   refuseOddSpaces(source, path)
   // Only here: most brokers run without a file, and the parser costs 20 ms to load.
@@ -62,7 +62,7 @@ function lineOf(lines: LineCounter, node: Node): number {
   return lines.linePos(node.range?.[0] ?? 0).line
 }
 
-/** Spaces that only look like ones, as in text from a web page: the parser would take them for a part of the value. */
+/** Refuses look-alike spaces, as in text copied from a web page. The parser would treat them as part of the value. */
 function refuseOddSpaces(source: string, path: string): void {
   for (const [at, line] of source.split('\n').entries()) {
     const [structure] = /^\s*(?:[\w.-]+\s*:|-)?\s*/.exec(line)!

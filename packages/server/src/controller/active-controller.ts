@@ -1,12 +1,13 @@
 /**
- * The controller of this node: while the node leads the quorum it takes requests, has the controller decide on the newest
- * image, appends the records, and answers once they are committed and, where clients would look for them, known to every
- * live broker. While it does not, it says so at once.
+ * The controller of this node. While the node leads the quorum, it decides each request on the newest image and appends
+ * the records. It answers once they are committed and, for changes that clients will look for, applied by every live
+ * broker. While the node does not lead, it refuses at once.
  *
- * Owns: the randomness of decisions, the sessions of brokers. Must not know: who asks, where the metadata log lies.
- * Invariants: between reading the newest image and appending what was decided on it nothing else runs, so decisions are
- * made one after another while their records are flushed together. NOT_CONTROLLER is answered only where nothing was
- * appended; where that became unknown the answer is REQUEST_TIMED_OUT.
+ * Owns: the randomness of decisions, the sessions of brokers.
+ * Must not know: where a request comes from, where the metadata log is stored.
+ * Invariants: nothing else runs between reading the newest image and appending the decision, so decisions are made one
+ * after another while their records are flushed together. NOT_CONTROLLER means that nothing was appended; if the
+ * outcome is unknown, the answer is REQUEST_TIMED_OUT.
  */
 import { assert, DiskError, type Env, type NodeId, type Offset, randomUuid, type Rng } from '@millrace/base'
 import type { ControllerApi, ControllerChannel } from '@millrace/broker'
@@ -43,7 +44,7 @@ import { type LeaderBalanceConfig, LeaderBalancer } from './leader-balancer.ts'
 import { localContext } from './local-context.ts'
 import { PendingApplies } from './pending-applies.ts'
 
-/** What this needs of the quorum. */
+/** The part of the quorum that the controller uses. */
 export type DecidingQuorum = Pick<
   MetadataQuorum,
   | 'append'
@@ -64,7 +65,7 @@ export interface ActiveControllerOptions {
   readonly decisions: ControllerConfig
   /** `broker.session.timeout.ms` */
   readonly sessionTimeoutMs: number
-  /** How long an answer waits for brokers to know, when the request says nothing. */
+  /** How long an answer waits for brokers to apply a change, if the request has no timeout. */
   readonly propagationTimeoutMs: number
   readonly leaderBalance: LeaderBalanceConfig
 }
@@ -83,8 +84,7 @@ const NOT_ACTIVE = {
 }
 const OUTCOME_UNKNOWN = {
   errorCode: ErrorCode.REQUEST_TIMED_OUT,
-  errorMessage:
-    'Another controller took over before the change was committed: whether it is made is not known yet.',
+  errorMessage: 'Another controller took over before the change was committed: the outcome is not known yet.',
 }
 
 export class ActiveController implements ControllerChannel {
@@ -120,18 +120,18 @@ export class ActiveController implements ControllerChannel {
     this.#onLeaderChange()
   }
 
-  /** Ends all that waits in it; requests are refused from here on. */
+  /** Releases all pending waits and refuses further requests. */
   stop(): void {
     this.#unsubscribe()
     this.#resign()
   }
 
-  /** How many elections this controller made, since its process started, that may have lost acknowledged records. */
+  /** Number of elections since the process started that may have lost acknowledged records. */
   get uncleanElections(): number {
     return this.#uncleanElections
   }
 
-  /** Requests of this process, and those of the controller listener that are decided here. */
+  /** Serves requests from this process and from the controller listener. */
   async request<N extends ControllerApi>(
     api: N,
     request: RequestOf<N>,
@@ -140,7 +140,7 @@ export class ActiveController implements ControllerChannel {
     return await this.#handlers[api](request, requester)
   }
 
-  /** The connection by which this broker sent heartbeats was closed from its side. */
+  /** The broker closed its heartbeat connection. */
   onBrokerDisconnected(broker: NodeId): void {
     this.#watch.onDisconnected(broker)
   }
@@ -166,7 +166,7 @@ export class ActiveController implements ControllerChannel {
     this.#applies.releaseAll()
   }
 
-  /** Before anything else in a new log: a reader must know at once whether it can read the rest. */
+  /** These come first in a new log, so that a reader knows at once whether it can read the rest. */
   #writeFirstRecords(): void {
     const { quorum, env, decisions } = this.#options
     if (quorum.latestImage.features.size > 0) return
@@ -213,7 +213,7 @@ export class ActiveController implements ControllerChannel {
     return this.#change('CreateTopics', request, request.timeoutMs, topicIds)
   }
 
-  /** Answered when every live broker knows, or the time is up: then the change is committed all the same. */
+  /** Answers once every live broker has applied the change, or at the timeout. The change is committed either way. */
   #change<N extends DecidedApi>(
     api: N,
     request: RequestOf<N>,
@@ -226,7 +226,7 @@ export class ActiveController implements ControllerChannel {
 
   #unregisterBroker(request: RequestOf<'UnregisterBroker'>): Answer<'UnregisterBroker'> {
     const answer = this.#change('UnregisterBroker', request)
-    // Decided already, if anything was.
+    // `#change` decides synchronously, so the latest image already shows the result.
     if (this.#mayDecide && !this.#options.quorum.latestImage.brokers.has(request.brokerId)) {
       this.#watch.onUnregistered(request.brokerId)
       this.#applies.release(request.brokerId)
@@ -239,11 +239,11 @@ export class ActiveController implements ControllerChannel {
     const decision = controllerHandlers.BrokerRegistration(request, this.#context())
     const { brokerEpoch = -1 } = decision.response
     const answer = this.#commit('BrokerRegistration', request, decision, null)
-    // One that could not be stored leaves the session to the process before it, which may have to be fenced yet.
+    // If the registration could not be appended, the previous process keeps its session and may still need fencing.
     const registered = this.#options.quorum.latestImage.brokers.get(request.brokerId)
     if (registered?.epoch === brokerEpoch) {
       this.#watch.onRegistered({ brokerId: request.brokerId, brokerEpoch })
-      // What the process before it has not applied, it never will.
+      // The previous process will never apply anything more, so stop waiting for it.
       if (decision.records.length > 0) this.#applies.release(request.brokerId)
     }
     return answer
@@ -273,7 +273,7 @@ export class ActiveController implements ControllerChannel {
       await this.#append(changes)
     } catch (error) {
       if (!isForeseen(error)) throw error
-      // The next heartbeat says it again.
+      // The next heartbeat reports the state again.
       env.log.error(
         { brokerId: heartbeat.brokerId, error },
         "the state of a broker's disk could not be stored",
@@ -281,7 +281,7 @@ export class ActiveController implements ControllerChannel {
     }
   }
 
-  /** Nobody is waited for: whoever asks reads the answer, and others the metadata log. */
+  /** Does not wait for brokers: the caller reads the answer, and all others read the metadata log. */
   #decide<N extends DecidedApi>(api: N, request: RequestOf<N>): Answer<N> {
     if (!this.#mayDecide) return refuse(api, request, NOT_ACTIVE)
     return this.#commit(api, request, controllerHandlers[api](request, this.#context()), null)
@@ -299,7 +299,7 @@ export class ActiveController implements ControllerChannel {
       if (!isForeseen(error)) throw error
       const reason = error.message
       env.log.warn({ broker: broker.brokerId, reason }, 'a broker could not be fenced yet')
-      // Else it is up to the next active controller.
+      // If this node is no longer active, the next active controller fences the broker.
       if (this.#mayDecide) this.#watch.onFencingFailed(broker)
     }
   }
@@ -322,7 +322,7 @@ export class ActiveController implements ControllerChannel {
     return isCutShort
   }
 
-  /** Where a broker has come, or a topic: asked after each change, because most of them change nothing here. */
+  /** Adds replicas to internal topics after a new broker or topic appears. Runs after every change; most are no-ops. */
   async #growInternalTopics(): Promise<void> {
     if (!this.#mayDecide) return
     const { quorum, env, decisions: config } = this.#options
@@ -331,11 +331,11 @@ export class ActiveController implements ControllerChannel {
     const { log } = env
     try {
       await this.#append(decision)
-      log.info(decision.response, 'topics of the cluster itself get more replicas')
+      log.info(decision.response, 'internal topics get more replicas')
     } catch (error) {
       if (!isForeseen(error)) throw error
-      // The next change asks again.
-      log.warn({ reason: error.message }, 'topics of the cluster itself could not get more replicas')
+      // The next change retries.
+      log.warn({ reason: error.message }, 'internal topics could not get more replicas')
     }
   }
 
@@ -357,8 +357,8 @@ export class ActiveController implements ControllerChannel {
   }
 
   /**
-   * To be called in the same turn as the decision was made.
-   * @param propagationMs how long to wait for live brokers to know; null: not at all
+   * Must be called in the same turn as the decision.
+   * @param propagationMs how long to wait for live brokers to apply the change; null: don't wait
    */
   async #commit<N extends DecidedApi>(
     api: N,
@@ -369,7 +369,7 @@ export class ActiveController implements ControllerChannel {
     const { quorum, env } = this.#options
     const { records, response } = decision
     try {
-      // What the answer says ("already exists") may still be on its way to a majority.
+      // The answer ("already exists") may rest on records that are not committed yet.
       if (records.length === 0) await quorum.settled()
       else {
         const lastOffset = await this.#append(decision)
@@ -391,7 +391,7 @@ export class ActiveController implements ControllerChannel {
     }
   }
 
-  /** In the same turn as the decision. Resolves once it is committed. */
+  /** Must be called in the same turn as the decision. Resolves once the records are committed. */
   async #append({ records, uncleanElections = [] }: DecidedChanges): Promise<Offset> {
     const lastOffset = await this.#options.quorum.append(records)
     this.#uncleanElections += uncleanElections.length
@@ -409,7 +409,7 @@ function isForeseen(error: unknown): error is Error {
   )
 }
 
-/** Of one of the quorum's own handlers, whenever it comes. */
+/** Awaits the result of one of the quorum's own handlers. */
 async function answerOf<N extends ApiName>(
   given: ReturnType<Handler<N, RequestContext>>,
 ): Promise<ResponseInputOf<N>> {

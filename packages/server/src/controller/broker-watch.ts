@@ -1,13 +1,12 @@
 /**
- * Fences brokers that are gone: those whose session has ended, and sooner those whose process has ended.
+ * Fences brokers that are gone: when their session expires, or sooner if their process has ended.
  *
- * A process that ends has its connections reset and its port closed. So when a broker's heartbeat connection is closed
- * from its side, and nobody listens any more where the broker is registered, there is no need to wait for
- * the session's end. Whatever leaves a doubt (silence, an address that can't be reached, a port that accepts) is left to
- * the session.
+ * When a process ends, its connections are reset and its port is closed. So if a broker closes its heartbeat connection
+ * and nothing listens at its registered address, there is no need to wait for the session to expire. Any doubtful case
+ * (silence, an unreachable address, a port that accepts) is left to the session timeout.
  *
- * Owns: sessions while this node is the active controller, one timer to the next session's end. Must not know: what
- * fencing a broker changes.
+ * Owns: sessions while this node is the active controller, one timer for the next expiry.
+ * Must not know: what fencing a broker changes.
  */
 import type { Endpoint, Env, NodeId, Offset, TimerId } from '@millrace/base'
 import { type BrokerProcess, BrokerSessions, type LiveSessions } from '@millrace/controller'
@@ -17,15 +16,15 @@ import { isProcessGone } from './process-gone.ts'
 
 export interface BrokerWatchOptions {
   readonly env: Pick<Env, 'clock' | 'timers' | 'net' | 'log'>
-  /** A broker of the same process can't be gone. */
+  /** This node's id. A broker in the same process is never suspected. */
   readonly nodeId: NodeId
   readonly sessionTimeoutMs: number
-  /** With what was decided last; null when this node is not the active controller. */
+  /** The image including uncommitted decisions; null if this node is not the active controller. */
   readonly image: () => MetadataImage | null
   readonly fence: (broker: BrokerProcess) => void
 }
 
-/** Between two attempts to reach a broker that seems to be gone. */
+/** Pause between two attempts to reach a broker that seems to be gone. */
 const REDIAL_PAUSE_MS = 30
 const WRONG_GUESS_DELAY_MS = 60
 const WRONG_GUESS_FORGOTTEN_MS = 60_000
@@ -36,7 +35,7 @@ export class BrokerWatch {
   #isActive = false
   #timer: TimerId | null = null
   #timerDueMs = Infinity
-  /** Of the look at brokers that a new active controller has not heard from. */
+  /** Timer for checking the brokers that a new active controller has not heard from. */
   #silenceTimer: TimerId | null = null
   /** Brokers that are being dialled. */
   readonly #suspects = new Set<NodeId>()
@@ -51,15 +50,16 @@ export class BrokerWatch {
     })
   }
 
-  /** What decisions may know now. */
+  /** The current state of the sessions, as input for decisions. */
   get live(): LiveSessions {
     return this.#sessions.at(this.#options.env.clock.monoMs())
   }
 
   /**
-   * This node has become the active controller. No connection to it will be closed by brokers that ended together with the
-   * one before it, so those that it has not heard from after half a session are dialled. Not sooner: the address that clients
-   * are told may lead elsewhere from here, and then a refusal says nothing about a broker that is well.
+   * Called when this node becomes the active controller. Brokers that died with the previous controller have no
+   * connection here that could close, so brokers that stay silent for half a session are dialled. Dialling sooner is
+   * unsafe: from here, the advertised address may lead elsewhere, and then a refusal says nothing about a healthy
+   * broker.
    */
   start(): void {
     const { env, image, sessionTimeoutMs } = this.#options
@@ -89,7 +89,7 @@ export class BrokerWatch {
     this.#armForWholeSession(nowMs)
   }
 
-  /** @param decidedOffset of the last record that it led to; null when there were none */
+  /** @param decidedOffset offset of the last record that the heartbeat caused; null if it caused none */
   onHeartbeat(heartbeat: RequestOf<'BrokerHeartbeat'>, decidedOffset: Offset | null): void {
     const nowMs = this.#options.env.clock.monoMs()
     this.#sessions.heard(heartbeat, decidedOffset, nowMs)
@@ -97,7 +97,7 @@ export class BrokerWatch {
     this.#armForWholeSession(nowMs)
   }
 
-  /** It is tried again after another session. */
+  /** Fencing is retried after another session timeout. */
   onFencingFailed(broker: BrokerProcess): void {
     const nowMs = this.#options.env.clock.monoMs()
     this.#sessions.fencingFailed(broker, nowMs)
@@ -108,7 +108,7 @@ export class BrokerWatch {
     this.#sessions.forget(broker)
   }
 
-  /** The connection by which it sent heartbeats was closed from its side. */
+  /** The broker closed its heartbeat connection. */
   onDisconnected(id: NodeId): void {
     const broker = this.#options.image()?.brokers.get(id)
     if (this.#isActive && broker !== undefined && !broker.fenced) this.#suspect(broker)
@@ -129,7 +129,7 @@ export class BrokerWatch {
     void isProcessGone(env, endpoint, REDIAL_PAUSE_MS).then((gone) => {
       this.#suspects.delete(brokerId)
       if (!gone || !this.#isActive) return
-      env.log.info({ broker: brokerId, endpoint }, 'nobody listens where this broker did')
+      env.log.info({ broker: brokerId, endpoint }, 'nothing listens at the address of this broker')
       this.#sessions.gone({ brokerId, brokerEpoch }, env.clock.monoMs())
       this.#endSessions()
     })
@@ -139,7 +139,7 @@ export class BrokerWatch {
     const { env, sessionTimeoutMs, image } = this.#options
     const nowMs = env.clock.monoMs()
     const current = image()
-    // This process itself did not run for a while: it could not hear anybody, so silence says nothing.
+    // This process was paused and could not receive heartbeats, so the brokers' silence means nothing.
     if (nowMs - dueMs > sessionTimeoutMs / 2 && current !== null) this.#sessions.reset(current, nowMs)
     this.#endSessions()
   }
@@ -159,12 +159,12 @@ export class BrokerWatch {
     if (dueMs !== null) this.#armFor(dueMs)
   }
 
-  /** For a session that has just begun or been put off: the others need not be looked at. */
+  /** Arms the timer for a session that was just started or renewed, without scanning the others. */
   #armForWholeSession(nowMs: number): void {
     this.#armFor(nowMs + this.#options.sessionTimeoutMs)
   }
 
-  /** Heartbeats only put deadlines off: then the timer that is armed finds nothing, and is armed again. */
+  /** Heartbeats only postpone deadlines. The armed timer then finds nothing expired and is armed again. */
   #armFor(dueMs: number): void {
     if (!this.#isActive || dueMs >= this.#timerDueMs) return
     const { clock, timers } = this.#options.env

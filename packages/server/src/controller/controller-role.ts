@@ -1,4 +1,4 @@
-/** The controller of a node: what decides when it is active, and the listener by which others reach it. */
+/** The controller role of a node: the active controller, and the listener through which other nodes reach it. */
 import { type Endpoint, type Env, NetError } from '@millrace/base'
 import type { DecidedApi } from '@millrace/controller'
 import { describeConfigs, describeFeatures, FEATURE_LEVEL_MAX, featureLevel } from '@millrace/metadata'
@@ -68,7 +68,7 @@ export class ControllerRole {
     }
   }
 
-  /** Hands the leadership over first, so that nobody has to notice that it is gone. */
+  /** Hands over the leadership first, so that the other nodes need not wait for a timeout. */
   async stop(): Promise<void> {
     for (const end of this.#unsubscribe) end()
     await this.#options.quorum.resign()
@@ -76,7 +76,7 @@ export class ControllerRole {
     await this.#server?.close(DRAIN_MS)
   }
 
-  /** The last old node may have registered anew, or left the cluster. */
+  /** Rechecks the feature level after each change: the last old node may have been updated or removed. */
   #watchLevel(): void {
     const { quorum } = this.#options
     const check = (): void => void this.#levels.maybeRaise()

@@ -1,8 +1,9 @@
 /**
- * The controller listener: serves the quorum's replicas, and whoever wants something decided.
+ * The controller listener. It serves the quorum's replicas and requests for the active controller.
  *
- * Owns: the listener, and which connection each broker's heartbeats come by. Must not know: what is decided.
- * Invariant: a broker's connection is told about once it closes from the other side, never when this side closes it.
+ * Owns: the listener, and which connection carries each broker's heartbeats.
+ * Must not know: what is decided.
+ * Invariant: a broker's connection is reported once if the broker closes it, and never if this side closes it.
  */
 import {
   type Closer,
@@ -33,7 +34,7 @@ import {
 } from '@millrace/protocol'
 import { formatEndpoint } from '../listener.ts'
 
-/** All but what every listener answers alike. */
+/** All handlers except ApiVersions, which every listener answers the same way. */
 export type ControllerListenerHandlers = Omit<ControllerHandlers<RequestContext>, 'ApiVersions'>
 
 export interface ControllerServerOptions {
@@ -42,7 +43,7 @@ export interface ControllerServerOptions {
   /** For ApiVersions. Default: none are announced. */
   readonly features?: () => ReturnType<typeof describeFeatures>
   readonly limits: Partial<ServerLimits>
-  /** A connection by which this broker sent heartbeats was closed by its side. */
+  /** Called when a broker closes its heartbeat connection. */
   readonly onBrokerDisconnected: (broker: NodeId) => void
 }
 
@@ -53,7 +54,7 @@ export class ControllerServer {
   readonly #options: ControllerServerOptions
   readonly #handlers: ControllerHandlers<RequestContext>
   readonly #server: Server
-  /** By the address of the other side. */
+  /** Brokers by the remote address of their heartbeat connection. */
   readonly #brokers = new Map<string, NodeId>()
   #closer: Closer | null = null
 
@@ -93,7 +94,7 @@ export class ControllerServer {
     })
   }
 
-  /** Lets requests under way be answered for at most so long. Resolves when the port is free. */
+  /** Gives requests in flight `deadlineMs` to finish. Resolves when the port is free. */
   async close(deadlineMs: number): Promise<void> {
     const closer = this.#closer
     this.#closer = null
@@ -128,7 +129,7 @@ export class ControllerServer {
       context.connection.close(`${request.api} is not served by a controller`)
       return NO_RESPONSE
     }
-    // The handler of an API takes and gives that API's bodies: more than the compiler can follow here.
+    // The compiler can't tell that the handler and the body belong to the same API.
     return this.#handlers[request.api](request.body as never, context) as ReturnType<Dispatch>
   }
 }

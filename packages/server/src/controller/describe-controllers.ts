@@ -29,7 +29,7 @@ export function describeControllers(
   }
   const { id: controllerId, endpoint } = quorum.leader
   const known = new Map(quorum.voters.voters.map((voter) => [voter.id, voter.endpoint]))
-  // A leader that takes itself out of the voters leads until that is committed.
+  // A leader that removes itself from the voters still leads until that change is committed.
   if (controllerId !== NO_NODE && endpoint !== null) known.set(controllerId, endpoint)
   return {
     endpointType,

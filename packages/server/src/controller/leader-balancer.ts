@@ -1,8 +1,9 @@
 /**
- * When preferred replicas are made leaders again: every so often while this node is the active controller, and at once
- * where one decision was not enough.
+ * Schedules the election of preferred replicas: periodically while this node is the active controller, and again soon
+ * if one round did not cover all partitions.
  *
- * Owns: one timer. Must not know: what is decided.
+ * Owns: one timer.
+ * Must not know: what is decided.
  */
 import type { Env, TimerId } from '@millrace/base'
 
@@ -15,7 +16,7 @@ export interface LeaderBalanceConfig {
   readonly imbalancePercentage: number
 }
 
-/** So that clients of the first partitions have found their new leaders before the next ones move. */
+/** Pause between rounds, so that clients find the new leaders before more partitions move. */
 const NEXT_PART_MS = 1000
 
 export class LeaderBalancer {
@@ -23,7 +24,7 @@ export class LeaderBalancer {
   readonly #config: LeaderBalanceConfig
   readonly #balance: (imbalancePercentage: number) => Promise<boolean>
   #timer: TimerId | null = null
-  /** Rises with each start and stop: what was begun before is not carried on. */
+  /** Incremented by each start and stop, so that a round from an earlier term does not rearm the timer. */
   #term = 0
 
   /** @param balance decides and commits; resolves to whether there is more to do soon */

@@ -1,9 +1,10 @@
 /**
- * Raises the cluster's feature level when the last node is updated, and keeps out controllers that are too old for it. Brokers say
- * what they can read when they register, controllers in every fetch of the metadata log.
+ * Raises the cluster's feature level when the last node is updated, and keeps out controllers that are too old for it.
+ * Brokers report the level they can read when they register, controllers in every fetch of the metadata log.
  *
- * Owns: what each replica has said last. Must not know: what a level allows.
- * Invariant: a voter counts as level 0 until it has fetched in this quorum epoch, because it may have been replaced since.
+ * Owns: the last level that each replica reported.
+ * Must not know: what a level allows.
+ * Invariant: a voter counts as level 0 until it has fetched in this quorum epoch, because it may have been replaced.
  */
 import { DiskError, type Logger, type NodeId } from '@millrace/base'
 import { raiseFeatureLevel } from '@millrace/controller'
@@ -17,13 +18,13 @@ export interface LevelKeeperOptions {
   readonly quorum: Pick<MetadataQuorum, 'append' | 'isActive' | 'latestImage' | 'leader' | 'voters'>
 }
 
-/** Anybody can fetch under any id. */
+/** Bounds the maps, because any client can fetch under any id. */
 const REPLICAS_MAX = 10_000
 
 export class LevelKeeper {
   readonly #options: LevelKeeperOptions
   readonly #readable = new Map<NodeId, number>()
-  /** Nodes that the log has named as too old in this epoch. */
+  /** Nodes already logged as too old in this epoch. */
   readonly #reported = new Set<NodeId>()
   #epoch = -1
   #waitsFor = ''
@@ -33,7 +34,8 @@ export class LevelKeeper {
   }
 
   /**
-   * An old broker is served: it has to get as far as its registration, whose refusal ends its process with the reason.
+   * A broker that is too old may still fetch. It must get as far as registering, where the refusal ends its process
+   * with the reason.
    * @returns whether the fetch may be served
    */
   onFetch({ replicaId, replicaState, readableFeatureLevel }: RequestOf<'Fetch'>): boolean {
@@ -51,18 +53,18 @@ export class LevelKeeper {
     if (this.#isActive()) this.#refusal(brokerId, readableLevel(features))
   }
 
-  /** Why this controller can't become a voter; null when nothing is known against it. */
+  /** Why this controller can't become a voter; null if no reason is known. */
   voterProblem(id: NodeId): string | null {
     const readable = this.#isActive() ? this.#readable.get(id) : undefined
     return readable === undefined ? null : this.#refusal(id, readable)
   }
 
-  /** Cheap while the level is as high as it can be. */
+  /** Cheap once the level is at its maximum. */
   async maybeRaise(): Promise<void> {
     const { quorum, nodeId, log } = this.#options
     if (!this.#isActive()) return
     const image = quorum.latestImage
-    // A new log gets its first records before.
+    // In a new log, wait for the first records.
     if (image.features.size === 0 || featureLevel(image) === FEATURE_LEVEL_MAX) return
     const voters = new Map(quorum.voters.voters.map(({ id }) => [id, this.#readable.get(id) ?? 0]))
     const { records, response } = raiseFeatureLevel(image, voters.set(nodeId, FEATURE_LEVEL_MAX))
@@ -85,7 +87,7 @@ export class LevelKeeper {
     }
   }
 
-  /** Also forgets what was said in earlier epochs. */
+  /** Also forgets the levels reported in earlier epochs. */
   #isActive(): boolean {
     const { isActive, leader } = this.#options.quorum
     if (leader.epoch !== this.#epoch) {

@@ -7,7 +7,7 @@ export function localContext(requester: Requester, clock: Clock): RequestContext
     requester,
     connection: null,
     receivedAtMs: clock.monoMs(),
-    // What it is answered is never sent, and so never reused.
+    // The answer is never written to a socket, so its buffers are never reused.
     afterWritten() {},
     onClosed() {},
   }

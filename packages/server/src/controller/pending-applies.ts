@@ -1,9 +1,10 @@
 /**
- * Waits until every live broker has applied a change, so that a client that is told of it finds it wherever it asks next.
+ * Waits until every live broker has applied a change, so that the client sees it on whichever broker it asks next.
  *
- * Owns: who still waits for which broker. Must not know: what was changed.
- * Invariant: a wait ends when its brokers have applied the change or are fenced, in any case after its time: the change
- * is committed, and whoever lags will see it.
+ * Owns: the pending waits for each broker.
+ * Must not know: what was changed.
+ * Invariant: a wait ends when its brokers have applied the change or are fenced, and at the latest at its timeout. The
+ * change is committed by then, so a lagging broker will see it later.
  */
 import type { NodeId, Offset } from '@millrace/base'
 import type { BrokersImage } from '@millrace/metadata'
@@ -19,14 +20,14 @@ export class PendingApplies {
     this.#self = self
   }
 
-  /** Resolves when each live broker of these has applied the log up to `offset`, or is waited for no longer. */
+  /** Resolves when each live broker has applied the log up to `offset`, was released, or has timed out. */
   async whenApplied(offset: Offset, brokers: BrokersImage, timeoutMs: number): Promise<void> {
-    // What is committed here is applied here: nothing is to be waited for in this process.
+    // This process applies records as it commits them, so its own broker needs no wait.
     const live = [...brokers.values()].filter(({ id, fenced }) => !fenced && id !== this.#self)
     await Promise.all(live.map(({ id }) => this.#applied(offset, id, timeoutMs)))
   }
 
-  /** The broker is fenced: nobody waits for it any more. */
+  /** Ends all waits for a broker, such as one that was fenced. */
   release(broker: NodeId): void {
     for (const end of [...(this.#waiters.get(broker) ?? [])]) end()
   }

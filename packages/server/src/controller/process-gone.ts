@@ -1,6 +1,6 @@
 /**
- * Whether the process that listened at an address is gone: nothing accepts there, twice in a row, a moment apart. Only a
- * refusal counts. Silence, an unreachable host or a slow answer may as well be the network's fault.
+ * Whether the process that listened at an address is gone: the port refuses two dials in a row, a moment apart. Only a
+ * refusal counts. Silence, an unreachable host or a slow answer may be the network's fault.
  */
 import type { Endpoint, Net, Timers } from '@millrace/base'
 
@@ -9,16 +9,16 @@ interface GoneCheckEnv {
   readonly timers: Timers
 }
 
-/** A machine that is alive refuses or accepts at once; later answers say nothing. */
+/** A live machine refuses or accepts at once; a later answer proves nothing. */
 const DIAL_TIMEOUT_MS = 250
 const REFUSALS_NEEDED = 2
-/**
- * A process that is killed closes its sockets one after another: that its connections are gone may be seen while its port
- * still accepts.
- */
+/** A killed process closes its sockets one by one, so its port may still accept after its connections are gone. */
 const ATTEMPTS_MAX = 5
 
-/** @param pauseMs between two attempts. @returns false when it can't be told */
+/**
+ * @param pauseMs pause between two attempts
+ * @returns false if in doubt
+ */
 export async function isProcessGone(
   env: GoneCheckEnv,
   endpoint: Endpoint,

@@ -1,7 +1,8 @@
 /**
- * The node's HTTP listeners: its own paths, and behind them whatever pages are mounted.
+ * The node's HTTP listeners. They serve the node's own paths first, then the mounted pages.
  *
- * Owns: sockets, the guard against other sites' pages. Must not know: what the paths tell.
+ * Owns: sockets, the guard against other sites' pages.
+ * Must not know: what the paths return.
  * Invariant: it never keeps the process alive.
  */
 import { once } from 'node:events'
@@ -23,9 +24,9 @@ export interface HttpAnswer {
   readonly type?: string
 }
 
-/** Pages of somebody else. */
+/** Pages served by another package, such as the dashboard. */
 export interface HttpPages {
-  /** @returns false where it has no such path: then nothing was answered */
+  /** @returns false, without answering, if the path is not one of its pages */
   handle(request: IncomingMessage, response: ServerResponse): Promise<boolean>
   close(): Promise<void>
 }
@@ -34,7 +35,7 @@ export interface HttpServerOptions {
   readonly log: Logger
   /** Answers by path, for GET and HEAD, under any host name. */
   readonly paths: ReadonlyMap<string, () => HttpAnswer | Promise<HttpAnswer>>
-  /** For all other paths; called with the first request for one of them. Null: there are none (yet). */
+  /** Loads the pages for all other paths, at the first request for one. Null: there are none yet. */
   readonly pages: () => Promise<HttpPages | null>
 }
 
@@ -72,7 +73,7 @@ export class HttpServer {
     return { host, port: (server.address() as AddressInfo).port }
   }
 
-  /** Ends connections at once: nobody who reads metrics has something to lose. */
+  /** Closes connections at once: a scraper loses nothing by it. */
   async close(): Promise<void> {
     const closed = this.#servers.splice(0).map(async (server) => {
       const isClosed = once(server, 'close')
@@ -106,7 +107,7 @@ export class HttpServer {
   async #answerPage(request: IncomingMessage, response: ServerResponse, path: string): Promise<void> {
     this.#pages ??= this.#options.pages()
     const pages = await this.#pages
-    // Whoever asks while there are none may ask again later.
+    // There are no pages yet, so let a later request try again.
     if (pages === null) this.#pages = null
     else if (await pages.handle(request, response)) return
     const list = [...this.#options.paths.keys()].join(' ')

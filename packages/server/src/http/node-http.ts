@@ -1,4 +1,6 @@
-/** What a node tells by HTTP, from before it starts until it has stopped. Loaded only where `http.listeners` is set. */
+/**
+ * A node's HTTP endpoints, served from before it starts until it has stopped. Loaded only if `http.listeners` is set.
+ */
 import type { Env } from '@millrace/base'
 import type { HttpListenerConfig } from '../config/http-listeners.ts'
 import { formatEndpoint, isWildcard, parseEndpoint } from '../listener.ts'
@@ -21,7 +23,7 @@ export class NodeHttp {
     this.addresses = addresses
   }
 
-  /** @throws StartupError where it can't listen */
+  /** @throws StartupError if it can't listen */
   static async open(
     listeners: readonly HttpListenerConfig[],
     env: Env,
@@ -50,7 +52,7 @@ export class NodeHttp {
     this.#state.metrics = new NodeMetrics(node, this.#env)
   }
 
-  /** @param bootstrap where clients connect; null: not to this node */
+  /** @param bootstrap where clients connect; null if this node is no broker */
   started(bootstrap: string | null): void {
     this.#state.bootstrap = bootstrap
   }
@@ -66,14 +68,14 @@ export class NodeHttp {
 }
 
 interface NodeState {
-  /** Null until its parts are there. */
+  /** Null until the node's parts are created. */
   node: NodeView | null
   metrics: NodeMetrics | null
   bootstrap: string | null
   isStopping: boolean
 }
 
-/** Loaded when somebody looks. Null: there are no brokers to ask yet. */
+/** Loads the dashboard on first use. Null if there are no brokers to ask yet. */
 async function dashboard({ node, bootstrap }: NodeState, isReadOnly: boolean): Promise<HttpPages | null> {
   const brokers = bootstrap === null ? brokersOf(node) : [dialable(bootstrap)]
   if (brokers.length === 0) return null
@@ -81,7 +83,7 @@ async function dashboard({ node, bootstrap }: NodeState, isReadOnly: boolean): P
   return createDashboard({ bootstrap: brokers, readOnly: isReadOnly })
 }
 
-/** A controller knows them from the metadata. */
+/** The brokers that a pure controller knows from the metadata. */
 function brokersOf(node: NodeView | null): string[] {
   if (node === null || node.isBroker) return []
   const brokers = [...node.quorum.image.brokers.values()].filter(({ fenced }) => !fenced)

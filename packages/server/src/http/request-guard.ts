@@ -42,12 +42,12 @@ function isAddress(hostname: string): boolean {
   return isIP(hostname.replace(/^\[(.*)\]$/, '$1')) !== 0
 }
 
-/** A proxy may speak https for us, so the scheme does not count. */
+/** The scheme is ignored, because a proxy may terminate https for us. */
 function isSameHost(origin: string, called: URL | null): boolean {
   return called !== null && URL.parse(origin)?.host === called.host
 }
 
-/** Browsers send no Origin with images, scripts and frames. A link that somebody follows is fine. */
+/** Browsers send no Origin with images, scripts and frames. Following a link is allowed. */
 function isFromOtherSite({ method, headers }: RequestHead): boolean {
   const site = headers['sec-fetch-site']
   if (site !== 'cross-site' && site !== 'same-site') return false

@@ -1,6 +1,4 @@
-/**
- * The server's log: pino behind `Log`. JSON, one object a line, for machines; readable lines on a terminal.
- */
+/** The server's logger, backed by pino: one JSON object per line for machines, readable lines on a terminal. */
 import type { Logger } from '@millrace/base'
 import pino from 'pino'
 import { humanLine } from './human-line.ts'

@@ -155,7 +155,7 @@ describe('several listeners of a broker', () => {
     [
       'that nobody chose from for other nodes',
       { 'inter.broker.listener.name': '' },
-      'inter.broker.listener.name: not set: by which do other nodes come in, INTERNAL, EXTERNAL?',
+      'inter.broker.listener.name: not set: choose the listener for other nodes from INTERNAL, EXTERNAL',
     ],
     ['of which the chosen one is missing', { 'inter.broker.listener.name': 'OTHER' }, 'not among INTERNAL'],
     ['without a protocol', { 'listener.security.protocol.map': '' }, 'add INTERNAL:PLAINTEXT to listener.'],
@@ -256,7 +256,7 @@ describe('warnings', () => {
 
   test('name an even number of voters', async () => {
     const [warning] = await warnings({ ...broker, 'controller.quorum.voters': '101@a:1,102@a:2' })
-    expect(warning).toContain('2 voters bear the loss of no more of them than 1 do')
+    expect(warning).toContain('2 voters tolerate no more failures than 1 do')
   })
 
   test('say of a controller that is no voter how it becomes one', async () => {

@@ -1,4 +1,4 @@
-/** A quorum whose elections and commits happen when the test says so. */
+/** A quorum in which elections and commits happen when the test says so. */
 import { NO_NODE, NO_TIMESTAMP, type NodeId, type Offset } from '@millrace/base'
 import { MetadataDelta, MetadataImage, type MetadataRecord } from '@millrace/metadata'
 import { NotControllerError, type QuorumLeader } from '@millrace/metadata-log'

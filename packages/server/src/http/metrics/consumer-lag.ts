@@ -1,11 +1,11 @@
-/** How far groups are behind, from what shards know: the offsets that partitions hold, and what the groups have committed. Pure. */
+/** Computes consumer lag from the shards' partition offsets and committed offsets. Pure. */
 import { COMMIT_COLUMNS, PARTITION_COLUMNS, type ShardMetrics } from '@millrace/broker'
 import { type PartitionTable, type ReadableRange, setPartition } from './readable-ranges.ts'
 
 type CommitTable = ShardMetrics['commits']
 type Ranges = PartitionTable<ReadableRange>
 
-/** What consumers may read in the partitions that have a replica here. */
+/** The readable range of each partition that has a replica here. */
 export function localRanges(shards: Iterable<ShardMetrics>): Ranges {
   const ranges: Ranges = new Map()
   for (const { partitions } of shards) {
@@ -36,7 +36,7 @@ export function consumerLag(commits: CommitTable, ranges: Ranges): Map<string, M
     if (range === undefined) continue
     const topics = lags.get(group) ?? new Map<string, number>()
     lags.set(group, topics)
-    // A follower may hear of the end later than the group of the commit.
+    // A follower's high watermark may trail the committed offset.
     const lag = Math.max(0, range.endOffset - Math.max(offset, range.startOffset))
     topics.set(topic, (topics.get(topic) ?? 0) + lag)
   }

@@ -1,6 +1,6 @@
 /**
- * Prometheus' text format, version 0.0.4. Our own: a client library would keep each of thousands of series in memory, and want it
- * set before each answer, to do what these lines do.
+ * Writes Prometheus' text format, version 0.0.4. A client library would keep thousands of series in memory and need
+ * each one set before every scrape.
  */
 import type { DurationHistogram } from '@millrace/base'
 import type { Metric } from './metric-table.ts'
@@ -8,10 +8,10 @@ import type { Metric } from './metric-table.ts'
 export const EXPOSITION_TYPE = 'text/plain; version=0.0.4; charset=utf-8'
 
 const QUANTILES = [0.5, 0.75, 0.95, 0.99, 0.999] as const
-/** Samples between which other requests have their turn: about a millisecond. */
+/** Samples written before yielding to other requests: about a millisecond of work. */
 const SAMPLES_PER_TURN = 2000
 
-/** Labels of a sample as text, for all samples that have the same ones. */
+/** Formatted labels, reusable for all samples that share them. */
 export type LabelText = string & { readonly '~labels': true }
 
 /** @param labels names with their values, which may be any text */
@@ -47,8 +47,8 @@ export class Exposition {
   }
 
   /**
-   * @param recent for the quantiles
-   * @param unit milliseconds in one of the metric's
+   * @param recent the source of the quantiles
+   * @param unit milliseconds per unit of the metric
    */
   addSummary(
     { name }: Metric,
@@ -66,7 +66,7 @@ export class Exposition {
     this.#line(`${name}_count`, labels, all.count)
   }
 
-  /** To be called between samples: lets others have their turn when it is time. */
+  /** Call between samples: yields to the event loop every `SAMPLES_PER_TURN` samples. */
   async breathe(): Promise<void> {
     if (this.#samples < SAMPLES_PER_TURN) return
     this.#samples = 0

@@ -1,14 +1,14 @@
-/** Elections and changes of ISRs, counted as the metadata tells of them: there is no other trace of them afterwards. */
+/** Counts elections and ISR changes as their metadata records arrive, because the image keeps no history. */
 import { NO_NODE, type NodeId } from '@millrace/base'
 import type { MetadataQuorum, MetadataUpdate } from '@millrace/metadata-log'
 
 export class MetadataEvents {
-  /** Of partitions that this broker leads. */
+  /** ISR changes of partitions that this broker leads. */
   isrShrinks = 0
   isrExpands = 0
-  /** That made this broker the leader. */
+  /** Elections that made this broker the leader. */
   ownElections = 0
-  /** While this node was the active controller. */
+  /** Elections made while this node was the active controller. */
   decidedElections = 0
   readonly #nodeId: NodeId
   readonly #quorum: MetadataQuorum

@@ -1,4 +1,4 @@
-/** What the metadata says of the cluster, and of this broker's part of it. */
+/** Metrics derived from the metadata image, for the cluster and for this broker. */
 import { NO_NODE, type NodeId } from '@millrace/base'
 import {
   brokerConfigSources,
@@ -9,11 +9,11 @@ import {
 } from '@millrace/metadata'
 
 export interface PartitionCounts {
-  /** Of the cluster. */
+  /** Counts for the whole cluster. */
   partitions: number
   offline: number
   imbalance: number
-  /** Of this broker. */
+  /** Counts for this broker. */
   replicas: number
   leaders: number
   underReplicated: number
@@ -45,7 +45,7 @@ export async function countPartitions(
       if (leader !== nodeId) continue
       counts.leaders++
       if (isr.length < replicas.length) counts.underReplicated++
-      // Fewer replicas than the minimum can all be in sync, and nothing more can be asked of them.
+      // A partition with fewer replicas than the minimum only needs all of them in sync.
       if (isr.length < Math.min(minimum, replicas.length)) counts.underMinIsr++
     }
     const pause = breathe(partitions.length)

@@ -48,7 +48,7 @@ export const trafficMetrics = {
   ),
   bytesIn: counter(
     'kafka_server_brokertopicmetrics_bytesin_total',
-    'Bytes of those, as they came: compressed.',
+    'Bytes that producers have appended, after compression.',
     TOPIC,
   ),
   bytesOut: counter(
@@ -58,7 +58,7 @@ export const trafficMetrics = {
   ),
   failedAppends: counter(
     'kafka_server_brokertopicmetrics_failedproducerequests_total',
-    'Batches that producers sent in vain. Most come again.',
+    'Produced batches that were refused. Producers retry most of them.',
     TOPIC,
   ),
   replicationBytesIn: counter(
@@ -79,22 +79,22 @@ export const requestMetrics = {
   responseBytes: counter('kafka_network_requestmetrics_responsebytes_total', 'Bytes of answers.', REQUEST),
   total: summary(
     'kafka_network_requestmetrics_totaltimems',
-    'Milliseconds from the whole request to its answer. A fetch waits for records on purpose.',
+    'Milliseconds from receiving a complete request to sending its answer. A fetch waits for records on purpose.',
     REQUEST,
   ),
   local: summary(
     'kafka_network_requestmetrics_localtimems',
-    'Of these, in the handler: what the request costs this broker.',
+    'Milliseconds spent in the handler: what the request costs this broker.',
     REQUEST,
   ),
   remote: summary(
     'kafka_network_requestmetrics_remotetimems',
-    'Of these, waiting for others: in-sync replicas and the disk with acks=all, new records for a fetch.',
+    'Milliseconds spent waiting: for in-sync replicas and the disk with acks=all, or for new records in a fetch.',
     REQUEST,
   ),
   responseQueue: summary(
     'kafka_network_requestmetrics_responsequeuetimems',
-    'Of these, waiting for the answers to earlier requests of the connection.',
+    'Milliseconds spent waiting for the answers to earlier requests of the connection.',
     REQUEST,
   ),
   connections: gauge(
@@ -109,17 +109,20 @@ export const replicationMetrics = {
   leaders: gauge('kafka_server_replicamanager_leadercount', 'Partitions that it leads.'),
   underReplicated: gauge(
     'kafka_server_replicamanager_underreplicatedpartitions',
-    'Of those it leads, with a replica that is not in sync.',
+    'Partitions that it leads with a replica that is not in sync.',
   ),
   underMinIsr: gauge(
     'kafka_server_replicamanager_underminisrpartitioncount',
-    'Of those it leads, with fewer in-sync replicas than `min.insync.replicas`: acks=all is refused.',
+    'Partitions that it leads with fewer in-sync replicas than `min.insync.replicas`: acks=all is refused.',
   ),
   isrShrinks: counter(
     'kafka_server_replicamanager_isrshrinks_total',
     'Replicas left the ISR of a partition that it leads.',
   ),
-  isrExpands: counter('kafka_server_replicamanager_isrexpands_total', 'Replicas came back into such an ISR.'),
+  isrExpands: counter(
+    'kafka_server_replicamanager_isrexpands_total',
+    'Replicas rejoined the ISR of a partition that it leads.',
+  ),
   elections: counter(
     'millrace_replicamanager_elections_total',
     'Times that this broker was elected leader of a partition.',
@@ -141,10 +144,12 @@ export const groupMetrics = {
     'kafka_coordinator_group_groupmetadatamanager_numgroups',
     'Consumer groups that this broker coordinates.',
   ),
-  members: gauge('kafka_consumergroup_members', 'Members of such a group.', ['consumergroup']),
+  members: gauge('kafka_consumergroup_members', 'Members of each group that it coordinates.', [
+    'consumergroup',
+  ]),
   lag: gauge(
     'kafka_consumergroup_lag',
-    'Records behind the committed offsets of such a group, over the partitions for which it has any. Records before the start of a log do not count.',
+    'Records after the committed offsets of a group, summed over the partitions that have one. Records before the start of a log do not count.',
     ['consumergroup', 'topic'],
   ),
 } as const
@@ -152,12 +157,12 @@ export const groupMetrics = {
 export const controllerMetrics = {
   active: gauge(
     'kafka_controller_kafkacontroller_activecontrollercount',
-    '1 for the controller that decides. Over all controllers: 1.',
+    '1 on the active controller, otherwise 0. The sum over all controllers should be 1.',
   ),
   activeBrokers: gauge('kafka_controller_kafkacontroller_activebrokercount', 'Brokers that may lead.'),
   fencedBrokers: gauge(
     'kafka_controller_kafkacontroller_fencedbrokercount',
-    'Registered brokers that may not, because they are gone or not ready.',
+    'Registered brokers that may not lead, because they are gone or not ready.',
   ),
   topics: gauge('kafka_controller_kafkacontroller_globaltopiccount', 'Topics of the cluster.'),
   partitions: gauge('kafka_controller_kafkacontroller_globalpartitioncount', 'Partitions of the cluster.'),
@@ -167,7 +172,7 @@ export const controllerMetrics = {
   ),
   imbalance: gauge(
     'kafka_controller_kafkacontroller_preferredreplicaimbalancecount',
-    'Partitions that another broker leads than the first of their replicas.',
+    'Partitions that are not led by their first replica.',
   ),
   elections: counter(
     'kafka_controller_controllerstats_leaderelectionrateandtimems_count',
@@ -175,7 +180,7 @@ export const controllerMetrics = {
   ),
   uncleanElections: counter(
     'kafka_controller_controllerstats_uncleanleaderelections_total',
-    'Those that may have lost acknowledged records.',
+    'Elections that may have lost acknowledged records.',
   ),
 } as const
 
@@ -195,7 +200,7 @@ export const processMetrics = {
     ['thread'],
   ),
   residentBytes: gauge('process_resident_memory_bytes', 'Memory of the process.'),
-  heapBytes: gauge('nodejs_heap_size_used_bytes', 'Of this, the heap of the main thread.'),
+  heapBytes: gauge('nodejs_heap_size_used_bytes', 'Used heap of the main thread.'),
   shardHeapBytes: gauge('millrace_shard_heap_used_bytes', 'Heap of a shard that has its own thread.', [
     'shard',
   ]),
@@ -225,7 +230,7 @@ export const processMetrics = {
   externalBytes: gauge('nodejs_external_memory_bytes', 'Buffers and the like of the main thread.'),
   cpuSeconds: counter('process_cpu_seconds_total', 'Time of all threads on a processor.'),
   openFiles: gauge('process_open_fds', 'Open files and connections. Only on Linux.'),
-  filesMax: gauge('process_max_fds', 'Most that the process may open.'),
+  filesMax: gauge('process_max_fds', 'Limit on open files and connections.'),
   startTime: gauge('process_start_time_seconds', 'When the process started, since 1970.'),
 } as const
 

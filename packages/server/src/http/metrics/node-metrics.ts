@@ -1,8 +1,8 @@
 /**
- * The answer to `/metrics`: asks the shards, looks at the metadata, and writes all of it down, in pieces, so that a node whose
- * shard runs on this thread goes on serving meanwhile.
+ * Builds the answer to `/metrics` from the shards and the metadata. It works in pieces, so that a shard on this thread
+ * keeps serving meanwhile.
  *
- * Owns: what has to be remembered between two answers.
+ * Owns: the state kept between two scrapes.
  */
 import { readdir } from 'node:fs/promises'
 import { DurationHistogram } from '@millrace/base'
@@ -27,7 +27,7 @@ import {
 import { RecentDurations } from './recent-durations.ts'
 
 const PHASES = ['total', 'local', 'remote', 'responseQueue'] as const
-/** Looked at before others have their turn. */
+/** Partitions counted before yielding to other work. */
 const PARTITIONS_PER_TURN = 10_000
 
 type Shards = ReadonlyMap<number, ShardMetrics>
@@ -37,7 +37,7 @@ export class NodeMetrics {
   readonly #events: MetadataEvents
   readonly #recent = new RecentDurations()
   readonly #ranges: ReadableRanges
-  /** Under way: whoever asks meanwhile gets the same answer. */
+  /** The answer being built. Concurrent scrapes share it. */
   #answer: Promise<string> | null = null
 
   constructor(node: NodeView, env: ReadableRangesOptions['env']) {
@@ -81,7 +81,7 @@ export class NodeMetrics {
     return out.toString()
   }
 
-  /** Without a label for all topics, those that are gone included; with one for each that has any. */
+  /** One unlabelled sample for all topics, including deleted ones, and one for each topic with traffic. */
   async #traffic(out: Exposition, shards: Shards): Promise<void> {
     const byTopic = new Map<LabelText, Record<keyof typeof trafficMetrics, number>>()
     const all = { ...NO_TRAFFIC }

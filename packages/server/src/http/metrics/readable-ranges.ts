@@ -1,7 +1,8 @@
 /**
- * Where partitions begin and end that have no replica on this broker. Their leaders are asked, because a group's lag needs both.
+ * Asks leaders for the start and end offsets of partitions that have no replica here. A group's lag needs both.
  *
- * Owns: a connection to each of those brokers. Invariant: connecting and asking take `TIMEOUT_MS` each, at most.
+ * Owns: a connection to each of those leaders.
+ * Invariant: connecting and asking each take at most `TIMEOUT_MS`.
  */
 import type { Env, NodeId } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
@@ -22,7 +23,7 @@ export interface ReadableRange {
   readonly endOffset: number
 }
 
-/** A leader that is slower keeps its partitions out of the answer. */
+/** The partitions of a slower leader are left out of the metrics. */
 const TIMEOUT_MS = 500
 const LATEST = -1
 const EARLIEST = -2
@@ -90,7 +91,7 @@ export class ReadableRanges {
     const known = this.#connections.get(leader)
     if (known !== undefined && known.failure === null) return known
     const { env, nodeId } = this.#options
-    // The first is where other nodes go.
+    // The first endpoint is the inter-broker listener.
     const { host, port } = image.brokers.get(leader)!.endpoints[0]!
     const connection = await connect({
       env,

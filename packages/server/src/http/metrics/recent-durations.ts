@@ -1,6 +1,6 @@
 /**
- * The last minute or two of histograms that only grow: quantiles since the start would tell of a good week, and not of the bad
- * minute. Costs nothing between two scrapes.
+ * Keeps the last minute or two of cumulative histograms. Quantiles since the start would hide a bad minute in a good
+ * week. Costs nothing between two scrapes.
  */
 import { DurationHistogram } from '@millrace/base'
 
@@ -12,10 +12,10 @@ interface State {
 }
 
 export class RecentDurations {
-  /** The window begins at the first, and the next one at the second. */
+  /** The start of the current window and the start of the next one. */
   readonly #states = new Map<string, readonly [State, State]>()
 
-  /** @returns what came since the window began; everything the first time */
+  /** @returns the durations added since the window began; all of them on the first call */
   of(key: string, durations: DurationHistogram, nowMs: number): DurationHistogram {
     const now = { atMs: nowMs, durations }
     const known = this.#states.get(key)
@@ -25,7 +25,7 @@ export class RecentDurations {
       return durations
     }
     const [, next] = known
-    // A shard that died has begun to count anew.
+    // A restarted shard counts from zero again.
     if (durations.count < next.durations.count) this.#states.set(key, [now, now])
     else if (nowMs - next.atMs >= WINDOW_MS) this.#states.set(key, [next, now])
     const [start] = this.#states.get(key)!

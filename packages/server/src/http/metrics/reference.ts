@@ -1,10 +1,10 @@
-/** The page about metrics, `docs/metrics.md`: written by their declarations, so that it is never out of date. */
+/** Generates `docs/metrics.md` from the metric declarations, so that it is never out of date. */
 import { type Metric, metricSections } from './metric-table.ts'
 
 interface Alert {
   readonly name: string
   readonly expression: string
-  /** How long it has to hold. */
+  /** How long the expression must be true before the alert fires. */
   readonly lasts: string
   readonly text: string
 }
@@ -105,7 +105,7 @@ scrape_configs:
     static_configs: [{ targets: ['127.0.0.1:8092'] }]
 \`\`\`
 
-Each node tells of itself, so scrape all of them, controllers too. Names are those that the usual configuration of the JMX
+Each node reports only its own metrics, so scrape all of them, controllers too. Names are those that the usual configuration of the JMX
 exporter gives to Apache Kafka's metrics, so that dashboards made for Kafka work here. Things are counted where they happen, and put
 together when somebody asks.
 
@@ -119,5 +119,5 @@ topics and groups in the metrics; so can a web page that points a DNS name of it
 - Counters begin at zero when the process, or one of its shards, starts.
 - Metrics of topics have one sample without the label \`topic\`, for all topics, beside one for each that has had any traffic.
 - The two metrics whose names end in \`_count\` have Kafka's names. \`promtool check metrics\` objects to that ending, and to nothing else.
-- Quantiles of summaries are of the last minute or two, at least since the scrape before.
+- Quantiles of summaries cover the last minute or two, and at least the time since the previous scrape.
 `
