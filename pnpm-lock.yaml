@@ -137,6 +137,12 @@ importers:
       '@millrace/dashboard':
         specifier: workspace:*
         version: link:packages/dashboard
+      '@millrace/metadata':
+        specifier: workspace:*
+        version: link:packages/metadata
+      '@millrace/metadata-log':
+        specifier: workspace:*
+        version: link:packages/metadata-log
       '@millrace/producer-client':
         specifier: workspace:*
         version: link:packages/producer-client
@@ -146,6 +152,9 @@ importers:
       '@millrace/record':
         specifier: workspace:*
         version: link:packages/record
+      '@millrace/server':
+        specifier: workspace:*
+        version: link:packages/server
       '@millrace/sim':
         specifier: workspace:*
         version: link:packages/sim
@@ -573,30 +582,6 @@ importers:
       '@millrace/base':
         specifier: workspace:*
         version: link:../base
-      '@millrace/client':
-        specifier: workspace:*
-        version: link:../client
-      '@millrace/consumer-client':
-        specifier: workspace:*
-        version: link:../consumer-client
-      '@millrace/metadata':
-        specifier: workspace:*
-        version: link:../metadata
-      '@millrace/metadata-log':
-        specifier: workspace:*
-        version: link:../metadata-log
-      '@millrace/producer-client':
-        specifier: workspace:*
-        version: link:../producer-client
-      '@millrace/protocol':
-        specifier: workspace:*
-        version: link:../protocol
-      '@millrace/record':
-        specifier: workspace:*
-        version: link:../record
-      '@millrace/server':
-        specifier: workspace:*
-        version: link:../server
 
   packages/storage:
     dependencies:

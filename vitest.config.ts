@@ -44,7 +44,7 @@ export default defineConfig({
         extends: true,
         test: {
           name: 'unit',
-          include: ['packages/*/test/**/*.test.ts'],
+          include: ['packages/*/test/**/*.test.ts', 'test/sim/**/*.test.ts'],
           setupFiles: ['test/rig/property-seed.ts'],
           testTimeout: 120_000,
           hookTimeout: 120_000,

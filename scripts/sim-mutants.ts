@@ -7,8 +7,8 @@
  * `--counted`: of how many seeds the share is counted that find a bug.
  */
 import { writeFileSync } from 'node:fs'
-import type { Mutant } from '@millrace/sim'
-import { catalogue } from '@millrace/sim/mutants'
+import type { Mutant } from '../test/sim/mutants/mutant.ts'
+import { catalogue } from '../test/sim/mutants/catalogue.ts'
 import { scriptArguments } from '../test/rig/script-arguments.ts'
 import { countOf, usageError } from './sim/arguments.ts'
 import { type Finding, hunt, huntAll, huntSample } from './sim/hunt.ts'

@@ -14,14 +14,11 @@
  *
  * Exit code: 0 without violations, 1 with some, 2 for arguments that make no sense.
  */
-import {
-  drawScenario,
-  type RunResult,
-  runScenario,
-  runScripted,
-  type Scenario,
-  scriptedScenarios,
-} from '@millrace/sim/cluster'
+import { drawScenario } from '../test/sim/run/draw-scenario.ts'
+import { type RunResult, runScenario } from '../test/sim/run/run-scenario.ts'
+import { runScripted } from '../test/sim/scripted/scripted-cluster.ts'
+import type { Scenario } from '../test/sim/run/scenario.ts'
+import { scriptedScenarios } from '../test/sim/scripted/scenarios.ts'
 import { scriptArguments } from '../test/rig/script-arguments.ts'
 import { countOf, durationOf, seedOf, type SeedRange, seedRangeOf, usageError } from './sim/arguments.ts'
 import { combinedHash, runBatch, type SeedLine, summary } from './sim/batch.ts'

@@ -1,6 +1,6 @@
 /** Looks for bugs that were put back: in whole clusters by seed, in scenarios, and in a pure core alone. */
-import type { Mutant } from '@millrace/sim'
-import { catalogue, consumerMutants } from '@millrace/sim/mutants'
+import type { Mutant } from '../../test/sim/mutants/mutant.ts'
+import { catalogue, consumerMutants } from '../../test/sim/mutants/catalogue.ts'
 import { runWorker, type RunKind, type SeedLine, type WorkerRange } from './batch.ts'
 import { CORES } from './core-run.ts'
 

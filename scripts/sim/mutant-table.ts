@@ -31,7 +31,7 @@ export function mutantTable(
     'change of the sources while they are loaded; where several checks stand in its way, all of them are changed. Then: the',
     `first run that finds it, and passes without it; what breaks there; how many of the first ${counted} seeds find it. A seed`,
     'is a whole cluster; a core seed is a state machine alone, the quorum’s, that of partitions’ replication or that of consumer',
-    'groups, run by its own random test; a scenario is written by hand (`packages/sim/src/scripted`, `test/sim/core`, `test/scenario/raft`,',
+    'groups, run by its own random test; a scenario is written by hand (`test/sim/scripted`, `test/sim/core`, `test/scenario/raft`,',
     '`test/scenario/replication`), where chance comes too late. A rude seed is a run of applications that misbehave',
     '(`pnpm sim --rude`); the consumer’s bugs, C1 to C9, are looked for and counted with those.',
     '',

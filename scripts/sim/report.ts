@@ -3,7 +3,9 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { usageError } from './arguments.ts'
-import { type RunResult, type Scenario, shrinkScenario } from '@millrace/sim/cluster'
+import type { RunResult } from '../../test/sim/run/run-scenario.ts'
+import type { Scenario } from '../../test/sim/run/scenario.ts'
+import { shrinkScenario } from '../../test/sim/run/shrink-scenario.ts'
 
 const root = new URL('../../', import.meta.url).pathname
 export const REGRESSIONS = join(root, 'test/sim/regressions')

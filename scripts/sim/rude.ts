@@ -1,5 +1,6 @@
 /** Seeds of applications that misbehave, one after the other in this process. */
-import { drawRudePlan, runRudeSeed } from '@millrace/sim/cluster'
+import { drawRudePlan } from '../../test/sim/rude/plan.ts'
+import { runRudeSeed } from '../../test/sim/rude/simulated-stage.ts'
 
 const monoMs = performance.now.bind(performance)
 

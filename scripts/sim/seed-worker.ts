@@ -6,8 +6,8 @@
  */
 import { basename } from 'node:path'
 import { parseArgs } from 'node:util'
-import { installMutant, MUTANT_VARIABLE } from '@millrace/sim/mutant-hook'
-import { catalogue } from '@millrace/sim/mutants'
+import { installMutant, MUTANT_VARIABLE } from '../../test/sim/mutants/mutant-hook.ts'
+import { catalogue } from '../../test/sim/mutants/catalogue.ts'
 import type { SeedLine } from './batch.ts'
 import { type CoreFailure, type CoreName, CORES } from './core-run.ts'
 
@@ -55,7 +55,8 @@ function* seeds(): Generator<number> {
 }
 
 async function runSeeds(): Promise<void> {
-  const { drawScenario, runScenario } = await import('@millrace/sim/cluster')
+  const { drawScenario } = await import('../../test/sim/run/draw-scenario.ts')
+  const { runScenario } = await import('../../test/sim/run/run-scenario.ts')
   let isStopped = false
   // The seed that is under way counts. Ctrl-C reaches the workers as well as who started them.
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => (isStopped = true))
@@ -80,7 +81,7 @@ async function orBrokenHarness(seed: number, run: () => Promise<SeedLine>): Prom
 }
 
 async function runRude(): Promise<void> {
-  const { runRudeSeed } = await import('@millrace/sim/cluster')
+  const { runRudeSeed } = await import('../../test/sim/rude/simulated-stage.ts')
   for (const seed of seeds()) {
     const line = await orBrokenHarness(seed, async () => {
       const broken = [...(await runRudeSeed(seed)).violations]
@@ -97,7 +98,7 @@ async function runRude(): Promise<void> {
 }
 
 async function runRegressions(): Promise<void> {
-  const { runScenario } = await import('@millrace/sim/cluster')
+  const { runScenario } = await import('../../test/sim/run/run-scenario.ts')
   const { readScenario, regressions } = await import('./report.ts')
   for (const path of regressions()) {
     const scenario = readScenario(path)
@@ -110,7 +111,8 @@ async function runRegressions(): Promise<void> {
 }
 
 async function runScenarios(): Promise<void> {
-  const { runScripted, scriptedScenarios } = await import('@millrace/sim/cluster')
+  const { runScripted } = await import('../../test/sim/scripted/scripted-cluster.ts')
+  const { scriptedScenarios } = await import('../../test/sim/scripted/scenarios.ts')
   for (const scenario of scriptedScenarios) {
     const message = await runScripted(scenario).then(
       () => null,

@@ -1,5 +1,5 @@
 /** To be preloaded: the process runs with the bug that SIM_MUTANT names. `node --import ./scripts/sim/with-mutant.ts …` */
-import { installMutant, MUTANT_VARIABLE } from '@millrace/sim/mutant-hook'
-import { catalogue } from '@millrace/sim/mutants'
+import { installMutant, MUTANT_VARIABLE } from '../../test/sim/mutants/mutant-hook.ts'
+import { catalogue } from '../../test/sim/mutants/catalogue.ts'
 
 installMutant(process.env[MUTANT_VARIABLE], catalogue, new URL('../../', import.meta.url).href)

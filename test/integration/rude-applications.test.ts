@@ -1,7 +1,9 @@
 /** The simulator's misbehaving applications and their judge, in real time against Apache Kafka. */
 import { nodeEnv } from '@millrace/base/node'
 import { Admin } from '@millrace/client'
-import { drawRudePlan, playRudePlan, type Stage } from '@millrace/sim/cluster'
+import { drawRudePlan } from '../sim/rude/plan.ts'
+import { playRudePlan } from '../sim/rude/director.ts'
+import type { Stage } from '../sim/rude/stage.ts'
 import { expect, it } from 'vitest'
 import { javaWorks } from '../oracle/comparison.ts'
 import { KafkaCluster } from '../rig/kafka-cluster.ts'

@@ -13,7 +13,7 @@ import {
   incompatibilities,
   schemaLock,
   type SchemaLock,
-} from '../src/schema-lock.ts'
+} from '../test/schema-lock.ts'
 
 const file = new URL('../schema.lock.json', import.meta.url)
 const current = schemaLock(declaredSchemas)

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { declaredSchemas, incompatibilities, schemaLock, type SchemaLock } from '../src/schema-lock.ts'
+import { declaredSchemas, incompatibilities, schemaLock, type SchemaLock } from './schema-lock.ts'
 import { defineApi } from '../src/schema/define-api.ts'
 import { defineRecord } from '../src/schema/define-record.ts'
 import { array, bool, int16, int32, int64, records, string, struct } from '../src/schema/field.ts'

@@ -1,0 +1,117 @@
+/** Bugs of consumer groups: of their coordinator, and of what carries out its decisions. */
+import type { Mutant } from './mutant.ts'
+
+const COORDINATOR = 'packages/broker/src/coordinator'
+
+export const groupMutants: readonly Mutant[] = [
+  {
+    id: 'commit-answered-at-append',
+    trap: 0,
+    title: 'A commit is acknowledged before the other replicas have it',
+    edits: [
+      {
+        file: `${COORDINATOR}/partition-coordinator.ts`,
+        find: 'committedOffset <= partition.highWatermark',
+        replace: 'committedOffset <= partition.log.logEndOffset',
+      },
+    ],
+  },
+  {
+    id: 'groups-served-unloaded',
+    trap: 55,
+    title: 'A new coordinator serves groups before it has read what they committed',
+    edits: [
+      {
+        file: `${COORDINATOR}/coordinator-load.ts`,
+        find: 'if (this.#offset >= this.#endOffset) {',
+        replace: 'if (this.#offset >= 0) {',
+      },
+    ],
+  },
+  {
+    id: 'deletion-brings-group-back',
+    trap: 52,
+    title: 'A deletion that compaction left without the commit that it deletes makes an empty group',
+    edits: [
+      {
+        file: 'packages/coordinator/src/group-store.ts',
+        find: '? this.#groups.get(groupId) : this.#getOrCreate(groupId)\n    if (group === undefined) return\n    group.endOffset = this.#endOffset\n    const before',
+        replace:
+          '? this.#getOrCreate(groupId) : this.#getOrCreate(groupId)\n    group.endOffset = this.#endOffset\n    const before',
+      },
+    ],
+  },
+  {
+    id: 'deletion-needs-its-group',
+    trap: 0,
+    title: 'A coordinator can not load a log in which compaction left a deletion without what it deletes',
+    edits: [
+      {
+        file: 'packages/coordinator/src/group-store.ts',
+        find: 'if (group === undefined) return\n    group.endOffset = this.#endOffset\n    if (group.metadata',
+        replace: 'group.endOffset = this.#endOffset\n    if (group.metadata',
+      },
+    ],
+  },
+  {
+    id: 'member-timers-lost',
+    trap: 0,
+    title: 'A coordinator forgets the members that are to be given up when it sets another deadline',
+    edits: [
+      {
+        file: `${COORDINATOR}/partition-coordinator.ts`,
+        find: 'return this.#setTimer(effect.atMonoMs)',
+        replace: 'return this.#timer === null ? this.#setTimer(effect.atMonoMs) : undefined',
+      },
+    ],
+  },
+  {
+    id: 'member-replaced-before-write',
+    trap: 52,
+    title: 'A static member takes the place of its former self although the log has refused it',
+    edits: [
+      {
+        file: 'packages/coordinator/src/classic/join-group.ts',
+        find: '    onRefused: (answer, errorCode) =>\n      answer.respond(',
+        replace:
+          '    onRefused: (answer, errorCode) =>\n      (live.replaceMember(group, former, member), answer).respond(',
+      },
+    ],
+  },
+  {
+    id: 'assignment-of-another-generation',
+    trap: 53,
+    title: 'A member that is late gets the assignment of the next generation for its own',
+    edits: [
+      {
+        file: 'packages/coordinator/src/classic/sync-group.ts',
+        find: 'if (request.generationId !== generationId) return ErrorCode.ILLEGAL_GENERATION\n',
+        replace: '',
+      },
+    ],
+  },
+  {
+    id: 'offsets-expire-in-use',
+    trap: 51,
+    title: 'Committed offsets expire whatever their group does, by the wall clock alone',
+    edits: [
+      {
+        file: 'packages/coordinator/src/offsets/offset-expiry.ts',
+        find: "    if (group === undefined || group.state === 'Empty') {\n      if (!this.#live.quiet.isQuiet(groupId, monoMs, offsetsRetentionMs)) return null\n",
+        replace: '    if (group !== null) {\n',
+      },
+    ],
+  },
+  {
+    id: 'unused-member-ids-stay',
+    trap: 0,
+    title: 'Member ids that were given out and never used are kept, and waited for',
+    edits: [
+      {
+        file: 'packages/coordinator/src/classic/expire-members.ts',
+        find: 'if (monoMs >= sessionDeadlineMonoMs) live.removePending(group, memberId)',
+        replace: 'if (monoMs < 0) live.removePending(group, memberId)',
+      },
+    ],
+  },
+]

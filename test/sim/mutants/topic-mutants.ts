@@ -1,0 +1,279 @@
+/** Bugs of what happens to topics and logs over their lives, by the trap that they bring back. */
+import type { Mutant } from './mutant.ts'
+
+const LEADER = 'packages/replication/src/roles/leader.ts'
+
+export const topicMutants: readonly Mutant[] = [
+  {
+    id: 'gap-of-compaction-not-continued',
+    trap: 0,
+    title: 'A replica whose log ends where its leader has compacted records away never gets on',
+    edits: [
+      {
+        file: 'packages/storage/src/log/log-reader.ts',
+        find: 'beginEmptyBatchAt(new RecordBatchView(buffer, first), options.offset)\n',
+        replace: '',
+      },
+    ],
+  },
+  {
+    id: 'tombstones-go-without-replicas',
+    trap: 38,
+    title: 'A tombstone goes although a replica that is away has yet to get it',
+    edits: [
+      {
+        file: 'packages/broker/src/shard/log-cleaner.ts',
+        find: 'partitionEpoch === partitionEpoch && isr.length === replicas.length',
+        replace: 'partitionEpoch === partitionEpoch',
+      },
+    ],
+  },
+  {
+    id: 'half-copy-goes-on',
+    trap: 38,
+    title: 'A half copied replica goes on with a leader that has dropped tombstones of what it copied',
+    edits: [
+      {
+        file: 'packages/storage/src/compaction/compaction-history.ts',
+        find: 'if (!log.isEmpty && isBehind && own < leadersEnd) return false\n',
+        replace: '',
+      },
+    ],
+  },
+  {
+    id: 'smaller-isr-by-old-minimum',
+    trap: 23,
+    title: 'A leader commits with a smaller ISR by a min.insync.replicas that was raised since',
+    edits: [
+      {
+        file: LEADER,
+        find: "if (answer?.error === 'NONE' && this.isr.confirmed.some((id) => !answer.isr.includes(id))) return\n",
+        replace: '',
+      },
+    ],
+  },
+  {
+    id: 'records-of-nobody',
+    trap: 0,
+    title:
+      'Records that a power cut left without a word on their topic are those of the topic that has the name now',
+    edits: [
+      {
+        file: 'packages/broker/src/supervisor/stray-folders.ts',
+        find: 'if (isReplica && !isUnclaimed) {',
+        replace: 'if (isReplica) {',
+      },
+      {
+        file: 'packages/partition/src/replica/replica-driver.ts',
+        find: "if (flushPolicy !== 'os' || (this.#isClaimed && !this.log.hasUnflushedSegments)) return\n",
+        replace: 'return\n',
+      },
+    ],
+  },
+  {
+    id: 'lost-topic-id-forgets-records',
+    trap: 32,
+    title:
+      'A folder whose partition.metadata is lost after it was durable counts as one that a power cut left',
+    edits: [
+      {
+        file: 'packages/storage/src/folder/log-directory.ts',
+        find: 'const topicId = this.#topicIds.get(partition)\n    if (topicId === null) return null',
+        replace: 'const topicId = this.#topicIds.get(partition)\n    if (partition !== null) return null',
+      },
+    ],
+  },
+  {
+    id: 'empty-disk-leads',
+    trap: 22,
+    title: 'The last of the ISR is elected although its disk was replaced, and another replica has records',
+    edits: [
+      {
+        file: 'packages/controller/src/replica-directories.ts',
+        find: 'return partition.leader === NO_NODE && !isWhereItWas(partition, id, rules)',
+        replace: 'return false',
+      },
+    ],
+  },
+  {
+    id: 'shard-forgets-proposal',
+    trap: 25,
+    title: 'A shard that takes over a leader does not wait for whom the one before proposed',
+    edits: [
+      {
+        file: LEADER,
+        find: 'new InSyncReplicas(partition, isResumed ? partition.replicas : [])',
+        replace: 'new InSyncReplicas(partition)',
+      },
+    ],
+  },
+  {
+    id: 'deleted-records-come-back',
+    trap: 36,
+    title: 'DeleteRecords is answered before the other replicas in sync have followed',
+    edits: [
+      {
+        file: LEADER,
+        find: 'if (logStartOffset < start && this.isr.isMaximal(id)) start = logStartOffset',
+        replace: 'void [id, logStartOffset]',
+      },
+    ],
+  },
+  {
+    id: 'begins-within-batch',
+    trap: 0,
+    title: 'A replica that begins anew where the log starts within a batch takes that batch for an overlap',
+    edits: [
+      {
+        file: 'packages/replication/src/roles/follower.ts',
+        find: 'return isAcross && (logStartOffset === logEndOffset',
+        replace: 'return isAcross && (logStartOffset > logEndOffset',
+      },
+    ],
+  },
+  {
+    id: 'parts-where-deleted',
+    trap: 0,
+    title: 'A former leader refuses a batch across its end, although all that it has was deleted',
+    edits: [
+      {
+        file: 'packages/replication/src/roles/follower.ts',
+        find: ' || isDeleted)',
+        replace: ')',
+      },
+    ],
+  },
+  {
+    id: 'deleted-topic-has-high-watermark',
+    trap: 0,
+    title: 'A topic that is made again begins with the high watermark of the deleted one of its name',
+    edits: [
+      {
+        file: 'packages/broker/src/shard/log-opener.ts',
+        find: 'this.#startingPoints.delete(folderName(identity))\n',
+        replace: '',
+      },
+    ],
+  },
+  {
+    id: 'rolls-while-cut',
+    trap: 35,
+    title: 'A log starts a segment under the name of one that was cut, and is about to be unlinked',
+    edits: [
+      {
+        file: 'packages/storage/src/log/log.ts',
+        find: 'if (!this.#isSound || this.#flusher.isHeld || active.sizeBytes === 0) return false',
+        replace: 'if (!this.#isSound || active.sizeBytes === 0) return false',
+      },
+    ],
+  },
+  {
+    id: 'producers-need-a-snapshot',
+    trap: 45,
+    title: 'A log that was closed cleanly, and had no space for a snapshot, has forgotten its producers',
+    edits: [
+      {
+        file: 'packages/storage/src/producer/producer-recovery.ts',
+        find: 'segments: isDamaged ? [] : segments',
+        replace: 'segments: isDamaged || (input.cleanShutdown && found.length === 0) ? [] : segments',
+      },
+    ],
+  },
+  {
+    id: 'followers-keep-segments',
+    trap: 0,
+    title: 'Followers never unlink the segments that their leader dropped',
+    edits: [
+      {
+        file: 'packages/partition/src/partition.ts',
+        find: 'this.log.applyRetention(nowWallMs, this.isLed ? this.highWatermark : logStartOffset)',
+        replace: 'if (this.isLed) this.log.applyRetention(nowWallMs, this.highWatermark)',
+      },
+    ],
+  },
+  {
+    id: 'expires-early',
+    trap: 0,
+    title: 'Records expire in half of `retention.ms`',
+    edits: [
+      {
+        file: 'packages/storage/src/log/retention.ts',
+        find: 'nowWallMs - youngestMs > config.retentionMs',
+        replace: 'nowWallMs - youngestMs > config.retentionMs / 2',
+      },
+    ],
+  },
+  {
+    id: 'log-start-told-early',
+    trap: 36,
+    title: 'A follower tells of a log start that is not on disk yet, and DeleteRecords is answered',
+    edits: [
+      {
+        file: 'packages/replication/src/roles/follower.ts',
+        find: 'if (replica.isFlushedToAck && !log.isStartFlushed) return\n',
+        replace: '',
+      },
+    ],
+  },
+  {
+    id: 'unopened-replica-leads',
+    trap: 34,
+    title:
+      'A replica whose log a full disk kept from being opened goes on leading the others, who have everything',
+    edits: [
+      {
+        file: 'packages/broker/src/shard/unopened-replica.ts',
+        find: 'if (leader === nodeId && hasSuccessor)',
+        replace: 'if (leader !== leader && hasSuccessor)',
+      },
+    ],
+  },
+  {
+    id: 'full-broker-leads',
+    trap: 34,
+    title: 'A leader with a full disk goes on leading replicas that have room',
+    edits: [
+      {
+        file: 'packages/replication/src/roles/leader.ts',
+        find: 'if (!hasSuccessor) return',
+        replace: 'if (hasSuccessor || !hasSuccessor) return',
+      },
+    ],
+  },
+  {
+    id: 'full-follower-awaited',
+    trap: 34,
+    title: 'Writes wait for a follower with a full disk until its lag time is over',
+    edits: [
+      {
+        file: 'packages/replication/src/follower-progress.ts',
+        find: 'return !this.isDiskFull && nowMs',
+        replace: 'return nowMs',
+      },
+    ],
+  },
+  {
+    id: 'reserve-unused',
+    trap: 34,
+    title: 'A node with a full disk can’t start, so nothing can be deleted',
+    edits: [
+      {
+        file: 'packages/storage/src/space/reserve-file.ts',
+        find: 'if (size <= keptBytes) return false',
+        replace: 'if (size >= 0) return false',
+      },
+    ],
+  },
+  {
+    id: 'folder-stays-when-full',
+    trap: 34,
+    title: 'A topic that is deleted while the disk is full keeps its space and its name',
+    edits: [
+      {
+        file: 'packages/broker/src/shard/folder-removals.ts',
+        find: 'if (!isOutOfSpace(error as DiskError)) return true',
+        replace: 'return true',
+      },
+    ],
+  },
+]

@@ -1,0 +1,129 @@
+/**
+ * Members of one consumer group that reads everything producers write, each on a machine of its own. They are killed and come
+ * back all the time, so that partitions change hands and what was committed is used.
+ *
+ * Owns: what they have processed, and what they were told is committed: whoever gets a partition must begin there, or behind.
+ * Must not know: how the cluster works, what has to be processed.
+ */
+import { MillraceError } from '@millrace/client'
+import { Consumer } from '@millrace/consumer-client'
+import type { Env, Rng } from '@millrace/base'
+import { EventKind, type SimNode, type World } from '@millrace/sim'
+
+export interface GroupMembersOptions {
+  readonly world: World
+  readonly bootstrap: string
+  readonly count: number
+  readonly topics: readonly string[]
+  /** Nobody is killed afterwards. */
+  readonly chaosMs: number
+  readonly rng: Rng
+  /** False where the data of this partition may be lost by what its brokers went through. */
+  isKept(topic: string, partition: number): boolean
+  violate(invariant: string, details: string): void
+}
+
+const GROUP = 'readers'
+/** It has two partitions here. */
+const GROUPS_TOPIC = '__consumer_offsets'
+/** Kafka's least. */
+const SESSION_TIMEOUT_MS = 6000
+const HEARTBEAT_INTERVAL_MS = 500
+const KILLS_PER_MEMBER = 4
+const ABSENCE_MS_MAX = 8000
+/** Before a member that was refused tries again. */
+const PAUSE_MS = 500
+
+export class GroupMembers {
+  /** Values, however often each came. */
+  readonly processed = new Set<string>()
+  /** Behind the last record whose commit was acknowledged, by partition. */
+  readonly #committed = new Map<string, number>()
+  readonly #options: GroupMembersOptions
+  readonly #machines: readonly SimNode[]
+
+  constructor(options: GroupMembersOptions) {
+    this.#options = options
+    this.#machines = Array.from({ length: options.count }, (_, i) => options.world.addNode(`member${i + 1}`))
+  }
+
+  get count(): number {
+    return this.#machines.length
+  }
+
+  start(): void {
+    const { world, chaosMs, rng } = this.#options
+    for (const [index, machine] of this.#machines.entries()) {
+      machine.start((env) => void this.#work(env, machine.name))
+      for (let i = 0; i < KILLS_PER_MEMBER; i += 1) {
+        const draw = rng.fork(`kill/${index}/${i}`)
+        const atMs = draw.below(chaosMs)
+        const backMs = Math.min(chaosMs, atMs + draw.fork('back').below(ABSENCE_MS_MAX))
+        world.scheduler.schedule(atMs, EventKind.task, null, () => machine.kill())
+        world.scheduler.schedule(backMs, EventKind.task, null, () => machine.restart())
+      }
+    }
+  }
+
+  async #read(consumer: Consumer): Promise<void> {
+    /** What was committed of each partition when this member got it. */
+    const starts = new Map<string, number>()
+    const reader = consumer.subscribe(this.#options.topics, {
+      commit: 'manual',
+      onAssigned: (partitions) => {
+        for (const place of partitions) starts.set(nameOf(place), this.#committed.get(nameOf(place)) ?? 0)
+      },
+    })
+    for await (const message of reader) {
+      const { topic, partition, offset, value } = message
+      const name = nameOf(message)
+      const start = starts.get(name) ?? 0
+      if (offset < start && this.#isKept(topic, partition)) {
+        const details = `${name} was committed up to ${start}, and its next owner began at ${offset}`
+        this.#options.violate('group-forgets', details)
+      }
+      this.processed.add(value?.toString('utf8') ?? '')
+      try {
+        await reader.commit(message)
+        this.#committed.set(name, Math.max(this.#committed.get(name) ?? 0, offset + 1))
+      } catch (error) {
+        // The partition is another member's by now, or the coordinator is gone: it comes again, here or there.
+        if (!(error instanceof MillraceError)) throw error
+      }
+    }
+  }
+
+  #isKept(topic: string, partition: number): boolean {
+    const { isKept } = this.#options
+    return isKept(topic, partition) && isKept(GROUPS_TOPIC, 0) && isKept(GROUPS_TOPIC, 1)
+  }
+
+  /** For good. */
+  stop(): void {
+    for (const machine of this.#machines) machine.kill()
+  }
+
+  async #work(env: Env, clientId: string): Promise<never> {
+    for (;;) {
+      await using consumer = new Consumer({
+        env,
+        clientId,
+        bootstrap: this.#options.bootstrap,
+        group: GROUP,
+        sessionTimeoutMs: SESSION_TIMEOUT_MS,
+        heartbeatIntervalMs: HEARTBEAT_INTERVAL_MS,
+      })
+      try {
+        await this.#read(consumer)
+      } catch (error) {
+        // It gave up while nothing could be reached, or its partition was deleted: applications begin anew.
+        if (!(error instanceof MillraceError)) throw error
+      }
+      await new Promise<void>((resolve) => void env.timers.after(PAUSE_MS, resolve))
+    }
+  }
+}
+
+function nameOf({ topic, partition }: { readonly topic: string; readonly partition: number }): string {
+  return `${topic}-${partition}`
+}

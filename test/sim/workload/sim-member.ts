@@ -1,0 +1,162 @@
+/** An application that consumes as a member of a group, on a machine of its own: it dies, leaves and comes back. */
+import type { Env } from '@millrace/base'
+import { MillraceError, partitionName, type TopicPartition } from '@millrace/client'
+import { Consumer, type GroupReader } from '@millrace/consumer-client'
+import type { SimNode } from '@millrace/sim'
+import type { GroupHistory } from './group-history.ts'
+import type { MemberOperation } from './operation.ts'
+
+export interface SimMemberOptions {
+  readonly machine: SimNode
+  readonly bootstrap: string
+  readonly history: GroupHistory
+  /**
+   * A power cut may take records that were acknowledged, those of static members' ids among them: a member is refused then for its
+   * former self, and its application begins anew.
+   */
+  readonly canForget: boolean
+}
+
+type Join = Extract<MemberOperation, { readonly kind: 'join' }>
+type Reader = GroupReader<Buffer | null, Buffer | null>
+type Message = Reader extends AsyncIterable<infer T> ? T : never
+
+/** The least that brokers take. */
+export const SESSION_MS = 6000
+export const REBALANCE_MS = 10_000
+const HEARTBEAT_MS = 500
+const COMMIT_MS = 1000
+const REQUEST_TIMEOUT_MS = 10_000
+/** No cluster is away for so long. */
+const NO_BROKER_MS = 3_600_000
+
+export class SimMember {
+  readonly machine: SimNode
+  readonly #options: SimMemberOptions
+  /** What it was started for last. */
+  #join: Join | null = null
+  #consumer: Consumer | null = null
+  #reader: Reader | null = null
+  /** The offset behind the last message that it processed of each partition, since it was given that partition. */
+  readonly #processedEnds = new Map<string, number>()
+
+  constructor(options: SimMemberOptions) {
+    this.machine = options.machine
+    this.#options = options
+  }
+
+  /** Null: it never was in one. */
+  get membership(): Pick<Join, 'group' | 'topics' | 'commitEvery'> | null {
+    return this.#join
+  }
+
+  /** What it reads now. */
+  get partitions(): readonly TopicPartition[] {
+    return this.machine.isAlive ? (this.#reader?.partitions ?? []) : []
+  }
+
+  /** How far it has processed a partition that it holds; 0 when it has not. */
+  processedEnd(place: TopicPartition): number {
+    const name = partitionName(place)
+    return this.partitions.some((held) => partitionName(held) === name)
+      ? (this.#processedEnds.get(name) ?? 0)
+      : 0
+  }
+
+  perform(operation: MemberOperation): void {
+    switch (operation.kind) {
+      case 'join':
+        this.#join = operation
+        return this.start()
+      case 'leave':
+        return this.leave()
+      case 'crash':
+        return this.machine.kill()
+    }
+  }
+
+  /** No effect where it runs, or never joined a group. */
+  start(): void {
+    const join = this.#join
+    if (join === null || this.machine.isAlive) return
+    // The new process has none of the old one's partitions.
+    this.#reader = null
+    this.machine.start((env) => this.#untilDone(env, join))
+  }
+
+  /** The process ends when the group knows. */
+  leave(): void {
+    if (this.machine.isAlive) this.machine.run(() => void this.#consumer?.close())
+  }
+
+  async #untilDone(env: Env, join: Join): Promise<void> {
+    for (;;) {
+      try {
+        return await this.#run(env, join)
+      } catch (error) {
+        const isForgotten = error instanceof MillraceError && error.code === 'FENCED_INSTANCE_ID'
+        if (!isForgotten || !this.#options.canForget) throw error
+        await this.#consumer?.close()
+      }
+    }
+  }
+
+  async #run(env: Env, { group, topics, assignor, instanceId, commitEvery, workMs }: Join): Promise<void> {
+    const consumer = new Consumer({
+      bootstrap: this.#options.bootstrap,
+      clientId: this.machine.name,
+      env,
+      requestTimeoutMs: REQUEST_TIMEOUT_MS,
+      noBrokerTimeoutMs: NO_BROKER_MS,
+      group,
+      groupInstanceId: instanceId ?? undefined,
+      sessionTimeoutMs: SESSION_MS,
+      maxPollIntervalMs: REBALANCE_MS,
+      heartbeatIntervalMs: HEARTBEAT_MS,
+      commitIntervalMs: COMMIT_MS,
+      assignors: [assignor],
+    })
+    const { history } = this.#options
+    /** What the group has to have of partitions whose first message has not come yet. */
+    const expected = new Map<string, number>()
+    const reader: Reader = consumer.subscribe(topics, {
+      commit: commitEvery === 0 ? 'processed' : 'manual',
+      onAssigned: (partitions) => {
+        for (const partition of partitions) {
+          expected.set(partitionName(partition), history.committed(group, partition))
+          this.#processedEnds.delete(partitionName(partition))
+        }
+      },
+    })
+    this.#consumer = consumer
+    this.#reader = reader
+    let count = 0
+    for await (const message of reader) {
+      const name = partitionName(message)
+      history.checkCommitted(group, message, message.offset, expected.get(name) ?? 0)
+      expected.delete(name)
+      if (workMs > 0) await new Promise<void>((resolve) => void env.timers.after(workMs, resolve))
+      history.process(group, { ...placeOf(message), value: message.value?.toString('utf8') ?? '' })
+      this.#processedEnds.set(name, message.offset + 1)
+      count += 1
+      if (commitEvery > 0 && count % commitEvery === 0) await this.#commit(reader, group, message)
+    }
+    await consumer.close()
+    env.timers.after(0, () => this.machine.kill())
+  }
+
+  /** The partition may be another member's by now: then the message comes again there. */
+  async #commit(reader: Reader, group: string, message: Message): Promise<void> {
+    try {
+      await reader.commit(message)
+    } catch (error) {
+      if (!(error instanceof MillraceError)) throw error
+      return
+    }
+    this.#options.history.acknowledgeCommit(group, message, message.offset + 1)
+  }
+}
+
+function placeOf({ topic, partition, offset }: Message) {
+  return { topic, partition, offset }
+}
