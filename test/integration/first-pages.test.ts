@@ -1,0 +1,75 @@
+/** The TypeScript on the pages that a newcomer reads first compiles and does what the pages say. */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { BrokerProcess, root } from '../rig/broker-process.ts'
+import { GroupMember } from '../rig/group-member.ts'
+import { runTool } from '../rig/tool.ts'
+
+/** Inside the repository, so that the samples' imports resolve. */
+let folder: string
+beforeAll(() => {
+  mkdirSync(join(root, '.cache'), { recursive: true })
+  folder = mkdtempSync(join(root, '.cache/samples-'))
+})
+afterAll(() => rmSync(folder, { recursive: true, force: true }))
+
+function blocks(page: string, language: string): string {
+  const fenced = readFileSync(join(root, page), 'utf8').matchAll(/^```(\w+)\n(.*?)^```$/gms)
+  const found = [...fenced].filter(([, tag]) => tag === language).map(([, , code]) => code)
+  if (found.length === 0) throw new Error(`${page} has no ${language} block`)
+  return found.join('')
+}
+
+function save(name: string, text: string): string {
+  const path = join(folder, name)
+  writeFileSync(path, text)
+  return path
+}
+
+const readme = blocks('README.md', 'ts')
+const concepts = blocks('docs/concepts.md', 'ts')
+const application = blocks('docs/getting-started.md', 'ts')
+
+it('the samples compile under strict settings', async () => {
+  const files = [
+    save('readme.ts', `import { expect, test } from 'vitest'\n${readme}`),
+    save('concepts.ts', concepts),
+    save('application.ts', application),
+  ]
+  const compilerOptions = {
+    target: 'es2024',
+    lib: ['es2024', 'esnext.disposable'],
+    module: 'nodenext',
+    strict: true,
+    noUncheckedIndexedAccess: true,
+    skipLibCheck: true,
+    noEmit: true,
+    types: ['node'],
+    paths: { millrace: [join(root, 'packages/cli/dist/index.d.ts')] },
+  }
+  const project = save('tsconfig.json', JSON.stringify({ compilerOptions, files }))
+  const { code, stdout } = await runTool(join(root, 'node_modules/.bin/tsc'), ['-p', project])
+  expect(code, stdout.toString()).toBe(0)
+})
+
+it("README's test passes", async () => {
+  const runner = "import { test } from 'node:test'\nimport { expect } from 'vitest'\n"
+  const program = save('readme-run.ts', runner + readme)
+  const { stdout, stderr } = await runTool(process.execPath, ['--conditions=source', program])
+  expect(stdout.toString(), stderr).toMatch(/pass 1\b.*\n.*fail 0/)
+})
+
+it('docs/concepts.md prints what it shows', async () => {
+  const program = save('concepts-run.ts', concepts)
+  const { code, stdout, stderr } = await runTool(process.execPath, ['--conditions=source', program])
+  expect(stdout.toString(), stderr).toBe(blocks('docs/concepts.md', 'text'))
+  expect(code, stderr).toBe(0)
+})
+
+it('the application in docs/getting-started.md reads its own record', async () => {
+  await using broker = await BrokerProcess.start({ config: { 'offsets.topic.num.partitions': 1 } })
+  const program = save('application-run.ts', application.replaceAll('127.0.0.1:9092', broker.bootstrap))
+  await using member = new GroupMember([process.execPath, '--conditions=source', program])
+  await expect.poll(() => member.values, { timeout: 60_000 }).toEqual(['SFO 12'])
+})
