@@ -1,4 +1,4 @@
-/** A broker: everything in one process that serves partitions, as the process that runs it sees it. */
+/** A broker: the part of a process that serves partitions. */
 import type { Endpoint, Env } from '@millrace/base'
 import type { BrokerConfig } from './config.ts'
 import type { BrokerConnections } from './connections.ts'
@@ -8,14 +8,15 @@ import type { ShardLauncher } from './supervisor/shard-launcher.ts'
 import { Supervisor } from './supervisor/supervisor.ts'
 
 export interface Broker {
-  /** Why it does not serve now, in one line; null: it serves. */
+  /** Why the broker is not serving, in one line; null while it serves. */
   readonly obstacle: string | null
-  /** What each shard has counted, by its number; empty while none serves. */
+  /** Metrics by shard number; empty while no shard is serving. */
   metrics(): Promise<ReadonlyMap<number, ShardMetrics>>
   /**
-   * Registers with the controller, recovers the partitions, listens, and takes up its leaderships. Waits for a controller
-   * for as long as there is none. @returns where it listens
-   * @throws NetError when it can't listen, DiskError, BrokerRegistrationError, BrokerStoppedError when `stop` comes first
+   * Registers with the controller, recovers the partitions, listens, and starts leading. Waits for a controller without a
+   * time limit.
+   * @returns the address that it listens on
+   * @throws NetError if it can't listen, DiskError, BrokerRegistrationError, BrokerStoppedError if `stop` comes first
    */
   start(): Promise<Endpoint>
   /** Hands leaderships over, drains connections, flushes, and leaves the data folder with its clean mark. */
@@ -40,7 +41,7 @@ export function createBroker(env: Env, config: BrokerConfig, connections: Broker
       return (await loading).start()
     },
     async stop() {
-      // Also one that has only begun to load: it is the supervisor that leaves the folder as it was.
+      // Wait for a supervisor that is still loading: only its `stop` leaves the data folder as it was found.
       await (await loading)?.stop()
       await jobs.close()
     },
@@ -60,7 +61,7 @@ export async function preloadInlineShard(): Promise<void> {
   await inlineModule()
 }
 
-/** Loads what the chosen way needs: next to worker threads, the main one has no use for a shard's code. */
+/** Imports only the launcher in use: with worker threads, the main thread does not need a shard's code. */
 async function shardLauncher(env: Env, config: BrokerConfig, jobs: PooledJobs): Promise<ShardLauncher> {
   if (config.shards > 0) {
     const { ThreadLauncher } = await import('./node/thread-launcher.ts')

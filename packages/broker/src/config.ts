@@ -1,6 +1,6 @@
 /**
- * Everything a broker is told when it starts, typed and already validated. The keys that people write in files, flags
- * and environment variables are declared by the server, which fills this in; units stand last in the names.
+ * A broker's configuration, typed and already validated. The server declares the keys for files, flags and environment
+ * variables, and fills this in. Names end in their unit.
  */
 import type { NodeId } from '@millrace/base'
 import type { GroupCoordinatorConfig } from '@millrace/coordinator'
@@ -8,25 +8,25 @@ import type { ConfigTable } from '@millrace/metadata'
 import type { ServerLimits } from '@millrace/net'
 
 export interface ListenerConfig {
-  /** As others know it: an address is told to those who came in by the listener of the same name. */
+  /** A client is given the addresses of the listeners that have the same name as the one it connected to. */
   readonly name: string
   readonly host: string
   /** 0 lets the system choose. */
   readonly port: number
-  /** What metadata tells clients to dial; null: the address at which they reached us. */
+  /** The host that Metadata gives to clients; null: the address that the client connected to. */
   readonly advertisedHost: string | null
   /** null: the bound port. */
   readonly advertisedPort: number | null
-  /** What other nodes are told to dial where nothing is advertised: never a wildcard such as 0.0.0.0. */
+  /** The host that other nodes dial if none is advertised. Never a wildcard such as 0.0.0.0. */
   readonly reachableHost: string
 }
 
-/** Consumer groups, and the topic that keeps them. */
+/** Consumer groups, and the topic that stores them. */
 interface GroupsConfig {
   readonly coordinator: GroupCoordinatorConfig
-  /** How long an answer waits until what it tells of is committed (`offsets.commit.timeout.ms`). */
+  /** How long a response waits for its records to be committed (`offsets.commit.timeout.ms`). */
   readonly commitTimeoutMs: number
-  /** `__consumer_offsets`, when it is created. */
+  /** Settings with which `__consumer_offsets` is created. */
   readonly topic: {
     readonly partitions: number
     readonly replicationFactor: number
@@ -34,7 +34,7 @@ interface GroupsConfig {
   }
 }
 
-/** What each shard is told: cloneable, so that it reaches other threads. */
+/** A shard's configuration. It must be cloneable, because it is sent to worker threads. */
 export interface ShardConfig {
   readonly nodeId: NodeId
   readonly clusterId: string
@@ -43,7 +43,7 @@ export interface ShardConfig {
   readonly dataDirectory: string
   /** For other nodes, and for clients. */
   readonly listener: ListenerConfig
-  /** Further ones, for clients who have to be told other addresses. */
+  /** Extra listeners, for clients that need other addresses. */
   readonly clientListeners: readonly ListenerConfig[]
   /** Worker threads that own sockets and partitions; 0 runs one shard on the calling thread. */
   readonly shards: number
@@ -57,23 +57,23 @@ export interface ShardConfig {
 
   readonly groups: GroupsConfig
 
-  /** What each shard allows its peers. */
+  /** Limits on connections, per shard. */
   readonly limits: Partial<ServerLimits>
   /** Upper bound of the records in one fetch response, whatever the client asks for. */
   readonly fetchResponseBytesMax: number
   /** Compressed batches above this size are validated in the codec pool instead of on the shard. */
   readonly inlineValidationBytesMax: number
-  /** Whether requests are measured, for whoever asks for metrics. Left out: they are not. */
+  /** Whether requests are measured for the metrics. Default: false. */
   readonly measuresRequests?: boolean
   /** Pooled memory for responses, per shard. */
   readonly bufferPoolBytesMax: number
 
-  /** A follower that was not at the log's end for so long is out of sync (`replica.lag.time.max.ms`). */
+  /** A follower that has not reached the log's end for this long is out of sync (`replica.lag.time.max.ms`). */
   readonly replicaLagTimeMaxMs: number
   /** How long a partition remembers a producer that sends nothing (`producer.id.expiration.ms`). */
   readonly producerIdExpirationMs: number
 
-  /** How often recovery points and log start offsets are written down. */
+  /** How often recovery points and log start offsets are saved. */
   readonly checkpointIntervalMs: number
   /** How often retention looks for old segments (`log.retention.check.interval.ms`). */
   readonly retentionCheckIntervalMs: number
@@ -82,7 +82,7 @@ export interface ShardConfig {
   /** Pause before a dead shard is started again; doubles with each death in a row up to the maximum. */
   readonly shardRestartBackoffMs: { readonly first: number; readonly max: number }
   readonly cleaner: {
-    /** Pause between two looks for logs to compact (`log.cleaner.backoff.ms`). */
+    /** Pause between two checks for logs to compact (`log.cleaner.backoff.ms`). */
     readonly intervalMs: number
     /** Memory for the keys of the log that is compacted (`log.cleaner.dedupe.buffer.size`). */
     readonly keyMapBytesMax: number
@@ -92,22 +92,22 @@ export interface ShardConfig {
   /** Threads of the job pools; 0 runs jobs through `env.jobs`. */
   readonly jobThreads: { readonly codec: number; readonly maintenance: number }
 
-  /** What was set in this broker's file, flags and environment, as text by broker key: the defaults of its topics. */
+  /** Values from this broker's file, flags and environment, as text by broker key. They are the defaults of its topics. */
   readonly staticEntries: ReadonlyMap<string, string>
 }
 
 export interface BrokerConfig extends ShardConfig {
   /** Every key that a broker has, for DescribeConfigs. */
   readonly brokerKeys: ConfigTable
-  /** How often the controller hears of this broker (`broker.heartbeat.interval.ms`). */
+  /** How often this broker sends heartbeats to the controller (`broker.heartbeat.interval.ms`). */
   readonly heartbeatIntervalMs: number
-  /** After so long without a heartbeat the controller takes a broker for dead (`broker.session.timeout.ms`). */
+  /** The controller considers a broker dead after this long without a heartbeat (`broker.session.timeout.ms`). */
   readonly sessionTimeoutMs: number
   /** How long a stop waits for the controller to take leaderships away. */
   readonly controlledShutdownTimeoutMs: number
-  /** Most time that a request for the controller takes, whatever the client asks for. */
+  /** Upper limit on the time of a request to the controller, whatever timeout the client sets. */
   readonly controllerRequestTimeoutMs: number
-  /** Most of that time for which it waits while no controller is active. */
+  /** How much of that time a request may spend waiting for an active controller. */
   readonly controllerWaitMs: number
   /** Pause before a controller that could not be reached is tried again; doubles up to the maximum. */
   readonly controllerRetryBackoffMs: { readonly first: number; readonly max: number }

@@ -1,4 +1,4 @@
-/** What a broker is given by the process that runs it, beside its configuration. */
+/** What the hosting process gives a broker, besides its configuration. */
 import type { LogDirectory, SpaceWatch } from '@millrace/storage'
 import type { ControllerChannel } from './controller-channel.ts'
 import type { BrokerIdentity } from './lifecycle/broker-lifecycle.ts'

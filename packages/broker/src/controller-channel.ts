@@ -1,11 +1,11 @@
 /**
- * How a broker reaches the active controller, wherever that runs. The broker never imports the controller: the process
- * that has both joins them here.
+ * How a broker reaches the active controller, wherever that runs. The broker never imports the controller: a process with
+ * both roles joins them through this interface.
  */
 import type { Requester } from '@millrace/net'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 
-/** The requests of clients that a broker passes on unchanged. */
+/** Client requests that a broker forwards unchanged. */
 export type ForwardedApi =
   | 'CreateTopics'
   | 'DeleteTopics'
@@ -30,10 +30,11 @@ export type ControllerApi =
 
 export interface ControllerChannel<Api extends ControllerApi = ControllerApi> {
   /**
-   * Resolves once the change is committed and the metadata publisher has told its listeners, so that a broker that
-   * then waits for its own shards answers with every one of them up to date. Refusals are error codes in the response.
-   * NOT_CONTROLLER says that nothing of the request was, or will be, carried out: it is sent again. A controller that
-   * lost its office before it knew the outcome answers REQUEST_TIMED_OUT instead.
+   * Resolves once the change is committed and the metadata publisher has notified its listeners. The broker then only has
+   * to wait for its own shards before it answers.
+   *
+   * Refusals are error codes in the response. NOT_CONTROLLER means that no part of the request was or will be carried out,
+   * so it can be sent again. A controller that loses leadership before it knows the outcome answers REQUEST_TIMED_OUT.
    */
   request<N extends Api>(api: N, request: RequestOf<N>, requester: Requester): Promise<ResponseInputOf<N>>
 }

@@ -1,6 +1,6 @@
 /**
- * Where a broker's supervisor learns of committed metadata. The process that has a replica of the metadata log
- * implements it; tests publish by hand.
+ * The supervisor's source of committed metadata. The process implements it with its replica of the metadata log; tests
+ * publish by hand.
  */
 import type { MetadataImage, MetadataRecord } from '@millrace/metadata'
 
@@ -14,8 +14,8 @@ export interface MetadataPublisher {
   /** What is committed now. */
   current(): { readonly image: MetadataImage }
   /**
-   * Tells of every later commit, in order, each exactly once.
-   * @param listener may return a promise of having applied the update: this replica reports it as applied then
+   * Reports every later commit, in order and exactly once.
+   * @param listener may return a promise; the replica reports the update as applied only once that resolves
    * @returns a function that ends the subscription
    */
   subscribe(listener: (update: MetadataUpdate) => void | Promise<void>): () => void

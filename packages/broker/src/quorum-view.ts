@@ -1,4 +1,4 @@
-/** What a broker sees of the metadata quorum beside its records: who leads it. */
+/** A broker's view of the metadata quorum's leader. */
 import type { Endpoint, NodeId } from '@millrace/base'
 
 export interface QuorumView {
@@ -10,6 +10,6 @@ export interface QuorumView {
     /** Where that controller listens; null while unknown. */
     readonly endpoint: Endpoint | null
   }
-  /** Runs `listener` after each change of the leader, or of whether it may decide. @returns ends that */
+  /** Runs `listener` when the leader changes, or becomes or stops being active. @returns a function that unsubscribes */
   onLeaderChange(listener: () => void): () => void
 }

@@ -1,21 +1,21 @@
 /**
- * Records that this shard has read for clients who have not taken them yet, also for those that are connected to other
- * shards. Each client may leave a whole answer lying for minutes, so the more there is, the less the next answer has: a
- * quarter of what is left of four answers of full size.
+ * Bounds the records that this shard has read but clients have not taken yet, including clients of other shards. A client
+ * may leave a whole response unread for minutes. So the budget is four full responses, and each new response gets a quarter
+ * of what is left.
  *
- * An answer has its first batch however large that is, or a client would never get past it. Where answers of full size are
- * used up, that may take a while: small batches still go out, large ones wait in line until others have been taken. While
- * somebody waits, clients who do not read at all are sent away, so that everybody's turn comes.
+ * A response must include its first batch, however large, or the client would never get past it. Once the budget is used
+ * up, small first batches still go out, and large ones queue until memory is freed. While a fetch is queued, clients that
+ * don't read at all are disconnected, so that every fetch gets its turn.
  *
- * Invariant: at most eight answers of full size, and one batch.
+ * Invariant: the unsent bytes are at most eight full responses plus one batch.
  */
 import type { Timers } from '@millrace/base'
 import type { Deadlines } from '@millrace/partition'
 
 const FULL_ANSWERS_MAX = 4
-/** Of what is left for first batches, one may have so much. */
+/** One first batch may take a sixteenth of the memory that is left for first batches. */
 const FIRST_BATCH_SHARE = 16
-/** Clients wait for an answer for 30 seconds as a rule. One without records, after this time, is better than none. */
+/** Clients usually time out after 30 seconds. An empty response before that is better than none. */
 const WAIT_MS_MAX = 15_000
 const PRESSURE_INTERVAL_MS = 1000
 
@@ -24,15 +24,15 @@ export interface UnsentRecordsOptions {
   readonly answerBytesMax: number
   readonly deadlines: Deadlines
   readonly timers: Timers
-  /** Runs again and again while somebody waits for room: whoever takes nothing should be sent away. */
+  /** Called repeatedly while a fetch waits for room. It should disconnect clients that don't read. */
   readonly onPressure: () => void
 }
 
-/** Somebody who waits for room. Ends once, in one of two ways; later calls have no effect. */
+/** A wait for room. The first call of either method ends it; later calls have no effect. */
 export interface RoomWait {
-  /** Runs what was to run when there is room. */
+  /** Runs the callback now. */
   complete(): void
-  /** Nobody is left to answer. */
+  /** Ends the wait without the callback, because the client is gone. */
   abandon(): void
 }
 
@@ -50,12 +50,12 @@ export class UnsentRecords {
     this.#bytesMax = FULL_ANSWERS_MAX * options.answerBytesMax
   }
 
-  /** What one more answer may have. */
+  /** The size limit for the next response. */
   get answerBytesMax(): number {
     return Math.max(0, Math.floor((this.#bytesMax - this.#bytes) / FULL_ANSWERS_MAX))
   }
 
-  /** What the first batch of one more answer may have. */
+  /** The size limit for the first batch of the next response. */
   get firstBatchBytesMax(): number {
     if (this.#bytes < this.#bytesMax) return Infinity
     return Math.max(0, Math.floor((2 * this.#bytesMax - this.#bytes) / FIRST_BATCH_SHARE))
@@ -65,7 +65,7 @@ export class UnsentRecords {
     this.#bytes += bytes
   }
 
-  /** They have left, or never will. */
+  /** Call when records have been sent or discarded. */
   remove(bytes: number): void {
     this.#bytes -= bytes
     if (this.#waits.size === 0 || this.#isTurnDue) return
@@ -93,7 +93,7 @@ export class UnsentRecords {
     return wait
   }
 
-  /** Everybody who waits is answered with what there is: the shard is about to stop. */
+  /** Completes all waits, because the shard is about to stop. */
   hurry(): void {
     for (const wait of [...this.#waits]) wait.complete()
   }

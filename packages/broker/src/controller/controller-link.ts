@@ -1,10 +1,10 @@
 /**
- * Passes requests of clients on to the active controller, through elections and lost connections, and always answers
- * within the request's time; sooner while there is no controller, so that a client can tell a person.
+ * Forwards client requests to the active controller, across elections and lost connections. It always answers within the
+ * request's timeout, and sooner if there is no controller, so that the client can report the problem.
  *
- * A request goes out again only when it is certain that nothing came of it before: it was not sent, or the node that got
- * it was no controller. Is the outcome unknown, the client is told REQUEST_TIMED_OUT: sent again, a creation would be
- * answered with TOPIC_ALREADY_EXISTS because of itself.
+ * A request is sent again only if it certainly had no effect: it was not sent, or the receiver was not the controller. If
+ * the outcome is unknown, the client gets REQUEST_TIMED_OUT. Otherwise a repeated CreateTopics could fail with
+ * TOPIC_ALREADY_EXISTS because its first attempt succeeded.
  *
  * Owns: requests that wait for a controller. Must not know: what they ask for.
  */
@@ -29,12 +29,12 @@ export interface ControllerLinkOptions {
   readonly route: ControllerRoute
 }
 
-/** The controller answers within the request's time; its answer then needs some to get here. */
+/** The controller answers within the request's timeout. This is extra time for the response to get here. */
 const ANSWER_MARGIN_MS = 1000
-/** What the broker itself asks is small, and asked again. */
+/** The broker's own requests are small, and their callers retry. */
 const OWN_REQUEST_TIMEOUT_MS = 2000
 
-/** Nobody knows whether the request was carried out. */
+/** The request may or may not have been carried out. */
 class UnansweredError extends Error {
   override readonly name = 'UnansweredError'
   constructor(api: string, reason: string) {
@@ -87,7 +87,7 @@ export class ControllerLink implements ControllerChannel<ForwardedApi> {
     })
   }
 
-  /** Asks once, with a request of the broker's own. Rejects when no answer came: whoever asks decides what that means. */
+  /** Sends one of the broker's own requests, without retries. Rejects if no response arrives. */
   async askOnce<N extends ControllerApi>(
     api: N,
     request: RequestOf<N>,
@@ -102,7 +102,7 @@ export class ControllerLink implements ControllerChannel<ForwardedApi> {
     throw new UnansweredError(api, outcome.reason)
   }
 
-  /** Refuses whatever still waits for a controller. */
+  /** Refuses all requests that still wait for a controller. */
   close(): void {
     this.#closed = true
     this.#unsubscribe()
@@ -110,7 +110,7 @@ export class ControllerLink implements ControllerChannel<ForwardedApi> {
     this.#endPauses()
   }
 
-  /** Until the leader changes, for a back-off at most. */
+  /** Waits for the backoff, or until the leader changes. */
   #pause(attempt: number, untilMs: number): Promise<void> {
     const { env, config } = this.#options
     const { first, max } = config.controllerRetryBackoffMs
@@ -131,7 +131,7 @@ export class ControllerLink implements ControllerChannel<ForwardedApi> {
   }
 }
 
-/** DescribeQuorum and the like are answered by the quorum's leader, which calls it by its own name. */
+/** Quorum APIs such as DescribeQuorum answer NOT_LEADER_OR_FOLLOWER instead of NOT_CONTROLLER. */
 function isOfNoController(errorCode: number | undefined): boolean {
   return errorCode === ErrorCode.NOT_CONTROLLER || errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER
 }

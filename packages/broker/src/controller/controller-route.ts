@@ -1,10 +1,9 @@
 /**
- * The way to whoever is the active controller: the one of this process, or another node's over one connection.
+ * The route to the active controller: a direct call if it runs in this process, otherwise one connection to its node.
  *
- * Owns: that connection. Must not know: what is asked, and whether it may be asked again.
- * Invariants: every request settles within its time; new requests go to the newest leader that the quorum names; a
- * connection on which an answer did not come in time is given up, because one that was cut in the middle can stay
- * silent for minutes after the network has healed.
+ * Owns: that connection. Must not know: what is requested, and whether it may be retried.
+ * Invariants: every request settles within its timeout. New requests go to the newest leader that the quorum names. A
+ * connection is closed after a timeout, because a cut connection can stay silent for minutes after the network has healed.
  */
 import { messageOf, NO_NODE } from '@millrace/base'
 import type { Endpoint, Env, NodeId } from '@millrace/base'
@@ -20,18 +19,18 @@ export interface ControllerRouteOptions {
   readonly quorum: QuorumView
   readonly localController: ControllerChannel | null
   readonly connectTimeoutMs: number
-  /** How long requests that wait for an old leader's answer may go on waiting when there is a new one. */
+  /** How long requests to the old leader may keep waiting once there is a new leader. */
   readonly retireMs: number
 }
 
 export interface AskOptions {
-  /** No newer version than theirs is used. */
+  /** The request is sent in the requester's API version at most. */
   readonly requester: Requester
-  /** From now to the answer. */
+  /** Counted from now. */
   readonly timeoutMs: number
 }
 
-/** `not-sent`: nothing was asked. `unknown`: it may or may not have been carried out. Reasons are for people. */
+/** `not-sent`: the request never left. `unknown`: it may or may not have been carried out. Reasons are human-readable. */
 export type Outcome<N extends ControllerApi> =
   | { readonly kind: 'answered'; readonly response: ResponseInputOf<N> }
   | { readonly kind: 'not-sent'; readonly reason: string }
@@ -40,9 +39,9 @@ export type Outcome<N extends ControllerApi> =
 interface Link {
   readonly endpoint: Endpoint
   readonly connected: Promise<ClientConnection>
-  /** Once it is there. */
+  /** Null while dialling. */
   connection: ClientConnection | null
-  /** Gives up dialling, or closes. */
+  /** Aborts the dial, or closes the connection. */
   drop(): void
 }
 
@@ -50,7 +49,7 @@ export class ControllerRoute {
   readonly #options: ControllerRouteOptions
   readonly #links = new Set<Link>()
   readonly #unsubscribe: () => void
-  /** The one in use. */
+  /** The link in use. */
   #link: Link | null = null
   #closed = false
 
@@ -78,7 +77,7 @@ export class ControllerRoute {
     return this.#askRemote(connection, api, body, version, deadlineMs)
   }
 
-  /** Gives up everything that is under way. */
+  /** Aborts all requests in flight. */
   close(): void {
     this.#closed = true
     this.#unsubscribe()
@@ -97,7 +96,7 @@ export class ControllerRoute {
       if (response === null) return unknown(`no answer within ${timeoutMs} ms`)
       return { kind: 'answered', response }
     } catch (error) {
-      // Its refusals are answers; whatever this is, the request's outcome is not known.
+      // The controller reports refusals in its response. After an exception the outcome is unknown.
       this.#options.env.log.error({ api, error }, 'the controller of this process failed')
       return unknown(String(error))
     }
@@ -112,13 +111,13 @@ export class ControllerRoute {
   ): Promise<Outcome<N>> {
     const timeoutMs = Math.max(1, deadlineMs - this.#options.env.clock.monoMs())
     try {
-      // A decoded request is a complete one, which the compiler can't follow through the generics.
+      // A decoded request is also a valid input, but the compiler can't see that through the generics.
       const input = body as RequestInputOf<N>
       const response = await connection.request(api, input, { timeoutMs, version })
       return { kind: 'answered', response: response as ResponseInputOf<N> }
     } catch (error) {
       if (error instanceof RequestTimeoutError) connection.close()
-      // Nobody foresaw it, and who asked has to get an answer all the same.
+      // An unexpected error: log it. The caller still gets an outcome.
       else if (!(error instanceof ConnectionError)) {
         this.#options.env.log.error({ api, error }, 'a request to the controller failed')
       }
@@ -126,7 +125,7 @@ export class ControllerRoute {
     }
   }
 
-  /** @returns why there is none, as a text */
+  /** @returns the connection, or the reason why there is none */
   async #connection(endpoint: Endpoint, timeoutMs: number): Promise<ClientConnection | string> {
     const link = this.#linkTo(endpoint)
     try {
@@ -176,7 +175,7 @@ export class ControllerRoute {
         connection.onceClosed(() => this.#forget(link))
         if (signal.aborted) connection.close()
       },
-      // Who waits for the connection is told why there is none.
+      // The error reaches callers through `link.connected`.
       () => this.#forget(link),
     )
     return link
@@ -193,7 +192,7 @@ export class ControllerRoute {
     if (endpoint === null || !sameEndpoint(this.#link.endpoint, endpoint)) this.#retire()
   }
 
-  /** Answers of an old leader still count, for a while. */
+  /** Stops using the current link. Its requests in flight get `retireMs` to finish. */
   #retire(): void {
     const link = this.#link
     this.#link = null
@@ -202,7 +201,7 @@ export class ControllerRoute {
     else this.#options.env.timers.after(this.#options.retireMs, () => link.drop())
   }
 
-  /** @returns null when it takes longer */
+  /** @returns null on timeout */
   #within<T>(promise: Promise<T>, timeoutMs: number): Promise<T | null> {
     const { timers } = this.#options.env
     return new Promise((resolve, reject) => {

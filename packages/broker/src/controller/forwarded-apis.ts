@@ -1,14 +1,14 @@
-/** What forwarding has to know of each API: how long the client wants to wait, and which errors an answer has inside. */
+/** What forwarding needs to know about each API: the client's timeout, and where a response keeps its error codes. */
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { ForwardedApi } from '../controller-channel.ts'
 
 interface Forwarded<N extends ForwardedApi> {
-  /** null: the request does not say. */
+  /** Null if the request has no timeout. */
   timeoutMs(request: RequestOf<N>): number | null
   errorCodes(response: ResponseInputOf<N>): (number | undefined)[]
 }
 
-/** For APIs whose answer has one error for all of it. */
+/** For APIs with a single error code for the whole response. */
 const AS_A_WHOLE = {
   timeoutMs: () => null,
   errorCodes: ({ errorCode }: { readonly errorCode?: number | undefined }) => [errorCode],

@@ -1,6 +1,7 @@
 /**
- * Which client libraries send heartbeats on time whatever their application does, and connect again by themselves. Only their
- * silence after a closed connection shows that a member is dead. kafkajs, for example, sends nothing while a handler runs.
+ * Client libraries that send heartbeats on time whatever their application does, and reconnect by themselves. Only for
+ * these does silence after a closed connection show that a member is dead. kafkajs, for example, sends nothing while a
+ * handler runs.
  */
 import { NATIVE_CLIENT_NAME } from '@millrace/protocol'
 

@@ -1,8 +1,8 @@
 /**
- * Reads the log of a coordinator from its start to where it ended when the leadership began, in slices, so that clients of the
- * shard's other partitions don't wait for it.
+ * Reads a coordinator's log from its start to where it ended when the leadership began. It yields between reads, so that
+ * clients of the shard's other partitions don't wait.
  *
- * Invariant: tells of everything in order, or that it failed; nothing after `stop`.
+ * Invariant: reports all records in order, or a failure. It reports nothing after `stop`.
  */
 import type { BufferPool, Clock, Offset } from '@millrace/base'
 import type { LoadedRecord } from '@millrace/coordinator'
@@ -16,13 +16,13 @@ interface CoordinatorLoadOptions {
   readonly clock: Clock
   readonly deadlines: Deadlines
   onRecords(records: readonly LoadedRecord[], isLast: boolean): void
-  /** @param reason for people */
+  /** @param reason human-readable */
   onFailed(reason: string): void
 }
 
-/** One read: some thousand commits. */
+/** Size of one read: a few thousand commits. */
 const READ_BYTES = 256 * 1024
-/** Then others have their turn. */
+/** The load yields to other work after this long. */
 const SLICE_MS = 5
 
 export class CoordinatorLoad {
@@ -55,7 +55,7 @@ export class CoordinatorLoad {
     if (this.#pause !== null) this.#options.deadlines.cancel(this.#pause)
   }
 
-  /** @returns whether that was the last */
+  /** @returns whether the load has ended */
   #readOnce(): boolean {
     const { partition, pool, onRecords, onFailed } = this.#options
     if (this.#offset >= this.#endOffset) {

@@ -3,10 +3,10 @@ import type { LoadedRecord } from '@millrace/coordinator'
 import { type CoordinatorRecord, decodeCoordinatorRecord, encodeCoordinatorRecord } from '@millrace/protocol'
 import { CorruptRecordError, readRecords, RecordBatchBuilder, RecordBatchView } from '@millrace/record'
 
-/** What one compressed batch may unpack to: Kafka compresses where `offsets.topic.compression.codec` says so. */
+/** Limit on a decompressed batch. Kafka compresses these batches if `offsets.topic.compression.codec` is set. */
 const DECOMPRESSED_BYTES_MAX = 64 * 1024 * 1024
 
-/** Without this record the state would be wrong. */
+/** A record can't be decoded, and the state would be wrong without it. */
 export class UnreadableRecordError extends Error {
   override readonly name = 'UnreadableRecordError'
 }
@@ -40,7 +40,7 @@ export function recordBatchesOf(
 }
 
 /**
- * Those of whole batches that are known here: others belong to a newer version or to share groups, and are skipped.
+ * Decodes whole batches. Records of unknown types are skipped: they belong to a newer version or to share groups.
  * @throws UnreadableRecordError
  */
 export function readCoordinatorRecords(batches: Buffer): LoadedRecord[] {

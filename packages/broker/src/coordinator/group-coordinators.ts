@@ -1,7 +1,7 @@
 /**
  * The coordinators of one shard: one for each partition of `__consumer_offsets` that has a replica here.
  *
- * Owns: who of them has heard of which connection. Must not know: how requests get here.
+ * Owns: which coordinators each connection has used. Must not know: how requests get here.
  */
 import {
   type GroupRequest,
@@ -28,7 +28,7 @@ export class GroupCoordinators {
   readonly budget: StateBudget
   readonly #dependencies: CoordinatorDependencies
   readonly #byPartition = new Map<number, PartitionCoordinator>()
-  /** Those that a connection has asked, until it closes. */
+  /** The coordinators that each open connection has sent requests to. */
   readonly #askedBy = new Map<number, Set<PartitionCoordinator>>()
 
   constructor(
@@ -45,7 +45,7 @@ export class GroupCoordinators {
     this.#dependencies = dependencies
   }
 
-  /** For a replica that is opened; null where it has nothing to do with groups. */
+  /** Creates the coordinator for a replica that is being opened; null for other topics. */
   observerOf(topic: string, partition: number): LeadershipObserver | null {
     if (topic !== GROUPS_TOPIC) return null
     const coordinator = new PartitionCoordinator(this.#dependencies, () => this.budget.fill())
@@ -53,12 +53,12 @@ export class GroupCoordinators {
     return coordinator
   }
 
-  /** Those that are coordinated here. */
+  /** The groups that this shard coordinates. */
   *groups(): Generator<StoredGroup> {
     for (const coordinator of this.#byPartition.values()) yield* coordinator.groups()
   }
 
-  /** Partitions whose groups are coordinated here. */
+  /** The partitions that have an active coordinator here. */
   activePartitions(): number[] {
     return [...this.#byPartition].filter(([, { isActive }]) => isActive).map(([partition]) => partition)
   }
@@ -79,7 +79,7 @@ export class GroupCoordinators {
     for (const coordinator of asked ?? []) coordinator.onConnectionClosed(connectionId)
   }
 
-  /** @param isLost whether a connection was of a shard that died */
+  /** @param isLost whether a connection belonged to the shard that died */
   onConnectionsLost(isLost: (connectionId: number) => boolean): void {
     for (const connectionId of [...this.#askedBy.keys()])
       if (isLost(connectionId)) this.onConnectionClosed(connectionId)
@@ -89,7 +89,7 @@ export class GroupCoordinators {
     for (const coordinator of this.#byPartition.values()) coordinator.onTopicsChanged()
   }
 
-  /** The shard is about to stop: members are sent on, instead of being waited for. */
+  /** The shard is about to stop: waiting members are sent to another coordinator. */
   close(): void {
     for (const coordinator of this.#byPartition.values()) coordinator.close()
   }

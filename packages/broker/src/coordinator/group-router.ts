@@ -1,9 +1,9 @@
 /**
- * Brings requests about groups to the shard that coordinates them: requests for one group whole, others cut by partition of
- * `__consumer_offsets` and merged.
+ * Routes group requests to the shard that coordinates the group. Requests for several groups are split by partition of
+ * `__consumer_offsets`, and the responses are merged.
  *
- * Owns: the numbers by which coordinators know connections. Must not know: groups.
- * Invariant: coordinators on every shard hear that a connection has closed, after its last request.
+ * Owns: the ids by which coordinators know connections. Must not know: groups.
+ * Invariant: coordinators on every shard are notified when a connection closes, after its last request.
  */
 import { type Entropy, ownedCopy } from '@millrace/base'
 import {
@@ -26,7 +26,7 @@ export interface GroupPeers {
   shards(): number[]
   /** Null: that shard died. */
   askGroups(shard: number, share: GroupShare): Promise<GroupResponse | null>
-  /** Partitions whose groups that shard coordinates. */
+  /** The partitions that have an active coordinator on that shard. */
   groupPartitions(shard: number): Promise<readonly number[]>
   connectionClosed(connectionId: number): void
 }
@@ -36,7 +36,7 @@ export interface GroupRouterOptions {
   readonly coordinators: GroupCoordinators
   readonly peers: GroupPeers
   readonly entropy: Entropy
-  /** How many the broker has; 1 at least. */
+  /** The broker's number of shards, at least 1. */
   readonly shardCount: number
   readonly image: () => MetadataImage
 }
@@ -47,7 +47,7 @@ type AnswerOf<N extends GroupApiName> = ReturnType<Handler<N, RequestContext>>
 
 export class GroupRouter {
   readonly #options: GroupRouterOptions
-  /** Those whose end will be told. */
+  /** Connections that already have a close listener. */
   readonly #watched = new WeakSet<Connection>()
 
   constructor(options: GroupRouterOptions) {
@@ -111,7 +111,7 @@ export class GroupRouter {
     }
   }
 
-  /** The requests by partition, each for its own groups. */
+  /** Splits a request into one request per partition. */
   #cut<T, Body>(
     items: readonly T[],
     groupId: (item: T) => string,
@@ -127,7 +127,7 @@ export class GroupRouter {
     return new Map([...byPartition].map(([partition, share]) => [partition, bodyOf(share)]))
   }
 
-  /** −1: there is no such topic yet, and so no group. */
+  /** @returns −1 if the topic does not exist yet */
   #partitionOf(groupId: string): number {
     const partitions = this.#options.image().topics.byName(GROUPS_TOPIC)?.partitions.length
     return partitions === undefined ? -1 : groupPartition(groupId, partitions)
@@ -159,7 +159,7 @@ export class GroupRouter {
     partition: number,
     context: RequestContext,
   ): AnswerOf<N> {
-    // One of the union's requests, with its own API: more than the compiler can follow, as with its answer.
+    // The API matches its body and its response, but the compiler can't see that through the generics.
     const request = { api, version: context.requester.apiVersion, body } as unknown as GroupRequest
     return this.#ask(partition, request, context) as unknown as AnswerOf<N>
   }
@@ -182,7 +182,7 @@ export class GroupRouter {
 
   #requesterOf({ requester, connection }: RequestContext): Requester {
     const { clientId, remote } = requester
-    // A request without a connection is a broker's own, and nobody's member.
+    // A request without a connection comes from the broker itself, not from a member.
     const connectionId = connection === null ? -1 : this.#connectionId(connection)
     return {
       clientId,
@@ -209,7 +209,7 @@ function given<T>(answer: LateAnswer<T> | Promise<T>): Promise<T> {
   return answer instanceof LateAnswer ? new Promise((resolve) => answer.whenGiven(resolve)) : answer
 }
 
-/** The connection's memory is used again before the request leaves for another thread. */
+/** Copies all byte fields, because the connection reuses its memory before the request leaves for another thread. */
 function withOwnBytes<T>(value: T): T {
   if (value instanceof Uint8Array) return ownedCopy(value) as unknown as T
   if (Array.isArray(value)) return value.map(withOwnBytes) as T
@@ -217,7 +217,7 @@ function withOwnBytes<T>(value: T): T {
   return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, withOwnBytes(inner)])) as T
 }
 
-/** As Java writes them: people know member ids by it. */
+/** A random UUID in Java's format, which people know from Kafka's member ids. */
 function javaUuid(entropy: Entropy): string {
   const bytes = entropy.bytes(16)
   bytes[6] = (bytes[6]! & 0x0f) | 0x40

@@ -1,7 +1,7 @@
 /**
- * Creates `__consumer_offsets`, through the controller, when somebody first asks for a coordinator.
+ * Creates `__consumer_offsets` through the controller, on the first FindCoordinator request.
  *
- * Invariant: one request for it is under way at a time, however many clients ask.
+ * Invariant: at most one CreateTopics request is in flight, however many clients ask.
  */
 import type { Logger } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
@@ -18,7 +18,7 @@ export interface GroupsTopicOptions {
   readonly image: () => MetadataImage
 }
 
-/** A client is held up for so long at most; it asks again anyway. */
+/** The longest that a client is held up. It retries anyway. */
 const CREATION_TIMEOUT_MS = 5000
 
 /** A group is one record, which can't be split. Kafka's 1 MiB is too little for 500 members with 60 topics each. */
@@ -32,7 +32,7 @@ export class GroupsTopic {
     this.#options = options
   }
 
-  /** Resolves when it is there, or could not be created now. */
+  /** Resolves when the topic exists, or when this attempt has failed. */
   create(requester: Requester): Promise<void> {
     this.#underWay ??= this.#request(requester).finally(() => (this.#underWay = null))
     return this.#underWay
@@ -44,14 +44,14 @@ export class GroupsTopic {
     const topic = {
       name: GROUPS_TOPIC,
       numPartitions: config.partitions,
-      // Of a cluster that is starting; the controller adds replicas as brokers come.
+      // A starting cluster may have too few brokers. The controller adds replicas as more arrive.
       replicationFactor: Math.max(1, Math.min(config.replicationFactor, brokers.length)),
       assignments: [],
       configs: [
         { name: 'cleanup.policy', value: 'compact' },
         { name: 'segment.bytes', value: String(config.segmentBytes) },
         { name: 'max.message.bytes', value: String(Math.min(BATCH_BYTES_MAX, config.segmentBytes)) },
-        // No more than there are replicas is asked for.
+        // The effective value is capped at the number of replicas.
         { name: 'min.insync.replicas', value: '2' },
       ],
     }

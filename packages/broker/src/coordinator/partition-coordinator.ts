@@ -1,11 +1,10 @@
 /**
- * The hands of the group coordinator of one partition of `__consumer_offsets`: loads its core when the partition is led here,
- * and carries out on the log what the core decides.
+ * Drives the group coordinator of one partition of `__consumer_offsets`: loads a core when this replica becomes leader, and
+ * carries out the core's effects on the log.
  *
- * Owns: the core, one for each leader epoch, and the requests that wait for an answer. Must not know: groups, routes,
- * connections.
- * Invariants: one event at a time; an answer leaves when what it tells of is committed, or says that it may be lost; each
- * request is answered once, also when the leadership ends.
+ * Owns: one core per leader epoch, and the pending requests. Must not know: groups, routes, connections.
+ * Invariants: the core gets one event at a time. A response leaves once its records are committed, or else with an error.
+ * Each request is answered exactly once, also when the leadership ends.
  */
 import { AssertionError, BufferPool, type Clock, type Logger, type Offset } from '@millrace/base'
 import {
@@ -24,11 +23,11 @@ import { type CoordinatorRecord, EncodeError, ErrorCode, LateAnswer } from '@mil
 import { CoordinatorLoad } from './coordinator-load.ts'
 import { recordBatchesOf } from './coordinator-records.ts'
 
-/** The decisions, as in `@millrace/coordinator`. */
+/** The pure core, implemented by `@millrace/coordinator`. */
 export interface GroupCore {
   /** Estimated memory of its groups, members and offsets. */
   readonly bytes?: number
-  /** As the log has them; none before it is loaded. */
+  /** The groups as stored in the log; none before it is loaded. */
   groups?(): Iterable<StoredGroup>
   step(
     now: { readonly monoMs: number; readonly wallMs: number },
@@ -54,7 +53,7 @@ interface WaitingRequest {
   readonly answer: LateAnswer<GroupResponse>
 }
 
-/** A log that can't be read may be readable again: its disk was out of order, or the damage has been compacted away. */
+/** A failed load is retried after this pause: the disk may have recovered, or compaction may have removed the damage. */
 const RELOAD_PAUSE_MS = 10_000
 /** Pause before a core that has thrown is replaced. */
 const RECOVERY_PAUSE_MS = 100
@@ -69,14 +68,14 @@ export class PartitionCoordinator implements LeadershipObserver {
   #load: CoordinatorLoad | null = null
   #nextRequestId = 0
   #timer: Deadline | null = null
-  /** Who waits for the batch that is being appended. */
+  /** Waiters for the batch that is being appended. */
   #batchWaiters: CommitWaiter[] | null = null
   #isAppending = false
   #isToResign = false
   #warnedAtMonoMs = -Infinity
   readonly #shardFill: () => number
 
-  /** @param shardFill the used part of the budget that all coordinators of the shard share */
+  /** @param shardFill how full the budget of the shard's coordinators is, as a fraction */
   constructor(dependencies: CoordinatorDependencies, shardFill = (): number => 0) {
     this.#shardFill = shardFill
     this.#dependencies = dependencies
@@ -90,7 +89,7 @@ export class PartitionCoordinator implements LeadershipObserver {
     return this.#core?.bytes ?? 0
   }
 
-  /** Those that are coordinated here now. */
+  /** The groups that it coordinates now. */
   groups(): Iterable<StoredGroup> {
     return this.#core?.groups?.() ?? []
   }
@@ -101,7 +100,7 @@ export class PartitionCoordinator implements LeadershipObserver {
   }
 
   onLedNoMore(): void {
-    // The core has to hear first what became of its records.
+    // The core must first learn the outcome of its append.
     if (this.#isAppending) this.#isToResign = true
     else this.#resign()
   }
@@ -120,7 +119,7 @@ export class PartitionCoordinator implements LeadershipObserver {
   }
 
   onConnectionClosed(connectionId: number): void {
-    // Nobody reads these answers, but another shard may wait for them.
+    // The client is gone, but another shard may be waiting for these responses.
     for (const [requestId, { request, connectionId: askedBy }] of this.#waiting) {
       if (askedBy === connectionId) this.#answer(requestId, refusal(request, ErrorCode.NOT_COORDINATOR))
     }
@@ -131,7 +130,7 @@ export class PartitionCoordinator implements LeadershipObserver {
     this.#step({ kind: 'metadata', topics: this.#dependencies.topics() })
   }
 
-  /** The shard is about to stop: nobody is kept waiting. */
+  /** The shard is about to stop: refuses all pending requests. */
   close(): void {
     this.#resign()
   }
@@ -189,7 +188,7 @@ export class PartitionCoordinator implements LeadershipObserver {
     try {
       for (const effect of core.step(now, event)) {
         this.#carryOut(effect)
-        // The next core must not get what the last one still wanted.
+        // The core was replaced: drop the old core's remaining effects.
         if (this.#core !== core) return
       }
     } catch (error) {
@@ -198,7 +197,7 @@ export class PartitionCoordinator implements LeadershipObserver {
     }
   }
 
-  /** A step that threw may have changed half of the state. Clients are told to ask again, and the log is loaded anew. */
+  /** A step that threw may have left the state half changed. Clients get a retriable error, and the log is loaded again. */
   #recover(error: unknown, { kind }: CoordinatorEvent): void {
     const { clock, logger } = this.#dependencies
     logger.error(
@@ -221,7 +220,7 @@ export class PartitionCoordinator implements LeadershipObserver {
       case 'timer':
         return this.#setTimer(effect.atMonoMs)
       case 'reload':
-        // What the log says now counts, unless the leadership is about to end.
+        // Rebuild the state from the log, unless the leadership is about to end.
         if (!this.#isToResign) this.#reload()
     }
   }
@@ -324,7 +323,7 @@ export class PartitionCoordinator implements LeadershipObserver {
     else this.#batchWaiters.push(waiter)
   }
 
-  /** No effect on a request that was answered: its time was up, or its connection is gone. */
+  /** Does nothing if the request was already answered, after a timeout or a closed connection. */
   #answer(requestId: number, response: GroupResponse): void {
     const waiting = this.#waiting.get(requestId)
     this.#waiting.delete(requestId)

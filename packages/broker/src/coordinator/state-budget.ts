@@ -1,8 +1,8 @@
 /**
  * The memory that all coordinators of one shard may use together.
  *
- * A failover can make the shard the leader of every partition that it has a replica of, and loading can't refuse anything. So the
- * partitions that it leads get only their part of the budget, and the rest is kept free for the others.
+ * A failover can make the shard the leader of all its replicas, and loading can't refuse anything. So the partitions that
+ * it leads get only their part of the budget, and the rest stays free for the others.
  */
 import type { Clock, Logger } from '@millrace/base'
 import { stateBytesMax } from '../heap-shares.ts'
@@ -21,7 +21,7 @@ export interface StateBudgetOptions {
   readonly log: Pick<Logger, 'warn'>
   /** The shard's replicas of `__consumer_offsets`. */
   readonly replicas: () => Iterable<Replica>
-  /** What idempotent producers take of the same heap. */
+  /** Heap used by idempotent producers on the same shard. */
   readonly producerBytes: () => number
 }
 
@@ -45,7 +45,7 @@ export class StateBudget {
     return { usedBytes, maxBytes: Math.floor(stateBytesMax(heapBytes, producerBytes()) * share) }
   }
 
-  /** @returns the part of the budget that is used; from 1 on it warns once a minute */
+  /** @returns the used fraction of the budget. At 1 or more it logs a warning once a minute. */
   fill(): number {
     const { clock, log, heapBytes, producerBytes } = this.#options
     const use = this.use()

@@ -1,6 +1,6 @@
 /**
- * Requests that name topics and partitions, cut into one share per shard and put together again. What differs between
- * the APIs is only where their messages keep the parts.
+ * Splits a request that names topics and partitions into one slice per shard, and merges the responses. The APIs differ
+ * only in where their messages keep topics and partitions.
  */
 import type { Uuid } from '@millrace/base'
 import type { ApiName, RequestOf, ResponseInputOf } from '@millrace/protocol'
@@ -9,7 +9,7 @@ import type { TopicTable } from '../view/topic-table.ts'
 /** Where the messages of one API keep topics and partitions. `T`, `P`: a topic and a partition of a request. */
 export interface PartitionedApi<N extends ApiName, T, P> {
   readonly name: N
-  /** Whether a share may wait for something that other shares make needless. */
+  /** Whether a slice may wait for data, and should stop waiting once another slice is ready. */
   readonly parks: boolean
   topics(request: RequestOf<N>): readonly T[]
   topicName(topic: T): string
@@ -17,7 +17,7 @@ export interface PartitionedApi<N extends ApiName, T, P> {
   partitions(topic: T): readonly P[]
   index(partition: P): number
   withPartitions(topic: T, partitions: P[]): T
-  /** @param shareCount into how many shares the request is cut, for limits that hold for all of it */
+  /** @param shareCount the number of slices, for dividing limits that apply to the whole request */
   withTopics(request: RequestOf<N>, topics: T[], shareCount: number): RequestOf<N>
   merge(answers: readonly ResponseInputOf<N>[]): ResponseInputOf<N>
 }
@@ -69,7 +69,7 @@ function partitionsByShard<N extends ApiName, T, P>(
   const byShard = new Map<number, P[]>()
   for (const partition of api.partitions(topic)) {
     const found = table.shardOf(entry, api.index(partition))
-    // Who has no such partition can say so as well as anybody.
+    // Any shard can report an unknown partition, so keep it here.
     const shard = found < 0 ? table.ownShard : found
     const partitions = byShard.get(shard)
     if (partitions === undefined) byShard.set(shard, [partition])

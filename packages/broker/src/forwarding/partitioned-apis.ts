@@ -1,4 +1,4 @@
-/** The APIs whose requests are cut into shares, with the places where their messages keep topics and partitions. */
+/** The APIs that are split into slices, and where their messages keep topics and partitions. */
 import { ZERO_UUID } from '@millrace/base'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { PartitionedApi } from './partitioned-api.ts'
@@ -22,7 +22,7 @@ export const partitionedProduce: PartitionedApi<
   partitions: (topic) => topic.partitionData,
   index: (partition) => partition.index,
   withPartitions: (topic, partitionData) => ({ ...topic, partitionData }),
-  // With acks=0 only the shard that has the connection could close it, so it has to learn of errors.
+  // With acks=0 an error closes the connection. Only the connection's shard can do that, so it needs a response.
   withTopics: (request, topicData) => ({
     ...request,
     topicData,
@@ -54,7 +54,7 @@ export const partitionedFetch: PartitionedApi<'Fetch', FetchTopic, FetchTopic['p
     ...request,
     topics,
     maxBytes: Math.ceil(request.maxBytes / shareCount),
-    // When all shares together have enough, one of them has its part of it: no answer comes late, some come early.
+    // If all slices together have `minBytes`, at least one has its part of it. So a response may be early, but never late.
     minBytes: Math.ceil(request.minBytes / shareCount),
   }),
   merge: (answers) => ({
@@ -137,7 +137,7 @@ export const partitionedOffsetForLeaderEpoch: PartitionedApi<
   }),
 }
 
-/** What several shards have in the one data folder. */
+/** Merges the shards' reports about the broker's one data folder. */
 export function mergedLogDirs(
   answers: readonly ResponseInputOf<'DescribeLogDirs'>[],
 ): ResponseInputOf<'DescribeLogDirs'> {
@@ -155,8 +155,8 @@ export function mergedLogDirs(
 }
 
 /**
- * Topics whose partitions several shards answered become one: clients take a second entry for a correction.
- * @param join all entries at once: a request may name a topic a hundred thousand times
+ * Merges the entries that several shards returned for one topic. Clients would let a second entry overwrite the first.
+ * @param join gets all entries at once, because a request may name a topic a hundred thousand times
  */
 function joined<T>(topics: readonly T[], key: (topic: T) => string, join: (parts: readonly T[]) => T): T[] {
   const byKey = new Map<string, T[]>()

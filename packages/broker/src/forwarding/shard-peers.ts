@@ -1,8 +1,8 @@
 /**
- * The other shards of this broker, as one shard reaches them: shares of requests go out, shares of theirs come in.
+ * One shard's link to the other shards of its broker: sends slices of requests to them, and answers theirs.
  *
- * Owns: one pipe to each peer. Must not know: how requests are cut into shares.
- * Invariant: memory that crosses is either a copy made for it or handed over for good.
+ * Owns: one pipe to each peer. Must not know: how requests are split into slices.
+ * Invariant: memory that crosses to another thread is either a copy or handed over for good.
  */
 import type { Timers } from '@millrace/base'
 import type { GroupResponse } from '@millrace/coordinator'
@@ -18,7 +18,7 @@ import { ShareContext } from './share-context.ts'
 import type { ShareOrigin } from './share-context.ts'
 import { copiedProduce, movedFetch, receivedProduce, recordBytes } from './share-records.ts'
 
-/** The APIs whose requests are cut into shares. */
+/** The APIs that are split into slices. */
 export type SharedApi =
   | 'Produce'
   | 'Fetch'
@@ -34,29 +34,29 @@ interface Share<N extends SharedApi> {
   readonly origin: ShareOrigin
 }
 
-/** What one shard may ask of another: the APIs themselves, and haste. */
+/** The calls that one shard can make to another. */
 type PeerCalls = { [N in SharedApi]: (share: Share<N>) => ResponseInputOf<N> } & {
-  /** The share with this id is to be answered with what there is. */
+  /** Answer the slice with this id now, with what is available. */
   hurry(id: number): void
-  /** Records that were sent to this shard are not taken by their clients, and others wait for the memory. */
+  /** The caller is short of memory: disconnect clients that don't read their records. */
   press(nothing: null): void
-  /** So many bytes of the records that it sent have gone to their clients. */
+  /** The caller has written this many bytes of the callee's records to clients. */
   written(bytes: number): void
   askGroups(share: GroupShare): GroupResponse
-  /** Partitions whose groups it coordinates. */
+  /** The partitions that have an active coordinator on the callee. */
   groupPartitions(_: null): readonly number[]
-  /** A client's connection, by the number that coordinators know. */
+  /** A client's connection has closed. The id is the one that coordinators know. */
   connectionClosed(connectionId: number): void
 }
 
-/** A share that another shard is answering. */
+/** A slice that another shard is answering. */
 export interface RemoteShare<N extends SharedApi> {
   /** null: that shard died. */
   readonly answer: Promise<ResponseInputOf<N> | null>
   hurry(): void
 }
 
-/** Unsent records that another shard has: when they have left, only that shard knows. */
+/** Counts unsent records that were handed to another shard. Only that shard knows when they have been written. */
 class LentRecords {
   readonly #unsentRecords: UnsentRecords
   #bytes = 0
@@ -76,7 +76,7 @@ class LentRecords {
     this.#unsentRecords.remove(bytes)
   }
 
-  /** That shard died, and its memory with it. */
+  /** That shard died, which freed its memory. */
   end(): void {
     this.#ended = true
     this.remove(this.#bytes)
@@ -88,11 +88,11 @@ export interface ShardPeersOptions {
   readonly handlers: SharedHandlers
   readonly unsentRecords: UnsentRecords
   readonly groups: GroupCoordinators
-  /** How many the broker has, this one included. */
+  /** The broker's number of shards, including this one. */
   readonly shardCount: number
-  /** A share may have staged appends outside of any connection's read. */
+  /** Called after each slice, which may have staged appends outside of any connection's read. */
   onStaged(): void
-  /** Another shard needs the memory of what clients of this one do not take. */
+  /** Another shard needs the memory that this shard's stalled clients hold. */
   onPressure(): void
 }
 
@@ -105,7 +105,7 @@ export class ShardPeers implements GroupPeers {
     this.#options = options
   }
 
-  /** Replaces the pipe to a shard that was started again; what waited on the old one is given up. */
+  /** Connects to a shard. After a restart this replaces the old pipe, and aborts the calls that waited on it. */
   connect(shard: number, port: Port): void {
     this.disconnect(shard)
     const { timers, unsentRecords, groups, shardCount } = this.#options
@@ -146,7 +146,7 @@ export class ShardPeers implements GroupPeers {
     )
   }
 
-  /** The shard died: what waits for its answers learns so. */
+  /** The shard died: calls that wait for it fail. */
   disconnect(shard: number): void {
     this.#peers.get(shard)?.close()
     this.#peers.delete(shard)
@@ -156,12 +156,12 @@ export class ShardPeers implements GroupPeers {
     for (const shard of this.#peers.keys()) this.disconnect(shard)
   }
 
-  /** Has them send clients away who do not read. */
+  /** Asks all peers to disconnect clients that don't read. */
   press(): void {
     for (const peer of this.#peers.values()) void peer.call('press', null).catch(goneToNull)
   }
 
-  /** The other shards that run. */
+  /** The other shards that are running. */
   shards(): number[] {
     return [...this.#peers.keys()]
   }
@@ -179,7 +179,7 @@ export class ShardPeers implements GroupPeers {
       void peer.call('connectionClosed', connectionId).catch(goneToNull)
   }
 
-  /** Copies the records of the request at once: its memory is not needed afterwards. */
+  /** Copies the request's records at once, so the caller may reuse their memory. */
   ask<N extends SharedApi>(
     shard: number,
     api: N,
@@ -231,7 +231,7 @@ export class ShardPeers implements GroupPeers {
   }
 }
 
-/** A share always has an answer: acks=0 was made 1 when the request was cut. */
+/** A slice always has a response, because splitting turns acks=0 into acks=1. */
 export function promised<N extends SharedApi>(
   answer: ReturnType<Handler<N, RequestContext>>,
 ): Promise<ResponseInputOf<N>> {

@@ -1,9 +1,9 @@
 /**
- * Handlers of requests whose partitions may lie on other shards: what concerns only this one is answered here at once,
- * anything else is cut into shares, which their shards answer, and merged.
+ * Handlers for requests that may name partitions of other shards. A request for this shard alone is answered here at once.
+ * Any other is split into slices, one per shard, and the responses are merged.
  *
- * - A share whose shard died is answered NOT_LEADER_OR_FOLLOWER, which makes clients refresh their metadata and retry.
- * - As soon as one share is ready, or the client is gone, the others are hurried: a fetch waits no longer than it must.
+ * - A slice for a dead shard gets NOT_LEADER_OR_FOLLOWER, which makes clients refresh their metadata and retry.
+ * - Once one slice of a fetch is ready, or the client is gone, the other slices stop waiting.
  */
 import type { BufferPool } from '@millrace/base'
 import type { RequestContext } from '@millrace/net'
@@ -33,7 +33,7 @@ interface Dependencies {
   readonly pool: BufferPool
 }
 
-/** All handlers, those of partitioned APIs extended to the partitions of the other shards. */
+/** Extends the handlers of partitioned APIs to the partitions of other shards. */
 export function shardedHandlers(local: LocalHandlers, dependencies: Dependencies): LocalHandlers {
   return {
     ...local,
@@ -58,7 +58,7 @@ function sharded<N extends SharedApi, T, P>(
   }
 }
 
-/** What all shards have in the data folder that is theirs together. Those of a shard that died are missing. */
+/** Asks all shards, because they share the data folder. The partitions of a dead shard are left out. */
 function everywhere(
   local: Handler<'DescribeLogDirs', RequestContext>,
   { peers }: Dependencies,
@@ -71,7 +71,7 @@ function everywhere(
   }
 }
 
-/** A produce request with acks=0 is answered only by the connection's end, when something went wrong. */
+/** A produce request with acks=0 gets no response. An error closes the connection. */
 function shardedProduce(
   local: Handler<'Produce', RequestContext>,
   dependencies: Dependencies,
@@ -89,14 +89,14 @@ function shardedProduce(
   }
 }
 
-/** Records that came from other shards lie in memory that is this shard's now: it goes to the pool once they are sent. */
+/** This shard owns the memory of records that came from other shards, and pools it once they are sent. */
 function shardedFetch(
   local: Handler<'Fetch', RequestContext>,
   dependencies: Dependencies,
 ): Handler<'Fetch', RequestContext> {
   const handler = sharded(partitionedFetch, local, dependencies)
   return (request, context) => {
-    // Another shard's partitions are fetched from that shard: it is named in the answer.
+    // Followers' fetches are not forwarded. The response names the port of the shard that has the partition.
     if (ReplicaServing.isReplicas(request, context)) return local(request, context)
     const answer = handler(request, context)
     if (!(answer instanceof Promise)) return answer
@@ -107,7 +107,7 @@ function shardedFetch(
   }
 }
 
-/** What another thread sent is a plain `Uint8Array`; what was read here is a `Buffer`, and has its own release. */
+/** Records from another thread are a plain `Uint8Array`. Those read here are a `Buffer`, and are released elsewhere. */
 function adoptRecords(response: ResponseInputOf<'Fetch'>, pool: BufferPool): void {
   for (const { records } of fetchedPartitions(response)) {
     if (records === null || records.length === 0 || Buffer.isBuffer(records)) continue

@@ -1,10 +1,7 @@
-/**
- * What a handler sees instead of the client's request when it answers only a share of it, because the partitions are
- * spread over shards.
- */
+/** The request context of a handler that answers one shard's slice of a request. */
 import type { Connection, RequestContext, Requester } from '@millrace/net'
 
-/** Of a request, what reaches another shard. */
+/** The part of a request's context that is sent to another shard. */
 export interface ShareOrigin {
   readonly requester: Requester
   readonly receivedAtMs: number
@@ -29,15 +26,15 @@ export class ShareContext implements RequestContext {
     this.#releases.push(release)
   }
 
-  /** Frees what the share's answer points to. Not to be called when that memory moved to another thread. */
+  /** Frees the memory of the slice's response. Don't call it if that memory moved to another thread. */
   release(): void {
     for (const release of this.#releases) release()
   }
 
-  /** The client's connection is watched where it is; what waits here is hurried from there. */
+  /** Does nothing: the connection's shard watches it, and calls `hurry` when it closes. */
   onClosed(_callback: () => void): void {}
 
-  /** Runs `callback` when the rest of the request is ready, or nobody waits any more: answer with what there is. */
+  /** Runs `callback` when another slice is ready or the client is gone. The handler should then answer at once. */
   onHurry(callback: () => void): void {
     if (this.#hurried) callback()
     else this.#onHurry.push(callback)

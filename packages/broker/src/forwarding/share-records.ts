@@ -1,6 +1,6 @@
 /**
- * Record bytes on their way between shards. Requests carry copies, because the originals lie in a connection's receive
- * memory; answers hand the memory itself over, which then belongs to the shard that asked.
+ * Moves record bytes between shards. Requests carry copies, because the originals are in a connection's receive buffer.
+ * Responses hand over the memory itself, which then belongs to the shard that asked.
  */
 import { asBuffer, ownedCopy } from '@millrace/base'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
@@ -10,7 +10,7 @@ type ProduceRequest = RequestOf<'Produce'>
 type FetchResponse = ResponseInputOf<'Fetch'>
 type FetchedPartition = FetchResponse['responses'][number]['partitions'][number]
 
-/** With a copy of each batch, to be transferred. */
+/** Copies each batch, so that the copies can be transferred. */
 export function copiedProduce(request: ProduceRequest): Moved<ProduceRequest> {
   const transfer: ArrayBuffer[] = []
   const topicData = mapBatches(request, (records) => {
@@ -21,7 +21,7 @@ export function copiedProduce(request: ProduceRequest): Moved<ProduceRequest> {
   return new Moved({ ...request, topicData }, transfer)
 }
 
-/** After the crossing a `Buffer` is a plain `Uint8Array`. */
+/** Restores the `Buffer`s, which arrive from another thread as plain `Uint8Array`s. */
 export function receivedProduce(request: ProduceRequest): ProduceRequest {
   return { ...request, topicData: mapBatches(request, asBuffer) }
 }

@@ -1,9 +1,9 @@
 /**
- * AlterReplicaLogDirs v1–2 (KIP-113): a broker has one data folder, so that every replica lies where it may be asked to lie.
- * `kafka-reassign-partitions` asks whenever its file names directories, as the one that it prints for a rollback does.
+ * AlterReplicaLogDirs v1–2 (KIP-113). A broker has one data folder, so nothing ever moves. `kafka-reassign-partitions`
+ * sends this request whenever its file names directories, as its rollback file does.
  *
- * Errors per partition: LOG_DIR_NOT_FOUND for any other folder, UNKNOWN_TOPIC_OR_PARTITION, and REPLICA_NOT_AVAILABLE
- * where this broker has no replica.
+ * Errors per partition: LOG_DIR_NOT_FOUND for any other folder, UNKNOWN_TOPIC_OR_PARTITION, and REPLICA_NOT_AVAILABLE if
+ * this broker has no replica.
  */
 import type { RequestContext } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
@@ -35,7 +35,7 @@ export function alterReplicaLogDirsHandler({
   })
 }
 
-/** By topic and partition; the last that the request names counts, as with Kafka. */
+/** Paths by topic and partition. As in Kafka, the last entry for a partition wins. */
 function wantedPaths(
   dirs: RequestOf<'AlterReplicaLogDirs'>['dirs'],
 ): ReadonlyMap<string, ReadonlyMap<number, string>> {

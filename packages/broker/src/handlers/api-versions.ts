@@ -1,6 +1,6 @@
 /**
- * ApiVersions v0–4 (KIP-35, KIP-511): what is served, and the cluster's feature level. Our own clients learn here that this port
- * speaks the native wire.
+ * ApiVersions v0–4 (KIP-35, KIP-511): the supported APIs and the cluster's feature level. It also tells our own clients
+ * that this port speaks the native wire.
  */
 import { describeFeatures } from '@millrace/metadata'
 import type { RequestContext } from '@millrace/net'

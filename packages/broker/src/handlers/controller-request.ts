@@ -1,6 +1,6 @@
 /**
- * What only the controller can answer, changes of metadata and questions about the quorum, is passed on to it.
- * Answered when every shard of this broker has applied what was decided.
+ * Forwards metadata changes and quorum requests to the controller. Answers once every shard of this broker has applied the
+ * result.
  */
 import type { RequestContext } from '@millrace/net'
 import type { Handler } from '@millrace/protocol'

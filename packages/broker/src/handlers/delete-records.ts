@@ -1,13 +1,13 @@
 /**
  * DeleteRecords v0–2 (KIP-107): moves the log start offset.
  *
- * - −1 stands for the high watermark, beyond which nothing can be deleted. Records that were acknowledged before the request came
- *   are waited for, until they are below it.
+ * - −1 stands for the high watermark; nothing beyond it can be deleted. The request first waits until the high watermark
+ *   covers all records that were acknowledged before it arrived.
  * - A topic that is only compacted keeps its records, and so does an internal topic, whatever its policy.
  * - Moving the start back, or to where it is, changes nothing.
  * - Answered once the new start is durable, here and in every in-sync replica's log.
- * - Of a partition that is named many times the last offset counts, as with Kafka: each takes a checkpoint, and a request has
- *   room for hundreds of thousands.
+ * - If a partition is named several times, the last offset wins, as in Kafka. Each deletion writes a checkpoint, and one
+ *   request could hold hundreds of thousands.
  */
 import { NO_OFFSET } from '@millrace/base'
 import { isInternalTopic } from '@millrace/metadata'
@@ -41,7 +41,7 @@ export function deleteRecordsHandler({
         if (typeof known === 'number') return failed(asked, known)
         const deletion = deleteWhenReadable(known, find, asked, request.timeoutMs)
         deletions.push(deletion.then((result) => (partitions[at] = result)))
-        // The result replaces this.
+        // A placeholder until the deletion finishes.
         return failed(asked, ErrorCode.REQUEST_TIMED_OUT)
       })
       results.push({ name, partitions })
@@ -95,7 +95,7 @@ async function deleteInPartition(
   if (isOnlyCompacted || isInternalTopic(partition.topic)) return failed(asked, ErrorCode.POLICY_VIOLATION)
   const target = asked.offset === HIGH_WATERMARK ? highWatermark : asked.offset
   if (target < 0 || target > highWatermark) return failed(asked, ErrorCode.OFFSET_OUT_OF_RANGE)
-  // Also where it has moved before: other replicas may not have followed yet.
+  // Even if the start has already moved here, other replicas may not have followed yet.
   const lowWatermark = target > log.logStartOffset ? target : log.logStartOffset
   const errorCode = await partition.deleteRecords(lowWatermark, timeoutMs)
   if (errorCode !== ErrorCode.NONE) return failed(asked, errorCode)

@@ -1,6 +1,6 @@
 /**
- * DescribeCluster v0–2 (KIP-700, KIP-1073): cluster id, brokers, and one of them as the way to the controller. Fenced
- * brokers come last, and only when asked for: nobody should send them anything.
+ * DescribeCluster v0–2 (KIP-700, KIP-1073): the cluster id, the brokers, and one broker that stands in for the controller.
+ * Fenced brokers are listed last, and only on request, because clients should not use them.
  */
 import type { RequestContext } from '@millrace/net'
 import { EndpointType, ErrorCode } from '@millrace/protocol'

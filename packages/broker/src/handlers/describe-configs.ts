@@ -1,6 +1,6 @@
 /**
- * DescribeConfigs v0–4: topics as the metadata has them, and this broker; asked about another one, it refuses, because
- * what stands in that broker's file is known only there.
+ * DescribeConfigs v0–4: topics, from the metadata, and this broker. A request about another broker is refused, because only
+ * that broker knows its own file.
  */
 import type { RequestContext } from '@millrace/net'
 import type { Handler, RequestOf, ResponseInputOf } from '@millrace/protocol'

@@ -1,8 +1,9 @@
 /**
- * DescribeLogDirs v1–4 (KIP-113): the replicas in the data folder with their sizes. The lag is Kafka's, which is that behind the
- * high watermark that the replica knows: what followers lack, the leader knows better, and tells it on the native wire. So does
- * every broker of how far it has compacted its replica.
- * Partitions without a replica here are left out of the answer.
+ * DescribeLogDirs v1–4 (KIP-113): the replicas in the data folder, with their sizes. Partitions without a replica here are
+ * left out.
+ *
+ * As in Kafka, a replica's lag is measured against the high watermark that it knows. The native wire adds two things: each
+ * follower's lag as the leader sees it, and how far each replica is compacted.
  */
 import type { RequestContext } from '@millrace/net'
 import type { Handler, RequestOf, ResponseInputOf } from '@millrace/protocol'

@@ -1,6 +1,6 @@
 /**
- * DescribeTopicPartitions v0 (KIP-966): topics by name, partitions by index, so many at once; `nextCursor` says where the
- * next page begins. Topics that do not exist are errors only when they were asked for by name.
+ * DescribeTopicPartitions v0 (KIP-966): one page of partitions, sorted by topic name and index. `nextCursor` says where the
+ * next page begins. A missing topic is an error only if it was requested by name.
  */
 import { invalidTopicName, isInternalTopic } from '@millrace/metadata'
 import type { MetadataImage, PartitionImage, TopicImage } from '@millrace/metadata'
@@ -48,7 +48,7 @@ function page(request: Request, cluster: ClusterView): Response {
   return { topics, nextCursor: null }
 }
 
-/** Where a page may begin: at a topic that is asked for. */
+/** A valid cursor points to one of the requested topics. */
 function isCursor(cursor: NonNullable<Request['cursor']>, { topics }: Request): boolean {
   const isAskedFor = topics.length === 0 || topics.some(({ name }) => name === cursor.topicName)
   return isAskedFor && cursor.partitionIndex >= 0
@@ -69,7 +69,7 @@ function wantedNames({ topics }: Request, image: MetadataImage): string[] {
     topics.length > 0
       ? new Set(topics.map(({ name }) => name))
       : [...image.topics.values()].map(({ name }) => name)
-  // In the order of UTF-16 code units, as Kafka's: the cursor relies on it.
+  // Sorted by UTF-16 code units, as in Kafka. The cursor relies on this order.
   return [...names].toSorted((a, b) => (a < b ? -1 : 1))
 }
 
@@ -97,7 +97,7 @@ function describePartition(
 ): PartitionResponse {
   const { leader, leaderEpoch, replicas, isr, eligibleLeaderReplicas, lastKnownElr } = partition
   return {
-    // Also without a leader, which `leaderId` says: this API describes, and nobody is sent anywhere by it.
+    // No error even without a leader: `leaderId` shows that, and clients don't route by this API.
     errorCode: ErrorCode.NONE,
     partitionIndex,
     leaderId: leader,

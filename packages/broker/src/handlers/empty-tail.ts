@@ -1,11 +1,11 @@
 /**
- * What a consumer gets when only empty batches lie between its offset and the end of the log. The cleaner keeps a log's last
- * record, but logs that an earlier release cleaned may end so until their next record.
+ * What a consumer gets when only empty batches lie between its offset and the end of the log. The cleaner keeps a log's
+ * last record, but a log that an earlier release cleaned may end in empty batches until the next append.
  *
- * Clients of Fetch v12 and later get one empty batch, which Kafka also leaves at the end of a cleaning. Older clients can't take
- * that: kafka-go goes back to offset 1, kafkajs fetches without a pause, kafka-python 2.0 throws. They get the log's last record
- * in a batch that reaches to the end, drop the record because it lies before their offset, and move on to the end. Where that
- * can't be done they are told that the log ends at their offset.
+ * Clients of Fetch v12 and later get one empty batch, as Kafka also leaves after a cleaning. Older clients can't handle
+ * that: kafka-go goes back to offset 1, kafkajs fetches without a pause, and kafka-python 2.0 throws. They get the log's
+ * last record in a batch that is stretched to the end. They drop the record, because it is before their offset, and move on
+ * to the end. If that can't be done, the response says that the log ends at their offset.
  */
 import type { BufferPool, Offset } from '@millrace/base'
 import type { Partition } from '@millrace/partition'
@@ -32,7 +32,7 @@ export function isUnreadableTail(records: Buffer, apiVersion: number): boolean {
   return apiVersion < EMPTY_BATCHES_SINCE_VERSION && records.length > 0 && isEmpty(records)
 }
 
-/** A batch that takes the consumer to the end of the log; null: the consumer has to rest where it is. */
+/** A batch that takes the consumer to the end of the log; null if the consumer has to stay where it is. */
 export function batchAcross(tail: EmptyTail): Buffer | null {
   const { partition, fetchOffset, endOffset, apiVersion } = tail
   if (apiVersion === STEPPING_VERSION && endOffset - fetchOffset > STEPS_MAX) return null

@@ -25,27 +25,27 @@ export interface FetchReadDependencies {
   readonly topics: TopicTable
   readonly cluster: ClusterView
   readonly pool: BufferPool
-  /** Says how many records one response may have, whatever the client asks for. */
+  /** Limits the record bytes of one response, whatever the client asks for. */
   readonly unsentRecords: UnsentRecords
 }
 
 const NO_RECORDS = Buffer.alloc(0)
 const READ_COMMITTED = 1
-/** Who compares replicas, as `kafka-replica-verification` does, calls itself so: it wants this one, leader or not. */
+/** The replica id of tools such as `kafka-replica-verification`. They read this replica even if it is not the leader. */
 const DEBUGGING_CONSUMER = -2
-/** Up to then Kafka's followers serve no consumer (KIP-392). */
+/** Before this version, Kafka's followers serve no consumers (KIP-392). */
 const FOLLOWERS_SINCE_VERSION = 11
-/** Clients that speak an earlier one could do nothing with a leader's id, for its address is not beside it (KIP-951). */
+/** Earlier versions have no field for the leader's address, so its id would be useless to the client (KIP-951). */
 const LEADERS_SINCE_VERSION = 16
 
 export class FetchRead {
   /** In the order of the request. */
   readonly responses: readonly TopicResponse[]
-  /** Partitions that may bring more. Each is read once, however often the request names it. */
+  /** Partitions where more records may arrive. Each is read once, however often the request names it. */
   readonly partitions = new Set<Partition>()
   /** Bytes of records read. */
   bytes = 0
-  /** A partition has something to say that no more records will change, or more records than it may give now. */
+  /** Waiting is pointless: a partition has an error or a diverging epoch, or more records than fit. */
   mustAnswer: boolean
 
   readonly #dependencies: FetchReadDependencies
@@ -58,14 +58,14 @@ export class FetchRead {
   readonly #reads: SuccessfulRead[] = []
   #hints: LeaderHints | null = null
   #bytesLeft: number
-  /** A partition's first batch is larger than there is memory for now. */
+  /** A partition's first batch does not fit into the memory that is free now. */
   #lacksRoom = false
-  /** Limits, or the end of a segment, kept a partition from giving all that it has. */
+  /** A limit or the end of a segment stopped a read before the partition's end. */
   #isCutShort = false
 
   /**
-   * @param rotation where among the partitions reading starts: from 0 to below 1
-   * @param listener by which the client came in
+   * @param rotation where among the partitions reading starts, from 0 to below 1
+   * @param listener the listener that the client connected to
    */
   constructor(
     request: FetchRequest,
@@ -88,17 +88,17 @@ export class FetchRead {
     if (this.#isCutShort && this.bytes > 0) this.mustAnswer = true
   }
 
-  /** There are records, but none may be read before others have left. */
+  /** Records are available, but there is no memory for them until other responses have been sent. */
   get isHeldUp(): boolean {
     return this.#lacksRoom && this.bytes === 0 && !this.mustAnswer
   }
 
-  /** Addresses of leaders that partitions of the responses name. */
+  /** Addresses of the leaders that the responses name. */
   get nodeEndpoints(): BrokerAddress[] {
     return this.#hints?.endpoints ?? []
   }
 
-  /** The records go to the client. */
+  /** Adds the records to the traffic metrics. */
   countSent(): void {
     for (const { traffic, bytes } of this.#reads) traffic.bytesOut += bytes
   }
@@ -109,7 +109,7 @@ export class FetchRead {
     this.#reads.length = 0
   }
 
-  /** Reads in rotated order, answers in the request's. */
+  /** Reads in rotated order, but answers in the order of the request. */
   #readTopics(topics: FetchRequest['topics'], rotation: number): TopicResponse[] {
     const first = Math.floor(rotation * topics.length)
     const partitionRotation = (rotation * topics.length) % 1
@@ -160,7 +160,7 @@ export class FetchRead {
   }
 
   #partitionFor(topic: TopicEntry, { partition, currentLeaderEpoch }: PartitionRequest): Partition | number {
-    // Brokers come by the native wire, and do not get here.
+    // Our followers use the native wire and never get here.
     if (this.#isReplica) return ErrorCode.NOT_LEADER_OR_FOLLOWER
     const slot = topic.slots[partition]
     if (this.#isDebugging && slot instanceof Partition) return slot
@@ -173,15 +173,15 @@ export class FetchRead {
     if (fetchOffset < log.logStartOffset) return this.#failed(request, ErrorCode.OFFSET_OUT_OF_RANGE)
     if (lastFetchedEpoch >= 0) {
       const { leaderEpoch: epoch, endOffset } = log.endOffsetForEpoch(lastFetchedEpoch)
-      // A later epoch than this leader ever heard of.
+      // The reader's epoch is newer than any that this leader knows.
       if (endOffset === NO_OFFSET) return this.#failed(request, ErrorCode.OFFSET_OUT_OF_RANGE)
       if (epoch !== lastFetchedEpoch || endOffset < fetchOffset) {
         this.mustAnswer = true
-        // Where the reader's log and this one part (KIP-595).
+        // Tell the reader where its log diverges from this one (KIP-595).
         return { ...this.#answered(partition, request, NO_RECORDS), divergingEpoch: { epoch, endOffset } }
       }
     }
-    // Behind the epochs: a reader that is ahead of a log that was cut back wants to know where to go on.
+    // Checked after the epochs, so that a reader that is ahead of a truncated log learns where to continue.
     if (fetchOffset > log.logEndOffset) return this.#failed(request, ErrorCode.OFFSET_OUT_OF_RANGE)
     return this.#readLog(partition, request)
   }
@@ -223,7 +223,7 @@ export class FetchRead {
     return this.#answered(partition, request, records)
   }
 
-  /** The first batch of the answer may be larger than `maxBytes`, as far as there is memory. */
+  /** The first batch of the response may exceed `maxBytes`, if memory allows. */
   #readBatches(partition: Partition, offset: Offset, maxBytes: number, endOffset: Offset): PartitionRead {
     const { pool, unsentRecords } = this.#dependencies
     const isFirst = this.bytes === 0
@@ -261,7 +261,7 @@ interface SuccessfulRead {
   readonly bytes: number
 }
 
-/** Takes a partition's place in the response until its turn has come. */
+/** A placeholder in the response until the partition is read. */
 function unanswered({ partition }: PartitionRequest): PartitionResponse {
   return {
     partitionIndex: partition,

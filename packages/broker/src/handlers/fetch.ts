@@ -1,15 +1,15 @@
 /**
  * Fetch v4–18: record batches as they lie in the log, up to the high watermark; whole batches only.
  *
- * - Parks until `minBytes` can be read, a MiB at most, `maxWaitMs` passed, or a partition has an error. One that has more than
- *   it may give now is not waited for: no append would make the answer larger.
- * - What producers were told is stored before the request came is in its answer, as far as the disk is all that it waits for;
- *   records that followers have yet to get (acks=1) hold up only an answer that would have none.
+ * - Waits until `minBytes` (1 MiB at most) can be read, `maxWaitMs` has passed, or a partition has an error. It does not
+ *   wait if a partition has more records than fit, because no append would make the response larger.
+ * - The response includes records that were acknowledged before the request arrived, if they only wait for the disk.
+ *   Records that followers still lack (acks=1) delay only a response that would be empty.
  * - The limits are soft (KIP-74): the first batch of the first partition that has one is returned however large.
  * - Empty batches, which compaction leaves, are not sent to consumers; `empty-tail.ts` has the one exception.
  * - Sessions (KIP-227) are answered with session id 0, so that clients send complete requests; a request that relies on
  *   a session gets FETCH_SESSION_ID_NOT_FOUND.
- * - Followers fetch by the same API: see `replica/serving`.
+ * - Followers use the same API: see `replica-fetch/replica-serving.ts`.
  * - From version 13 on topics are named by id; an unknown one is UNKNOWN_TOPIC_ID.
  */
 import type { RequestContext } from '@millrace/net'
@@ -32,31 +32,31 @@ interface FetchDependencies extends FetchReadDependencies {
 }
 
 /**
- * Whether there is enough is found out by reading it, and what is parked reads it once more. So a request that can have
- * much must take it: its connection then waits for the client, instead of all others for the next such request.
+ * Cap on `minBytes`. A fetch finds out whether there is enough by reading it, and a parked fetch reads it all again. With a
+ * large `minBytes` these repeated reads would hold up all other clients.
  */
 const MIN_BYTES_MAX = 1024 * 1024
 
 /**
- * By how much reading starts elsewhere from one request to the next, as a share of all partitions. The golden ratio: however
- * many clients take turns, whatever the numbers of topics and partitions, each partition of each client is first again soon.
+ * How far the first partition to read moves between requests, as a fraction of all partitions. With the golden ratio, every
+ * partition of every client soon comes first again, whatever the numbers of clients, topics and partitions.
  */
 const ROTATION_STEP = (Math.sqrt(5) - 1) / 2
 
-/** Named by all requests that are parked: each is kept until its answer. Further requests are answered with what there is. */
+/** Limit on the partitions that all parked requests name, which stay in memory. Beyond it requests are answered at once. */
 const PARKED_PARTITIONS_MAX = 1_000_000
 
 export function fetchHandler(
   dependencies: FetchDependencies,
   replicas: ReplicaServing,
 ): Handler<'Fetch', RequestContext> {
-  // Where reading starts, so that a client whose first partition fills every response also gets the others.
+  // Reading starts at a rotating position, so that one busy partition can't starve a client's others.
   let rotation = 0
   let parkedPartitions = 0
 
   return (request, context) => {
     if (ReplicaServing.isReplicas(request, context)) return replicas.handle(request, context)
-    // Epochs 0 and −1 open or end a session with a complete request, which needs none.
+    // Epochs 0 and −1 open or end a session. Such requests are complete, so they work without one.
     if (request.sessionEpoch > 0) return { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND, responses: [] }
     rotation = (rotation + ROTATION_STEP) % 1
     const { listener, apiVersion } = context.requester
@@ -107,7 +107,7 @@ export function fetchHandler(
 }
 
 interface Wait {
-  /** Answers with what there is. */
+  /** Answers with what is available. */
   complete(): void
   abandon(): void
 }

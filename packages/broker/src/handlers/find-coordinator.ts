@@ -1,9 +1,10 @@
 /**
- * FindCoordinator v0–6: the broker that leads the group's partition of `__consumer_offsets`, which the first question creates.
+ * FindCoordinator v0–6: the broker that leads the group's partition of `__consumer_offsets`. The first request creates that
+ * topic.
  *
- * - COORDINATOR_NOT_AVAILABLE while nobody leads it: clients ask again.
- * - Transactions get an error that clients do not try again, because there are none yet: COORDINATOR_NOT_AVAILABLE would have
- *   them wait for a coordinator that never comes.
+ * - COORDINATOR_NOT_AVAILABLE while the partition has no leader. Clients retry.
+ * - Transactions are not supported yet, and get an error that clients don't retry. With COORDINATOR_NOT_AVAILABLE they
+ *   would wait for ever.
  */
 import { NO_NODE } from '@millrace/base'
 import type { RequestContext, Requester } from '@millrace/net'
@@ -46,7 +47,7 @@ export function findCoordinatorHandler({
     if (keyType !== GROUP) {
       return {
         ...NOT_SUPPORTED,
-        // librdkafka, which asks for a single key, goes on asking for a transaction's coordinator after any other error.
+        // librdkafka sends a single key, and keeps retrying after any other error.
         errorCode: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
         coordinators: coordinatorKeys.map((each) => ({ key: each, ...NOT_SUPPORTED })),
       }

@@ -19,7 +19,7 @@ import { offsetForLeaderEpochHandler } from './offset-for-leader-epoch.ts'
 import { produceHandler } from './produce.ts'
 import { handleSaslHandshake } from './sasl-handshake.ts'
 
-/** Whatever the handlers need of their shard. */
+/** Everything that the handlers need from their shard. */
 export type HandlerDependencies = Parameters<typeof produceHandler>[0] &
   Parameters<typeof fetchHandler>[0] &
   Parameters<typeof metadataHandler>[0] &
@@ -33,7 +33,7 @@ export type HandlerDependencies = Parameters<typeof produceHandler>[0] &
     readonly replicaServing: Parameters<typeof fetchHandler>[1]
   }
 
-/** Those about consumer groups are `coordinator/group-router.ts`'s. */
+/** The handlers of group APIs are in `coordinator/group-router.ts`. */
 export type LocalHandlers = Omit<Handlers<RequestContext>, GroupApiName>
 
 /** Handlers that answer from this shard's own partitions; `forwarding` extends them to the other shards'. */

@@ -1,6 +1,6 @@
 /**
- * InitProducerId: a new id for an idempotent producer, whatever it had before: it bumps its epoch by itself (KIP-360). A
- * transactional id is refused for good, because there are no transactions.
+ * InitProducerId: gives an idempotent producer a new id, even if it had one. Such a producer bumps its epoch by itself
+ * (KIP-360). A transactional id gets a fatal error, because transactions are not supported.
  */
 import type { RequestContext } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'

@@ -1,6 +1,6 @@
 /**
- * Where to go instead, beside the errors that a partition's wrong broker answers (KIP-951): clients that read it need no
- * Metadata request before they try again.
+ * Leader hints (KIP-951): a broker that does not lead a partition names the leader beside its error. A client can then
+ * retry without a Metadata request.
  */
 import type { Uuid } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
@@ -10,13 +10,13 @@ import type { BrokerAddress, ClusterView } from '../view/cluster-view.ts'
 type CurrentLeader =
   ResponseInputOf<'Produce'>['responses'][number]['partitionResponses'][number]['currentLeader']
 
-/** Of one response. */
+/** Collects the hints of one response. */
 export class LeaderHints {
   readonly #cluster: ClusterView
   readonly #listener: string
   readonly #endpoints = new Map<number, BrokerAddress>()
 
-  /** @param listener by which the client came in */
+  /** @param listener the listener that the client connected to */
   constructor(cluster: ClusterView, listener: string) {
     this.#cluster = cluster
     this.#listener = listener
@@ -27,7 +27,7 @@ export class LeaderHints {
     return [...this.#endpoints.values()]
   }
 
-  /** @returns a part of the partition's answer; nothing when the error is another one, or nothing better is known */
+  /** @returns fields for the partition's response; none for other errors, or if no better leader is known */
   of(
     errorCode: number,
     topicName: string,
@@ -40,7 +40,7 @@ export class LeaderHints {
     const { topics } = this.#cluster.image
     const partition = (topics.byName(topicName) ?? topics.byId(topicId))?.partitions[index]
     if (partition === undefined) return {}
-    // This broker is on its way to lead it: the same client would come back before it does.
+    // This broker is about to become the leader. With a hint, the client would retry too early.
     const isOnItsWay =
       errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER && this.#cluster.isSelf(partition.leader)
     if (isOnItsWay) return {}

@@ -1,9 +1,11 @@
 /**
- * ListOffsets v1–9. By time: the first record whose timestamp is not before the one asked for, its exact offset, not
- * that of its batch; none: offset and timestamp −1 without an error. Consumers see nothing beyond the high watermark.
- * An end is told after what producers were told before is below it.
- * A partition that is asked for twice is refused, once, as by Kafka: to find a time its log is read, and a request has room
- * for millions.
+ * ListOffsets v1–9.
+ *
+ * - A lookup by time returns the exact offset of the first record at or after that time, not the offset of its batch. If
+ *   there is none, offset and timestamp are −1, without an error.
+ * - Consumers see nothing beyond the high watermark. The response waits until it covers all acknowledged records.
+ * - A partition that is named twice gets one error, as in Kafka. A lookup by time reads the log, and one request could
+ *   hold millions.
  */
 import { DiskError, NO_LEADER_EPOCH, NO_OFFSET, NO_TIMESTAMP } from '@millrace/base'
 import type { LeaderEpoch, Offset, TimestampMs } from '@millrace/base'
@@ -20,7 +22,7 @@ type PartitionResponse = ResponseInputOf<'ListOffsets'>['topics'][number]['parti
 
 const READ_COMMITTED = 1
 
-/** Points of a log that are asked for as a timestamp. */
+/** Special timestamps that stand for a position in the log. */
 const SpecialTimestamp = {
   latest: -1,
   earliest: -2,
@@ -86,7 +88,7 @@ function distinctPartitions({ topics }: Request): WantedPartitions {
   return distinct
 }
 
-/** What to wait for, so that an end that is asked for is not one from before the latest acknowledged record. */
+/** Waits that ensure that a reported end offset covers the latest acknowledged record. */
 function readableEnds(topics: TopicTable, wanted: WantedPartitions): Promise<void>[] {
   const waits: Promise<void>[] = []
   for (const [name, partitions] of wanted) {
@@ -111,7 +113,7 @@ function listOffset(
     return failed(asked, ErrorCode.UNSUPPORTED_VERSION)
   }
   if (!partition.isHighWatermarkCurrent && isBoundByHighWatermark(timestamp)) {
-    // Since version 5 there is an error of its own for it (KIP-207).
+    // Version 5 added a separate error for this (KIP-207).
     return failed(asked, apiVersion < 5 ? ErrorCode.LEADER_NOT_AVAILABLE : ErrorCode.OFFSET_NOT_AVAILABLE)
   }
   const endOffset = committedOnly ? partition.lastStableOffset : partition.highWatermark
@@ -150,7 +152,7 @@ function findOffset(partition: Partition, timestamp: TimestampMs, endOffset: Off
   }
 }
 
-/** @returns the epoch that the record at `offset` is or would be of; −1 when nothing was ever written */
+/** @returns the leader epoch that covers `offset`; −1 if nothing was ever written */
 function epochOf(partition: Partition, offset: Offset): LeaderEpoch {
   return (
     partition.log.leaderEpochs.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? NO_LEADER_EPOCH

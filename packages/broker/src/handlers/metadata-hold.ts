@@ -1,13 +1,13 @@
 /**
- * Metadata answers that wait until they help. librdkafka asks once when a connection ends, and when the answer still names
- * the leader that it has just lost, not again for a second; when it names none, after pauses that double. So while a leader
- * that a request is about is most likely gone, the answer waits for the election.
+ * Delays Metadata responses during a failover. librdkafka sends one request when a connection ends. If the response still
+ * names the lost leader, it waits a second before it asks again; if it names no leader, it backs off exponentially. So
+ * while a requested leader is most likely gone, the response waits for the election.
  *
- * The client may have noticed before this broker: a process that dies closes its connections one after another. Whoever
- * asks for the same connection's second time about leaders elsewhere therefore waits some milliseconds in any case.
+ * The client may notice the loss before this broker does, because a dying process closes its connections one by one. So
+ * from a connection's second request on, a request about other brokers' partitions always waits a few milliseconds.
  *
- * On Kafka's wire only: there answers leave in order, so what else was asked on the connection waits, too, which bounds all
- * this; our own clients ask often enough.
+ * This applies only to Kafka's wire; our own clients ask often enough. Kafka responses leave in order, so a held response
+ * also delays later ones on its connection. That is why the waits are short.
  */
 import { NO_NODE, ZERO_UUID } from '@millrace/base'
 import type { NodeId } from '@millrace/base'
@@ -21,15 +21,17 @@ type MetadataRequest = RequestOf<'Metadata'>
 type MetadataResponse = ResponseInputOf<'Metadata'>
 type TopicRequest = NonNullable<MetadataRequest['topics']>[number]
 
-/** From the loss on. An election takes a tenth of it, as a rule; a broker that is only out of reach is not waited for. */
+/**
+ * Counted from the loss. An election usually takes a tenth of this. It ends the wait for a broker that is only unreachable.
+ */
 const ELECTION_MAX_MS = 300
-/** Between the ends of two connections of one process, and for the news to pass between shards. */
+/** Covers the gap between two connections of a dying process closing, plus the time to notify other shards. */
 const NOTICE_MS = 10
 
 export class MetadataHold {
   readonly #cluster: ClusterView
   readonly #waits: MetadataWaits
-  /** Those that have asked about topics before. */
+  /** Connections that have asked about topics before. */
   readonly #asked = new WeakSet<Connection>()
 
   constructor(cluster: ClusterView, waits: MetadataWaits) {
@@ -93,8 +95,8 @@ export class MetadataHold {
 }
 
 /**
- * @returns null where the topic is asked for by its id. With Kafka the id alone decides: the Java client leaves the name
- *   beside it empty.
+ * @returns null if the topic is requested by id. As in Kafka, the id alone decides, because the Java client sends an empty
+ *   name with it.
  */
 export function askedName({ name, topicId }: TopicRequest): string | null {
   return topicId === ZERO_UUID ? name : null

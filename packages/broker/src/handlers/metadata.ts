@@ -2,11 +2,11 @@
  * Metadata v0–12: brokers, topics, leaders. Answered from the image that this shard has replayed.
  *
  * - v0: an empty list of topics asks for all; from v1 on null does. v12: topics may be asked for by id.
- * - A missing topic is created when both broker and request allow it (v4+ says so; before, it is implied). The answer
- *   waits for its leader, a moment; LEADER_NOT_AVAILABLE, which every client retries, if that takes too long.
- * - The controller named is a broker, this one unless it is fenced: it passes on what only the controller can do.
- * - A leader whose process is most likely gone is not named, although the controller has not said so yet. On Kafka's wire
- *   the answer waits for the election, a moment: see `metadata-hold.ts`.
+ * - A missing topic is created if both broker and request allow it (a flag from v4 on, implied before). The response
+ *   waits briefly for its leader, then gives LEADER_NOT_AVAILABLE, which every client retries.
+ * - The reported controller is a broker that forwards to the real one: this broker, unless it is fenced.
+ * - A leader that is most likely dead is left out, even before the controller has fenced it. On Kafka's wire the response
+ *   waits briefly for the election: see `metadata-hold.ts`.
  * - A fenced broker answers, too, with what it last knew.
  */
 import { NO_NODE, ZERO_UUID } from '@millrace/base'
@@ -63,7 +63,7 @@ export function metadataHandler(dependencies: MetadataDependencies): Handler<'Me
 
 const NOTHING_REFUSED: ReadonlyMap<string, number> = new Map()
 
-/** Names that were asked for, do not exist, and may. */
+/** The requested names that are valid and don't exist yet. */
 function creatable(request: MetadataRequest, { image }: ClusterView): string[] {
   const names = new Set<string>()
   for (const topic of request.topics ?? []) {
@@ -136,7 +136,7 @@ class TopicAnswers {
     const { cluster, topics } = this.#dependencies
     const { leaderEpoch, replicas, isr } = partition
     const leader = cluster.shownLeader(partition)
-    // A shard that follows has the partition, too, but its port is none of the leader's.
+    // Give a shard port only if this broker leads. A follower also has a shard for the partition.
     const shard = cluster.isSelf(leader) ? topics.shardOf(topics.byId(topic.id), partitionIndex) : -1
     return {
       errorCode: leader === NO_NODE ? ErrorCode.LEADER_NOT_AVAILABLE : ErrorCode.NONE,

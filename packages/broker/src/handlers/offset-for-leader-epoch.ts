@@ -1,6 +1,6 @@
 /**
- * OffsetForLeaderEpoch v2–4: where a leader epoch ended in this leader's log (KIP-101, KIP-320). For an epoch that left
- * no records: the largest one below it that did; −1 and −1 when there is none.
+ * OffsetForLeaderEpoch v2–4: where a leader epoch ended in this leader's log (KIP-101, KIP-320). For an epoch without
+ * records it reports the largest earlier epoch with records; if there is none, epoch and offset are −1.
  */
 import type { RequestContext } from '@millrace/net'
 import type { Handler, RequestOf, ResponseInputOf } from '@millrace/protocol'

@@ -5,7 +5,7 @@
  *   after every in-sync replica has it, which under the flush policy `commit` means flushed.
  * - Batches with a producer id are stored once and in order, however often they come (`Log.checkProducers`).
  *   Transactional batches are refused, because no transaction can have been begun.
- * - A follower that can be elected keeps what it is sent for a moment: the client may have heard of it first.
+ * - A follower that can be elected holds batches for a moment, because the client may learn of the election first.
  */
 import { NO_OFFSET } from '@millrace/base'
 import type { Uuid } from '@millrace/base'
@@ -44,7 +44,7 @@ export function produceHandler({
     const produce = new ProduceProgress(acks, cluster, context.requester.listener)
     for (const { name, topicId, partitionData } of request.topicData) {
       const topic = topics.find(name, topicId)
-      // Their records are the coordinators'.
+      // Only coordinators write to internal topics.
       const isInternal = topic !== undefined && isInternalTopic(topic.name)
       produce.beginTopic(name, topicId)
       for (const { index, records } of partitionData) {
@@ -71,7 +71,7 @@ function answer(
 ): ProduceResponse | NoResponse | LateAnswer<ProduceResponse | NoResponse> {
   const answer = new LateAnswer<ProduceResponse | NoResponse>()
   if (request.acks === 0) {
-    // Nobody waits for it, but until it is stored it counts among the requests that its connection may have under way.
+    // No response is sent, but the request counts against its connection's in-flight limit until it is stored.
     produce.whenSettled(() => {
       if (produce.failed) {
         produce.countFailures()
@@ -108,7 +108,7 @@ class ProduceProgress {
   #onSettled: (() => void) | null = null
   failed = false
 
-  /** @param listener by which the client came in */
+  /** @param listener the listener that the client connected to */
   constructor(acks: RequiredAcks, cluster: ClusterView, listener: string) {
     this.#acks = acks
     this.#cluster = cluster
@@ -130,20 +130,20 @@ class ProduceProgress {
     return append
   }
 
-  /** Runs `callback` once every append is settled, at once when they are. */
+  /** Runs `callback` once every append is settled, which may be immediately. */
   whenSettled(callback: () => void): void {
     if (this.settled) callback()
     else this.#onSettled = callback
   }
 
-  /** The client's time is up. What was staged stays in the log: the outcome is unknown to the client. */
+  /** The request timed out. Staged batches stay in the log, so the client does not know the outcome. */
   expire(): void {
     for (const { partitions } of this.#topics) {
       for (const { append } of partitions) append.fail(ErrorCode.REQUEST_TIMED_OUT, null)
     }
   }
 
-  /** Where this shard has no replica nothing counts. */
+  /** Counts failures only for partitions with a replica on this shard. */
   countFailures(): void {
     for (const { partitions } of this.#topics) {
       for (const { partition, append } of partitions)
@@ -222,7 +222,7 @@ function hasBatchAt(records: Buffer, position: number): boolean {
   return size !== null && size <= records.length - position
 }
 
-/** Without what may follow it. @param view at the batch */
+/** Cuts off any bytes after the batch. @param view positioned at the batch */
 function wholeBatch(view: RecordBatchView, records: Buffer): Buffer {
   const size = view.sizeInBytes
   return size >= records.length || size < RECORD_BATCH_HEADER_BYTES ? records : records.subarray(0, size)

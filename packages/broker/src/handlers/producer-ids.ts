@@ -1,8 +1,8 @@
 /**
- * Producer ids of one shard: taken one by one from blocks that the controller gives to nobody else (KIP-730).
+ * Hands out one shard's producer ids, from blocks that the controller reserves for it (KIP-730).
  *
- * Owns: the block in use and the next one, asked for when nine tenths are given out. Must not know: who asks.
- * Invariant: no id is given out twice, by any shard, broker or process: what is left of a block at the end is lost.
+ * Owns: the current block, and the next one, which is requested when 90% are used. Must not know: the producers.
+ * Invariant: no id is given out twice, by any shard, broker or process. The rest of a block is lost when the shard ends.
  */
 import { messageOf } from '@millrace/base'
 import type { Clock, Logger } from '@millrace/base'
@@ -22,12 +22,12 @@ interface Block {
   readonly endId: number
 }
 
-/** Why there is no id now; worth another try later. */
+/** No id is available now. The caller may retry later. */
 export class NoProducerIdError extends Error {
   override readonly name = 'NoProducerIdError'
 }
 
-/** Share of a block that may be left when the next one is asked for. */
+/** The next block is requested when this fraction of the current one is left. */
 const PREFETCH_SHARE = 0.1
 /** After a failure, before the controller is asked again. */
 const RETRY_AFTER_MS = 50
@@ -43,9 +43,9 @@ export class ProducerIds {
     this.#options = options
   }
 
-  /** An id that nobody else has. Rejects with a NoProducerIdError when the controller gives none. */
+  /** Returns a unique id. Rejects with NoProducerIdError if the controller provides no block. */
   async take(): Promise<number> {
-    // Others that wait for the same block may use it up first.
+    // A loop, because other waiters may use up the new block first.
     while (this.#left === 0 && this.#nextBlock === null) await this.#ask()
     if (this.#left === 0) {
       this.#block = this.#nextBlock!

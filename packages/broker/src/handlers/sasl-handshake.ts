@@ -1,6 +1,6 @@
 /**
- * SaslHandshake v0–1: nobody authenticates yet. It is answered all the same, as by a port of Kafka's without authentication:
- * the Java client takes a connection that is closed here for a failure of the network, and tries until its time is up.
+ * SaslHandshake v0–1. Authentication is not supported yet, so this answers like a Kafka port without SASL. Closing the
+ * connection instead would make the Java client assume a network failure, and retry until it times out.
  */
 import type { RequestContext } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'

@@ -1,9 +1,9 @@
 /**
- * Creates topics that clients name in Metadata requests, through the controller, with the broker's defaults; what it was
- * started without is the controller's to say.
+ * Creates the topics that clients name in Metadata requests, through the controller. It uses this broker's defaults if they
+ * are set, and otherwise the controller's.
  *
- * Invariants: however many clients ask for a topic at once, one request for it is under way; at most `UNDER_WAY_MAX` are,
- * however many topics one client asks for.
+ * Invariants: one request per topic is in flight, however many clients ask. At most `UNDER_WAY_MAX` requests are in flight,
+ * however many topics a client names.
  */
 import { isInternalTopic } from '@millrace/metadata'
 import type { RequestContext, Requester } from '@millrace/net'
@@ -13,7 +13,7 @@ import type { ControllerChannel, ForwardedApi } from '../controller-channel.ts'
 import type { Deadlines } from '@millrace/partition'
 
 const UNDER_WAY_MAX = 100
-/** In CreateTopics: as the controller was configured. */
+/** In CreateTopics, −1 means the controller's default. */
 const CONTROLLERS_DEFAULT = -1
 
 /** `autoCreateWaitMs`: how long a client's request is held up. */
@@ -23,7 +23,7 @@ export class TopicCreation {
   readonly #controller: ControllerChannel<ForwardedApi>
   readonly #deadlines: Deadlines
   readonly #config: TopicCreationConfig
-  /** Error codes of topics that are being created. */
+  /** The pending error code of each topic that is being created. */
   readonly #underWay = new Map<string, Promise<number>>()
 
   constructor(
@@ -36,7 +36,7 @@ export class TopicCreation {
     this.#config = config
   }
 
-  /** @returns what to tell clients of those names that do not exist afterwards */
+  /** @returns the error code to report for each name that still does not exist afterwards */
   async create(names: readonly string[], context: RequestContext): Promise<ReadonlyMap<string, number>> {
     const { promise: tooLate, resolve } = Promise.withResolvers<number>()
     const deadline = this.#deadlines.after(this.#config.autoCreateWaitMs, () =>
@@ -56,11 +56,11 @@ export class TopicCreation {
   }
 
   #createOne(name: string, requester: Requester): number | Promise<number> {
-    // Kafka's producers hear the same: told that it is unknown they would wait for it until their time is up.
+    // Kafka gives the same error. With "unknown topic", producers would wait until they time out.
     if (isInternalTopic(name)) return ErrorCode.INVALID_TOPIC_EXCEPTION
     const underWay = this.#underWay.get(name)
     if (underWay !== undefined) return underWay
-    // Clients ask again until they have them all.
+    // Clients retry until all of their topics exist.
     if (this.#underWay.size >= UNDER_WAY_MAX) return ErrorCode.LEADER_NOT_AVAILABLE
     const creation = this.#request(name, requester).finally(() => this.#underWay.delete(name))
     this.#underWay.set(name, creation)
@@ -88,8 +88,8 @@ export class TopicCreation {
 }
 
 /**
- * The topic is there, or may be soon, but this shard has not seen it yet: the client will, when it retries. In a Metadata
- * answer clients expect no other error for that.
+ * Results that mean that the topic exists or soon may, although this shard has not seen it yet. They are reported as
+ * LEADER_NOT_AVAILABLE, the only error that clients expect for this in a Metadata response.
  */
 const PASSING: ReadonlySet<number> = new Set([
   ErrorCode.NONE,

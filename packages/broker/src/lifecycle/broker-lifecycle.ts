@@ -1,10 +1,10 @@
 /**
- * A broker's standing with the controller: registered, kept alive by heartbeats, unfenced once it can serve, and in the
- * end shut down in order (KIP-631).
+ * A broker's life cycle with the controller (KIP-631): it registers, sends heartbeats, is unfenced once it can serve, and
+ * ends with a controlled shutdown.
  *
- * Owns: incarnation, broker epoch, what the next heartbeat asks for. Must not know: shards, partitions, connections.
- * Invariants: one request is under way at a time; a change that the controller should know of at once goes out with the
- * next one, as soon as the answer to the last has come. The broker asks to be unfenced only after `unfence`.
+ * Owns: incarnation, broker epoch, the content of the next heartbeat. Must not know: shards, partitions, connections.
+ * Invariants: one request is in flight at a time. An urgent change goes out as soon as that request is answered. The broker
+ * asks to be unfenced only after `unfence`.
  */
 import { assert, NO_NODE, randomUuid } from '@millrace/base'
 import type { Env, Offset, TimerId, Uuid } from '@millrace/base'
@@ -35,9 +35,9 @@ export type LifecycleState =
   | 'stopped'
 
 export interface BrokerIdentity {
-  /** Of the data folder. */
+  /** The id of the data folder. */
   readonly directoryId: Uuid
-  /** Of the process before this one, when that stopped cleanly; −1: it did not, or there was none. */
+  /** Broker epoch of the previous process, if that stopped cleanly; otherwise −1. */
   readonly previousBrokerEpoch: number
 }
 
@@ -59,26 +59,25 @@ export interface BrokerLifecycleOptions {
   readonly space?: { readonly isFull: boolean }
   readonly controller: Pick<ControllerRoute, 'request' | 'close'>
   /**
-   * No controller has answered for as long as a session lasts, counted from the last answer, when the controller had
-   * heard from this broker already: it must have ended there, unless another controller has begun it anew; or one has
-   * answered again.
+   * Called with true when no controller has answered for a whole session timeout. The controller has then ended the session
+   * too, unless a new controller has restarted it. Called with false when a controller answers again.
    */
   readonly onSession: (isOver: boolean) => void
 }
 
 export type RegisteredListener = RequestOf<'BrokerRegistration'>['listeners'][number]
 
-/** An answer that does not come within so many heartbeats won't: the connection is given up, and another one dialled. */
+/** The response timeout, in heartbeat intervals. After it the connection is closed and dialled again. */
 const HEARTBEATS_PER_ANSWER = 3
-/** A broker that goes is not worth waiting for longer than the longest pause between its heartbeats here. */
+/** The longest pause between heartbeats during a shutdown, so that the broker stops quickly. */
 const SHUTDOWN_HEARTBEAT_MS = 50
-/** Without any answer of a controller for so long, a controlled shutdown ends: they may be stopping, too. */
+/** A controlled shutdown ends after this long without a response: the controllers may be stopping, too. */
 const SHUTDOWN_SILENCE_MS = 1000
-/** A predecessor's session that was just renewed ends within one timeout, with a new controller within another. */
+/** How many session timeouts to wait for a predecessor's session to end: one, plus one if the controller changes. */
 const DUPLICATE_SESSIONS = 2
 /**
- * The metadata log may name a controller of another cluster: that of which this one is a copy. Its own elect one within this
- * time, or there are none.
+ * In a copied cluster, the metadata log may still name a controller of the original. The copy's own controllers elect a
+ * leader within this time, if there are any.
  */
 const STRANGER_MS = 3000
 
@@ -92,25 +91,25 @@ export class BrokerLifecycle {
   readonly #unsubscribe: () => void
   #state: LifecycleState = 'starting'
   #listeners: readonly RegisteredListener[] = []
-  /** Of the newest registration; −1: there was none yet. */
+  /** Broker epoch of the newest registration; −1 before the first. */
   #brokerEpoch = -1
-  /** Whether the controller knows that epoch, as far as it has said. */
+  /** Whether the controller knows that epoch, according to its last response. */
   #isRegistered = false
   #appliedOffset = -1 as Offset
   #timer: TimerId | null = null
   #inFlight = false
-  /** Something changed that the request under way does not tell. */
+  /** Something changed after the request in flight was sent. */
   #again = false
-  /** Requests in a row that brought nothing. */
+  /** Failed requests in a row. */
   #failures = 0
-  /** When another process was first said to be registered in this one's place; null: it is not. */
+  /** When the controller first reported another process with this node id; null if there is none. */
   #duplicateSinceMs: number | null = null
-  /** When that was said last. */
+  /** When it last reported that. */
   #duplicateSaidMs = 0
-  /** Since when all that answer are of another cluster; null: none does. */
+  /** Since when only controllers of another cluster have answered; otherwise null. */
   #strangersSinceMs: number | null = null
   #lastAnswerMs = 0
-  /** Of those that were registered in this one's place, the last. */
+  /** The last process that registered in place of this one. */
   #successor: BrokerImage | null = null
   /** What `register`, `unfence` or `shutDown` waits for. */
   #step: PromiseWithResolvers<void> | null = null
@@ -127,13 +126,13 @@ export class BrokerLifecycle {
     return this.#state
   }
 
-  /** Of the newest registration; −1: there was none yet. */
+  /** Broker epoch of the newest registration; −1 before the first. */
   get brokerEpoch(): number {
     return this.#brokerEpoch
   }
 
   /**
-   * Resolves once the metadata seen here has this registration, and so everything that was committed before it.
+   * Resolves once the local metadata contains this registration, and so everything that was committed before it.
    * @throws BrokerRegistrationError when refused for good, BrokerStoppedError
    */
   register(listeners: readonly RegisteredListener[]): Promise<void> {
@@ -168,7 +167,7 @@ export class BrokerLifecycle {
     this.stop()
   }
 
-  /** At once; whoever waits for the start is told. */
+  /** Stops at once. A pending start rejects with BrokerStoppedError. */
   stop(): void {
     if (this.#state === 'stopped') return
     this.#fail(new BrokerStoppedError())
@@ -182,7 +181,7 @@ export class BrokerLifecycle {
       if (this.#brokerEpoch >= 0 && own.epoch > this.#brokerEpoch) this.#onReplaced(own)
       return
     }
-    // Also when the answer to the registration was lost.
+    // The metadata also confirms a registration if its response was lost.
     if (this.#state === 'registering') this.#registered(own.epoch)
     if (this.#state === 'registering' || this.#state === 'catching-up') this.#finish('recovering')
     if (this.#state === 'unfencing' && !own.fenced) this.#finish('running')
@@ -190,29 +189,29 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Another process is registered in this one's place. It may be the one before, whose request has outlived it: then it never
-   * runs, and never registers again after this one has.
+   * Another process has registered with this node id. It may be our predecessor, if its last request arrived after it died.
+   * In that case it is never unfenced, and does not register a second time.
    */
   #onReplaced(successor: BrokerImage): void {
     const known = this.#successor
     this.#successor = successor
     const isAgain = known?.incarnationId === successor.incarnationId && known.epoch < successor.epoch
     if (successor.fenced && !isAgain) {
-      // The controller answers that this one is not registered any more.
+      // The next heartbeat is refused, and this process registers again.
       if (known?.epoch !== successor.epoch) this.#hurry()
       return
     }
-    // Two of one name would both take what is written to the partitions that they believe to lead.
+    // Two live brokers with one id would both accept writes for the same partitions.
     const { nodeId, clusterId } = this.#options.config
     const { message } = registrationError(ErrorCode.DUPLICATE_BROKER_REGISTRATION, nodeId, clusterId)
     this.#options.env.host.halt(message)
   }
 
-  /** Every shard has applied the metadata up to there. */
+  /** Every shard has applied the metadata up to `lastOffset`. */
   onApplied(lastOffset: Offset): void {
     if (lastOffset <= this.#appliedOffset) return
     this.#appliedOffset = lastOffset
-    // Both need the controller to know that this broker has followed it.
+    // In both states the controller waits for this broker to report its metadata offset.
     if (this.#state === 'unfencing' || this.#state === 'shutting-down') this.#hurry()
   }
 
@@ -264,7 +263,7 @@ export class BrokerLifecycle {
     return Math.max(0, this.#heartbeatPauseMs() - (clock.monoMs() - startedAtMs))
   }
 
-  /** @returns why it brought nothing; null: it did */
+  /** @returns the reason for a failure; null on success */
   async #sendRegistration(): Promise<string | null> {
     const { config, controller } = this.#options
     const outcome = await controller.request('BrokerRegistration', this.#registration(), {
@@ -273,7 +272,7 @@ export class BrokerLifecycle {
     })
     if (this.#state === 'stopped') return null
     if (outcome.kind !== 'answered') {
-      // Where another controller takes over, the sessions of all brokers begin anew, that of a process that is gone too.
+      // A new controller restarts all sessions, even that of a dead predecessor, so the wait starts again.
       this.#duplicateSinceMs = null
       this.#strangersSinceMs = null
       return outcome.reason
@@ -302,23 +301,24 @@ export class BrokerLifecycle {
     const reason = `the controller answers ${name}: ${text}`
     if (errorCode === ErrorCode.DUPLICATE_BROKER_REGISTRATION) {
       const nowMs = env.clock.monoMs()
-      // This process did not run in between. If the controller is in it, sessions have begun anew: it heard nobody.
+      // This process was paused. A controller in the same process has then restarted all sessions, so the wait starts
+      // again.
       if (nowMs - this.#duplicateSaidMs > config.sessionTimeoutMs / 2) this.#duplicateSinceMs = null
       this.#duplicateSaidMs = nowMs
       this.#duplicateSinceMs ??= nowMs
-      // Most likely the process before this one, whose session has not ended yet.
+      // Most likely our predecessor's session has not ended yet.
       if (nowMs - this.#duplicateSinceMs < DUPLICATE_SESSIONS * config.sessionTimeoutMs) return reason
     } else if (errorCode === ErrorCode.INCONSISTENT_CLUSTER_ID) {
       this.#strangersSinceMs ??= env.clock.monoMs()
       if (env.clock.monoMs() - this.#strangersSinceMs < STRANGER_MS) return reason
     } else if (retriable) return reason
-    // Once it runs it can only go on trying: what it serves may still be asked for.
+    // A running broker keeps retrying, because clients may still need its partitions.
     if (this.#state === 'registering')
       this.#fail(registrationError(errorCode, config.nodeId, config.clusterId))
     return reason
   }
 
-  /** @returns why it brought nothing; null: it did */
+  /** @returns the reason for a failure; null on success */
   async #sendHeartbeat(): Promise<string | null> {
     const outcome = await this.#options.controller.request('BrokerHeartbeat', this.#heartbeat(), {
       requester: localRequester(null, API_VERSION.BrokerHeartbeat),
@@ -341,7 +341,7 @@ export class BrokerLifecycle {
       errorCode === ErrorCode.STALE_BROKER_EPOCH || errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED
     if (!isUnregistered) return reason
     if (this.#state === 'shutting-down') {
-      // Whoever is not registered leads nothing.
+      // An unregistered broker leads nothing, so there is nothing to hand over.
       this.#step?.resolve()
       return null
     }
@@ -355,9 +355,9 @@ export class BrokerLifecycle {
     const { env, config } = this.#options
     this.#waiting.report(this.#state, problem)
     if (this.#state === 'shutting-down' && env.clock.monoMs() - this.#lastAnswerMs >= SHUTDOWN_SILENCE_MS) {
-      // As when a whole cluster is stopped at once: then there is nobody left who could lead instead.
+      // No known leader is normal when a whole cluster stops at once. No broker is left to take over then.
       const level = this.#options.quorum.leader.id === NO_NODE ? 'info' : 'warn'
-      env.log[level]({ reason: problem }, 'no controller takes the leaderships: stopping all the same')
+      env.log[level]({ reason: problem }, 'no controller takes the leaderships: stopping anyway')
       this.#step?.resolve()
     }
     const { first, max } = config.controllerRetryBackoffMs
@@ -371,10 +371,7 @@ export class BrokerLifecycle {
   #reportWait(): void {
     switch (this.#state) {
       case 'catching-up':
-        return this.#waiting.report(
-          this.#state,
-          `the metadata has not come as far as offset ${this.#brokerEpoch}`,
-        )
+        return this.#waiting.report(this.#state, `the metadata has not reached offset ${this.#brokerEpoch}`)
       case 'unfencing':
         return this.#waiting.report(this.#state, 'the controller has not unfenced this broker')
       default:
@@ -382,7 +379,7 @@ export class BrokerLifecycle {
     }
   }
 
-  /* ------------------------------------------------ what is said */
+  /* ------------------------------------------------ request bodies */
 
   #registration(): RequestOf<'BrokerRegistration'> {
     const { nodeId, clusterId, rack, staticEntries } = this.#options.config
@@ -424,7 +421,7 @@ export class BrokerLifecycle {
     return HEARTBEATS_PER_ANSWER * this.#options.config.heartbeatIntervalMs
   }
 
-  /* ------------------------------------------------ steps that somebody waits for */
+  /* ------------------------------------------------ awaited steps */
 
   #enter(state: LifecycleState): Promise<void> {
     this.#state = state

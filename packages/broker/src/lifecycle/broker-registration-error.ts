@@ -2,7 +2,7 @@
 import type { NodeId } from '@millrace/base'
 import { errorInfo } from '@millrace/protocol'
 
-/** The controller refuses this broker, and would do so again: somebody has to change something. */
+/** The controller refuses this broker, and retrying won't help: an operator must change something. */
 export class BrokerRegistrationError extends Error {
   override readonly name = 'BrokerRegistrationError'
   /** Name of the protocol error, such as DUPLICATE_BROKER_REGISTRATION. */
@@ -23,7 +23,7 @@ export class BrokerStoppedError extends Error {
   }
 }
 
-/** The refusal as a person should read it: what is wrong, and what to do. */
+/** Describes a refusal for the operator: what is wrong, and what to do. */
 export function registrationError(
   errorCode: number,
   nodeId: NodeId,
@@ -39,7 +39,7 @@ export function registrationError(
     case 'INCONSISTENT_CLUSTER_ID':
       return new BrokerRegistrationError(
         name,
-        `the controllers belong to another cluster than this data folder, which is of ${clusterId}: ` +
+        `this data folder belongs to cluster ${clusterId}, but the controllers belong to another cluster: ` +
           'correct controller.quorum.voters, or choose another data folder',
       )
     case 'UNSUPPORTED_VERSION':

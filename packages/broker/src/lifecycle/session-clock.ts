@@ -1,8 +1,8 @@
 /**
- * This broker's session, by its own clock: over when nothing has renewed it for as long as it lasts.
+ * Tracks this broker's session on its own clock. The session is over when it was not renewed for a whole timeout.
  *
- * Owns: one timer to its end, which renewing does not touch. Must not know: what renews it, and what follows from its end.
- * Invariant: ends and renewals are told in turn; before the first renewal, and once it is closed, nothing is.
+ * Owns: one timer, which a renewal does not reset. Must not know: what renews the session, and what its end causes.
+ * Invariant: `onChange` alternates between over and renewed. It is not called before the first renewal or after `close`.
  */
 import type { Env, TimerId } from '@millrace/base'
 

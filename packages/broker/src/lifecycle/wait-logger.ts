@@ -1,4 +1,4 @@
-/** Says in the log what a broker waits for, when it has waited for a while, and now and then after that. */
+/** Logs what a broker is waiting for: first after a short delay, then at intervals. */
 import type { Env } from '@millrace/base'
 
 const FIRST_MS = 2000
@@ -13,7 +13,7 @@ export class WaitLogger {
     this.#env = env
   }
 
-  /** It still waits. @param reason for people */
+  /** Call while the wait goes on. @param reason human-readable */
   report(state: string, reason: string): void {
     const nowMs = this.#env.clock.monoMs()
     if (this.#sinceMs === null) {

@@ -16,7 +16,7 @@ export interface PooledJobsOptions {
 }
 
 const IDLE_TIMEOUT_MS = 10_000
-/** Maintenance gives way to everything that clients wait for. */
+/** Maintenance runs at a lower priority than work that clients wait for. */
 const NICE_INCREMENT: Readonly<Record<PoolName, number>> = { codec: 0, maintenance: 10 }
 const OLD_GENERATION_MB_MAX = 256
 
@@ -38,7 +38,7 @@ export class PooledJobs implements JobRunner {
   async close(): Promise<void> {
     const pools = [...this.#pools.values()]
     this.#pools.clear()
-    // One that did not start has no threads, and its job knows.
+    // A pool that failed to start has no threads, and its job already got the error.
     const destroyed = pools.map((pool) =>
       pool.then(
         (started) => started.destroy(),
@@ -53,7 +53,7 @@ export class PooledJobs implements JobRunner {
     if (existing !== undefined) return existing
     const pool = this.#start(name)
     this.#pools.set(name, pool)
-    // Without a free file descriptor its modules can't be loaded: the next job may have more luck.
+    // Loading fails when no file descriptor is free. Let the next job try again.
     pool.catch(() => {
       if (this.#pools.get(name) === pool) this.#pools.delete(name)
     })
@@ -61,9 +61,9 @@ export class PooledJobs implements JobRunner {
   }
 
   async #start(name: PoolName): Promise<Piscina> {
-    // Its loader asks for such a report, in its threads as well: see loadNativeModule of base.
+    // Piscina's loader requests a process report, also in its threads: see `loadNativeModule` in base.
     keepReportsOffNetwork()
-    // Loaded only when it is needed: most brokers never are asked to validate a large compressed batch.
+    // Imported lazily: most brokers never have to validate a large compressed batch.
     const { Piscina } = await import('piscina')
     const pool = new Piscina({
       minThreads: 0,

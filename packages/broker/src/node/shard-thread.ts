@@ -1,8 +1,9 @@
 /**
  * A shard on a worker thread, as the supervisor sees it.
  *
- * Owns: the thread. Must not know: what a shard does. Invariant: `onDeath` runs once, when the thread has really ended,
- * unless `close` was called before: its files are closed then and its partitions may be opened elsewhere.
+ * Owns: the thread. Must not know: what a shard does.
+ * Invariant: unless `close` was called, `onDeath` runs once, after the thread has really ended. Its files are closed by
+ * then, so its partitions may be opened elsewhere.
  */
 import { MessageChannel } from 'node:worker_threads'
 import type { MessagePort, Worker } from 'node:worker_threads'
@@ -82,7 +83,7 @@ export class ShardThread implements LaunchedShard {
 
   listen(listen: ShardListen): Promise<ShardPorts> {
     return this.#calls.call('listen', listen).catch((error: unknown) => {
-      // What kept a port from being bound is told to people, who know these errors by their codes.
+      // Keep the error code of a failed bind, because people recognize these errors by it.
       if (error instanceof RemoteError && error.code !== undefined)
         throw new NetError(error.code, error.message, error.endpoint)
       throw error

@@ -1,28 +1,28 @@
 /**
- * Worker threads for shards. A thread takes longer to load than the rest of a node takes to start, so a process that knows that it
- * will need some starts them first.
+ * Worker threads for shards. A thread takes longer to load than the rest of a node takes to start, so a process can start
+ * its threads early.
  *
- * Owns: threads that wait for a shard. Must not know: shards. Invariant: a thread that waits never keeps the process alive.
+ * Owns: threads that wait for a shard. Must not know: shards. Invariant: a waiting thread never keeps the process alive.
  */
 import { Worker } from 'node:worker_threads'
 import { moduleBeside } from '@millrace/base'
 
-/** For a broker whose configuration names no heap limit. */
+/** The default heap limit. */
 const HEAP_BYTES = 512 * 1024 * 1024
 
 /**
- * Small, because a shard's garbage dies young: a large young generation is only touched memory. V8 grows it when much
- * survives, which is when thousands of partitions are opened; that took a hundred collections, each with all of the stack
- * and half of the young generation to look at, when it was not allowed to.
+ * Small, because a shard's garbage dies young, so a large young generation only wastes memory. But V8 must be able to grow
+ * it while thousands of partitions are opened. Without that room the start took a hundred collections, each scanning the
+ * whole stack and half of the young generation.
  */
 const YOUNG_GENERATION_MB_MAX = 12
 
-/** By the number of their shard. */
+/** Waiting threads by shard number. */
 const waiting = new Map<number, Worker>()
 /** The heap limit of the threads that wait. A thread's limit can't be changed after its start. */
 let waitingHeapBytes = 0
 
-/** Has threads wait for the next broker of this process: for its shards 0 to `count` − 1, and no others. */
+/** Starts threads for shards 0 to `count` − 1 of this process's next broker, and ends any other waiting threads. */
 export function prepareShardWorkers(count: number, heapBytes = HEAP_BYTES): void {
   for (const [shard, worker] of waiting) {
     if (shard < count && heapBytes === waitingHeapBytes) continue
@@ -43,7 +43,7 @@ function startWaiting(shard: number): void {
   waiting.set(shard, worker)
 }
 
-/** @returns a thread that makes its shard when it is posted the `ShardWorkerData` */
+/** @returns a thread that creates its shard when it receives the `ShardWorkerData` */
 export function takeShardWorker(shard: number, heapBytes = HEAP_BYTES): Worker {
   if (heapBytes !== waitingHeapBytes) prepareShardWorkers(0, heapBytes)
   const worker = waiting.get(shard) ?? newWorker(shard, heapBytes)
@@ -56,7 +56,7 @@ function newWorker(shard: number, heapBytes: number): Worker {
   return new Worker(new URL(moduleBeside('shard.worker', import.meta.url)), {
     name: `shard ${shard}`,
     resourceLimits: {
-      // Beyond it the thread ends and is started again, instead of taking the process with it.
+      // Beyond this limit only the thread dies and is restarted, not the whole process.
       maxOldGenerationSizeMb: Math.ceil(heapBytes / 2 ** 20),
       maxYoungGenerationSizeMb: YOUNG_GENERATION_MB_MAX,
     },

@@ -1,4 +1,4 @@
-/** Entry of a shard's worker thread: the real world, except that logging and jobs are the supervisor's. */
+/** Entry point of a shard's worker thread. It uses the real `Env`, but sends log lines and jobs to the supervisor. */
 import { once } from 'node:events'
 import { getHeapStatistics } from 'node:v8'
 import { parentPort } from 'node:worker_threads'
@@ -15,7 +15,7 @@ type SupervisorChannel = Calls<SupervisorThreadCalls, WorkerCalls>
 
 const [{ start, supervisor }] = (await once(parentPort!, 'message')) as [ShardWorkerData]
 
-// The channel is there before the shard that serves its calls: the first of them comes with a later message.
+// The channel can be created before the shard, because the first call arrives in a later message.
 let shard: Shard | null = null
 const channel: SupervisorChannel = new Calls<SupervisorThreadCalls, WorkerCalls>(
   threadPort(supervisor),
@@ -70,7 +70,7 @@ function running(): Shard {
   return shard
 }
 
-/** The supervisor is gone, and this thread ends with it: there is nobody left to tell. */
+/** The supervisor is gone and this thread ends with it, so the error can't be reported anywhere. */
 function ignoreClosedPort(error: unknown): void {
   if (!(error instanceof PortClosedError)) throw error
 }

@@ -1,9 +1,9 @@
 /**
- * Folders of partitions that this shard has no more: each loses its name, which a new partition may be waiting for, and is
- * emptied later.
+ * Removes the folders of partitions that this shard no longer has. Each folder is first renamed, because a new partition
+ * may be waiting for the name, and is emptied later.
  *
- * Owns: removals until their folders have no name. Must not know: what waits, metadata.
- * Invariant: on a full disk a removal is tried until it has succeeded; after any other error the folder stays.
+ * Owns: each removal until its folder is renamed. Must not know: what waits for it, metadata.
+ * Invariant: on a full disk a removal is retried until it succeeds. After any other error the folder stays.
  */
 import type { DiskError, Env } from '@millrace/base'
 import { diskErrorOf, isOutOfSpace, partitionFolderName } from '@millrace/storage'
@@ -21,10 +21,10 @@ export interface FolderRemovalsOptions {
 }
 
 export interface Removal {
-  /** Whether the first try was the last. */
+  /** Resolves after the first attempt: true if no retry is needed. */
   readonly tried: Promise<boolean>
   readonly ended: Promise<void>
-  /** Its log may just be tried again: under some policies all of it is read for that. */
+  /** The removal may have to wait for an attempt to open the log, which under some flush policies reads all of it. */
   readonly mayTakeLong: boolean
 }
 
@@ -32,21 +32,21 @@ const RETRY_PAUSE_MS = 1000
 
 export class FolderRemovals {
   readonly #options: FolderRemovalsOptions
-  /** By name. */
+  /** Removals by folder name. */
   readonly #removals = new Map<string, Removal>()
 
   constructor(options: FolderRemovalsOptions) {
     this.#options = options
   }
 
-  /** Of the partition that has this name, or had it. */
+  /** The pending removal of the folder with this name, if any. */
   of({ topic, partition }: Pick<LogIdentity, 'topic' | 'partition'>): Removal | undefined {
     return this.#removals.get(partitionFolderName(topic, partition))
   }
 
   /**
-   * @param replica a closed one, or one that was never open
-   * @param delayMs from the loss of the name until the records are deleted
+   * @param replica must be closed, or never opened
+   * @param delayMs time from the rename until the records are deleted
    */
   begin(identity: LogIdentity, replica: Partition | UnopenedReplica, delayMs: number): void {
     const name = partitionFolderName(identity.topic, identity.partition)
@@ -57,7 +57,7 @@ export class FolderRemovals {
     this.#removals.set(name, { tried, ended, mayTakeLong: replica instanceof UnopenedReplica })
   }
 
-  /** Resolves when each was tried: later tries are the next process's. */
+  /** Resolves when each removal has had its first attempt. Retries are left to the next process. */
   async tried(): Promise<void> {
     await Promise.all([...this.#removals.values()].map(({ tried }) => tried))
   }
@@ -68,7 +68,7 @@ export class FolderRemovals {
       await new Promise<void>((resolve) => deadlines.after(RETRY_PAUSE_MS, resolve))
   }
 
-  /** @returns false when there is no space to write down that the partition is gone */
+  /** @returns false if the disk is too full to record that the partition is gone */
   async #remove(
     identity: LogIdentity,
     replica: Partition | UnopenedReplica,
@@ -82,7 +82,7 @@ export class FolderRemovals {
       const path = replica instanceof Partition ? replica.log.remove() : logs.removeUnopened(identity)
       if (path !== null) await folders.folderRemoved({ topic, partition, path, delayMs })
     } catch (error) {
-      env.log.error({ topic, partition, error }, 'the folder of a deleted partition stays')
+      env.log.error({ topic, partition, error }, 'could not remove the folder of a deleted partition')
       if (!isOutOfSpace(error as DiskError)) return true
       this.#discardRecords(identity)
       return false
@@ -92,6 +92,7 @@ export class FolderRemovals {
 
   #discardRecords(identity: LogIdentity): void {
     const error = diskErrorOf(() => this.#options.logs.discardRecords(identity))
-    if (error !== null) this.#options.env.log.error({ error }, 'a deleted partition keeps its space')
+    if (error !== null)
+      this.#options.env.log.error({ error }, 'could not free the space of a deleted partition')
   }
 }

@@ -1,8 +1,8 @@
 /**
  * Compacts the logs of one shard, one at a time, when the supervisor says so.
  *
- * Owns: which logs are left alone after a failure, and from where on tombstones must stay. Must not know: other shards, how a log is
- * compacted.
+ * Owns: which logs are paused after a failure, and the offset from which tombstones must stay. Must not know: other shards,
+ * how a log is compacted.
  */
 import { DiskError, messageOf } from '@millrace/base'
 import type { Env, Offset, TimestampMs } from '@millrace/base'
@@ -38,26 +38,26 @@ interface Failure {
 
 type PassResult = ReturnType<typeof cleanSegments.run>
 
-/** What is known of a partition since it was looked at. */
+/** A partition's replication state when it was last checked. */
 interface Standing {
   readonly seenAtMs: number
   readonly partitionEpoch: number
   readonly highWatermark: Offset
-  /** All replicas have what is below. */
+  /** All replicas have the records below this offset. */
   readonly replicatedEndOffset: Offset
 }
 
 /**
- * A broker that lags so far behind the metadata has lost its session. So if all replicas were in sync that long ago and still
- * are, all of them have what was committed then.
+ * A broker that lags this far behind the metadata has lost its session. So if all replicas were in sync this long ago and
+ * still are, all of them have what was committed then.
  */
 const SETTLED_MS = 10_000
-/** After a failure; doubles with each one more. */
+/** Pause after a failure; doubles with each further one. */
 const PAUSE_MS = 60_000
 const PAUSE_MS_MAX = 3_600_000
 const SEED_BYTES = 16
 const NOTHING = 0 as Offset
-/** The next leader reads all of a coordinator's log, so that it is compacted before its segment is full. */
+/** A new leader must read a coordinator's whole log, so its segments roll early, from this size on, to be compacted. */
 const GROUPS_BYTES = 8 * 2 ** 20
 const KEY_MAP_FULL = 'more new keys than log.cleaner.dedupe.buffer.size holds: compaction takes several runs'
 
@@ -105,14 +105,14 @@ export class LogCleaner {
     return message.startsWith('ENOSPC') ? `the disk is full (${message})` : message
   }
 
-  /** Ends the last segment where what is in it has to be compacted soon. */
+  /** First rolls the active segment if its records must be compacted soon. */
   #rangeOf(partition: Partition, limits: CleaningLimits): Pick<CleanableRange, 'isDue' | 'dirtyRatio'> {
     const { log, topic } = partition
     try {
       if (log.config.maxCompactionLagMs < NO_LIMIT) log.maybeRoll(limits.nowWallMs)
       if (topic === GROUPS_TOPIC) log.rollIfMostlyNew(GROUPS_BYTES)
       const range = log.cleanableRange(limits)
-      // What failed before has nothing left to do.
+      // Nothing is due, so forget the earlier failure.
       if (!range.isDue) this.#failures.delete(partition)
       return range
     } catch (error) {
@@ -122,7 +122,7 @@ export class LogCleaner {
     }
   }
 
-  /** Resolves when it is through, or has failed, which is nobody else's matter. */
+  /** Resolves when the compaction has finished or failed. Failures are handled here. */
   async clean({ topic, partition: index }: TopicPartition): Promise<void> {
     const { env, config } = this.#options
     const partition = [...this.#options.partitions()].find(
@@ -174,7 +174,7 @@ export class LogCleaner {
     return standing
   }
 
-  /** In the maintenance pool; where there is none, here, in slices. No faster than `log.cleaner.io.max.bytes.per.second`. */
+  /** Runs in the maintenance pool, or without one here in short steps. Keeps to `log.cleaner.io.max.bytes.per.second`. */
   async #work(task: CleaningTask): Promise<PassResult> {
     const { env, config } = this.#options
     const job = { task, bytesPerSecondMax: config.cleaner.bytesPerSecondMax }

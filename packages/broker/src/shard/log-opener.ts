@@ -1,8 +1,8 @@
 /**
- * Opens the logs of one shard in the broker's data folder: with what the folder knew about them, and with recovery in
- * the maintenance pool where there may be something to scan.
+ * Opens one shard's logs in the broker's data folder, starting from their checkpoints. Recovery runs in the maintenance
+ * pool if there may be something to scan.
  *
- * Owns: what was known when the shard started. Must not know: metadata, requests.
+ * Owns: the checkpoints as of the shard's start. Must not know: metadata, requests.
  */
 import { DiskError } from '@millrace/base'
 import type { Env, Offset, Uuid } from '@millrace/base'
@@ -33,7 +33,7 @@ export interface LogOpenerOptions {
   /** Whether recovery runs in the maintenance pool. */
   readonly recoverInPool: boolean
   readonly saveCheckpoint: (checkpoint: PartitionCheckpoint) => Promise<void>
-  /** The disk failed a log. */
+  /** Called when a log fails with a disk error. */
   readonly onFailed: (error: DiskError) => void
 }
 
@@ -56,9 +56,9 @@ export class LogOpener {
     const point = this.#startingPoints.get(folderName(identity))
     if (point === undefined) return this.#open(identity, config, NEW)
     const directory = this.#directory(identity)
-    // There is no folder when a crash came between the topic's creation and its log's.
+    // The folder is missing if a crash came after the topic was created but before its log was.
     const isThere = env.disk.exists(directory)
-    // Those that a power cut left without a word were set aside before.
+    // Folders that lost their topic id in a power cut were already set aside.
     if (isThere && !point.isClaimed) requireClaimedRecords(env.disk, directory, identity.topicId)
     const { recoveryPoint, logStartOffset, cleanShutdown } = point
     if (cleanShutdown || !recoverInPool || !isThere) return this.#open(identity, config, point)
@@ -73,23 +73,24 @@ export class LogOpener {
     return this.#open(identity, config, point, recovery)
   }
 
-  /** What the checkpoints said of a log that was there when the shard started. */
+  /** The checkpoint of a log as of the shard's start. */
   checkpointOf(identity: TopicPartition): ReplicaCheckpoint {
     return this.#startingPoints.get(folderName(identity)) ?? NEW
   }
 
   /** Opens the log of a new partition. @throws DiskError, TopicIdMismatchError */
   create(identity: LogIdentity, config: LogConfig): Log {
-    // One of that name may have been here before.
+    // An older partition may have had the same name.
     this.#startingPoints.delete(folderName(identity))
-    // There is a folder when a crash came before the broker heard that it has the partition.
+    // The folder may exist if a crash came before the broker learned that it has the partition.
     const isThere = this.#options.env.disk.exists(this.#directory(identity))
     return this.#open(identity, config, NEW, isThere ? undefined : NEW_LOG)
   }
 
   /**
-   * Gives the folder of a log that could not be opened the name of one to be deleted.
-   * @returns its new path; null: there is none, or it is another topic's. @throws DiskError
+   * Renames the folder of a log that could not be opened, to mark it for deletion.
+   * @returns the new path; null if there is no folder, or it belongs to another topic
+   * @throws DiskError
    */
   removeUnopened(identity: LogIdentity): string | null {
     const { disk } = this.#options.env
@@ -100,7 +101,7 @@ export class LogOpener {
     return path
   }
 
-  /** Gives the space of a log back that is on its way out, and that nobody uses any more. @throws DiskError */
+  /** Frees the disk space of a log that is being removed and is no longer in use. @throws DiskError */
   discardRecords(identity: LogIdentity): void {
     const directory = this.#ownDirectory(identity)
     if (directory !== null) discardRecords(this.#options.env.disk, directory)
@@ -133,7 +134,7 @@ export class LogOpener {
     })
   }
 
-  /** @returns null when there is none, or it is another topic's. @throws DiskError */
+  /** @returns null if there is no folder, or it belongs to another topic. @throws DiskError */
   #ownDirectory(identity: LogIdentity): string | null {
     const { disk } = this.#options.env
     const directory = this.#directory(identity)
@@ -147,7 +148,10 @@ export class LogOpener {
     return `${this.#options.dataDirectory}/${folderName(identity)}`
   }
 
-  /** The files that hold all partitions' offsets are the supervisor's. Of a log that is cut each on its own: their order matters. */
+  /**
+   * The supervisor owns the checkpoint files. During truncation each offset is saved separately, because their order
+   * matters.
+   */
   #checkpointsFor(identity: LogIdentity): LogCheckpoints {
     const { topic, partition } = identity
     const persist = (offsets: PartitionOffsets, done: (error: DiskError | null) => void): void => {
@@ -160,10 +164,10 @@ export class LogOpener {
       )
     }
     return {
-      // What takes the place of compacted records was not compacted.
+      // Save the cleaned end too: records that replace truncated ones have not been compacted.
       persistRecoveryPoint: ({ recoveryPoint, cleanedEndOffset }, done) =>
         persist({ recoveryPoint, cleanedEndOffset }, done),
-      // What dropped segments told of producers is in a snapshot, which is believed below the recovery point only.
+      // The producer state of deleted segments is in a snapshot, which is trusted only below the recovery point.
       persistLogStartOffset: ({ logStartOffset, recoveryPoint, isBeingCut }, done) =>
         persist(isBeingCut ? { logStartOffset } : { logStartOffset, recoveryPoint }, done),
     }

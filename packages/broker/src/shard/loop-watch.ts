@@ -1,6 +1,6 @@
 /**
- * How late timers run on this thread: what every request on it waits in addition. Begins when somebody asks, and ends when nobody
- * has for a while.
+ * Measures how late timers run on this thread, which is the extra delay of every request. It starts on the first query, and
+ * stops when there has been none for a while.
  */
 import { type Clock, DurationHistogram, type TimerId, type Timers } from '@millrace/base'
 
@@ -20,7 +20,7 @@ export class LoopWatch {
     this.#timers = timers
   }
 
-  /** @returns nothing yet when it is asked first */
+  /** @returns the delays so far; empty on the first call */
   delays(): DurationHistogram {
     this.#askedAtMs = this.#clock.monoMs()
     if (this.#timer === null) this.#watch()

@@ -1,10 +1,10 @@
 /**
- * The partitions of one shard: opened, kept in their roles, and closed as the metadata says. A replica stays open for as long
- * as this broker has it, so that a leadership that comes back, as after every fencing, costs no recovery.
+ * The partitions of one shard: opens them, updates their roles and closes them as the metadata changes. A replica stays
+ * open as long as this broker has it, so regaining a leadership, as after every fencing, needs no recovery.
  *
- * Owns: the shard's partitions and the topic table's entries. Must not know: requests, other shards' partitions (beyond
- * who has them), what a role means.
- * Invariant: a log that can't be opened leaves its partition unavailable and all others alone, and is tried again.
+ * Owns: the shard's partitions and the topic table's entries. Must not know: requests, what a role means, other shards'
+ * partitions (except which shard has them).
+ * Invariant: a log that can't be opened makes only its own partition unavailable, and is retried.
  */
 import type { Env, Uuid } from '@millrace/base'
 import { brokerConfigSources, MetadataImage, resolveTopicConfig } from '@millrace/metadata'
@@ -27,7 +27,7 @@ export interface PartitionHostOptions {
   readonly topics: TopicTable
   readonly logs: LogOpener
   readonly dependencies: PartitionDependencies
-  /** Who is told when this broker leads the partition. */
+  /** The observer to notify when this broker leads the partition. */
   observerOf(topic: string, partition: number): LeadershipObserver | null
   readonly folders: Pick<SupervisorCalls, 'forgetPartition' | 'folderRemoved'>
 }
@@ -39,7 +39,7 @@ export class PartitionHost {
   readonly #placements = new Map<Uuid, number[]>()
   readonly #removals: FolderRemovals
   #image: MetadataImage
-  /** Of all topics without a configuration of their own; null: to be resolved anew. */
+  /** Cached settings of topics without their own configuration; null if they must be resolved again. */
   #inheritedSettings: TopicSettings | null = null
   #isClosed = false
 
@@ -57,7 +57,7 @@ export class PartitionHost {
     }
   }
 
-  /** Opens everything that the image gives to this shard. @param isRestart it was open in this process before */
+  /** Opens every partition that is placed on this shard. @param isRestart the shard has run in this process before */
   async openAll(image: MetadataImage, placements: readonly Placement[], isRestart: boolean): Promise<void> {
     this.#image = image
     this.#inheritedSettings = null
@@ -76,8 +76,8 @@ export class PartitionHost {
   }
 
   /**
-   * Resolves when every new partition can be used; the rest has happened at the return.
-   * @param image what `delta` leads to
+   * Resolves when every new partition can be used. All other changes are applied synchronously.
+   * @param image the result of `delta`
    */
   async apply(delta: MetadataDelta, image: MetadataImage, placements: readonly Placement[]): Promise<void> {
     const brokerEpoch = this.#brokerEpochIn(this.#image)
@@ -94,7 +94,7 @@ export class PartitionHost {
       openings.push(...this.#changeTopic(topic, isReconfigured(topic.name), created))
     }
     openings.push(this.#createAll(created))
-    // Who else could lead may have come back.
+    // A broker that could take over the leadership may have come back.
     if (!delta.brokers.isEmpty) {
       for (const replica of this.#unopened())
         replica.update(image.topics.byId(replica.topicId)!.partitions[replica.index]!)
@@ -105,12 +105,12 @@ export class PartitionHost {
     await Promise.all(openings)
   }
 
-  /** Of all logs but those that are being cut, which write theirs down themselves, in the order that a crash allows. */
+  /** Leaves out logs that are being truncated. They save their own checkpoints, in a crash-safe order. */
   checkpoints(): PartitionCheckpoint[] {
     return [...this.partitions()].filter(({ log }) => !log.isBeingCut).map(checkpointOf)
   }
 
-  /** Flushes and closes every log. Afterwards nothing here touches a folder, which may be another process's by then. */
+  /** Flushes and closes every log. Afterwards nothing here touches the folders, which another process may own by then. */
   async closeAll(): Promise<ShardStopped> {
     this.#isClosed = true
     const partitions = [...this.partitions()]
@@ -119,14 +119,14 @@ export class PartitionHost {
     const unopened = [...this.#unopened()]
     await Promise.all(unopened.map(({ opening }) => opening))
     await this.#removals.tried()
-    // Of a log that was never opened nobody has looked for a torn tail.
+    // A log that was never opened has not been checked for a torn tail.
     return {
       clean: unopened.length === 0 && outcomes.every((clean) => clean),
       checkpoints: this.checkpoints(),
     }
   }
 
-  /** This broker has another place in the cluster than before: what it says to others has to carry its new epoch. */
+  /** The broker has registered again, so its replicas must use the new broker epoch. */
   #reopenAll(): void {
     for (const partition of this.partitions()) {
       partition.writeStaged()
@@ -179,7 +179,7 @@ export class PartitionHost {
       ...state,
       dependencies,
     })
-    // Whatever its first steps lead to has to find it.
+    // Fill the slot first: the effects of `start` may look the partition up.
     entry.slots[index] = partition
     partition.start()
     return partition
@@ -204,7 +204,7 @@ export class PartitionHost {
     })
   }
 
-  /** The disk was full, or out of order, and may not be any more. */
+  /** Retries, because a full or failing disk may have recovered. */
   async #openAgain(again: Reopening): Promise<void> {
     const { entry, index, resumesEpochs, pauseMs } = again
     const { env, logs } = this.#options
@@ -218,7 +218,7 @@ export class PartitionHost {
       again.replica.onReplaced()
       env.log.info({ topic: entry.name, partition: index }, 'the partition is open')
     } catch (error) {
-      env.log.error({ topic: entry.name, partition: index, error }, 'a partition could still not be opened')
+      env.log.error({ topic: entry.name, partition: index, error }, 'a partition still could not be opened')
       this.#openLater({ ...again, pauseMs: Math.min(pauseMs * 2, REOPEN_PAUSE_MS_MAX) })
     }
   }
@@ -235,20 +235,20 @@ export class PartitionHost {
     for (const index of entry.slots.keys()) this.#remove(entry, index, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
   }
 
-  /** Also where the log could not be opened: its folder would be in the way of a new topic of that name. */
+  /** Also removes the folder of a log that could not be opened, or it would block a new topic with the same name. */
   #remove(entry: TopicEntry, index: number, errorCode: number): void {
     const slot = entry.slots[index]
     const identity = identityOf(entry, index)
     if (slot instanceof Partition) slot.close(errorCode)
-    // One that waits for the folder of another to go has none.
+    // A replica that waits for an older folder's removal has no folder of its own yet.
     else if (!(slot instanceof UnopenedReplica) || this.#removals.of(identity) !== undefined) return
     const config = slot instanceof Partition ? slot.log.config : this.#settingsOf(entry.name).logConfig
     this.#removals.begin(identity, slot, config.fileDeleteDelayMs)
   }
 
   /**
-   * @param created gets the partitions that are new here
-   * @returns what has to be waited for
+   * @param created collects the partitions that are new on this shard
+   * @returns promises of the partitions that must first wait for a folder's removal
    */
   #changeTopic(topic: TopicDelta, isReconfigured: boolean, created: Place[]): Promise<void>[] {
     const entry = this.#entryOf(topic)
@@ -269,7 +269,7 @@ export class PartitionHost {
     return openings
   }
 
-  /** A few at once. Thousands, in one turn of the event loop, would keep every client of the shard waiting for seconds. */
+  /** Creates a few per turn of the event loop. Thousands at once would block the shard's clients for seconds. */
   async #createAll(places: readonly Place[]): Promise<void> {
     const { timers } = this.#options.env
     for (let first = 0; first < places.length; first += CREATIONS_PER_TURN) {
@@ -286,7 +286,9 @@ export class PartitionHost {
     }
   }
 
-  /** Resolves also when that may take until there is space, or a log was read: no change of metadata can wait so long. */
+  /**
+   * Creates a partition once the old folder is gone. Resolves early if that takes long, so as not to block the metadata.
+   */
   async #createAfter(
     { tried, ended, mayTakeLong }: Removal,
     entry: TopicEntry,
@@ -312,14 +314,14 @@ export class PartitionHost {
     this.#create(entry, index, partition, this.#settingsOf(entry.name))
   }
 
-  /** @returns null when meanwhile this topic, too, was deleted, or its partition given to somebody else */
+  /** @returns null if the topic was deleted or the partition was moved in the meantime */
   #waitingFor(waiting: Slot, entry: TopicEntry, index: number): PartitionImage | null {
     const partition = this.#image.topics.byId(entry.id)?.partitions[index]
     const isWanted = partition !== undefined && this.#isOwn(entry, index, partition)
     return isWanted && entry.slots[index] === waiting && !this.#isClosed ? partition : null
   }
 
-  /** This broker, or this shard, has no replica of it, or has none any more. */
+  /** This broker or shard has no replica of the partition, or no longer has one. */
   #giveUp(entry: TopicEntry, index: number, image: PartitionImage): void {
     this.#remove(entry, index, ErrorCode.NOT_LEADER_OR_FOLLOWER)
     entry.slots[index] = this.#slotElsewhere(entry, index, image)
@@ -364,30 +366,30 @@ export class PartitionHost {
     )
   }
 
-  /** Also where that shard follows: it knows best what to do with a request, and may be about to lead. */
+  /** Points to the other shard even if it only follows: it knows best how to answer, and may be about to lead. */
   #slotElsewhere({ id }: TopicEntry, index: number, { replicas }: PartitionImage): Slot {
     const shard = this.#placements.get(id)?.[index]
     return shard !== undefined && replicas.includes(this.#options.config.nodeId) ? { shard } : NOT_HERE
   }
 }
 
-/** Of one partition in the topic table. */
+/** A partition's position in the topic table. */
 interface Place {
   readonly entry: TopicEntry
   readonly index: number
 }
 
-/** Each takes some tenths of a millisecond. */
+/** Each creation takes a few tenths of a millisecond. */
 const CREATIONS_PER_TURN = 25
 
-/** How a partition is to begin. */
+/** The state in which a partition starts. */
 interface Opening {
   readonly image: PartitionImage
   readonly settings: TopicSettings
   readonly resumesEpochs: boolean
 }
 
-/** A partition whose log could not be opened. */
+/** A retry to open a partition's log. */
 interface Reopening extends Pick<Opening, 'resumesEpochs'> {
   readonly entry: TopicEntry
   readonly index: number
@@ -396,7 +398,7 @@ interface Reopening extends Pick<Opening, 'resumesEpochs'> {
   readonly pauseMs: number
 }
 
-/** Each pause is twice the one before. */
+/** The first pause; it doubles after each failure. */
 const REOPEN_PAUSE_MS = 1000
 const REOPEN_PAUSE_MS_MAX = 60_000
 

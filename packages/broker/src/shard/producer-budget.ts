@@ -9,7 +9,10 @@ import type { Clock, Logger } from '@millrace/base'
 import type { PartitionImage } from '@millrace/metadata'
 import { stateBytesMax } from '../heap-shares.ts'
 
-/** An entry with all five batches takes about 870 bytes. It counts in full from the start, because a known producer is never refused. */
+/**
+ * An entry with all five batches takes about 870 bytes. It counts in full from the start, because a known producer is never
+ * refused.
+ */
 const PRODUCER_BYTES = 1000
 /** One request can bring a new producer to every partition, so the logs are not counted again for each. */
 const RECOUNT_PAUSE_MS = 100
@@ -27,7 +30,7 @@ interface ProducerBudgetOptions {
   readonly log: Pick<Logger, 'warn'>
   /** All replicas of the shard, led or followed. */
   readonly partitions: () => Iterable<Replica>
-  /** What groups take of the same heap. */
+  /** Heap used by groups on the same shard. */
   readonly groupBytes: () => number
 }
 
@@ -87,7 +90,7 @@ export class ProducerBudget {
 
   #add({ isLed, image: { replicas, leader } }: Replica, producers: number): void {
     this.#held += producers
-    // Partitions that came by a failover don't count here, or the failover itself would use up the budget.
+    // Leaderships gained in a failover don't count here, or the failover itself would use up the budget.
     if (isLed && leader === replicas[0]) this.#spread += producers * replicas.length
   }
 }

@@ -21,27 +21,27 @@ export interface Placement {
 
 /** What the data folder knows about a partition when a shard opens it. */
 export interface StartingPoint extends TopicPartition {
-  /** Its folder says that it is of this topic, and not of an older one of that name. */
+  /** The folder's topic id matches this topic, not an older topic with the same name. */
   readonly isClaimed: boolean
-  /** Everything below was durable. */
+  /** All records below this offset were durable. */
   readonly recoveryPoint: Offset
-  /** null: where its first segment starts. */
+  /** Null: the start of the log's first segment. */
   readonly logStartOffset: Offset | null
   /** It was closed properly: nothing has to be scanned. */
   readonly cleanShutdown: boolean
   readonly highWatermark: Offset
-  /** Up to where it lacks committed records, after damage; null: it lacks none. */
+  /** After damage, the log lacks committed records up to this offset; null if it lacks none. */
   readonly owedEndOffset: Offset | null
-  /** What is below was compacted. */
+  /** Records below this offset were compacted. */
   readonly cleanedEndOffset: Offset
 }
 
-/** What the data folder's checkpoint files are to say about a partition; of what is left out, what is written down stays. */
+/** A partition's offsets for the checkpoint files. Fields that are left out keep their saved value. */
 export interface PartitionCheckpoint extends TopicPartition, PartitionOffsets {}
 
 /** A log that is due for compaction. */
 export interface DirtyLog extends TopicPartition {
-  /** Share of what was written since the last one. */
+  /** The fraction of the log that was written since the last compaction. */
   readonly dirtyRatio: number
 }
 
@@ -49,7 +49,7 @@ export interface ShardUpdate {
   readonly records: readonly MetadataRecord[]
   readonly position: ImagePosition
   readonly controllerId: NodeId
-  /** Of partitions of which these records gave this broker a replica. */
+  /** Placements of the replicas that these records add to this broker. */
   readonly placements: readonly Placement[]
 }
 
@@ -58,29 +58,29 @@ export interface ShardStart {
   readonly shard: number
   /** The whole image so far, with all placements. */
   readonly metadata: ShardUpdate
-  /** Of partitions that have a folder already. */
+  /** Starting points of the partitions that already have a folder. */
   readonly startingPoints: readonly StartingPoint[]
   /** The shard ran in this process before: nothing that it wrote is lost. */
   readonly isRestart: boolean
-  /** Of the replication quotas, which all shards of the broker share. */
+  /** Memory of the replication quotas, which all shards of the broker share. */
   readonly quotaMemory: SharedArrayBuffer
 }
 
 export interface ShardListen {
   /** The broker's own port; null when this shard does not listen on it. 0: the system chooses. */
   readonly brokerPort: number | null
-  /** Of its listeners for clients, in their order; listened on wherever the broker's own is. */
+  /** Ports of the client listeners, in their order. A shard listens on them if it listens on the broker's port. */
   readonly clientPorts: readonly number[]
-  /** Whether other shards listen on it, too. */
+  /** Whether other shards listen on the same ports. */
   readonly reusePort: boolean
-  /** No other shard does so yet: who listens there already is another process. */
+  /** No other shard listens yet, so any existing listener belongs to another process. */
   readonly isFirst: boolean
   /** Whether native clients can reach this shard on a port of its own. */
   readonly ownPort: boolean
 }
 
 export interface ShardPorts {
-  /** null: not listening there. */
+  /** Null if the shard does not listen on the broker's port. */
   readonly brokerPort: number | null
   readonly ownPort: number | null
 }
@@ -94,22 +94,24 @@ export interface ShardStopped {
 export interface LeaderLoss {
   readonly shard: number
   readonly leaderId: NodeId
-  /** False: it is there after all. */
+  /** False if the leader is reachable again. */
   readonly isLost: boolean
 }
 
-/** What the supervisor asks of a shard, in this order: open, listen, announce, then
- * the rest as it comes, and in the end drain and close. */
+/**
+ * The supervisor's calls to a shard. The order is `open`, `listen`, `announce`, then any others, and finally `drain` and
+ * `close`.
+ */
 export interface ShardControl {
   /** Opens and recovers the partitions. Resolves when all can be served. */
   open(): Promise<void>
-  /** @throws with the reason when a port can't be had */
+  /** @throws if a port can't be bound */
   listen(listen: ShardListen): Promise<ShardPorts>
   announce(ports: AnnouncedPorts): Promise<void>
   setStanding(standing: BrokerStanding): Promise<void>
-  /** On a full disk replicas fetch no records, and leaders hand over. */
+  /** While the disk is full, followers fetch no records and leaders hand over their leadership. */
   setDiskFull(isFull: boolean): Promise<void>
-  /** Another shard has lost its connections to a broker, or has one again. */
+  /** Another shard has lost its connections to a broker, or has reconnected. */
   leaderLost(loss: LeaderLoss): Promise<void>
   /** Resolves when the change is applied. */
   publish(update: ShardUpdate): Promise<void>
@@ -119,7 +121,7 @@ export interface ShardControl {
   applyRetention(): Promise<void>
   /** The log that has most to gain from compaction; null: none is due. */
   dirtiestLog(): Promise<DirtyLog | null>
-  /** Resolves when it is through, which may take minutes. */
+  /** Resolves when the compaction is done, which may take minutes. */
   cleanLog(partition: TopicPartition): Promise<void>
   /** Takes no more requests, answers those in flight, closes all connections. */
   drain(): Promise<void>
@@ -136,19 +138,19 @@ export interface SupervisorCalls {
   allocateProducerIds(
     request: RequestOf<'AllocateProducerIds'>,
   ): Promise<ResponseInputOf<'AllocateProducerIds'>>
-  /** Answered by this broker, whose keys and settings are no shard's business. */
+  /** The supervisor answers, because shards don't have the broker's keys and settings. */
   describeConfigs(request: RequestOf<'DescribeConfigs'>): Promise<ResponseInputOf<'DescribeConfigs'>>
   /** The broker is out of session, and a partition that it leads has lost its followers. */
   lostFollowers(): Promise<void>
-  /** This shard has lost its connections to a leader, whose process is most likely gone; or has one again. */
+  /** This shard has lost its connections to a leader, which is most likely dead, or has reconnected. */
   leaderLost(loss: LeaderLoss): Promise<void>
-  /** A write of this size found no space, on a thread of its own. */
+  /** A write of this size on a worker thread failed because the disk is full. */
   writeRefused(bytes: number): Promise<void>
   /** Makes these offsets durable now. */
   saveCheckpoint(checkpoint: PartitionCheckpoint): Promise<void>
-  /** A log was fenced because of what the disk said; the rest of the data folder may be concerned, too. */
+  /** A log was fenced after a disk error, which may affect the rest of the data folder too. */
   logFailed(failure: LogFailure): Promise<void>
-  /** Takes a partition out of the checkpoints, durably: before its folder loses its name. */
+  /** Durably removes a partition from the checkpoints. Call it before renaming the folder. */
   forgetPartition(partition: TopicPartition): Promise<void>
   /** A partition's folder was renamed, to be emptied after `delayMs`. */
   folderRemoved(removed: RemovedFolder): Promise<void>
@@ -160,9 +162,9 @@ export interface RemovedFolder extends TopicPartition {
   readonly delayMs: number
 }
 
-/** What a `DiskError` says, as it passes between threads. */
+/** A `DiskError` in a form that can pass between threads. */
 export interface LogFailure {
-  /** Of the file or folder. */
+  /** The file or folder that failed. */
   readonly path: string
   readonly message: string
 }

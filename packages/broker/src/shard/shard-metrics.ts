@@ -1,6 +1,6 @@
 /**
- * What a shard has counted, and the state of its partitions and groups: gathered when somebody asks, in columns, because
- * thousands of objects take longer to clone than to make.
+ * A shard's counters, and the state of its partitions and groups, gathered on request. They are kept in columns, because
+ * thousands of objects take longer to clone than to create.
  */
 import type { DurationCounts, Timers } from '@millrace/base'
 import type { StoredGroup } from '@millrace/coordinator'
@@ -9,15 +9,15 @@ import type { Partition, TopicTraffic } from '@millrace/partition'
 
 /** Cloneable. */
 export interface ShardMetrics {
-  /** Of clients and of other nodes. */
+  /** Open connections, from clients and from other nodes. */
   readonly connections: number
   readonly requests: readonly ApiSample[]
   readonly flushTimes: DurationCounts
   /** How late timers run on the shard's thread. */
   readonly loopDelays: DurationCounts
-  /** Of topics that have, or had, partitions here. */
+  /** Traffic of the topics that have or had partitions here. */
   readonly traffic: readonly (readonly [topic: string, traffic: TopicTraffic])[]
-  /** Of topics that are gone. */
+  /** Total traffic of deleted topics. */
   readonly formerTraffic: TopicTraffic
   readonly partitions: PartitionTable
   readonly commits: CommitTable
@@ -25,7 +25,7 @@ export interface ShardMetrics {
   readonly groupState?: MemoryUse
   /** The same for idempotent producers. */
   readonly producerState?: MemoryUse
-  /** Missing where the shard has no thread of its own. */
+  /** Missing if the shard has no thread of its own. */
   readonly heap?: MemoryUse
 }
 
@@ -40,27 +40,27 @@ export type ApiSample = Pick<ApiMetrics, 'api' | 'requests' | 'requestBytes' | '
 /** Replicas that this shard has. */
 export interface PartitionTable {
   readonly topics: readonly string[]
-  /** `PARTITION_COLUMNS` numbers for each. */
+  /** `PARTITION_COLUMNS` numbers per replica. */
   readonly cells: Float64Array
 }
 
-/** Topic (its place in `topics`), index, size in bytes, log start offset, log end offset, high watermark, 1 where it is led. */
+/** Topic (index into `topics`), partition, size in bytes, log start offset, log end offset, high watermark, 1 if leader. */
 export const PARTITION_COLUMNS = 7
 
-/** What groups have committed whose coordinator this shard is. */
+/** Committed offsets of the groups that this shard coordinates. */
 export interface CommitTable {
   readonly groups: readonly string[]
-  /** Members of each. */
+  /** The member count of each group. */
   readonly members: readonly number[]
   readonly topics: readonly string[]
-  /** `COMMIT_COLUMNS` numbers for each. */
+  /** `COMMIT_COLUMNS` numbers per committed offset. */
   readonly cells: Float64Array
 }
 
-/** Group and topic (their places in `groups` and `topics`), partition, committed offset. */
+/** Group and topic (indexes into `groups` and `topics`), partition, committed offset. */
 export const COMMIT_COLUMNS = 4
 
-/** Rows between which others have their turn: a fraction of a millisecond. */
+/** Gathering yields to other work after this many rows, which take a fraction of a millisecond. */
 const ROWS_PER_TURN = 5000
 
 export async function partitionTable(

@@ -1,11 +1,10 @@
 /**
- * One thread's work: its listeners and connections, the handlers, its partitions and their logs, the way to the other
- * shards, and the metadata it has replayed. A request goes straight through on this thread, from the socket to the log
- * and back.
+ * One thread's work: its listeners and connections, the handlers, its partitions and their logs, the pipes to the other
+ * shards, and the metadata that it has replayed. A request stays on this thread, from the socket to the log and back.
  *
- * Owns: everything below. Must not know: whether it runs on the supervisor's thread or on one of its own.
- * Invariants: what a read of a connection staged is written before its memory is used again; metadata is applied in
- * the order of its commits.
+ * Owns: all of these. Must not know: whether it runs on the supervisor's thread or on its own.
+ * Invariants: batches staged from a connection's read are written before that memory is reused. Metadata is applied in
+ * commit order.
  */
 import { BufferPool, DurationHistogram } from '@millrace/base'
 import type { Endpoint, Env, NodeId } from '@millrace/base'
@@ -65,7 +64,7 @@ import type {
 } from './shard-control.ts'
 import type { AnnouncedPorts, BrokerStanding } from '../view/cluster-view.ts'
 
-/** A client that takes nothing for so long has to ask again when others wait for the memory. */
+/** A client that reads nothing for this long is disconnected if others wait for the memory. */
 const STALLED_MS = 10_000
 
 export class Shard implements ShardControl {
@@ -184,13 +183,13 @@ export class Shard implements ShardControl {
     await this.#partitions.openAll(this.#cluster.image, placements, this.#start.isRestart)
   }
 
-  /** Answers one request, whichever wire it came by; `writeStaged` has to follow before its memory is used again. */
+  /** Answers one request from either wire. Call `writeStaged` before the request's memory is reused. */
   dispatch(request: DecodedRequest, context: ConnectedContext): ReturnType<Dispatch> {
     if (!isServedOn('broker', request.api)) {
       context.connection.close(`${request.api} is not served on this listener`)
       return NO_RESPONSE
     }
-    // The handler of an API takes and gives that API's bodies: more than the compiler can follow here.
+    // Each handler matches its API's bodies, but the compiler can't see that here.
     return this.#handlers[request.api](request.body as never, context) as ReturnType<Dispatch>
   }
 
@@ -237,7 +236,7 @@ export class Shard implements ShardControl {
     if (delta.configs.changedBrokers.size > 0) this.#configureQuotas()
     const applied = this.#partitions.apply(delta, image, placements)
     if (!delta.topics.isEmpty) this.#groups.onTopicsChanged()
-    // What replicas know of themselves has changed by now, and this may let go what was held up.
+    // The replicas' throttle settings are up to date by now, and may release fetches that were held back.
     this.#fetcher.onThrottlesChanged()
     this.#replicaServing.onThrottlesChanged()
     this.#metadataWaits.onChange()
@@ -379,7 +378,7 @@ export class Shard implements ShardControl {
     return router.handlers()
   }
 
-  /** Requests know by its name where they came in. */
+  /** Requests carry the name of the listener that received them. */
   #listen(
     { name, host }: ListenerConfig,
     port: number,
@@ -404,7 +403,7 @@ export class Shard implements ShardControl {
     this.#quotas.configure(this.#cluster.image, this.#config.nodeId, this.#config.staticEntries)
   }
 
-  /** Of this broker, in the metadata that this shard has applied. */
+  /** This broker's epoch in the metadata that this shard has applied. */
   get #brokerEpoch(): number {
     return this.#cluster.image.brokers.get(this.#config.nodeId)?.epoch ?? -1
   }
@@ -472,7 +471,6 @@ export class Shard implements ShardControl {
   }
 }
 
-/** As a replica's checkpoint has it. */
 function checkpointOf({
   topic,
   index: partition,

@@ -1,15 +1,15 @@
 /**
- * The end of a shard's turns: what is due there runs in one go, with what it makes due in turn. An answer that a replica's
- * session gives at the end of a turn leaves with that turn; a round of the event loop of its own for each step from
- * the append to the socket would cost more than the step.
+ * Runs all end-of-turn callbacks of a shard in one go, including those that they schedule. So a response that a replica
+ * session builds at the end of a turn leaves in the same turn. A separate round of the event loop for each step from append
+ * to socket would cost more than the step itself.
  *
- * Owns: what is due. Must not know: what it does.
- * Invariants: callbacks run in the order in which they were asked for, never inside the call that asks; one that throws
- * keeps none from running. Whoever wants other events to come first, because it has much to do, needs a timer.
+ * Owns: the pending callbacks. Must not know: what they do.
+ * Invariants: callbacks run in the order of scheduling, never inside the call that schedules them. One that throws does not
+ * stop the others. Long work that should let other events run first must use a timer.
  */
 import type { Timers } from '@millrace/base'
 
-/** @returns timers whose `endOfTurn` does so */
+/** @returns timers with such an `endOfTurn` */
 export function withTurnEnd(timers: Timers): Timers {
   let due: (() => void)[] = []
   const schedule = (): void => timers.endOfTurn(run)

@@ -1,9 +1,11 @@
 /**
- * A replica whose log could not be opened: clients are told so, and so is the controller when it is elected. The broker runs,
- * so that nobody else would lead. It tells only while somebody else could: whoever has refused is not trusted to have every
- * record any more, and nobody would lead once the log is open.
+ * A replica with a log that could not be opened. Clients get a storage error. If the replica is elected, it refuses the
+ * leadership: its broker is alive, so the controller would not elect another replica by itself.
  *
- * Must not know: why, and what becomes of the log.
+ * It refuses only while another replica could lead. A replica that has refused is no longer trusted to have every record,
+ * so without a successor the partition would stay leaderless even after the log opens.
+ *
+ * Must not know: why the log failed, and what becomes of it.
  */
 import { NO_LEADER_EPOCH } from '@millrace/base'
 import type { LeaderEpoch } from '@millrace/base'
@@ -18,7 +20,7 @@ export class UnopenedReplica implements Unavailable, ProposingReplica {
   readonly topic: string
   readonly topicId: LogIdentity['topicId']
   readonly index: number
-  /** The last try to open it after all. */
+  /** The latest retry to open the log. */
   opening: Promise<void> = Promise.resolve()
   readonly #dependencies: Pick<ReplicaDependencies, 'nodeId' | 'brokers' | 'proposals'>
   #leaderEpoch: LeaderEpoch
@@ -40,7 +42,7 @@ export class UnopenedReplica implements Unavailable, ProposingReplica {
     return this.#leaderEpoch
   }
 
-  /** The metadata has another state of the partition, or of the brokers. */
+  /** Call when the metadata of the partition or of the brokers has changed. */
   update({ leader, leaderEpoch, isr, eligibleLeaderReplicas }: PartitionImage): void {
     const { nodeId, brokers, proposals } = this.#dependencies
     this.#leaderEpoch = leaderEpoch
@@ -50,7 +52,7 @@ export class UnopenedReplica implements Unavailable, ProposingReplica {
     if (leader === nodeId && hasSuccessor) proposals.refuseLeadership(this, leaderEpoch, 'log-failed')
   }
 
-  /** Another has its place: a refusal that could not be told is no news any more. */
+  /** Another replica object has taken its slot, so an unsent refusal is obsolete. */
   onReplaced(): void {
     this.#leaderEpoch = NO_LEADER_EPOCH
   }

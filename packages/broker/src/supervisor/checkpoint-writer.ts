@@ -1,5 +1,5 @@
 /**
- * The data folder's checkpoints on behalf of all shards, and what else a shard asks of the folder.
+ * Writes the data folder's checkpoints for all shards, and serves their other calls about that folder.
  *
  * Owns: what was written last, so that an idle broker writes nothing. Must not know: shards.
  */
@@ -26,9 +26,9 @@ export class CheckpointWriter implements Omit<
   readonly #directory: LogDirectory
   readonly #log: Logger
   readonly #written = new Map<string, PartitionCheckpoint>()
-  /** Partitions that were heard of since all shards were asked: what is reported of them may be older. */
+  /** Partitions that were saved or forgotten since the shards were asked for reports. Their reports may be stale. */
   readonly #heardOf = new Set<string>()
-  /** The latest write, with everything that was remembered before. */
+  /** The latest write. It includes everything that was noted before it. */
   #writing: Promise<void> = Promise.resolve()
 
   constructor(directory: LogDirectory, log: Logger) {
@@ -49,7 +49,7 @@ export class CheckpointWriter implements Omit<
     return news.length > 0
   }
 
-  /** Writes down what all shards report, where any of it is new. @throws DiskError */
+  /** Collects the shards' reports, and writes the checkpoints if anything is new. @throws DiskError */
   async writeReports(ask: () => Promise<readonly PartitionCheckpoint[]>): Promise<void> {
     this.#heardOf.clear()
     const reports = await ask()
@@ -76,7 +76,7 @@ export class CheckpointWriter implements Omit<
 
   async saveCheckpoint(checkpoint: PartitionCheckpoint): Promise<void> {
     this.#heardOf.add(keyOf(checkpoint))
-    // What is known already may still be on its way to the disk.
+    // Known offsets may still be on their way to the disk.
     await (this.note([checkpoint]) ? this.write() : this.#writing)
   }
 

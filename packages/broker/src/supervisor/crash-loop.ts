@@ -17,7 +17,7 @@ export class CrashLoop {
     const apartMs = nowMs - this.#lastDeathAtMs
     const isRepeated = apartMs <= DEATHS_APART_MAX_MS
     this.#deaths = isRepeated ? this.#deaths + 1 : 1
-    // It must clearly outlive its last life: a shard that runs out of memory takes about as long each time.
+    // The probation must clearly exceed the last lifetime: a shard that runs out of memory takes about as long each time.
     this.#probationMs = isRepeated ? Math.max(PROBATION_MIN_MS, 2 * apartMs) : 0
     this.#lastDeathAtMs = nowMs
   }

@@ -1,6 +1,6 @@
 /**
- * What a broker does now and then without being asked: writing down recovery points and log start offsets, having retention
- * applied, and logs compacted, one at a time. Coarse timers; an idle broker writes nothing.
+ * A broker's periodic work: saving recovery points and log start offsets, applying retention, and compacting logs one at a
+ * time. The timers are coarse, and an idle broker writes nothing.
  */
 import type { Env, TimerId } from '@millrace/base'
 import { DiskError } from '@millrace/base'
@@ -38,7 +38,7 @@ export class Housekeeping {
     this.#schedule(this.#config.cleaner.intervalMs, this.#clean)
   }
 
-  /** While the disk is full, what may be deleted does not wait for the next regular check. */
+  /** While the disk is full, deletions don't wait for the next regular check. */
   setDiskFull(isFull: boolean): void {
     this.#isDiskFull = isFull
     if (isFull && !this.#timers.has(this.#makeRoom)) this.#schedule(MAKE_ROOM_INTERVAL_MS, this.#makeRoom)
@@ -71,7 +71,7 @@ export class Housekeeping {
       })
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      // The older checkpoints stay, from which a restart only has to scan more.
+      // The older checkpoints stay valid. A restart only has to scan more.
       this.#env.log.warn({ error }, 'the checkpoints could not be written')
     }
   }
@@ -87,7 +87,7 @@ export class Housekeeping {
     await this.#retain()
   }
 
-  /** The dirtiest log of all shards, then the next, until none is due. */
+  /** Compacts the dirtiest log of all shards, then the next, until none is due. */
   readonly #clean = async (): Promise<void> => {
     while (this.#timers.has(this.#clean)) {
       const offers = await Promise.all(this.#slots.map((slot) => slot.ask((shard) => shard.dirtiestLog())))

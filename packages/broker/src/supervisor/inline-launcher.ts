@@ -15,7 +15,7 @@ export class InlineLauncher implements ShardLauncher<InlineShard> {
     return new InlineShard(this.#env, start, supervisor)
   }
 
-  /** There is only one. */
+  /** Does nothing: an inline shard has no peers. */
   connect(): void {}
 }
 

@@ -1,4 +1,4 @@
-/** How shards come to run: on this thread, or on threads of their own. */
+/** Starts shards, either on this thread or on worker threads. */
 import type { ShardControl, ShardStart, SupervisorCalls } from '../shard/shard-control.ts'
 
 export interface LaunchedShard extends ShardControl {

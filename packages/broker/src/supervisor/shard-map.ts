@@ -1,9 +1,9 @@
 /**
- * Which shard has which partition of this broker. A new partition goes to the shard that has fewest, and stays there for
- * as long as this broker has a replica of it, leader or not: moving one means closing and recovering its log.
+ * Maps this broker's partitions to shards. A new partition goes to the shard with the fewest. It stays there as long as
+ * this broker has a replica, leader or not, because moving it would mean closing and recovering its log.
  *
- * Must not know: what a shard is. Invariants: every partition that this broker has a replica of in the last image has one
- * shard; no two shards have to do with the same folder.
+ * Must not know: what a shard is.
+ * Invariants: each of this broker's replicas in the last image has one shard. No two shards use the same folder.
  */
 import type { NodeId, Uuid } from '@millrace/base'
 import type { MetadataImage, TopicImage } from '@millrace/metadata'
@@ -13,7 +13,7 @@ import type { Placement } from '../shard/shard-control.ts'
 
 interface PlacedTopic {
   readonly name: string
-  /** By partition. */
+  /** Shards by partition. */
   readonly shards: Map<number, number>
 }
 
@@ -22,7 +22,10 @@ export class ShardMap {
   /** Number of partitions, by shard. */
   readonly #counts: number[]
   readonly #topics = new Map<Uuid, PlacedTopic>()
-  /** Shards of partitions that are gone, by their folders: a new one of that name waits there until the folder is gone, too. */
+  /**
+   * Shards of removed partitions, by folder name. A new partition of that name goes to the same shard, to wait for the
+   * folder.
+   */
   readonly #leaving = new Map<string, number>()
 
   constructor(nodeId: NodeId, shardCount: number) {
@@ -45,7 +48,7 @@ export class ShardMap {
     return [...image.topics.values()].flatMap((topic) => this.#updateTopic(topic))
   }
 
-  /** The same when it is known which topics may have changed. */
+  /** Like `update`, but looks only at the topics in `changed`. */
   updateTopics(image: MetadataImage, changed: Iterable<Uuid>): Placement[] {
     const placements: Placement[] = []
     for (const id of changed) {
@@ -56,7 +59,7 @@ export class ShardMap {
     return placements
   }
 
-  /** Its folder has lost its name. */
+  /** Call when a removed partition's folder has been renamed. */
   folderRemoved({ topic, partition }: TopicPartition): void {
     this.#leaving.delete(partitionFolderName(topic, partition))
   }
@@ -100,7 +103,7 @@ export class ShardMap {
     this.#leaving.set(partitionFolderName(topic, partition), shard)
   }
 
-  /** The lowest of those that have fewest. */
+  /** The first of the shards with the fewest partitions. */
   #leastLoaded(): number {
     return this.#counts.indexOf(Math.min(...this.#counts))
   }

@@ -1,8 +1,8 @@
 /**
- * The place of one shard: whoever runs in it, and the order of what is asked of it.
+ * Holds the running instance of one shard, and queues the calls to it.
  *
- * Invariants: a shard's calls run one after another; a call to a shard that is not there, or dies meanwhile, answers
- * null, so that nobody waits for the dead.
+ * Invariants: a shard's calls run one after another. A call returns null if the shard is absent or dies meanwhile, so no
+ * caller waits for a dead shard.
  */
 import { PortClosedError } from '../thread/calls.ts'
 import type { ShardUpdate } from '../shard/shard-control.ts'
@@ -11,7 +11,7 @@ import type { LaunchedShard } from './shard-launcher.ts'
 
 export class ShardSlot {
   readonly index: number
-  /** Deaths without a long life in between. */
+  /** Reset when the shard has stayed up for a while. */
   deathsInARow = 0
   readonly crashLoop = new CrashLoop()
   startedAtMs = 0
@@ -36,41 +36,41 @@ export class ShardSlot {
     this.#tail = Promise.resolve()
   }
 
-  /** What is still asked of it is answered with null. */
+  /** Pending calls return null. */
   leave(): void {
     this.#shard = null
     this.isServing = false
     this.ownPort = 0
   }
 
-  /** Asks once everything asked before is answered. */
+  /** Runs `call` once all earlier calls have finished. */
   ask<T>(call: (shard: LaunchedShard) => Promise<T>): Promise<T | null> {
     const shard = this.#shard
     if (shard === null) return Promise.resolve(null)
     const answer = this.#tail.then(() => (this.#shard === shard ? call(shard) : null)).catch(nullWhenGone)
     this.#tail = answer.catch(() => {
-      // Whoever asked is told; those who asked later are not concerned.
+      // The caller gets the error. Later calls are not affected.
     })
     return answer
   }
 
-  /** Asks at once, and holds up nothing that is asked later: for what takes long. */
+  /** Runs `call` at once, outside the queue. For slow calls. */
   async askAside<T>(call: (shard: LaunchedShard) => Promise<T>): Promise<T | null> {
     return this.#shard === null ? null : call(this.#shard).catch(nullWhenGone)
   }
 
-  /** Tells of a change of metadata. Rejects when the shard can't follow it. */
+  /** Sends a metadata update. Rejects if the shard can't apply it. */
   publish(update: ShardUpdate): Promise<unknown> {
     const published = this.ask((shard) => shard.publish(update))
     this.#lastPublished = published.catch(() => {
-      // Whoever published is told, and ends the shard: nothing is left to wait for.
+      // The publisher gets the error and ends the shard, so there is nothing left to wait for.
     })
     return published
   }
 
   /**
-   * Resolves when every change published so far is applied. Waits for nothing that was asked after it: a shard that
-   * drains waits for its requests, and one of those may be waiting here.
+   * Resolves when every update published so far is applied. It must not wait for later calls: `drain` waits for the shard's
+   * requests, and one of those may be waiting here.
    */
   async applied(): Promise<void> {
     await this.#lastPublished

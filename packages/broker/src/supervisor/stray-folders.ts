@@ -1,7 +1,10 @@
 /**
- * Folders of partitions that this broker has no replica of: their topic was deleted, or the replica moved to another broker,
- * while this one, or their shard, was down, or the data folder is not the one that the metadata belongs to. So are records
- * that a power cut left without a word of whose they are. They are kept, but under a name that no partition can take.
+ * Sets aside the folders of partitions that this broker has no replica of. They are kept, under a name that no partition
+ * can have. Such a folder is left when:
+ *
+ * - its topic was deleted or its replica was moved while this broker or shard was down;
+ * - the data folder and the metadata don't belong together;
+ * - records survived a power cut without their `partition.metadata`.
  */
 import { type Env, type NodeId, ZERO_UUID } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
@@ -10,16 +13,16 @@ import type { PartitionFolder } from '@millrace/storage'
 import type { SupervisorCalls } from '../shard/shard-control.ts'
 
 export interface UnusedFolders extends Pick<SupervisorCalls, 'forgetPartition'> {
-  /** Of this broker. */
+  /** This broker's id. */
   readonly nodeId: NodeId
-  /** Of the data folder that they are in. */
+  /** The data folder. */
   readonly path: string
-  /** No shard has them open. */
+  /** Folders that no shard has open. */
   readonly partitions: readonly PartitionFolder[]
 }
 
 /**
- * @returns names of the folders that are left and say whose they are
+ * @returns the names of the remaining folders that have a matching topic id
  * @throws DiskError
  */
 export async function setStraysAside(
@@ -42,7 +45,7 @@ export async function setStraysAside(
     disk.rename(folder, aside)
     log.warn(
       { folder: aside },
-      'a folder of a partition that has no replica here was set aside: delete it when nobody misses it',
+      'a folder of a partition that has no replica here was set aside: delete it if its records are not needed',
     )
   }
   return claimed

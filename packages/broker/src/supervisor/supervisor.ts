@@ -1,10 +1,10 @@
 /**
- * The broker's main thread: registers the broker, starts the shards, tells them of metadata and of each other, restarts
- * one that dies, has checkpoints written, and stops everything in order. No request's data passes through it.
+ * The broker's main thread. It registers the broker, starts and connects the shards, sends them metadata, restarts dead
+ * ones, saves checkpoints, and stops everything in order. No records pass through it.
  *
  * Owns: shards, shard map. Must not know: what a shard does with a request.
- * Invariants: every shard gets every metadata update once, in the order of the commits; one that is started again gets
- * the whole image first. A change is answered only when every serving shard has applied it.
+ * Invariants: every shard gets every metadata update once, in commit order; a restarted shard first gets the whole image. A
+ * change is answered only when every serving shard has applied it.
  */
 import { DiskError, NetError } from '@millrace/base'
 import type { Endpoint, Env, Uuid } from '@millrace/base'
@@ -66,9 +66,9 @@ export class Supervisor {
   #image: MetadataImage
   #unsubscribe: () => void = () => {}
   #endpoint: Endpoint
-  /** Of the listeners for clients, in their order. */
+  /** Ports of the client listeners, in their order. */
   #clientPorts: readonly number[] = []
-  /** Until the shards listen there. */
+  /** Ports that are held until the shards listen on them. */
   #claims: ClaimedPort[] = []
   /** Whether all shards listen on the broker's port. */
   #sharesPort = false
@@ -82,7 +82,7 @@ export class Supervisor {
     const { brokerKeys, ...shardConfig } = config
     this.#brokerKeys = brokerKeys
     this.#shardConfig = shardConfig
-    // Apart, so that no large request of a client stands in the way of a heartbeat.
+    // Heartbeats have their own route, so that a client's large request can't delay them.
     const heartbeats = controllerRoute(options, 0)
     this.#lifecycle = new BrokerLifecycle({
       ...options,
@@ -122,7 +122,7 @@ export class Supervisor {
     }
   }
 
-  /** Why this broker does not serve now, in one line; null: it serves. */
+  /** Why this broker is not serving, in one line; null while it serves. */
   get obstacle(): string | null {
     const { state } = this.#lifecycle
     if (state !== 'running') return LIFECYCLE_OBSTACLES[state]
@@ -136,7 +136,7 @@ export class Supervisor {
     return away.length === 0 ? null : `shard ${away.join(', ')} died and is being started again`
   }
 
-  /** Of the shards that answer, by their numbers. */
+  /** Metrics of the shards that answer, by shard number. */
   async metrics(): Promise<ReadonlyMap<number, ShardMetrics>> {
     const serving = this.#slots.filter(({ isServing }) => isServing)
     const answers = await Promise.all(
@@ -148,19 +148,19 @@ export class Supervisor {
   }
 
   /**
-   * @returns where the broker listens
-   * @throws NetError when it can't; BrokerRegistrationError, BrokerStoppedError; what kept a shard from starting
+   * @returns the address that the broker listens on
+   * @throws NetError if it can't listen, BrokerRegistrationError, BrokerStoppedError, or a shard's error at its start
    */
   start(): Promise<Endpoint> {
     this.#starting ??= this.#start()
     return this.#starting
   }
 
-  /** Hands the leaderships over, then drains and closes everything; ends a start that is not done. */
+  /** Hands the leaderships over, then drains and closes everything. Aborts an unfinished start. */
   async stop(): Promise<void> {
     if (!this.#isStarted) this.#lifecycle.stop()
     const endpoint = await this.#starting?.catch(() => {
-      // Whoever started it is told, and everything that had begun is closed.
+      // The caller of `start` gets the error, and the failed start has closed everything.
       return null
     })
     if (endpoint === undefined || endpoint === null) return
@@ -195,12 +195,12 @@ export class Supervisor {
   async #register(): Promise<void> {
     const { env, config } = this.#options
     const { listener, clientListeners } = config
-    // Other brokers and clients are told where, before the shards that will listen there are started.
+    // Claim the ports first, because the registration announces them before the shards listen.
     for (const each of [listener, ...clientListeners]) this.#claims.push(await claimPort(env.net, each))
     const [port, ...clientPorts] = this.#claims.map((claim) => claim.port) as [number, ...number[]]
     this.#endpoint = { host: listener.host, port }
     this.#clientPorts = clientPorts
-    // The first is where other nodes go.
+    // Other nodes use the first listener.
     await this.#lifecycle.register([
       advertised(listener, port),
       ...clientListeners.map((other, at) => advertised(other, clientPorts[at]!)),
@@ -245,10 +245,11 @@ export class Supervisor {
   async #drainAndClose(): Promise<void> {
     const { directory, env } = this.#options
     this.#state = 'stopping'
-    // What is published to a shard that drains waits for its requests, and those may be waiting for what is published.
+    // Unsubscribe first to avoid a deadlock: updates queue behind `drain`, which waits for requests that may wait for
+    // updates.
     this.#unsubscribe()
     this.#housekeeping.stop()
-    // All drain before any closes: until then they forward requests to each other.
+    // Drain all shards before closing any, because they still forward requests to each other.
     await Promise.all(this.#slots.map((slot) => slot.ask((shard) => shard.drain())))
     this.#controller.close()
     const stopped = await Promise.all(this.#slots.map((slot) => slot.ask((shard) => shard.close())))
@@ -278,7 +279,7 @@ export class Supervisor {
     slot.enter(launched)
   }
 
-  /** Joins a shard with those before `limit`. */
+  /** Connects a shard to the shards with an index below `limit`. */
   #connect(slot: ShardSlot, limit: number): void {
     const { launcher } = this.#options
     for (const { index, shard } of this.#slots) {
@@ -375,7 +376,7 @@ export class Supervisor {
     await Promise.all(this.#slots.map((slot) => slot.applied()))
   }
 
-  /** A shard that can't follow the metadata must not serve on. */
+  /** A shard that can't apply the metadata must stop serving. */
   #onBroken(slot: ShardSlot, error: unknown): void {
     const { shard } = slot
     if (shard === null || this.#state === 'stopping') return
@@ -396,7 +397,7 @@ export class Supervisor {
     slot.leave()
     if (this.#state !== 'running') return
     const { first, max } = config.shardRestartBackoffMs
-    // A shard that lived longer than the longest pause did not die of its start.
+    // A shard that outlived the longest backoff had started successfully, so reset the backoff.
     if (env.clock.monoMs() - slot.startedAtMs > max) slot.deathsInARow = 0
     const delayMs = Math.min(max, first * 2 ** slot.deathsInARow)
     slot.deathsInARow++
@@ -413,7 +414,7 @@ export class Supervisor {
     const { env } = this.#options
     await this.#removeLeavingOf(slot)
     if (this.#state !== 'running') return
-    // Whatever the folder's clean mark said, this shard's logs were written to since.
+    // This shard's logs have been written to since the folder's clean mark was read.
     const points = this.#startingPoints(NONE_CLAIMED).map((point) => ({ ...point, cleanShutdown: false }))
     this.#launch(slot, points, true)
     const shard = slot.shard!
@@ -430,7 +431,10 @@ export class Supervisor {
     }
   }
 
-  /** What was deleted while a shard was dead, or dying, would be in the way of a new topic of that name. */
+  /**
+   * Sets aside the folders of partitions that were deleted while the shard was down. They would block new topics of that
+   * name.
+   */
   async #removeLeavingOf({ index }: ShardSlot): Promise<void> {
     try {
       await this.#setStraysAside(() => {
@@ -439,11 +443,14 @@ export class Supervisor {
       })
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#options.env.log.error({ shard: index, error }, 'the folders of deleted partitions stay')
+      this.#options.env.log.error(
+        { shard: index, error },
+        'could not remove the folders of deleted partitions',
+      )
     }
   }
 
-  /** @param unused tells, by their names, folders that no shard has open now */
+  /** @param unused returns a filter for the names of folders that no shard has open */
   async #setStraysAside(unused: () => (folder: string) => boolean): Promise<ReadonlySet<string>> {
     const { env, directory, config } = this.#options
     const { path } = directory
@@ -454,7 +461,7 @@ export class Supervisor {
       const image = this.#image
       const partitions = directory.partitions(unused())
       const claimed = await setStraysAside(env, { nodeId, path, partitions, forgetPartition }, image)
-      // Meanwhile more may have been deleted, whose folders nobody else would remove.
+      // If the image changed meanwhile, more partitions may have been deleted, and nothing else would remove their folders.
       if (image === this.#image) return claimed
     }
   }
@@ -486,13 +493,13 @@ const LIFECYCLE_OBSTACLES: Readonly<Record<Exclude<LifecycleState, 'running'>, s
   stopped: 'stopping',
 }
 
-/** A shard that starts again looks for itself. */
+/** A restarted shard checks its folders' topic ids itself. */
 const NONE_CLAIMED: ReadonlySet<string> = new Set()
 
 /**
- * How long requests that an old leader has may wait for its answer when there is a new one. One that lives answers all of
- * them the moment it hears that it leads no more, as a rule before the new one is elected: this is for the way from it to
- * here. From one that is stopped or cut off no answer comes, and whoever asked waits all the longer.
+ * How long requests to the old controller may keep waiting once there is a new one. A live controller answers all of them
+ * as soon as it loses leadership, usually before the election ends, so this only covers the network delay. A stopped or
+ * cut-off controller never answers, and a longer wait would only delay clients.
  */
 const OLD_LEADER_ANSWERS_MS = 150
 
@@ -503,7 +510,7 @@ function controllerRoute(options: SupervisorOptions, retireMs: number): Controll
   return new ControllerRoute({ env, nodeId, quorum, localController, connectTimeoutMs, retireMs })
 }
 
-/** As other nodes, and clients of other brokers, are told. */
+/** The address that other nodes, and clients of other brokers, are given. */
 function advertised(listener: ListenerConfig, port: number): RegisteredListener {
   return {
     name: listener.name,
@@ -513,7 +520,7 @@ function advertised(listener: ListenerConfig, port: number): RegisteredListener 
   }
 }
 
-/** What a platform says that can't share a port among listeners. */
+/** Error codes of platforms that can't share a port among listeners. */
 const UNSHAREABLE: ReadonlySet<string> = new Set(['ENOTSUP', 'EINVAL'])
 
 function topicsOf(records: readonly MetadataRecord[]): Set<Uuid> {
@@ -528,7 +535,7 @@ function closeCleanly(directory: LogDirectory, brokerEpoch: number): Promise<voi
   )
 }
 
-/** For calls without which a shard is of no use. */
+/** Throws if the shard died during a call that its start depends on. */
 async function required<T>(answer: Promise<T | null>): Promise<T> {
   const value = await answer
   if (value === null) throw new Error('the shard died while it was starting')

@@ -15,12 +15,12 @@ export class PortClosedError extends Error {
   override readonly name = 'PortClosedError'
 }
 
-/** What the other side threw. */
+/** An error that the other thread threw. */
 export class RemoteError extends Error {
   override readonly name = 'RemoteError'
-  /** errno name, where the cause had one. */
+  /** The errno name, if the cause had one. */
   readonly code: string | undefined
-  /** Where on the network it happened, if the cause knew. */
+  /** The network address, if the cause had one. */
   readonly endpoint: Endpoint | null
   constructor(message: string, code: string | undefined, endpoint: Endpoint | null = null) {
     super(message)
@@ -46,7 +46,7 @@ type Frame =
       readonly endpoint: Endpoint | null
     }
 
-/** An answer whose memory moves to the other thread instead of being cloned. */
+/** Wraps a value so that its memory is transferred to the other thread instead of cloned. */
 export class Moved<T> {
   readonly value: T
   readonly transfer: readonly Transfer[]
@@ -98,7 +98,7 @@ export class Calls<Remote extends CallTable<Remote>, Local extends CallTable<Loc
     }) as Promise<Answer<Remote[Name]>>
   }
 
-  /** Ends the pipe; what waits is rejected. */
+  /** Closes the pipe and rejects all pending calls. */
   close(): void {
     if (this.#closed) return
     this.#flush()
@@ -133,7 +133,7 @@ export class Calls<Remote extends CallTable<Remote>, Local extends CallTable<Loc
         continue
       }
       const call = this.#waiting.get(frame.id)
-      assert(call !== undefined, `an answer to call ${frame.id}, which nobody waits for`)
+      assert(call !== undefined, `an answer to unknown call ${frame.id}`)
       this.#waiting.delete(frame.id)
       if (frame.kind === 'answer') call.resolve(frame.value)
       else call.reject(new RemoteError(frame.message, frame.code, frame.endpoint))

@@ -8,18 +8,20 @@ import { type BrokerImage, hasDirectory, MetadataImage, type PartitionImage } fr
 import type { Requester } from '@millrace/net'
 import type { ListenerConfig, ShardConfig } from '../config.ts'
 
-/** What to tell clients. */
+/** The ports that clients are given. */
 export interface AnnouncedPorts {
   readonly brokerPort: number
   readonly clientPorts: readonly number[]
-  /** Each shard's own, by shard; empty when there is only one. */
+  /** Each shard's own port, by shard number; empty if there is only one shard. */
   readonly shardPorts: readonly number[]
 }
 
 /**
- * How the broker stands with the cluster, as far as it can tell by itself. `session-over`: no controller has answered for as
- * long as a session lasts. `replaced`: and of the partitions that it leads, one has lost its followers: they most likely
- * follow another leader by now. With its followers it leads on, however long there is no controller.
+ * The broker's own estimate of its standing in the cluster.
+ *
+ * - `session-over`: no controller has answered for a whole session timeout. As long as its followers stay, the broker
+ *   keeps leading.
+ * - `replaced`: in addition, a partition that it leads has lost its followers. They most likely have a new leader.
  */
 export type BrokerStanding = 'in-session' | 'session-over' | 'replaced'
 
@@ -30,7 +32,7 @@ export interface BrokerAddress {
   readonly rack: string | null
 }
 
-/** Where a client came in: what it is told are addresses of the same listener of other brokers. */
+/** Where a client connected. It is given the other brokers' addresses for the same listener. */
 export type CameIn = Pick<Requester, 'listener' | 'local'>
 
 type ViewConfig = Pick<ShardConfig, 'nodeId' | 'clusterId' | 'rack' | 'listener' | 'clientListeners'>
@@ -40,7 +42,7 @@ export class ClusterView {
   image: MetadataImage
   ports: AnnouncedPorts
   standing: BrokerStanding = 'in-session'
-  /** For how long a broker's process has most likely been gone, though the metadata does not say so; null: it is not. */
+  /** How long a broker has been presumed dead, ahead of the metadata; null if it is not. */
   lostForMs: (id: NodeId) => number | null = () => null
 
   constructor(config: ViewConfig) {
@@ -51,8 +53,8 @@ export class ClusterView {
   }
 
   /**
-   * Brokers that clients may talk to: all that are not fenced, this one first. Where there are none, this one all the
-   * same, because an answer without brokers would leave clients with nobody to ask again.
+   * The brokers that clients may use: all unfenced ones, this one first. If all are fenced it lists this one anyway,
+   * because a client needs some broker to ask again.
    */
   brokers(cameIn: CameIn): BrokerAddress[] {
     const { nodeId } = this.#config
@@ -61,35 +63,35 @@ export class ClusterView {
     return this.isAlive(nodeId) || shown.length === 0 ? [this.#ownAddress(cameIn), ...shown] : shown
   }
 
-  /** A shard's own port, for clients who can know it: those who came in where other nodes do. 0: none. */
+  /** A shard's own port; 0 if it has none, or if the client did not connect to the listener that nodes use. */
   shardPort(shard: number, { listener }: CameIn): number {
     return listener === this.#config.listener.name ? (this.ports.shardPorts[shard] ?? 0) : 0
   }
 
   /**
-   * What clients are told is the controller: a broker that passes their requests on, because the real one does not talk to
-   * clients. This one, unless it is fenced.
-   * @param brokers as clients are told
+   * The controller id that clients are given. The real controller does not talk to clients, so this is a broker that
+   * forwards their requests: this one, unless it is fenced.
+   * @param brokers the result of `brokers`
    */
   controllerId(brokers: readonly BrokerAddress[]): NodeId {
     return brokers[0]!.nodeId
   }
 
   /**
-   * As registered; null for a broker that clients should not talk to.
-   * @param listener by which the client came in
+   * A broker's registered address; null if clients should not use it.
+   * @param listener the listener that the client connected to
    */
   liveAddress(id: NodeId, listener: string): BrokerAddress | null {
     const broker = this.image.brokers.get(id)
     return broker === undefined || broker.fenced ? null : registeredAddress(broker, listener)
   }
 
-  /** Where a client reaches a broker; null: it can't. */
+  /** The address at which a client reaches a broker; null if there is none. */
   addressOf(id: NodeId, cameIn: CameIn): BrokerAddress | null {
     return this.isSelf(id) ? this.#ownAddress(cameIn) : this.liveAddress(id, cameIn.listener)
   }
 
-  /** As registered: brokers that clients should not talk to. */
+  /** The registered addresses of fenced brokers. */
   fencedBrokers({ listener }: CameIn): BrokerAddress[] {
     const fenced = [...this.image.brokers.values()].filter((broker) => broker.fenced)
     return fenced.flatMap((broker) => registeredAddress(broker, listener) ?? [])
@@ -105,8 +107,8 @@ export class ClusterView {
   }
 
   /**
-   * Replicas that can't be reached; where nobody leads also those of which there is nothing, because their broker runs with
-   * another disk: most likely that is why.
+   * Replicas that can't be reached. If the partition has no leader, this includes replicas on brokers that now run with
+   * another disk, because that is the likely cause.
    */
   offlineReplicas({ replicas, directories, leader }: PartitionImage): NodeId[] {
     const isDiskGone = (id: NodeId, index: number): boolean =>
@@ -115,8 +117,8 @@ export class ClusterView {
   }
 
   /**
-   * Whom clients are told to ask; `NO_NODE` for a leader that is most likely gone, which may be this one. They ask again
-   * soon then, whereas many that are sent to a leader that refuses them wait a second before they do (librdkafka).
+   * The leader that clients are given; `NO_NODE` if it is most likely gone, even if it is this broker. Clients then ask
+   * again soon. After a refusal by a stale leader, many wait a second instead (librdkafka).
    */
   shownLeader({ leader, replicas }: PartitionImage): NodeId {
     const isReplaced = this.standing === 'replaced' && this.isSelf(leader) && replicas.length > 1
@@ -124,8 +126,8 @@ export class ClusterView {
   }
 
   /**
-   * The address that the client came in on is one that it can reach, unless somebody configured a better one: on one
-   * machine, nobody has to know what an advertised listener is.
+   * Without an advertised address, a client is given the address that it connected to, which it can certainly reach. So a
+   * setup on one machine needs no advertised listeners.
    */
   #ownAddress({ listener, local }: CameIn): BrokerAddress {
     const { nodeId, rack } = this.#config
@@ -143,13 +145,13 @@ export class ClusterView {
   }
 }
 
-/** Of the listener of that name; a broker that has none has been configured since, or not yet: then where its peers go. */
+/** The broker's address for this listener. Falls back to its first listener, in case the brokers' configurations differ. */
 function registeredAddress({ id, endpoints, rack }: BrokerImage, listener: string): BrokerAddress | null {
   const endpoint = endpoints.find(({ name }) => name === listener) ?? endpoints[0]
   return endpoint === undefined ? null : { nodeId: id, host: endpoint.host, port: endpoint.port, rack }
 }
 
-/** IPv4 as people write it, also when it arrived at a socket for both versions. */
+/** Strips the IPv6 prefix that a dual-stack socket puts before IPv4 addresses. */
 function plainHost(host: string): string {
   return host.startsWith('::ffff:') ? host.slice('::ffff:'.length) : host
 }

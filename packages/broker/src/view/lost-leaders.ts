@@ -1,27 +1,27 @@
 /**
- * Brokers whose process is most likely gone, although the metadata does not say so yet: as this shard sees it by its own
- * connections to them, and as the other shards of this broker have told.
+ * Tracks brokers that are most likely dead although the metadata does not say so yet. The evidence is this shard's own
+ * connections, and reports from the broker's other shards.
  *
- * Owns: what was told, for as long as it can matter. Must not know: what follows from a loss.
- * Invariant: nobody is lost to whom this shard has a connection.
+ * Owns: those reports, while they matter. Must not know: what follows from a loss.
+ * Invariant: a broker that this shard is connected to never counts as lost.
  */
 import type { Clock, NodeId } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
 
-/** What this shard knows of its own. */
+/** The state of this shard's own connections. */
 export interface OwnLinks {
   isConnected(id: NodeId): boolean
   /** Monotonic; null: it is not lost. */
   lostAtMs(id: NodeId): number | null
 }
 
-/** The controller finds out in less whether a broker is gone; if it has not, the broker is only out of this one's reach. */
+/** The controller detects a dead broker sooner than this. After it, the broker is only unreachable from here. */
 const LOST_MAX_MS = 2000
 
 export class LostLeaders {
   readonly #clock: Clock
   readonly #links: OwnLinks
-  /** When another shard said so, and of which process. */
+  /** When another shard reported the loss, and the lost broker's epoch. */
   readonly #told = new Map<NodeId, { readonly atMs: number; readonly brokerEpoch: number }>()
   #image: MetadataImage
 
@@ -37,7 +37,7 @@ export class LostLeaders {
       if (image.brokers.get(id)?.epoch !== brokerEpoch) this.#told.delete(id)
   }
 
-  /** Another shard has lost its connections to a broker, or has one again. */
+  /** Another shard has lost its connections to a broker, or has reconnected. */
   onTold(id: NodeId, isLost: boolean): void {
     const brokerEpoch = this.#image.brokers.get(id)?.epoch
     if (isLost && brokerEpoch !== undefined) this.#told.set(id, { atMs: this.#clock.monoMs(), brokerEpoch })

@@ -1,9 +1,8 @@
 /**
- * Answers that are better given after the next change of the metadata.
+ * Responses that wait for a change of the metadata.
  *
- * Owns: who waits, each with a deadline. Must not know: what is answered.
- * Invariant: each wait ends exactly once: when its condition holds after a change, at its deadline, or when all are hurried;
- * or it is abandoned.
+ * Owns: the waits, each with a deadline. Must not know: the responses.
+ * Invariant: unless it is abandoned, each wait ends exactly once: when its condition holds, at its deadline, or on `hurry`.
  */
 import type { Deadline, Deadlines } from '@millrace/partition'
 
@@ -23,7 +22,7 @@ export class MetadataWaits {
     this.#deadlines = deadlines
   }
 
-  /** @returns to be called when nobody is left to answer */
+  /** @returns a function that abandons the wait */
   add(maxMs: number, isOver: () => boolean, onOver: () => void): () => void {
     if (this.#isHurried) {
       onOver()
@@ -35,12 +34,12 @@ export class MetadataWaits {
     return () => this.#forget(wait)
   }
 
-  /** The metadata is another one now, or something else that conditions look at. */
+  /** Call when the metadata, or anything else that the conditions read, has changed. */
   onChange(): void {
     for (const wait of this.#waits) if (wait.isOver()) this.#end(wait)
   }
 
-  /** The shard is about to stop: from here on nobody waits. */
+  /** The shard is about to stop: ends all waits, now and in future. */
   hurry(): void {
     this.#isHurried = true
     for (const wait of this.#waits) this.#end(wait)

@@ -1,6 +1,6 @@
 /**
- * Which partitions exist, as one shard sees them: with a replica here, with one on another shard of this broker, on other
- * brokers only, or not to be had. The table through which every request finds its partitions.
+ * The table in which every request looks up its partitions. For one shard, a partition is either here, on another shard of
+ * this broker, only on other brokers, or unavailable.
  */
 import { NO_LEADER_EPOCH, ZERO_UUID } from '@millrace/base'
 import type { LeaderEpoch, Uuid } from '@millrace/base'
@@ -27,7 +27,7 @@ export interface TopicEntry {
 }
 
 export class TopicTable {
-  /** Of topics that are gone. */
+  /** Total traffic of deleted topics. */
   readonly formerTraffic = new TopicTraffic()
   readonly #traffic = new Map<TopicEntry, TopicTraffic>()
   readonly #byName = new Map<string, TopicEntry>()
@@ -50,7 +50,7 @@ export class TopicTable {
     return this.#byId.get(id)
   }
 
-  /** By id where the request has one (Fetch from version 13 on), else by name. */
+  /** Looks up by id if the request has one (Fetch from version 13 on), otherwise by name. */
   find(name: string, id: Uuid): TopicEntry | undefined {
     return id === ZERO_UUID ? this.#byName.get(name) : this.#byId.get(id)
   }
@@ -67,7 +67,7 @@ export class TopicTable {
     this.#byId.set(topic.id, topic)
   }
 
-  /** The name may already belong to a younger topic. */
+  /** The name may already belong to a newer topic. */
   remove(topic: TopicEntry): void {
     this.#byId.delete(topic.id)
     if (this.#byName.get(topic.name) === topic) this.#byName.delete(topic.name)
@@ -77,7 +77,7 @@ export class TopicTable {
     this.#traffic.delete(topic)
   }
 
-  /** Where the partitions of a topic count, from the first that is opened here until the topic is deleted. */
+  /** The counters that a topic's partitions share. They last until the topic is deleted. */
   trafficOf(topic: TopicEntry): TopicTraffic {
     const known = this.#traffic.get(topic)
     if (known !== undefined) return known
@@ -86,7 +86,7 @@ export class TopicTable {
     return traffic
   }
 
-  /** By the names of the topics. */
+  /** Traffic by topic name. */
   traffic(): (readonly [topic: string, traffic: TopicTraffic])[] {
     return [...this.#traffic].map(([{ name }, traffic]) => [name, traffic])
   }
@@ -97,8 +97,8 @@ export class TopicTable {
 }
 
 /**
- * @param claimedEpoch in which the client takes this broker for the leader; −1: it doesn't say. A follower, too, tells the
- *   client which of them is behind.
+ * @param claimedEpoch the leader epoch that the client knows, or −1. Followers check it too, so that the client learns
+ *   which side is behind.
  * @returns the partition when this shard leads it, else the protocol error code that says why not
  */
 export function ledPartition(
@@ -117,7 +117,7 @@ export function ledPartition(
   return 'errorCode' in slot ? slot.errorCode : ErrorCode.NOT_LEADER_OR_FOLLOWER
 }
 
-/** As `ledPartition`, for appends: a replica that does not lead refuses them itself, for it may be about to. */
+/** Like `ledPartition`, but also returns followers: they refuse appends themselves, because they may be about to lead. */
 export function appendedPartition(topic: TopicEntry | undefined, index: number): Partition | number {
   const slot = topic?.slots[index]
   return slot instanceof Partition ? slot : ledPartition(topic, index)

@@ -22,7 +22,7 @@ const recordBatchOf = (records: Parameters<typeof recordBatchesOf>[0], nowMs: nu
   recordBatchesOf(records, nowMs, { maxBatchBytes: Infinity, isAtomic: true })![0]!
 const deletion = (group: string) => coordinatorRecord('GroupMetadata', { group }, null)
 
-/** A coordinator whose decisions are the test's, on a log on a simulated disk. */
+/** A coordinator with a scripted core, on a log on a simulated disk. */
 class Rig {
   readonly events: CoordinatorEvent[][] = []
   /** What the core wants in answer to the next event of a kind. */

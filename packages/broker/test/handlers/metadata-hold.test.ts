@@ -16,7 +16,7 @@ import { VirtualTime } from '../../../partition/test/support/virtual-time.ts'
 const SELF = nodeId(2)
 const NEXT = nodeId(3)
 
-/** A broker of which clients ask who leads `t`, which another one leads. */
+/** A broker that clients ask for the leader of `t`. Another broker leads it. */
 class HoldRig {
   readonly time = new VirtualTime()
   readonly metadata = new LocalMetadata()
@@ -55,7 +55,7 @@ class HoldRig {
     this.metadata.commit([partitionRecord(this.metadata.image.topics.byName('t')!.id, 0, NEXT, 1)])
   }
 
-  /** @returns whom each answer so far names, `NO_NODE` with its error */
+  /** @returns the leader that each answer so far names, `NO_NODE` with its error */
   ask(
     connection = new TestConnection(),
     names: readonly string[] | null = ['t'],

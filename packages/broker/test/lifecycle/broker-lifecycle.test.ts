@@ -425,7 +425,7 @@ describe('heartbeats', () => {
       incarnationId: rig.lifecycle.incarnationId,
       fenced: false,
     })
-    // Whoever comes once more runs.
+    // A process that registers a second time is alive.
     expect(() => rig.metadata.register(NODE, former)).toThrow(Halted)
   })
 })

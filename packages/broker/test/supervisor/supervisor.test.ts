@@ -418,7 +418,7 @@ describe('two shards', () => {
     ])
     const known = () => client.request('Metadata', { topics: [{ name: 'trains' }] }, { timeoutMs: 10_000 })
     while ((await known()).topics[0]!.partitions.length < 2);
-    // Who compares replicas reads them wherever they are.
+    // A tool that compares replicas also reads followers.
     const partitions = [0, 1].map((partition) => ({
       partition,
       fetchOffset: offset(0),
@@ -568,7 +568,7 @@ describe('an unclean start', () => {
   })
 })
 
-/** What a shard says of a partition that it has not heard of, or whose shard is not back. */
+/** Errors for a partition that a shard does not know yet, or that is on a shard that is still down. */
 const NOT_YET: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   ErrorCode.NOT_LEADER_OR_FOLLOWER,

@@ -1,4 +1,4 @@
-/** A metadata quorum of which a test says who leads it. */
+/** A metadata quorum with a leader that the test sets. */
 import { NO_NODE } from '@millrace/base'
 import type { Endpoint, NodeId } from '@millrace/base'
 import type { QuorumView } from '../../src/quorum-view.ts'

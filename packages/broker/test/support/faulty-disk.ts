@@ -7,7 +7,7 @@ export interface DiskFaults {
   /** errno name that every write of a file under this path part gets. */
   failWrites: string | null
   failSyncs: string | null
-  /** Only files whose path contains it are concerned. */
+  /** Only files with this text in their path are affected. */
   path: string
 }
 

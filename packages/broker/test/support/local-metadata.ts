@@ -165,7 +165,7 @@ export class LocalMetadata implements MetadataPublisher, ControllerChannel {
     ])
   }
 
-  /** Of the partitions whose only replica is on this broker. */
+  /** Applies to the partitions that have their only replica on this broker. */
   #elections(broker: NodeId, leader: NodeId): MetadataRecord[] {
     return [...this.image.topics.values()].flatMap(({ id: topicId, partitions }) =>
       partitions.flatMap((partition, partitionId) =>

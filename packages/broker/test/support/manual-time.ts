@@ -1,4 +1,4 @@
-/** Virtual time for brokers whose disk is real: turns end as the event loop has them, and the wall clock is today's. */
+/** Virtual time for brokers with a real disk. Turns follow the real event loop, and the wall clock is today's. */
 import { VirtualTime } from '../../../partition/test/support/virtual-time.ts'
 
 export class ManualTime extends VirtualTime {

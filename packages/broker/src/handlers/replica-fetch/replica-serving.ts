@@ -1,8 +1,8 @@
 /**
- * Fetch requests of followers (native wire, `replicaState` set): hands their fetches to the replicas that this shard leads,
- * and parks the request until one of them has something to tell.
+ * Serves followers' Fetch requests (native wire, `replicaState` set). Passes each partition's fetch to its leader replica
+ * on this shard, and parks the request until one of them replies.
  *
- * Owns: a session per connection. Must not know: replication.
+ * Owns: one session per connection. Must not know: replication.
  */
 import type { ConnectedContext, Connection, RequestContext } from '@millrace/net'
 import { NO_NODE, NO_OFFSET } from '@millrace/base'
@@ -35,14 +35,14 @@ export class ReplicaServing {
     this.#options = options
   }
 
-  /** Whether a broker asks: only brokers speak for replicas, and they speak the native wire. */
+  /** Whether the request comes from a follower. Followers always use the native wire. */
   static isReplicas({ replicaState }: FetchRequest, context: RequestContext): context is ConnectedContext {
     if (replicaState.replicaId === NO_NODE || context.connection === null) return false
     return context.requester.wire === 'native'
   }
 
   handle(request: FetchRequest, context: ConnectedContext): FetchResponse | LateAnswer<Answer> {
-    // A copy of a cluster has its topics, and may look for its own brokers where the original's listen.
+    // A copy of a cluster has the same topics, and its brokers may still dial the original's addresses.
     if (request.clusterId !== null && request.clusterId !== this.#options.clusterId)
       return { errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID, responses: [] }
     const session = this.#sessionOf(context.connection)
@@ -63,12 +63,12 @@ export class ReplicaServing {
     return answer
   }
 
-  /** What is throttled, or how much, may be something else. */
+  /** The throttled replicas or the rates may have changed. */
   onThrottlesChanged(): void {
     for (const session of this.#sessions.values()) session.onThrottlesChanged()
   }
 
-  /** The shard is about to stop: what is parked is answered with what there is. */
+  /** The shard is about to stop: answers all parked requests now. */
   drain(): void {
     for (const session of this.#sessions.values()) session.hurry()
   }
@@ -76,10 +76,10 @@ export class ReplicaServing {
   #sessionOf(connection: Connection): ReplicaSession {
     const existing = this.#sessions.get(connection)
     if (existing !== undefined) return existing
-    // What it waited for has been dropped: if it is still there it has to ask anew.
+    // An absent follower's fetches were dropped. Closing the connection makes it send them again, if it is still alive.
     const session = new ReplicaSession(this.#options, (waited) => {
       this.#sessions.delete(connection)
-      if (waited) connection.close('a follower no longer asks for what it waits for')
+      if (waited) connection.close('a follower with pending fetches stopped sending requests')
     })
     this.#sessions.set(connection, session)
     return session

@@ -1,13 +1,12 @@
 /**
- * The fetches of one follower shard at this shard, which leads what they ask for. A request brings only fetches that are new
- * since the last one, an answer only partitions with something to tell, so a partition at rest costs nothing (compare the
- * incremental fetch sessions of KIP-227).
+ * The fetches of one follower shard at this leader shard. A request carries only new fetches, and a response only
+ * partitions with a reply, so an idle partition costs nothing (compare the incremental fetch sessions of KIP-227).
  *
- * Owns: which fetches wait in which replica, what is to be told, the requests that are parked. Must not know: what a reply
- * says, beyond that records are read when it is sent, and whether they are committed.
- * Invariants: each reply is told once, those of the same kind in the order in which they were given; what does not fit into an
- * answer is in the next one; replicas that catch up never take more than their share of one; when the connection is gone
- * nothing waits in any replica.
+ * Owns: the pending fetches, the unsent replies, the parked requests. Must not know: what a reply means, except that its
+ * records are read when it is sent, and whether they are committed.
+ * Invariants: each reply is sent once, and replies of the same kind keep their order. What does not fit into one response
+ * goes into the next. Replicas that catch up never exceed their part of a response. Once the connection is gone, no fetch
+ * waits in any replica.
  */
 import type { BufferPool, LeaderEpoch, NodeId, Timers, Uuid } from '@millrace/base'
 import { NO_OFFSET } from '@millrace/base'
@@ -31,9 +30,11 @@ export interface ReplicaSessionDependencies {
   readonly timers: Timers
   readonly deadlines: Deadlines
   readonly pool: BufferPool
-  /** Most records in one answer, whatever the follower asks for; the first batch of each partition comes whole. */
+  /** Limit on record bytes per response, whatever the follower asks for. Each partition's first batch is sent whole. */
   readonly responseBytesMax: number
-  /** Of what this broker sends. Without a rate those who catch up have their share of each answer, and nothing else to keep to. */
+  /**
+   * The broker's quota for sending. Without a rate, replicas that catch up are limited only by their part of each response.
+   */
   readonly quota: ReplicationQuota
 }
 
@@ -48,7 +49,7 @@ export interface SessionFetch {
   readonly bytesMax: number
 }
 
-/** Something to tell. */
+/** A reply or refusal that is ready to be sent. */
 type Ready =
   | { readonly kind: 'reply'; readonly fetch: SessionFetch; readonly reply: FetchReply }
   | { readonly kind: 'refused'; readonly topicId: Uuid; readonly response: PartitionResponse }
@@ -59,18 +60,20 @@ interface Parked {
   readonly deadline: Deadline
 }
 
-/** Requests that may wait at once: one to answer, and one more so that the follower need not ask anew just for that. */
+/** Limit on parked requests: one to answer, and a spare, so that the next response need not wait for a new request. */
 const PARKED_MAX = 2
 /**
- * A follower asks again as soon as it is answered, and gives signs of life while an answer arrives. One that has not for so
- * long has gone, or stands still.
+ * A follower sends a new request as soon as it is answered, and keep-alives while a response arrives. After this long
+ * without either, it is gone or stalled.
  */
 const ABSENCE_MAX_MS = 5000
-/** Its requests are not read while too much is unsent, so that gets the time that it takes on the slowest of networks. */
+/**
+ * The slowest network that we allow for. While much is unsent, requests are not read, so the absence timeout is extended.
+ */
 const SENT_BYTES_PER_MS_LEAST = 64
 /**
- * A quarter of each answer is for replicas that catch up: producers wait for all the others. Of 8 MiB that is less than a
- * millisecond of the follower's time, by which it may be late for those.
+ * Replicas that catch up get a quarter of each response, because producers wait for the others. A quarter of 8 MiB delays
+ * the follower by less than a millisecond.
  */
 const CATCH_UP_SHARE = 4
 const NO_RECORDS = Buffer.alloc(0)
@@ -78,10 +81,10 @@ const NO_RECORDS = Buffer.alloc(0)
 export class ReplicaSession implements ReplicaFetchWaiter {
   readonly #dependencies: ReplicaSessionDependencies
   readonly #onAbsent: (waited: boolean) => void
-  /** By partition, until they are told about, dropped, or replaced. */
+  /** Fetches by partition, until they are answered, dropped or replaced. */
   readonly #fetches = new Map<string, { readonly fetch: SessionFetch; isReplied: boolean }>()
   #ready: Ready[] = []
-  /** Of replicas that lack what is committed, and so are not in sync, whatever the ISR says. */
+  /** Replies for replicas that lack committed records. These are not in sync, whatever the ISR says. */
   #catchingUp: Ready[] = []
   readonly #parked: Parked[] = []
   #bytesMax: number
@@ -89,7 +92,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
   #quotaWait: Deadline | null = null
   #isScheduled = false
 
-  /** @param onAbsent the follower asks no more; `waited`: although it has fetches here, which it might still count on */
+  /** @param onAbsent called when the follower stops asking; `waited` is true if it still had fetches here */
   constructor(dependencies: ReplicaSessionDependencies, onAbsent: (waited: boolean) => void = () => {}) {
     this.#dependencies = dependencies
     this.#onAbsent = onAbsent
@@ -100,7 +103,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
     return this.#ready.length > 0 || this.#catchingUp.some((ready) => !this.#isHeldUp(ready))
   }
 
-  /** A request is here, whose fetches follow. @param bytesMax what its follower can take at once; 0: a sign of life only */
+  /** Call before the request's fetches. @param bytesMax the follower's limit for one response; 0 for a keep-alive */
   onRequest(bytesMax: number): void {
     this.#bytesMax = Math.min(this.#dependencies.responseBytesMax, bytesMax)
     this.#cancelAbsence()
@@ -128,7 +131,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
     this.#schedule()
   }
 
-  /** What is throttled, or how much, may be something else. */
+  /** The throttled replicas or the rates may have changed. */
   onThrottlesChanged(): void {
     if (this.#catchingUp.length === 0) return
     this.#cancelWait()
@@ -141,7 +144,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
     if (this.#parked.length > PARKED_MAX) this.#answerOldest()
   }
 
-  /** Answers whatever is parked with what there is. */
+  /** Answers all parked requests now. */
   hurry(): void {
     while (this.#parked.length > 0) this.#answerOldest()
   }
@@ -158,7 +161,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
     this.#catchingUp = []
   }
 
-  /** Everything that is to be told and fits. To be sent by the request of `context`. */
+  /** Builds the response to the request of `context`, from all replies that fit. */
   answer(context: ConnectedContext): FetchResponse {
     const answer = new SessionAnswer(this.#dependencies.pool)
     const catchUpBytesMax = Math.floor(this.#bytesMax / CATCH_UP_SHARE)
@@ -183,7 +186,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
     return this.#ready.slice(told)
   }
 
-  /** @returns what did not fit, or is held up */
+  /** @returns the replies that did not fit, or are throttled */
   #tellCatchingUp(answer: SessionAnswer, bytesMax: number): Ready[] {
     const { quota } = this.#dependencies
     const endBytes = answer.bytes + bytesMax
@@ -222,7 +225,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
     return isThrottled(ready) && this.#dependencies.quota.waitMs > 0
   }
 
-  /** As long as it takes; another rate ends it. */
+  /** Waits until the quota allows more. A change of the rate cancels the wait. */
   #waitForQuota(): void {
     const { waitMs } = this.#dependencies.quota
     if (this.#catchingUp.length === 0 || this.#quotaWait !== null || waitMs === Infinity) return
@@ -237,7 +240,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
     this.#quotaWait = null
   }
 
-  /** What the other partitions of this turn have to tell goes along. */
+  /** Answers at the end of the turn, so that replies of other partitions go into the same response. */
   #schedule(): void {
     if (this.#isScheduled) return
     this.#isScheduled = true
@@ -263,7 +266,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
     const before = connection.unsentBytes
     this.#absence = this.#after(ABSENCE_MAX_MS, () => {
       const { unsentBytes } = connection
-      // What has just left made room for requests that are there already.
+      // While the response is still being sent, the follower's next request may have arrived without being read.
       const isSending = unsentBytes !== before || unsentBytes > waitedMs * SENT_BYTES_PER_MS_LEAST
       if (isSending) this.#awaitRequest(connection, waitedMs + ABSENCE_MAX_MS)
       else this.#onAbsence()
@@ -289,7 +292,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
 
 /** One answer, and the memory of the records in it. */
 class SessionAnswer {
-  /** Of records. */
+  /** Record bytes so far. */
   bytes = 0
   readonly #pool: BufferPool
   readonly #topics = new Map<Uuid, PartitionResponse[]>()
@@ -348,7 +351,7 @@ function isThrottled(ready: Ready): boolean {
   return ready.kind === 'reply' && ready.fetch.replica.isThrottledAsLeader
 }
 
-/** The log's start has moved since the reply was given. Where to is what the next fetch is told. */
+/** The log start offset has moved since the reply was made. The next fetch learns the new start. */
 function errorOfRead(errorCode: number): number {
   return errorCode === ErrorCode.OFFSET_OUT_OF_RANGE ? ErrorCode.NOT_LEADER_OR_FOLLOWER : errorCode
 }

@@ -11,7 +11,7 @@ function leaders(count: number): TestLeader[] {
   return Array.from({ length: count }, (_, index) => new TestLeader(index))
 }
 
-/** A session whose quota has this rate. */
+/** A session with a quota of this rate. */
 function throttled(bytesPerSecond: number): { rig: SessionRig; time: VirtualTime; quota: ReplicationQuota } {
   const time = new VirtualTime()
   const quota = testQuota(time, bytesPerSecond)

@@ -1,4 +1,4 @@
-/** What a session of a follower is surrounded by: replicas that lead and reply when told, requests whose answers are kept. */
+/** Fakes around a follower's session: leader replicas that reply on demand, and requests that record their responses. */
 import { BufferPool, nodeId, offset } from '@millrace/base'
 import type { LeaderEpoch, NodeId, Offset, Uuid } from '@millrace/base'
 import {
