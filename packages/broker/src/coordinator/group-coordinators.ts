@@ -17,7 +17,7 @@ import { type CoordinatorDependencies, PartitionCoordinator } from './partition-
 import { StateBudget, type StateBudgetOptions } from './state-budget.ts'
 
 /** A request for the groups of one partition. Cloneable. */
-export interface GroupShare {
+export interface GroupSlice {
   readonly partition: number
   readonly request: GroupRequest
   readonly requester: Requester
@@ -63,7 +63,7 @@ export class GroupCoordinators {
     return [...this.#byPartition].filter(([, { isActive }]) => isActive).map(([partition]) => partition)
   }
 
-  ask({ partition, request, requester, memberUuid }: GroupShare): LateAnswer<GroupResponse> {
+  ask({ partition, request, requester, memberUuid }: GroupSlice): LateAnswer<GroupResponse> {
     const coordinator = this.#byPartition.get(partition)
     if (coordinator === undefined) return notCoordinator(request)
     const { connectionId } = requester

@@ -18,14 +18,14 @@ import type { Connection, RequestContext } from '@millrace/net'
 import { type Handler, LateAnswer, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import type { TopicTable } from '../view/topic-table.ts'
 import { heartbeatsInBackground } from './background-heartbeats.ts'
-import { type GroupCoordinators, type GroupShare, notCoordinator } from './group-coordinators.ts'
+import { type GroupCoordinators, type GroupSlice, notCoordinator } from './group-coordinators.ts'
 import { groupPartition, GROUPS_TOPIC } from './group-partition.ts'
 
 /** The other shards of this broker. */
 export interface GroupPeers {
   shards(): number[]
   /** Null: that shard died. */
-  askGroups(shard: number, share: GroupShare): Promise<GroupResponse | null>
+  askGroups(shard: number, slice: GroupSlice): Promise<GroupResponse | null>
   /** The partitions that have an active coordinator on that shard. */
   groupPartitions(shard: number): Promise<readonly number[]>
   connectionClosed(connectionId: number): void
@@ -72,7 +72,7 @@ export class GroupRouter {
         if (context.requester.apiVersion < 8)
           return this.#askOne('OffsetFetch', body, this.#partitionOf(body.groupId), context)
         return this.#askEach('OffsetFetch', context, {
-          shares: this.#cut(
+          slices: this.#cut(
             body.groups,
             ({ groupId }) => groupId,
             (groups) => ({ ...body, groups }),
@@ -82,7 +82,7 @@ export class GroupRouter {
       },
       DescribeGroups: (body, context) =>
         this.#askEach('DescribeGroups', context, {
-          shares: this.#cut(
+          slices: this.#cut(
             body.groups,
             (groupId) => groupId,
             (groups) => ({ ...body, groups }),
@@ -91,7 +91,7 @@ export class GroupRouter {
         }),
       DeleteGroups: (body, context) =>
         this.#askEach('DeleteGroups', context, {
-          shares: this.#cut(
+          slices: this.#cut(
             body.groupsNames,
             (groupId) => groupId,
             (groupsNames) => ({ groupsNames }),
@@ -101,7 +101,7 @@ export class GroupRouter {
       ListGroups: async (request, context) => {
         const body = withShortFilters(request)
         return this.#askEach('ListGroups', context, {
-          shares: new Map((await this.#partitionsHere()).map((partition) => [partition, body])),
+          slices: new Map((await this.#partitionsHere()).map((partition) => [partition, body])),
           merge: (answers) => ({
             errorCode: answers.find(({ errorCode }) => errorCode !== 0)?.errorCode ?? 0,
             groups: answers.flatMap(({ groups }) => groups),
@@ -120,11 +120,11 @@ export class GroupRouter {
     const byPartition = new Map<number, T[]>()
     for (const item of items) {
       const partition = this.#partitionOf(groupId(item))
-      const share = byPartition.get(partition)
-      if (share === undefined) byPartition.set(partition, [item])
-      else share.push(item)
+      const slice = byPartition.get(partition)
+      if (slice === undefined) byPartition.set(partition, [item])
+      else slice.push(item)
     }
-    return new Map([...byPartition].map(([partition, share]) => [partition, bodyOf(share)]))
+    return new Map([...byPartition].map(([partition, slice]) => [partition, bodyOf(slice)]))
   }
 
   /** @returns −1 if the topic does not exist yet */
@@ -143,11 +143,11 @@ export class GroupRouter {
     api: N,
     context: RequestContext,
     parts: {
-      readonly shares: ReadonlyMap<number, RequestOf<N>>
+      readonly slices: ReadonlyMap<number, RequestOf<N>>
       merge(answers: readonly ResponseInputOf<N>[]): ResponseInputOf<N>
     },
   ): Promise<ResponseInputOf<N>> {
-    const answers = [...parts.shares].map(([partition, body]) =>
+    const answers = [...parts.slices].map(([partition, body]) =>
       given(this.#askOne(api, body, partition, context) as LateAnswer<ResponseInputOf<N>>),
     )
     return parts.merge(await Promise.all(answers))
@@ -170,11 +170,11 @@ export class GroupRouter {
     if (shard < 0) return notCoordinator(request)
     const requester = this.#requesterOf(context)
     const memberUuid = request.api === 'JoinGroup' ? javaUuid(entropy) : ''
-    const share = { partition, request, requester, memberUuid }
-    if (shard === topics.ownShard) return coordinators.ask(share)
+    const slice = { partition, request, requester, memberUuid }
+    if (shard === topics.ownShard) return coordinators.ask(slice)
     return peers
       .askGroups(shard, {
-        ...share,
+        ...slice,
         request: { ...request, body: withOwnBytes(request.body) } as GroupRequest,
       })
       .then((answer) => answer ?? given(notCoordinator(request)))

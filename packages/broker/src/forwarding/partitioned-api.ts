@@ -17,12 +17,12 @@ export interface PartitionedApi<N extends ApiName, T, P> {
   partitions(topic: T): readonly P[]
   index(partition: P): number
   withPartitions(topic: T, partitions: P[]): T
-  /** @param shareCount the number of slices, for dividing limits that apply to the whole request */
-  withTopics(request: RequestOf<N>, topics: T[], shareCount: number): RequestOf<N>
+  /** @param sliceCount the number of slices, for dividing limits that apply to the whole request */
+  withTopics(request: RequestOf<N>, topics: T[], sliceCount: number): RequestOf<N>
   merge(answers: readonly ResponseInputOf<N>[]): ResponseInputOf<N>
 }
 
-/** @returns the shares by shard; null when the request concerns no other shard, so that it can be answered as it is */
+/** @returns the slices by shard; null when the request concerns no other shard, so that it can be answered as it is */
 export function split<N extends ApiName, T, P>(
   api: PartitionedApi<N, T, P>,
   request: RequestOf<N>,
@@ -33,15 +33,15 @@ export function split<N extends ApiName, T, P>(
   for (const topic of api.topics(request)) {
     for (const [shard, partitions] of partitionsByShard(api, topic, table)) {
       const topics = topicsByShard.get(shard)
-      const share = api.withPartitions(topic, partitions)
-      if (topics === undefined) topicsByShard.set(shard, [share])
-      else topics.push(share)
+      const slice = api.withPartitions(topic, partitions)
+      if (topics === undefined) topicsByShard.set(shard, [slice])
+      else topics.push(slice)
     }
   }
-  const shares = new Map<number, RequestOf<N>>()
+  const slices = new Map<number, RequestOf<N>>()
   for (const [shard, topics] of topicsByShard)
-    shares.set(shard, api.withTopics(request, topics, topicsByShard.size))
-  return shares
+    slices.set(shard, api.withTopics(request, topics, topicsByShard.size))
+  return slices
 }
 
 function concernsOthers<N extends ApiName, T, P>(

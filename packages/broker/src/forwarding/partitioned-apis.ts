@@ -50,12 +50,12 @@ export const partitionedFetch: PartitionedApi<'Fetch', FetchTopic, FetchTopic['p
   partitions: (topic) => topic.partitions,
   index: (partition) => partition.partition,
   withPartitions: (topic, partitions) => ({ ...topic, partitions }),
-  withTopics: (request, topics, shareCount) => ({
+  withTopics: (request, topics, sliceCount) => ({
     ...request,
     topics,
-    maxBytes: Math.ceil(request.maxBytes / shareCount),
+    maxBytes: Math.ceil(request.maxBytes / sliceCount),
     // If all slices together have `minBytes`, at least one has its part of it. So a response may be early, but never late.
-    minBytes: Math.ceil(request.minBytes / shareCount),
+    minBytes: Math.ceil(request.minBytes / sliceCount),
   }),
   merge: (answers) => ({
     errorCode: answers.find(({ errorCode = 0 }) => errorCode !== 0)?.errorCode,

@@ -9,40 +9,40 @@ import type { GroupResponse } from '@millrace/coordinator'
 import type { RequestContext } from '@millrace/net'
 import { LateAnswer } from '@millrace/protocol'
 import type { Handler, NoResponse, RequestOf, ResponseInputOf } from '@millrace/protocol'
-import type { GroupCoordinators, GroupShare } from '../coordinator/group-coordinators.ts'
+import type { GroupCoordinators, GroupSlice } from '../coordinator/group-coordinators.ts'
 import type { GroupPeers } from '../coordinator/group-router.ts'
 import type { UnsentRecords } from '../unsent-records.ts'
 import { Calls, Moved, PortClosedError } from '../thread/calls.ts'
 import type { Port } from '../thread/port.ts'
-import { ShareContext } from './share-context.ts'
-import type { ShareOrigin } from './share-context.ts'
-import { copiedProduce, movedFetch, receivedProduce, recordBytes } from './share-records.ts'
+import { SliceContext } from './slice-context.ts'
+import type { SliceOrigin } from './slice-context.ts'
+import { copiedProduce, movedFetch, receivedProduce, recordBytes } from './slice-records.ts'
 
 /** The APIs that are split into slices. */
-export type SharedApi =
+export type SlicedApi =
   | 'Produce'
   | 'Fetch'
   | 'ListOffsets'
   | 'DeleteRecords'
   | 'OffsetForLeaderEpoch'
   | 'DescribeLogDirs'
-type SharedHandlers = { readonly [N in SharedApi]: Handler<N, RequestContext> }
+type SlicedHandlers = { readonly [N in SlicedApi]: Handler<N, RequestContext> }
 
-interface Share<N extends SharedApi> {
+interface Slice<N extends SlicedApi> {
   readonly id: number
   readonly request: RequestOf<N>
-  readonly origin: ShareOrigin
+  readonly origin: SliceOrigin
 }
 
 /** The calls that one shard can make to another. */
-type PeerCalls = { [N in SharedApi]: (share: Share<N>) => ResponseInputOf<N> } & {
+type PeerCalls = { [N in SlicedApi]: (slice: Slice<N>) => ResponseInputOf<N> } & {
   /** Answer the slice with this id now, with what is available. */
   hurry(id: number): void
   /** The caller is short of memory: disconnect clients that don't read their records. */
   press(nothing: null): void
   /** The caller has written this many bytes of the callee's records to clients. */
   written(bytes: number): void
-  askGroups(share: GroupShare): GroupResponse
+  askGroups(slice: GroupSlice): GroupResponse
   /** The partitions that have an active coordinator on the callee. */
   groupPartitions(_: null): readonly number[]
   /** A client's connection has closed. The id is the one that coordinators know. */
@@ -50,7 +50,7 @@ type PeerCalls = { [N in SharedApi]: (share: Share<N>) => ResponseInputOf<N> } &
 }
 
 /** A slice that another shard is answering. */
-export interface RemoteShare<N extends SharedApi> {
+export interface RemoteSlice<N extends SlicedApi> {
   /** null: that shard died. */
   readonly answer: Promise<ResponseInputOf<N> | null>
   hurry(): void
@@ -85,7 +85,7 @@ class LentRecords {
 
 export interface ShardPeersOptions {
   readonly timers: Timers
-  readonly handlers: SharedHandlers
+  readonly handlers: SlicedHandlers
   readonly unsentRecords: UnsentRecords
   readonly groups: GroupCoordinators
   /** The broker's number of shards, including this one. */
@@ -99,7 +99,7 @@ export interface ShardPeersOptions {
 export class ShardPeers implements GroupPeers {
   readonly #options: ShardPeersOptions
   readonly #peers = new Map<number, Calls<PeerCalls, PeerCalls>>()
-  #nextShareId = 0
+  #nextSliceId = 0
 
   constructor(options: ShardPeersOptions) {
     this.#options = options
@@ -109,30 +109,30 @@ export class ShardPeers implements GroupPeers {
   connect(shard: number, port: Port): void {
     this.disconnect(shard)
     const { timers, unsentRecords, groups, shardCount } = this.#options
-    const underWay = new Map<number, ShareContext>()
+    const underWay = new Map<number, SliceContext>()
     const lent = new LentRecords(unsentRecords)
-    const answer = <N extends SharedApi>(api: N, share: Share<N>) => this.#answer(api, share, underWay)
+    const answer = <N extends SlicedApi>(api: N, slice: Slice<N>) => this.#answer(api, slice, underWay)
     this.#peers.set(
       shard,
       new Calls<PeerCalls, PeerCalls>(
         port,
         timers,
         {
-          Produce: (share) => answer('Produce', { ...share, request: receivedProduce(share.request) }),
-          Fetch: async (share) => {
-            const response = await answer('Fetch', share)
+          Produce: (slice) => answer('Produce', { ...slice, request: receivedProduce(slice.request) }),
+          Fetch: async (slice) => {
+            const response = await answer('Fetch', slice)
             lent.add(recordBytes(response))
             return movedFetch(response)
           },
-          ListOffsets: (share) => answer('ListOffsets', share),
-          DeleteRecords: (share) => answer('DeleteRecords', share),
-          OffsetForLeaderEpoch: (share) => answer('OffsetForLeaderEpoch', share),
-          DescribeLogDirs: (share) => answer('DescribeLogDirs', share),
+          ListOffsets: (slice) => answer('ListOffsets', slice),
+          DeleteRecords: (slice) => answer('DeleteRecords', slice),
+          OffsetForLeaderEpoch: (slice) => answer('OffsetForLeaderEpoch', slice),
+          DescribeLogDirs: (slice) => answer('DescribeLogDirs', slice),
           hurry: (id) => underWay.get(id)?.hurry(),
           press: () => this.#options.onPressure(),
           written: (bytes) => lent.remove(bytes),
-          askGroups: (share) => {
-            const given = groups.ask(share)
+          askGroups: (slice) => {
+            const given = groups.ask(slice)
             return new Promise<GroupResponse>((resolve) => given.whenGiven(resolve))
           },
           groupPartitions: () => groups.activePartitions(),
@@ -166,8 +166,8 @@ export class ShardPeers implements GroupPeers {
     return [...this.#peers.keys()]
   }
 
-  askGroups(shard: number, share: GroupShare): Promise<GroupResponse | null> {
-    return this.#peers.get(shard)?.call('askGroups', share).catch(goneToNull) ?? Promise.resolve(null)
+  askGroups(shard: number, slice: GroupSlice): Promise<GroupResponse | null> {
+    return this.#peers.get(shard)?.call('askGroups', slice).catch(goneToNull) ?? Promise.resolve(null)
   }
 
   async groupPartitions(shard: number): Promise<readonly number[]> {
@@ -180,28 +180,28 @@ export class ShardPeers implements GroupPeers {
   }
 
   /** Copies the request's records at once, so the caller may reuse their memory. */
-  ask<N extends SharedApi>(
+  ask<N extends SlicedApi>(
     shard: number,
     api: N,
     request: RequestOf<N>,
     context: RequestContext,
-  ): RemoteShare<N> {
+  ): RemoteSlice<N> {
     const peer = this.#peers.get(shard)
     if (peer === undefined) return { answer: Promise.resolve(null), hurry() {} }
-    const id = this.#nextShareId++
+    const id = this.#nextSliceId++
     const { requester, receivedAtMs } = context
     const copy = api === 'Produce' ? copiedProduce(request as RequestOf<'Produce'>) : new Moved(request, [])
-    const share = {
+    const slice = {
       id,
       request: copy.value,
       origin: { requester, receivedAtMs },
     }
     const call = peer.call as (
       name: N,
-      share: unknown,
+      slice: unknown,
       transfer: Moved<unknown>['transfer'],
     ) => Promise<unknown>
-    const answer = call.call(peer, api, share, copy.transfer) as Promise<ResponseInputOf<N>>
+    const answer = call.call(peer, api, slice, copy.transfer) as Promise<ResponseInputOf<N>>
     const onAnswer = (response: ResponseInputOf<N>): ResponseInputOf<N> => {
       const bytes = api === 'Fetch' ? recordBytes(response as ResponseInputOf<'Fetch'>) : 0
       if (bytes > 0) context.afterWritten(() => void peer.call('written', bytes).catch(goneToNull))
@@ -213,26 +213,26 @@ export class ShardPeers implements GroupPeers {
     }
   }
 
-  async #answer<N extends SharedApi>(
+  async #answer<N extends SlicedApi>(
     api: N,
-    share: Share<N>,
-    underWay: Map<number, ShareContext>,
+    slice: Slice<N>,
+    underWay: Map<number, SliceContext>,
   ): Promise<ResponseInputOf<N>> {
-    const context = new ShareContext(share.origin, null)
-    underWay.set(share.id, context)
+    const context = new SliceContext(slice.origin, null)
+    underWay.set(slice.id, context)
     try {
       const handler = this.#options.handlers[api] as unknown as Handler<N, RequestContext>
-      const answered = handler(share.request, context)
+      const answered = handler(slice.request, context)
       this.#options.onStaged()
       return await promised(answered)
     } finally {
-      underWay.delete(share.id)
+      underWay.delete(slice.id)
     }
   }
 }
 
 /** A slice always has a response, because splitting turns acks=0 into acks=1. */
-export function promised<N extends SharedApi>(
+export function promised<N extends SlicedApi>(
   answer: ReturnType<Handler<N, RequestContext>>,
 ): Promise<ResponseInputOf<N>> {
   type Answer = ResponseInputOf<N> | NoResponse

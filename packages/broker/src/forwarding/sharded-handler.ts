@@ -22,10 +22,10 @@ import {
   partitionedOffsetForLeaderEpoch,
   partitionedProduce,
 } from './partitioned-apis.ts'
-import { ShareContext } from './share-context.ts'
-import { fetchedPartitions } from './share-records.ts'
+import { SliceContext } from './slice-context.ts'
+import { fetchedPartitions } from './slice-records.ts'
 import { promised } from './shard-peers.ts'
-import type { SharedApi, ShardPeers } from './shard-peers.ts'
+import type { SlicedApi, ShardPeers } from './shard-peers.ts'
 
 interface Dependencies {
   readonly topics: TopicTable
@@ -46,15 +46,15 @@ export function shardedHandlers(local: LocalHandlers, dependencies: Dependencies
   }
 }
 
-function sharded<N extends SharedApi, T, P>(
+function sharded<N extends SlicedApi, T, P>(
   api: PartitionedApi<N, T, P>,
   local: Handler<N, RequestContext>,
   { topics, peers }: Dependencies,
 ): Handler<N, RequestContext> {
   return (request, context) => {
-    const shares = split(api, request, topics)
-    if (shares === null) return local(request, context)
-    return answerShares(api, shares, local, topics.ownShard, peers, context)
+    const slices = split(api, request, topics)
+    if (slices === null) return local(request, context)
+    return answerSlices(api, slices, local, topics.ownShard, peers, context)
   }
 }
 
@@ -115,9 +115,9 @@ function adoptRecords(response: ResponseInputOf<'Fetch'>, pool: BufferPool): voi
   }
 }
 
-async function answerShares<N extends SharedApi, T, P>(
+async function answerSlices<N extends SlicedApi, T, P>(
   api: PartitionedApi<N, T, P>,
-  shares: ReadonlyMap<number, RequestOf<N>>,
+  slices: ReadonlyMap<number, RequestOf<N>>,
   local: Handler<N, RequestContext>,
   ownShard: number,
   peers: ShardPeers,
@@ -127,16 +127,16 @@ async function answerShares<N extends SharedApi, T, P>(
   const hurryAll = (): void => {
     for (const hurry of hurries) hurry()
   }
-  const answers = [...shares].map(async ([shard, share]) => {
+  const answers = [...slices].map(async ([shard, slice]) => {
     if (shard === ownShard) {
-      const own = new ShareContext(context, context.connection)
+      const own = new SliceContext(context, context.connection)
       hurries.push(() => own.hurry())
       context.afterWritten(() => own.release())
-      return promised<N>(local(share, own))
+      return promised<N>(local(slice, own))
     }
-    const remote = peers.ask(shard, api.name, share, context)
+    const remote = peers.ask(shard, api.name, slice, context)
     hurries.push(remote.hurry)
-    return (await remote.answer) ?? refuse(api.name, share, { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER })
+    return (await remote.answer) ?? refuse(api.name, slice, { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER })
   })
   if (api.parks) {
     context.onClosed(hurryAll)

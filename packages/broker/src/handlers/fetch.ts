@@ -17,7 +17,7 @@ import { ErrorCode, LateAnswer } from '@millrace/protocol'
 import type { Handler, NoResponse, ResponseInputOf } from '@millrace/protocol'
 import { FetchWait } from '@millrace/partition'
 import type { Deadlines } from '@millrace/partition'
-import { ShareContext } from '../forwarding/share-context.ts'
+import { SliceContext } from '../forwarding/slice-context.ts'
 import { promised } from '../forwarding/shard-peers.ts'
 import { ReplicaServing } from './replica-fetch/replica-serving.ts'
 import { FetchRead } from './fetch-read.ts'
@@ -94,7 +94,7 @@ export function fetchHandler(
         parkedPartitions -= partitionCount
         wait.abandon()
       })
-      if (context instanceof ShareContext) context.onHurry(() => wait.complete())
+      if (context instanceof SliceContext) context.onHurry(() => wait.complete())
       return late
     }
     const read = readNow()

@@ -63,7 +63,7 @@ describe('split', () => {
     ).toBeNull()
   })
 
-  it('puts every partition into exactly one share, that of its shard, for any request', () => {
+  it('puts every partition into exactly one slice, that of its shard, for any request', () => {
     const tables = fc.array(fc.array(fc.integer({ min: -1, max: SHARDS - 1 }), { maxLength: 5 }), {
       maxLength: 4,
     })
@@ -74,11 +74,11 @@ describe('split', () => {
     fc.assert(
       fc.property(tables, requests, (topics, asked) => {
         const request = produceRequest(asked)
-        const shares = split(partitionedProduce, request, tableOf(topics)) ?? new Map([[OWN, request]])
-        const all = [...shares.values()].flatMap(named)
+        const slices = split(partitionedProduce, request, tableOf(topics)) ?? new Map([[OWN, request]])
+        const all = [...slices.values()].flatMap(named)
         expect(all.toSorted()).toEqual(named(request).toSorted())
-        for (const [shard, share] of shares) {
-          for (const { name, partitionData } of share.topicData) {
+        for (const [shard, slice] of slices) {
+          for (const { name, partitionData } of slice.topicData) {
             const ofTopic = topics[Number(name.slice(1))] ?? []
             for (const { index } of partitionData) expect(Math.max(OWN, ofTopic[index] ?? OWN)).toBe(shard)
           }
@@ -89,8 +89,8 @@ describe('split', () => {
 
   it('has the shards of an unanswered produce request answer, because one of them has the connection', () => {
     const request = { ...produceRequest([[0, [0, 1]]]), acks: 0 }
-    const shares = split(partitionedProduce, request, tableOf([[OWN, 1]]))!
-    expect([...shares.values()].map(({ acks }) => acks)).toEqual([1, 1])
+    const slices = split(partitionedProduce, request, tableOf([[OWN, 1]]))!
+    expect([...slices.values()].map(({ acks }) => acks)).toEqual([1, 1])
   })
 })
 
@@ -155,8 +155,8 @@ describe('a fetch over several shards', () => {
   }
 
   it('never returns much more than it was allowed, and never waits for more than it asked for', () => {
-    const shares = [...split(partitionedFetch, request, tableOf([[OWN, 1]]))!.values()]
-    expect(shares.map(({ maxBytes }) => maxBytes)).toEqual([501, 501])
-    expect(shares.map(({ minBytes }) => minBytes)).toEqual([50, 50])
+    const slices = [...split(partitionedFetch, request, tableOf([[OWN, 1]]))!.values()]
+    expect(slices.map(({ maxBytes }) => maxBytes)).toEqual([501, 501])
+    expect(slices.map(({ minBytes }) => minBytes)).toEqual([50, 50])
   })
 })

@@ -485,7 +485,7 @@ describe('a shard that dies', () => {
     const client = await onShard(broker, 0)
     await produceTo(client, 'flights', 1, batchOf(['kept']))
     const waiting = fetchFrom(client, 'flights', [0, 1], { maxWaitMs: 30_000 })
-    // Once this is answered, the share of the fetch waits on the other shard.
+    // Once this is answered, the slice of the fetch waits on the other shard.
     await client.request('Metadata', { topics: [] }, { timeoutMs: 10_000 })
     await threads[1]!.terminate()
     const [own, other] = await waiting

@@ -2,12 +2,12 @@
 import type { Connection, RequestContext, Requester } from '@millrace/net'
 
 /** The part of a request's context that is sent to another shard. */
-export interface ShareOrigin {
+export interface SliceOrigin {
   readonly requester: Requester
   readonly receivedAtMs: number
 }
 
-export class ShareContext implements RequestContext {
+export class SliceContext implements RequestContext {
   readonly requester: Requester
   readonly receivedAtMs: number
   readonly connection: Connection | null
@@ -16,7 +16,7 @@ export class ShareContext implements RequestContext {
   #hurried = false
 
   /** @param connection null: the client is connected to another shard */
-  constructor({ requester, receivedAtMs }: ShareOrigin, connection: Connection | null) {
+  constructor({ requester, receivedAtMs }: SliceOrigin, connection: Connection | null) {
     this.requester = requester
     this.receivedAtMs = receivedAtMs
     this.connection = connection
