@@ -3,7 +3,7 @@ import { json, string, topic } from '@millrace/client'
 import type { GroupReader, Message } from '@millrace/consumer-client'
 import { decodeConsumerSubscription, ErrorCode } from '@millrace/protocol'
 import { RecordBatchBuilder } from '@millrace/record'
-import { describe, expect, expectTypeOf, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { GroupRig } from './group/group-rig.ts'
 import { batchOf, fill, numbers, readerRig, take } from './reader-rig.ts'
 
@@ -410,21 +410,6 @@ describe('what people reach for', () => {
       key: '12345678',
       value: { base64: 'ew==' },
     })
-  })
-
-  it('topics of different types in one subscription', async () => {
-    const { consumer } = await started()
-    const reader = consumer.subscribe([
-      topic('orders', { value: json<{ price: number }>() }),
-      topic('refunds', { value: string() }),
-    ])
-    await reader.close()
-    const check = (message: typeof reader extends AsyncIterable<infer Item> ? Item : never) => {
-      if (message.topic === 'orders') expectTypeOf(message.value).toEqualTypeOf<{ price: number }>()
-      else expectTypeOf(message.value).toEqualTypeOf<string>()
-      return reader.commit(message)
-    }
-    expectTypeOf(check).returns.toEqualTypeOf<Promise<void>>()
   })
 
   it('autoCommit: false, the rack in the join, and a warning of an unknown option', async () => {

@@ -3,7 +3,6 @@ import { leaderEpoch, nodeId, offset } from '@millrace/base'
 import {
   Consumer,
   CorruptBatchError,
-  int32,
   json,
   OffsetOutOfRangeError,
   SerdeError,
@@ -11,12 +10,12 @@ import {
   topic,
   UnreadableBatchError,
 } from '@millrace/consumer-client'
-import type { Message, PartitionOffsets, Reader, StandardSchema } from '@millrace/consumer-client'
+import type { Message, PartitionOffsets, Reader } from '@millrace/consumer-client'
 import { ErrorCode, NATIVE_WIRE_VERSION } from '@millrace/protocol'
 import type { RequestOf } from '@millrace/protocol'
 import { RecordBatchView } from '@millrace/record'
 import { inspect } from 'node:util'
-import { describe, expect, expectTypeOf, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { answerRequest } from '../../client/test/fake/fake-broker.ts'
 import { FakeCluster } from '../../client/test/fake/fake-cluster.ts'
 import { all, batchOf, fill, numbers, readerRig, take } from './reader-rig.ts'
@@ -375,8 +374,6 @@ describe('messages', () => {
     const seen: unknown[] = []
     const read = async (): Promise<void> => {
       for await (const message of consumer.read(flights, { from: 'beginning', until: 'end' })) {
-        expectTypeOf(message.value).toEqualTypeOf<{ delay: number }>()
-        expectTypeOf(message.key).toEqualTypeOf<Buffer | null>()
         const { offset, timestamp, partition, key, value, headers } = message
         seen.push({
           offset,
@@ -423,21 +420,6 @@ describe('messages', () => {
     await cluster.until(read())
     expect(values).toEqual([1, expect.any(SerdeError), 3])
     expect((values[1] as Error).message).toContain('cannot decode the value of flights-0 at offset 1')
-  })
-
-  it('keep the type of the reader', () => {
-    const schema = {} as StandardSchema<{ origin: string }, { origin: string; delay: number }>
-    const check = (consumer: Consumer): void => {
-      const typed = consumer.read(topic('t', { key: int32(), value: json(schema) }), { from: 'end' })
-      expectTypeOf(typed).toEqualTypeOf<Reader<number, { origin: string; delay: number }>>()
-      expectTypeOf(consumer.read('t', { from: 'end' })).toEqualTypeOf<Reader<Buffer | null, Buffer | null>>()
-      expectTypeOf(typed.messages()).toEqualTypeOf<
-        AsyncIterableIterator<Message<number, { origin: string; delay: number }>>
-      >()
-      // @ts-expect-error where to start is not a matter of luck
-      consumer.read('t', {})
-    }
-    expect(check).toBeTypeOf('function')
   })
 })
 

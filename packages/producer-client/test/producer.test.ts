@@ -1,10 +1,10 @@
 import { getEventListeners } from 'node:events'
 import { runInNewContext } from 'node:vm'
-import { bytes, json, Producer, SendManyError, string, topic } from '@millrace/producer-client'
-import type { HeadersInput, ProducerRecord, Serde, StandardSchema } from '@millrace/producer-client'
+import { bytes, Producer, SendManyError, string, topic } from '@millrace/producer-client'
+import type { HeadersInput, Serde } from '@millrace/producer-client'
 import { ErrorCode, NATIVE_WIRE_VERSION } from '@millrace/protocol'
 import { readRecords } from '@millrace/record'
-import { describe, expect, expectTypeOf, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { batchSizes, producerRig, storedValues } from './producer-rig.ts'
 
 const numbers = (count: number, from = 0): string[] =>
@@ -152,29 +152,6 @@ describe('sending', () => {
     const { cluster, producer } = await producerRig()
     const sent = cluster.until(producer.send('flights', { value: Buffer.alloc(1024 * 1024 + 1) }))
     await expect(sent).rejects.toMatchObject({ code: 'MESSAGE_TOO_LARGE' })
-  })
-
-  it('checks types against the topic', () => {
-    interface Flight {
-      readonly origin: string
-    }
-    const flights = topic('flights', { key: string(), value: json({} as StandardSchema<Flight>) })
-    const check = (producer: Producer): void => {
-      void producer.send(flights, { key: 'SFO', value: { origin: 'SFO' } })
-      void producer.send('flights', { value: 'text' })
-      // @ts-expect-error the key is missing
-      void producer.send(flights, { value: { origin: 'SFO' } })
-      // @ts-expect-error the value is not a flight
-      void producer.send(flights, { key: 'SFO', value: { destination: 'JFK' } })
-      // @ts-expect-error without a serde there are no numbers
-      void producer.send('flights', { value: 7 })
-      // @ts-expect-error each record is checked
-      void producer.sendMany(flights, [{ key: 'SFO', value: {} }])
-    }
-    expect(check).toBeTypeOf('function')
-    expectTypeOf<ProducerRecord<string | null, number>>()
-      .toHaveProperty('key')
-      .toEqualTypeOf<string | null | undefined>()
   })
 })
 

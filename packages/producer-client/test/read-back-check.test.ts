@@ -1,5 +1,5 @@
 import { json, type SchemaResult, type StandardSchema, topic } from '@millrace/client'
-import { describe, expect, expectTypeOf, it, vi } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { producerRig } from './producer-rig.ts'
 
 const issues = [{ message: 'expected a date', path: ['at'] }]
@@ -12,7 +12,6 @@ describe.each(['synchronous', 'asynchronous'])('with a %s validator, a producer'
     })
     const schema: StandardSchema = { '~standard': { version: 1, vendor: 'test', validate } }
     const flights = topic('flights', { value: json(schema) })
-    expectTypeOf(flights.name).toEqualTypeOf<'flights'>()
     const log = { debug() {}, info() {}, warn: vi.fn(), error() {} }
     const { cluster, producer } = await producerRig({ log })
     const send = (value: unknown) => cluster.until(producer.send(flights, { value }))

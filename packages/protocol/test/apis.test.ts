@@ -1,13 +1,6 @@
-import { describe, expect, expectTypeOf, it } from 'vitest'
-import type { LeaderEpoch, NodeId, Offset, TimestampMs, Uuid } from '@millrace/base'
+import { describe, expect, it } from 'vitest'
 import { advertisedVersions, apiNameOf, apiNames, apiOf, isServedOn } from '../src/apis.ts'
-import type { BrokerApiName, ControllerApiName } from '../src/apis.ts'
-import type { RequestInputOf, RequestOf, ResponseInputOf, ResponseOf } from '../src/apis.ts'
-import { defineApi } from '../src/schema/define-api.ts'
-import { NO_RESPONSE, type ControllerHandlers, type Handlers } from '../src/handlers.ts'
-import type { ProduceRequest } from '../src/index.ts'
-
-type OrNull<T> = T | null
+import { NO_RESPONSE, type Handlers } from '../src/handlers.ts'
 
 describe('the version table', () => {
   const advertised = new Map(
@@ -153,90 +146,8 @@ describe('a listener', () => {
   })
 })
 
-describe('the types of a declaration', () => {
-  it('are flat objects with every field when decoded', () => {
-    expectTypeOf<ProduceRequest>().toEqualTypeOf<{
-      transactionalId: string | null
-      acks: number
-      timeoutMs: number
-      topicData: {
-        name: string
-        topicId: Uuid
-        partitionData: { index: number; records: OrNull<Buffer> }[]
-      }[]
-    }>()
-    expectTypeOf<RequestOf<'Produce'>>().toEqualTypeOf<ProduceRequest>()
-    expectTypeOf<ResponseOf<'ListOffsets'>>().toEqualTypeOf<{
-      throttleTimeMs: number
-      topics: {
-        name: string
-        partitions: {
-          partitionIndex: number
-          errorCode: number
-          oldStyleOffsets: Offset[]
-          timestamp: TimestampMs
-          offset: Offset
-          leaderEpoch: LeaderEpoch
-        }[]
-      }[]
-    }>()
-  })
-
-  it('let fields with a default be left out for encoding', () => {
-    expectTypeOf<RequestInputOf<'CreatePartitions'>>().toEqualTypeOf<{
-      readonly topics: readonly {
-        readonly name: string
-        readonly count: number
-        readonly assignments?: readonly { readonly brokerIds: readonly NodeId[] }[] | null | undefined
-      }[]
-      readonly timeoutMs: number
-      readonly validateOnly?: boolean | undefined
-    }>()
-  })
-
-  it('let what was decoded be encoded again', () => {
-    expectTypeOf<RequestOf<'Fetch'>>().toExtend<RequestInputOf<'Fetch'>>()
-    expectTypeOf<ResponseOf<'Metadata'>>().toExtend<ResponseInputOf<'Metadata'>>()
-  })
-
-  it('keep offsets, epochs and ids apart', () => {
-    expectTypeOf<RequestOf<'OffsetForLeaderEpoch'>['replicaId']>().toEqualTypeOf<NodeId>()
-    expectTypeOf<number>().not.toExtend<RequestOf<'OffsetForLeaderEpoch'>['replicaId']>()
-    expectTypeOf<Offset>().not.toExtend<LeaderEpoch>()
-  })
-})
-
 describe('the list of handlers', () => {
-  type AllBut<N extends string> = Omit<Handlers<null>, N>
-
-  it('is complete only with a handler for each API', () => {
-    expectTypeOf<Handlers<null>>().toExtend<Handlers<null>>()
-    expectTypeOf<AllBut<'Metadata'>>().not.toExtend<Handlers<null>>()
-    expectTypeOf<keyof Handlers<null>>().toEqualTypeOf<BrokerApiName>()
-    expectTypeOf<keyof ControllerHandlers<null>>().toEqualTypeOf<ControllerApiName>()
-    expectTypeOf<Omit<ControllerHandlers<null>, 'Vote'>>().not.toExtend<ControllerHandlers<null>>()
-  })
-
-  it('asks a broker for nothing that only controllers serve, and the other way round', () => {
-    expectTypeOf<'Vote'>().not.toExtend<BrokerApiName>()
-    expectTypeOf<'Produce'>().not.toExtend<ControllerApiName>()
-    expectTypeOf<'DescribeQuorum'>().toExtend<BrokerApiName & ControllerApiName>()
-  })
-
   it('needs none for an API that is declared without a listener, which is not advertised either', () => {
-    const brokers = ['broker'] as const
-    const declaration = {
-      key: 500,
-      versions: '0',
-      flexible: '0',
-      served: '0',
-      request: {},
-      response: {},
-    } as const
-    const served = defineApi({ ...declaration, name: 'Served', listeners: brokers })
-    const unserved = defineApi({ ...declaration, name: 'Unserved', listeners: [] })
-    expectTypeOf(served.listeners).toEqualTypeOf<readonly 'broker'[]>()
-    expectTypeOf(unserved.listeners).toEqualTypeOf<readonly never[]>()
     const nowhere = apiNames.filter((name) => apiOf(name).listeners.length === 0)
     const advertised = [...advertisedVersions('broker'), ...advertisedVersions('controller')]
     expect(advertised.filter(({ apiKey }) => nowhere.includes(apiNameOf(apiKey)!))).toEqual([])

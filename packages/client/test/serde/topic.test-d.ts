@@ -1,6 +1,6 @@
 import { json, nullable, string, topic } from '@millrace/client'
 import type { RawTopic, StandardSchema, Topic } from '@millrace/client'
-import { describe, expect, expectTypeOf, it } from 'vitest'
+import { describe, expectTypeOf, it } from 'vitest'
 
 interface Input {
   readonly origin: string
@@ -20,12 +20,10 @@ describe('typed topics', () => {
     const flights = topic('flights', { key: string(), value: json(anySchema) })
     expectTypeOf(flights).toEqualTypeOf<Topic<string, Output, string, Input, 'flights'>>()
     expectTypeOf(flights).toExtend<Topic<string, Output, string, Input>>()
-    expect(flights.name).toBe('flights')
   })
 
   it('are bytes where no serde is given', () => {
     expectTypeOf(topic('flights' as string)).toEqualTypeOf<RawTopic>()
-    expect(topic('flights').value.decode(null)).toBeNull()
   })
 
   it('know about null only where it is allowed', () => {

@@ -1,0 +1,20 @@
+/** Tests are not type-checked, so assertions about types stand in `*.test-d.ts` files, which are compiled and never run. */
+import { spawnSync } from 'node:child_process'
+import { globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { root } from './sources.ts'
+
+it('the assertions about types hold', () => {
+  const tsc = join(root, 'node_modules/.bin/tsc')
+  const { status, stdout } = spawnSync(tsc, ['-p', 'tsconfig.test.json'], { cwd: root, encoding: 'utf8' })
+  expect({ status, stdout }).toEqual({ status: 0, stdout: '' })
+})
+
+it('no assertion about types stands where it could not fail', () => {
+  const unchecked = globSync(['packages/*/test/**/*.test.ts', 'test/{integration,sim}/*.test.ts'], {
+    cwd: root,
+  })
+  const asserts = (path) => /expectTypeOf|@ts-expect-error/.test(readFileSync(join(root, path), 'utf8'))
+  expect(unchecked.filter(asserts)).toEqual([])
+})
