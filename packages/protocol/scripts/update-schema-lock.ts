@@ -17,7 +17,7 @@ import {
 
 const file = new URL('../schema.lock.json', import.meta.url)
 const current = schemaLock(declaredSchemas)
-// A lock from before the records were in it lacks them.
+// Older lock files have no sections for records.
 const locked: SchemaLock = existsSync(file)
   ? { ...EMPTY_LOCK, ...(JSON.parse(readFileSync(file, 'utf8')) as Partial<SchemaLock>) }
   : EMPTY_LOCK

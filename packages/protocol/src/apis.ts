@@ -141,7 +141,7 @@ export function apiOf(name: ApiName): Api {
   return apis[name]
 }
 
-/** An API that is not served on a listener is unknown there, however well it is declared. */
+/** A listener treats an API that it does not serve as unknown, even if the API is declared. */
 export function isServedOn<Listener extends ListenerType>(
   listener: Listener,
   name: ApiName,

@@ -8,7 +8,7 @@ export class DecodeError extends Error {
   override readonly name = 'DecodeError'
 }
 
-/** Runs a decoder; what is wrong with the bytes becomes a value, what is wrong with us stays an exception. */
+/** Runs a decoder. Malformed bytes become a value; our own bugs stay exceptions. */
 export function orCorrupt<T>(decode: () => T): T | CorruptFrame {
   try {
     return decode()

@@ -1,7 +1,8 @@
 /**
- * How many entries the lists of one request may have together. An entry of one byte becomes objects of several hundred in the
- * decoder, the handler and the answer, and every client of the thread waits meanwhile. So beyond a free number, entries must be
- * paid for with the request's size, as real names and partitions are, and each API has a maximum.
+ * Limits the total number of list entries in one request. A one-byte entry becomes objects of several hundred bytes in
+ * the decoder, the handler and the answer, and all other clients of the thread wait meanwhile. So beyond a free
+ * allowance, a request gets entries only in proportion to its size, as real names and partitions do. Each API also has
+ * a maximum.
  */
 import type { ApiName } from './apis.ts'
 import { DecodeError } from './decode-error.ts'
@@ -38,7 +39,7 @@ const SHARE_BY_API: Partial<Record<ApiName, number>> = {
 }
 /** Lists of replicas get no answer for each entry. */
 const REPLICA_LISTS = /^(brokerIds|replicas|newIsr|newIsrWithEpochs)$/
-/** Nor do the settings of a topic, or the names of those that are asked for. */
+/** A topic's settings, and the names of requested settings, get no answer for each entry either. */
 const CONFIG_LISTS = /^(configs|configurationKeys)$/
 
 /** @returns what one entry of this list counts for */

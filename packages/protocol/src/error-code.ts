@@ -123,7 +123,7 @@ export interface ErrorInfo {
   readonly name: string
   /** The same request may succeed later. */
   readonly retriable: boolean
-  /** The client's picture of the cluster is out of date: ask for metadata before retrying. */
+  /** The client's metadata is out of date: refresh it before retrying. */
   readonly refreshMetadata: boolean
   /** A clause that completes a message; no full stop. */
   readonly text: string
@@ -207,7 +207,7 @@ const reactions: Readonly<Record<ErrorName, Omit<ErrorInfo, 'name'>>> = {
   LISTENER_NOT_FOUND: stale('the leader has no listener like the one this request came in on'),
   TOPIC_DELETION_DISABLED: final('the cluster does not allow topics to be deleted'),
   FENCED_LEADER_EPOCH: stale('the request has an older leader epoch than the broker'),
-  // Or the leader is that of another topic, which has the name by now.
+  // Also happens if the topic was deleted and another one was created under its name.
   UNKNOWN_LEADER_EPOCH: stale('the request has a newer leader epoch than the broker'),
   UNSUPPORTED_COMPRESSION_TYPE: final(
     'the broker or this version of the API does not support the compression',

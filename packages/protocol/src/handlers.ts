@@ -17,6 +17,6 @@ export type Handler<N extends ApiName, Context> = (
 export type HandlersOn<Listener extends ListenerType, Context> = {
   readonly [N in ApiNameOn<Listener>]: Handler<N, Context>
 }
-/** Those of a broker. */
+/** The handlers of a broker. */
 export type Handlers<Context> = HandlersOn<'broker', Context>
 export type ControllerHandlers<Context> = HandlersOn<'controller', Context>

@@ -1,9 +1,8 @@
 /**
- * An answer that comes later and needs no promise: whoever waits is called within `give`. A produce request that is
- * answered at the end of the same read callback would otherwise take a turn of the microtask queue, and leave in a write
- * of its own.
+ * A deferred answer without a promise: the waiting callback runs inside `give`. With a promise, a produce request that
+ * is answered at the end of the same read callback would need a microtask turn and a write of its own.
  *
- * Invariant: is given once, and handed on once.
+ * Invariant: it is given once, and passed on once.
  */
 import { assert } from '@millrace/base'
 

@@ -55,7 +55,7 @@ export class EncodeError extends Error {
   override readonly name = 'EncodeError'
 }
 
-/** Another version has a place for it. */
+/** The value needs a field that only other versions have. */
 export class UnsupportedFieldError extends EncodeError {}
 
 export interface RequestHeader {

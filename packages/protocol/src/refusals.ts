@@ -62,7 +62,7 @@ const refusals: Refusals = {
     errorCode,
     brokers: [],
     topics: (topics ?? []).map(({ name, topicId }) => ({
-      // Who asks by id has left the name out, which versions 10 and 11 can't answer.
+      // A request by id has no name, but versions 10 and 11 can't answer with null.
       name: name ?? '',
       topicId,
       errorCode,
@@ -167,7 +167,7 @@ const refusals: Refusals = {
     results: groupsNames.map((groupId) => ({ groupId, errorCode })),
   }),
   ElectLeaders: ({ topicPartitions }, refusal) => ({
-    // Version 0 has no error for all of it.
+    // Version 0 has no top-level error, so each partition gets one too.
     errorCode: refusal.errorCode,
     replicaElectionResults: (topicPartitions ?? []).map(({ topic, partitions }) => ({
       topic,

@@ -24,7 +24,7 @@ export interface Schemas {
   readonly metadataRecords: readonly RecordSchema[]
   /** Control records of the quorum. */
   readonly quorumRecords: readonly RecordSchema[]
-  /** Of `__consumer_offsets`. */
+  /** Records of `__consumer_offsets`. */
   readonly coordinatorRecords: readonly RecordSchema[]
 }
 
@@ -62,7 +62,7 @@ interface LockedRecord {
   readonly versions: string
   /** Left out: all. */
   readonly flexible?: string
-  /** What the log is compacted by; left out where it isn't. */
+  /** The fields of the compaction key; left out if the log is not compacted. */
   readonly keyFields?: readonly LockedField[]
   readonly fields: readonly LockedField[]
 }
@@ -79,7 +79,7 @@ interface LockedField {
   readonly tag?: number
   readonly optional?: true
   readonly nativeOnly?: true
-  /** Of a struct, or of the elements of an array of structs. */
+  /** The fields of a struct, or of the elements of an array of structs. */
   readonly fields?: readonly LockedField[]
 }
 

@@ -1,6 +1,4 @@
-/**
- * AllocateProducerIds: a broker gets a block of producer ids that nobody else gets (KIP-730).
- */
+/** AllocateProducerIds: a broker gets a block of producer ids for its exclusive use (KIP-730). */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { int16, int32, int64, nodeId } from '../schema/field.ts'
 
@@ -18,7 +16,7 @@ export const allocateProducerIds = defineApi({
   response: {
     throttleTimeMs: int32({ default: 0 }),
     errorCode: int16({ default: 0 }),
-    /** The first of the block. */
+    /** The first id of the block. */
     producerIdStart: int64({ default: -1 }),
     producerIdLen: int32({ default: 0 }),
   },

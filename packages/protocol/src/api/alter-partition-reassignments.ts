@@ -13,7 +13,7 @@ export const alterPartitionReassignments = defineApi({
   served: '0-1',
   request: {
     timeoutMs: int32({ default: 60_000 }),
-    /** False: replicas in another number than before are refused (KIP-860). */
+    /** False: refuse a target with a different number of replicas (KIP-860). */
     allowReplicationFactorChange: bool({ versions: '1+', default: true }),
     topics: array(
       struct({

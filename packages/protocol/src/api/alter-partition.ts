@@ -24,19 +24,18 @@ export const alterPartition = defineApi({
             partitionIndex: int32(),
             leaderEpoch: leaderEpoch(),
             newIsr: array(nodeId(), { versions: '2', default: [] }),
-            /** With the processes that the leader means. */
+            /** The new ISR, with the broker epoch that the leader knows for each replica. */
             newIsrWithEpochs: array(struct({ brokerId: nodeId(), brokerEpoch: int64({ default: -1 }) }), {
               versions: '3+',
               default: [],
             }),
             /** 1 while recovering from an unclean election, else 0. */
             leaderRecoveryState: int8({ default: 0 }),
-            /** As the leader knows it: the change is made to no other state of the partition. */
+            /** The partition epoch that the leader knows. The change is refused if the partition has changed since. */
             partitionEpoch: int32(),
             /**
-             * Other than 0: the broker that was elected must not lead. 1: its log is damaged, 2: it lacks committed records,
-             * 3: the epoch was another process's, 4: its log failed, 5: its disk is full.
-             * Not part of Kafka's schema.
+             * Nonzero if the elected broker must not lead. 1: its log is damaged, 2: it lacks committed records, 3: the
+             * epoch was given to another process, 4: its log failed, 5: its disk is full. Not part of Kafka's schema.
              */
             leadershipRefusal: int8({ versions: '3+', tag: 10_000, default: 0, ignorable: true }),
           }),

@@ -1,4 +1,4 @@
-/** AlterReplicaLogDirs: in which of a broker's log directories replicas are to lie (KIP-113). */
+/** AlterReplicaLogDirs: chooses the log directory of replicas on a broker (KIP-113). */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, int16, int32, string, struct } from '../schema/field.ts'
 

@@ -15,7 +15,7 @@ export const beginQuorumEpoch = defineApi({
   served: '0-1',
   request: {
     clusterId: string({ nullable: '0+', default: null }),
-    /** Who the request is meant for; −1 when the sender does not know. */
+    /** The intended receiver; −1 if the sender does not know its id. */
     voterId: nodeId({ versions: '1+', default: NO_NODE, ignorable: true }),
     topics: array(
       struct({
@@ -23,7 +23,7 @@ export const beginQuorumEpoch = defineApi({
         partitions: array(
           struct({
             partitionIndex: int32(),
-            /** Of the voter that receives the request. */
+            /** Directory id of the voter that receives the request. */
             voterDirectoryId: uuid({ versions: '1+', default: ZERO_UUID, ignorable: true }),
             leaderId: nodeId(),
             leaderEpoch: leaderEpoch(),
@@ -48,7 +48,7 @@ export const beginQuorumEpoch = defineApi({
         ),
       }),
     ),
-    /** Of the leaders that the partitions name. */
+    /** Addresses of the leaders named in the partitions. */
     nodeEndpoints: array(struct(nodeEndpointFields), {
       versions: '1+',
       tag: 0,

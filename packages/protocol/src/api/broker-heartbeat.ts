@@ -14,9 +14,9 @@ export const brokerHeartbeat = defineApi({
   served: '0-1',
   request: {
     brokerId: nodeId(),
-    /** As BrokerRegistration answered it. */
+    /** The epoch that BrokerRegistration returned. */
     brokerEpoch: int64({ default: -1 }),
-    /** Up to where the broker has applied the metadata log. */
+    /** The offset up to which the broker has applied the metadata log. */
     currentMetadataOffset: offset(),
     wantFence: bool(),
     wantShutDown: bool(),

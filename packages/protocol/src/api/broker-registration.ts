@@ -16,19 +16,19 @@ export const brokerRegistration = defineApi({
   request: {
     brokerId: nodeId(),
     clusterId: string(),
-    /** Drawn at each start of the process. */
+    /** A random id, new at each start of the process. */
     incarnationId: uuid(),
     listeners: array(struct({ ...listenerFields, securityProtocol: int16() })),
     features: array(struct({ name: string(), minSupportedVersion: int16(), maxSupportedVersion: int16() })),
     rack: string({ nullable: '0+' }),
-    /** Kafka's, from its migration off ZooKeeper; never set here. */
+    /** Used by Kafka's migration from ZooKeeper; never set here. */
     isMigratingZkBroker: bool({ versions: '1+', default: false }),
     logDirs: array(uuid(), { versions: '2+', default: [], ignorable: true }),
-    /** Of the life that ended in a clean shutdown; −1: none did. */
+    /** Broker epoch of the previous process if it shut down cleanly; otherwise −1. */
     previousBrokerEpoch: int64({ versions: '3+', default: -1, ignorable: true }),
     /**
-     * Where topics leave it open this broker acknowledges what it has not flushed: a crash may take it (`log.flush.policy`). Not
-     * part of Kafka's schema.
+     * By default (`log.flush.policy`) this broker acknowledges records before flushing them, so a crash may lose them.
+     * Not part of Kafka's schema.
      */
     acknowledgesUnflushed: bool({ tag: 10_000, default: false, ignorable: true }),
   },

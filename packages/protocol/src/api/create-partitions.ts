@@ -15,9 +15,9 @@ export const createPartitions = defineApi({
     topics: array(
       struct({
         name: string(),
-        /** Of all partitions, not only of the new ones. */
+        /** The new total number of partitions. */
         count: int32(),
-        /** Of the new partitions; null lets the controller place them. */
+        /** Replicas of the new partitions; null lets the controller place them. */
         assignments: array(struct({ brokerIds: array(nodeId()) }), { nullable: '0+', default: null }),
       }),
     ),

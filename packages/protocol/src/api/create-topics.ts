@@ -1,6 +1,4 @@
-/**
- * CreateTopics. From version 5 on the response tells the resulting partitions, replicas and configs (KIP-525).
- */
+/** CreateTopics. From version 5 on the response includes the resulting partitions, replicas and configs (KIP-525). */
 import { ZERO_UUID } from '@millrace/base'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bool, int16, int32, int8, nodeId, string, struct, uuid } from '../schema/field.ts'

@@ -34,7 +34,7 @@ export const describeCluster = defineApi({
         isDiskFull: bool({ tag: 10_000, default: false, ignorable: true }),
       }),
     ),
-    /** Bits; the smallest int32: not asked for. */
+    /** A bit for each operation; the smallest int32 if not requested. */
     clusterAuthorizedOperations: int32({ default: -0x80000000 }),
   },
 })

@@ -33,7 +33,7 @@ export const describeGroups = defineApi({
             groupInstanceId: string({ versions: '4+', nullable: '4+', default: null, ignorable: true }),
             clientId: string(),
             clientHost: string(),
-            /** For the chosen protocol; empty unless the group is stable, as the assignment. */
+            /** Metadata for the chosen protocol. Like the assignment, it is empty unless the group is stable. */
             memberMetadata: bytes(),
             memberAssignment: bytes(),
           }),

@@ -19,7 +19,7 @@ export const describeLogDirs = defineApi({
   response: {
     throttleTimeMs: int32({ default: 0 }),
     errorCode: int16({ versions: '3+', default: 0, ignorable: true }),
-    /** By log directory. */
+    /** One result for each log directory. */
     results: array(
       struct({
         errorCode: int16({ default: 0 }),
@@ -37,11 +37,13 @@ export const describeLogDirs = defineApi({
                 offsetLag: int64(),
                 /** Whether it is moved to this directory from another of the same broker. */
                 isFutureKey: bool({ default: false }),
-                /** Of a partition that is led here. Not part of Kafka's schema. */
+                /** The followers, if this broker leads the partition. Not part of Kafka's schema. */
                 followers: array(
                   struct({
                     replicaId: nodeId(),
-                    /** Records that the leader has and it has not; −1: it has not fetched in this leader epoch. */
+                    /**
+                     * Records by which the follower trails the leader; −1 if it has not fetched in this leader epoch.
+                     */
                     offsetLag: int64(),
                   }),
                   { default: [], nativeOnly: true },
@@ -62,7 +64,7 @@ export const describeLogDirs = defineApi({
             ),
           }),
         ),
-        /** Of the volume; −1: not known. */
+        /** Size of the volume; −1 if not known. */
         totalBytes: int64({ versions: '4+', default: -1, ignorable: true }),
         usableBytes: int64({ versions: '4+', default: -1, ignorable: true }),
       }),

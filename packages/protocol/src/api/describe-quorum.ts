@@ -24,7 +24,7 @@ const replicaState = struct({
   logEndOffset: offset(),
   /** By the leader's clock; −1 for the leader itself, and when it is not known. */
   lastFetchTimestamp: timestampMs({ versions: '1+', default: NO_TIMESTAMP, ignorable: true }),
-  /** When the leader had written what the replica has got by now; the leader's own is the present. */
+  /** The last time at which the replica had all of the leader's records; the current time for the leader itself. */
   lastCaughtUpTimestamp: timestampMs({ versions: '1+', default: NO_TIMESTAMP, ignorable: true }),
 })
 

@@ -17,7 +17,7 @@ export const describeTopicPartitions = defineApi({
   flexible: '0+',
   served: '0',
   request: {
-    /** None: all. */
+    /** Empty: all topics. */
     topics: array(struct({ name: string() })),
     responsePartitionLimit: int32({ default: 2000 }),
     cursor: struct(cursor, { nullable: '0+', default: null }),
@@ -40,12 +40,12 @@ export const describeTopicPartitions = defineApi({
             isrNodes: array(nodeId()),
             /** Null: the cluster does not keep track of them. */
             eligibleLeaderReplicas: array(nodeId(), { nullable: '0+', default: null }),
-            /** Those that were eligible before they stopped uncleanly. */
+            /** Replicas that were eligible until they stopped uncleanly. */
             lastKnownElr: array(nodeId(), { nullable: '0+', default: null }),
             offlineReplicas: array(nodeId()),
           }),
         ),
-        /** Bits of KIP-430. */
+        /** A bit for each operation (KIP-430). */
         topicAuthorizedOperations: int32({ default: -0x8000_0000 }),
       }),
     ),

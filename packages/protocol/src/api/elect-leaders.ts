@@ -1,6 +1,6 @@
 /**
- * ElectLeaders: the preferred replicas of partitions lead again (KIP-183), or, where no replica that has every
- * acknowledged record is there, one that may lack some (KIP-460).
+ * ElectLeaders: makes the preferred replicas lead again (KIP-183). An unclean election picks a replica that may lack
+ * acknowledged records, if no complete replica is available (KIP-460).
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, int16, int32, int8, string, struct } from '../schema/field.ts'

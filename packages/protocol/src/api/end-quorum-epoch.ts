@@ -1,6 +1,4 @@
-/**
- * EndQuorumEpoch: the leader of the metadata quorum resigns and says whom it would like to follow it (KIP-595, KIP-853).
- */
+/** EndQuorumEpoch: the leader of the metadata quorum resigns and names its preferred successors (KIP-595, KIP-853). */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, int16, int32, leaderEpoch, nodeId, string, struct, uuid } from '../schema/field.ts'
 import { listenerFields, nodeEndpointFields } from './endpoint-fields.ts'
@@ -22,7 +20,7 @@ export const endQuorumEpoch = defineApi({
             partitionIndex: int32(),
             leaderId: nodeId(),
             leaderEpoch: leaderEpoch(),
-            /** Best first, as the candidates below. */
+            /** Best successor first, here and in `preferredCandidates`. */
             preferredSuccessors: array(nodeId(), { versions: '0', default: [], ignorable: true }),
             preferredCandidates: array(struct({ candidateId: nodeId(), candidateDirectoryId: uuid() }), {
               versions: '1+',
@@ -50,7 +48,7 @@ export const endQuorumEpoch = defineApi({
         ),
       }),
     ),
-    /** Of the leaders that the partitions name. */
+    /** Addresses of the leaders named in the partitions. */
     nodeEndpoints: array(struct(nodeEndpointFields), {
       versions: '1+',
       tag: 0,

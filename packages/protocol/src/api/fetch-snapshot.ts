@@ -56,7 +56,7 @@ export const fetchSnapshot = defineApi({
             index: int32(),
             errorCode: int16(),
             snapshotId: struct({ endOffset: offset(), epoch: leaderEpoch() }),
-            /** Left out, it reads as node 0 in epoch 0: always say it. */
+            /** Always set this field: if omitted, it reads as node 0 in epoch 0. */
             currentLeader: struct(
               {
                 leaderId: nodeId({ default: 0 as NodeId }),
@@ -64,9 +64,9 @@ export const fetchSnapshot = defineApi({
               },
               { tag: 0 },
             ),
-            /** Of the whole snapshot in bytes. */
+            /** Size of the whole snapshot in bytes. */
             size: int64(),
-            /** Of the first byte below. */
+            /** Position of `unalignedRecords` in the snapshot. */
             position: int64(),
             /** May start and end in the middle of a batch. */
             unalignedRecords: records(),
@@ -74,7 +74,7 @@ export const fetchSnapshot = defineApi({
         ),
       }),
     ),
-    /** Of the leaders that the partitions name. */
+    /** Addresses of the leaders named in the partitions. */
     nodeEndpoints: array(struct(nodeEndpointFields), {
       versions: '1+',
       tag: 0,

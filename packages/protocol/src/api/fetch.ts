@@ -53,18 +53,18 @@ export const fetch = defineApi({
             currentLeaderEpoch: leaderEpoch({ versions: '9+', default: NO_LEADER_EPOCH, ignorable: true }),
             fetchOffset: offset(),
             lastFetchedEpoch: leaderEpoch({ versions: '12+', default: NO_LEADER_EPOCH }),
-            /** Of the follower that fetches. */
+            /** The log start offset of the fetching follower. */
             logStartOffset: offset({ versions: '5+', default: NO_OFFSET, ignorable: true }),
             partitionMaxBytes: int32(),
             replicaDirectoryId: uuid({ versions: '17+', default: ZERO_UUID, tag: 0, ignorable: true }),
-            /** As the follower knows it; the largest number means that it doesn't. */
+            /** The high watermark that the follower knows; the largest number if it knows none. */
             highWatermark: offset({
               versions: '17+',
               default: Number.MAX_SAFE_INTEGER as Offset,
               tag: 1,
               ignorable: true,
             }),
-            /** Of a follower's fetch; −1: the answer need not name it. Not part of Kafka's schema. */
+            /** Identifies a follower's fetch; −1 if the answer need not repeat it. Not part of Kafka's schema. */
             fetchId: int64({ versions: '17+', tag: 10_000, default: -1, ignorable: true }),
           }),
         ),
@@ -131,9 +131,12 @@ export const fetch = defineApi({
             records: records({ nullable: '0+' }),
             /** Which fetch of a follower this answers; −1: a consumer's. Not part of Kafka's schema. */
             fetchId: int64({ versions: '17+', tag: 10_000, default: -1, ignorable: true }),
-            /** Where the shard listens that has the partition, when another was asked; 0: nowhere. Not part of Kafka's schema. */
+            /**
+             * Port of the shard that owns the partition, if another shard was asked; 0: none. Not part of Kafka's
+             * schema.
+             */
             shardPort: int32({ versions: '17+', tag: 10_001, default: 0, ignorable: true }),
-            /** For followers: tombstones that are gone from the leader's log lie below. Not part of Kafka's schema. */
+            /** For followers: the leader has dropped tombstones only below this offset. Not part of Kafka's schema. */
             droppedTombstonesEnd: offset({
               versions: '17+',
               tag: 10_002,

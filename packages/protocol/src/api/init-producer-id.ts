@@ -1,6 +1,6 @@
 /**
- * InitProducerId: an id for a producer that sends again what may not have arrived, and is stored once all the same
- * (KIP-98). With a transactional id, the producer's own or a newer epoch of it (KIP-360 from version 3 on).
+ * InitProducerId: gives a producer an id, so that its retried batches are stored only once (KIP-98). With a
+ * transactional id, it returns that id's producer id in a newer epoch (KIP-360 from version 3 on).
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { int16, int32, int64, string } from '../schema/field.ts'
@@ -16,7 +16,7 @@ export const initProducerId = defineApi({
     /** Null: idempotence without transactions. */
     transactionalId: string({ nullable: '0+' }),
     transactionTimeoutMs: int32(),
-    /** What the producer has so far; −1: nothing. */
+    /** The producer's current id; −1 if it has none. */
     producerId: int64({ versions: '3+', default: -1 }),
     producerEpoch: int16({ versions: '3+', default: -1 }),
   },

@@ -16,7 +16,7 @@ export const joinGroup = defineApi({
   request: {
     groupId: string(),
     sessionTimeoutMs: int32(),
-    /** Not above 0: the session timeout. */
+    /** Zero or negative: use the session timeout. */
     rebalanceTimeoutMs: int32({ versions: '1+', default: -1, ignorable: true }),
     /** Empty: the member has none yet. */
     memberId: string(),

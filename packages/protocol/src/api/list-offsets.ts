@@ -52,7 +52,7 @@ export const listOffsets = defineApi({
             partitionIndex: int32(),
             errorCode: int16(),
             oldStyleOffsets: array(offset(), { versions: '0', default: [] }),
-            /** Of the record found; −1 for none and for the ends of the log. */
+            /** Timestamp of the record found; −1 for none and for the ends of the log. */
             timestamp: timestampMs({ versions: '1+', default: NO_TIMESTAMP }),
             /** −1: no such record. */
             offset: offset({ versions: '1+', default: NO_OFFSET }),

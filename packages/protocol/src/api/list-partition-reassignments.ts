@@ -29,7 +29,7 @@ export const listPartitionReassignments = defineApi({
         partitions: array(
           struct({
             partitionIndex: int32(),
-            /** All that there are now, those that come and those that go among them. */
+            /** All current replicas, including those being added and removed. */
             replicas: array(nodeId()),
             addingReplicas: array(nodeId()),
             removingReplicas: array(nodeId()),

@@ -28,7 +28,7 @@ export const metadata = defineApi({
     topics: array(
       struct({
         topicId: uuid({ versions: '10+', default: ZERO_UUID, ignorable: true }),
-        /** Null where the topic is asked for by id. */
+        /** Null if the topic is requested by id. */
         name: string({ nullable: '10+' }),
       }),
       { nullable: '1+' },
@@ -52,7 +52,7 @@ export const metadata = defineApi({
     topics: array(
       struct({
         errorCode: int16(),
-        /** Null where the topic was asked for by an unknown id. */
+        /** Null if the topic was requested by an unknown id. */
         name: string({ nullable: '12+' }),
         topicId: uuid({ versions: '10+', default: ZERO_UUID, ignorable: true }),
         isInternal: bool({ versions: '1+', default: false, ignorable: true }),
@@ -69,7 +69,7 @@ export const metadata = defineApi({
             shardPort: uint16({ nativeOnly: true, default: 0 }),
           }),
         ),
-        /** Bits; the smallest int32: not asked for. */
+        /** A bit for each operation; the smallest int32 if not requested. */
         topicAuthorizedOperations: int32({ versions: '8+', default: -0x80000000, ignorable: true }),
       }),
     ),

@@ -26,7 +26,7 @@ export const offsetCommit = defineApi({
   served: '2-9',
   request: {
     groupId: string(),
-    /** −1: not as a member. */
+    /** −1: the committer is not a member of the group. */
     generationIdOrMemberEpoch: int32({ versions: '1+', default: -1, ignorable: true }),
     memberId: string({ versions: '1+', default: '', ignorable: true }),
     groupInstanceId: string({ versions: '7+', nullable: '7+', default: null }),

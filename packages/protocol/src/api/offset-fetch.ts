@@ -15,7 +15,7 @@ export const offsetFetch = defineApi({
   served: '1-9',
   request: {
     groupId: string({ versions: '0-7', default: '', ignorable: true }),
-    /** Null: all that have one. */
+    /** Null: all partitions with a committed offset. */
     topics: array(struct({ name: string(), partitionIndexes: array(int32()) }), {
       versions: '0-7',
       nullable: '2-7',
@@ -27,7 +27,7 @@ export const offsetFetch = defineApi({
         groupId: string(),
         memberId: string({ versions: '9+', nullable: '9+', default: null, ignorable: true }),
         memberEpoch: int32({ versions: '9+', default: -1, ignorable: true }),
-        /** Null: all that have one. */
+        /** Null: all partitions with a committed offset. */
         topics: array(
           struct({
             name: string({ versions: '8-9', default: '', ignorable: true }),
@@ -39,7 +39,7 @@ export const offsetFetch = defineApi({
       }),
       { versions: '8+', default: [], ignorable: true },
     ),
-    /** Not while a transaction that commits offsets is open. */
+    /** Refuse to return an offset while an open transaction has a pending commit for it. */
     requireStable: bool({ versions: '7+', default: false, ignorable: true }),
   },
   response: {

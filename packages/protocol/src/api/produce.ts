@@ -50,7 +50,7 @@ export const produce = defineApi({
             index: int32(),
             errorCode: int16(),
             baseOffset: offset(),
-            /** −1 where the topic keeps the producer's timestamps. */
+            /** −1 if the topic keeps the producer's timestamps. */
             logAppendTimeMs: timestampMs({ versions: '2+', default: NO_TIMESTAMP, ignorable: true }),
             logStartOffset: offset({ versions: '5+', default: NO_OFFSET, ignorable: true }),
             /** Records that made the batch invalid (KIP-467). */
@@ -62,7 +62,7 @@ export const produce = defineApi({
               { versions: '8+', default: [], ignorable: true },
             ),
             errorMessage: string({ versions: '8+', nullable: '8+', default: null, ignorable: true }),
-            /** Where to send instead, beside NOT_LEADER_OR_FOLLOWER (KIP-951). */
+            /** With NOT_LEADER_OR_FOLLOWER: the leader to send to instead (KIP-951). */
             currentLeader: struct(
               {
                 leaderId: nodeId({ default: NO_NODE }),

@@ -15,7 +15,7 @@ export const removeRaftVoter = defineApi({
     clusterId: string({ nullable: '0+', default: null }),
     voterId: nodeId(),
     voterDirectoryId: uuid(),
-    // Ours: refuse while the leader hears from this voter.
+    // Refuse if the leader still hears from this voter. Not part of Kafka's schema.
     onlyIfSilent: bool({ tag: 10_000, default: false, ignorable: true }),
   },
   response: {

@@ -15,7 +15,7 @@ export const saslHandshake = defineApi({
   request: { mechanism: string() },
   response: {
     errorCode: int16(),
-    /** Those that the broker offers. */
+    /** The mechanisms that the broker offers. */
     mechanisms: array(string()),
   },
 })

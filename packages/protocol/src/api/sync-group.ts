@@ -1,6 +1,6 @@
 /**
- * SyncGroup: the leader of a generation hands in every member's assignment, and each member gets its own. The bytes are the
- * clients' affair.
+ * SyncGroup: the leader of a generation submits every member's assignment, and each member gets its own. The broker
+ * does not interpret the bytes.
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bytes, int16, int32, string, struct } from '../schema/field.ts'

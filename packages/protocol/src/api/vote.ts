@@ -26,7 +26,7 @@ export const vote = defineApi({
   served: '0-2',
   request: {
     clusterId: string({ nullable: '0+', default: null }),
-    /** Who the request is meant for; −1 when the sender does not know. */
+    /** The intended receiver; −1 if the sender does not know its id. */
     voterId: nodeId({ versions: '1+', default: NO_NODE, ignorable: true }),
     topics: array(
       struct({
@@ -34,11 +34,11 @@ export const vote = defineApi({
         partitions: array(
           struct({
             partitionIndex: int32(),
-            /** In a pre-vote the epoch that the sender is in, otherwise the one it stands for. */
+            /** The sender's current epoch in a pre-vote; otherwise the epoch in which it is a candidate. */
             replicaEpoch: leaderEpoch(),
             replicaId: nodeId(),
             replicaDirectoryId: uuid({ versions: '1+', default: ZERO_UUID, ignorable: true }),
-            /** Of the voter that receives the request. */
+            /** Directory id of the voter that receives the request. */
             voterDirectoryId: uuid({ versions: '1+', default: ZERO_UUID, ignorable: true }),
             /** Epoch of the last record in the sender's log. */
             lastOffsetEpoch: leaderEpoch(),
@@ -63,15 +63,15 @@ export const vote = defineApi({
             leaderEpoch: leaderEpoch(),
             voteGranted: bool(),
             /**
-             * Of the voter that answers: the first election learns here whom the first voter set is made of.
-             * The zero uuid is not said. Not part of Kafka's schema.
+             * Directory id of the answering voter. The first election builds the first voter set from these. Omitted if
+             * it is the zero uuid. Not part of Kafka's schema.
              */
             voterDirectoryId: uuid({ versions: '1+', tag: 10_000, default: ZERO_UUID, ignorable: true }),
           }),
         ),
       }),
     ),
-    /** Of the leaders that the partitions name. */
+    /** Addresses of the leaders named in the partitions. */
     nodeEndpoints: array(struct(nodeEndpointFields), {
       versions: '1+',
       tag: 0,

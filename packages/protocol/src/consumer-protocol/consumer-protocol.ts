@@ -1,7 +1,7 @@
 /**
- * What members of a classic group of consumers tell each other through JoinGroup and SyncGroup: the brokers pass these bytes on
- * unread. An int16 version stands in front; a newer one than is known is read as the newest known, and what follows is left
- * alone.
+ * The payloads that consumers in a classic group exchange through JoinGroup and SyncGroup. Brokers pass them on unread.
+ * Each starts with an int16 version. An unknown newer version is read as the newest known one, and the remaining bytes
+ * are ignored.
  */
 import { KafkaReader } from '../kafka/reader.ts'
 import { recordCodec } from '../kafka/record-codec.ts'
@@ -10,7 +10,7 @@ import { defaultsFor, defineRecord } from '../schema/define-record.ts'
 import type { RecordInput, RecordSchema, RecordValue } from '../schema/define-record.ts'
 import { array, bytes, int32, string, struct } from '../schema/field.ts'
 
-/** What a member wants, and what it has. */
+/** The topics that a member wants, and the partitions that it owns. */
 const subscription = defineRecord({
   key: 0,
   name: 'ConsumerProtocolSubscription',
@@ -18,14 +18,14 @@ const subscription = defineRecord({
   flexible: '4+',
   fields: {
     topics: array(string()),
-    /** The assignor's own. */
+    /** Opaque data of the assignor. */
     userData: bytes({ nullable: '0+', default: null }),
     ownedPartitions: array(struct({ topic: string(), partitions: array(int32()) }), {
       versions: '1+',
       default: [],
       ignorable: true,
     }),
-    /** In which it got them; −1: not told. */
+    /** The generation in which the member got `ownedPartitions`; −1 if not given. */
     generationId: int32({ versions: '2+', default: -1, ignorable: true }),
     rackId: string({ versions: '3+', nullable: '3+', default: null, ignorable: true }),
   },
@@ -77,7 +77,7 @@ function encode(schema: RecordSchema, given: object): Uint8Array {
 }
 
 function decode(schema: RecordSchema, from: Uint8Array): unknown {
-  // A copy: the answer that these bytes lie in is overwritten.
+  // Copy the bytes, because the response buffer that holds them will be reused.
   const reader = new KafkaReader(Buffer.from(from))
   const version = Math.min(reader.int16(), schema.versions.max)
   return recordCodec(schema, version)!.decode(reader)

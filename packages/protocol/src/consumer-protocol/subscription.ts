@@ -1,6 +1,6 @@
 /**
- * What members of groups of the type `consumer` say about themselves in JoinGroup: Kafka's ConsumerProtocolSubscription. Each
- * version begins with the fields of the first, so that its topics can be read whatever the client's version is.
+ * Reads the topics from Kafka's ConsumerProtocolSubscription, which members of `consumer` groups send in JoinGroup.
+ * Every version begins with the fields of the first, so this works for any client version.
  */
 import { DecodeError } from '../decode-error.ts'
 import { KafkaReader } from '../kafka/reader.ts'

@@ -27,7 +27,7 @@ export interface UnknownCoordinatorRecord {
   readonly recordType: number
 }
 
-/** Damaged, or of a known type in a later version. State without it would be wrong, so loading must fail. */
+/** A record that is damaged, or has an unknown version of a known type. Loading must fail: the state would be wrong. */
 export interface UnreadableCoordinatorRecord {
   readonly kind: 'unreadable-record'
   readonly reason: string
@@ -35,7 +35,7 @@ export interface UnreadableCoordinatorRecord {
 
 const writer = new KafkaWriter()
 
-/** @returns bytes that nobody writes to again */
+/** @returns bytes that are never overwritten */
 export function encodeCoordinatorRecord(record: CoordinatorRecord): EncodedCoordinatorRecord {
   const schema = coordinatorRecordSchema(record.type)
   writer.begin()
@@ -50,14 +50,14 @@ export function encodeCoordinatorRecord(record: CoordinatorRecord): EncodedCoord
   return { key, value: written() }
 }
 
-/** Without the length in front, which is for requests. */
+/** The written bytes without the length prefix, which only requests need. */
 function written(): Uint8Array {
   const chunks = writer.finish()
   const whole = chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks)
   return whole.subarray(LENGTH_BYTES)
 }
 
-/** The versions that Kafka 4.2 writes: only the first of OffsetCommit has a time of its own to expire. */
+/** The versions that Kafka 4.2 writes. Only version 1 of OffsetCommit can carry its own expiry time. */
 function writtenVersion(record: CoordinatorRecord): number {
   switch (record.type) {
     case 'OffsetCommit':
@@ -70,7 +70,7 @@ function writtenVersion(record: CoordinatorRecord): number {
   }
 }
 
-/** The record's bytes are its own: they stay when `key` and `value` are overwritten. */
+/** The record owns its bytes, so `key` and `value` may be overwritten afterwards. */
 export function decodeCoordinatorRecord(
   key: Uint8Array | null,
   value: Uint8Array | null,
@@ -98,7 +98,7 @@ function decode(
   return { type: schema.name, key, value } as CoordinatorRecord
 }
 
-/** A committed offset has no byte arrays, only strings, and there may be millions to load. */
+/** Copies the bytes, except for a committed offset: it has no byte arrays, and there may be millions to load. */
 function ownBytes(schema: Parameters<typeof recordCodec>[0], bytes: Uint8Array): Uint8Array {
   return schema === offsetCommit ? bytes : new Uint8Array(bytes)
 }

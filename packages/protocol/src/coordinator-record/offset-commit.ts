@@ -27,7 +27,7 @@ export const offsetCommit = defineRecord({
     leaderEpoch: leaderEpoch({ versions: '3+', default: NO_LEADER_EPOCH, ignorable: true }),
     metadata: string(),
     commitTimestamp: timestampMs(),
-    /** The client gave a retention time (OffsetCommit 2–4); −1: offsets.retention.minutes counts. */
+    /** Set if the client gave a retention time (OffsetCommit 2–4); −1: offsets.retention.minutes applies. */
     expireTimestamp: timestampMs({ versions: '1', default: NO_TIMESTAMP, ignorable: true }),
     topicId: uuid({ versions: '4+', tag: 0, default: ZERO_UUID, ignorable: true }),
   },

@@ -134,7 +134,7 @@ function decodeResponseBody<N extends ApiName>(
   })
 }
 
-/** Of a response, without decoding it; null when the frame is too short to have one. */
+/** The correlation id of a response, without decoding it; null if the frame is too short to have one. */
 export function kafkaCorrelationId(frame: Buffer): number | null {
   return frame.length < 4 ? null : frame.readInt32BE(0)
 }
@@ -149,7 +149,10 @@ function isRefusal(frame: Buffer): boolean {
   )
 }
 
-/** The refusal in version 0. Some brokers' have another shape behind the error code: then without their versions. */
+/**
+ * Makes the refusal readable as version 0. Some brokers send another shape after the error code; their list of versions
+ * is then dropped.
+ */
 function readableRefusal(frame: Buffer): Buffer {
   const listStart = REFUSAL_HEAD_BYTES + 4
   const isReadable =

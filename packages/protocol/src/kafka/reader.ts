@@ -11,7 +11,7 @@ import { EntryBudget } from '../entry-budget.ts'
 import { CACHED_TEXT_BYTES, cachedAscii, cachedUuid } from './text-cache.ts'
 
 const TWO_32 = 2 ** 32
-/** No tagged fields of a partition, its topic and the request; too short for one more partition. */
+/** Three empty tag sections, for a partition, its topic and the request. Too short for one more partition. */
 const ENDS_AFTER_RECORDS = Buffer.alloc(3)
 
 export class KafkaReader {
@@ -21,7 +21,7 @@ export class KafkaReader {
   end: number
   /** For all arrays together. */
   entries: EntryBudget = EntryBudget.UNLIMITED
-  /** The frame lacks its end, from somewhere in records on. */
+  /** The frame was cut off somewhere inside records. */
   private isCut = false
 
   constructor(bytes: Buffer) {
@@ -31,8 +31,8 @@ export class KafkaReader {
   }
 
   /**
-   * Of a frame whose end is missing: the first bytes that are not all there are read as none, and nothing may follow them but
-   * the ends of the structs around them.
+   * A reader for a frame that was cut off. The first incomplete byte field reads as empty, and only the ends of the
+   * enclosing structs may follow it.
    */
   static ofHead(head: Buffer): KafkaReader {
     const reader = new KafkaReader(Buffer.concat([head, ENDS_AFTER_RECORDS]))
@@ -127,7 +127,7 @@ export class KafkaReader {
       const text = cachedAscii(this.bytes, start, start + length)
       if (text !== null) return text
     }
-    // What is not UTF-8 becomes U+FFFD, as in Kafka: the answer says what is wrong with such a name.
+    // Invalid UTF-8 becomes U+FFFD, as in Kafka, so the answer can say what is wrong with such a name.
     return this.bytes.toString('utf8', start, start + length)
   }
 

@@ -15,7 +15,10 @@ import type { KafkaReader } from './reader.ts'
 export type Decoder = (reader: KafkaReader) => unknown
 type Struct = Record<string, unknown>
 
-/** In every version: what came in the compact encoding has to fit into records and answers in the plain one. */
+/**
+ * Applies in every version: a string received in the compact encoding must also fit the plain encoding of records and
+ * answers.
+ */
 const STRING_BYTES_MAX = 0x7fff
 
 export interface WireFormat {

@@ -1,7 +1,7 @@
 /**
- * Compiles the fields of a message, for one version, into a tree of closures that write it to Kafka's wire.
- * A field left out is written as its default. A field that the version lacks may hold its default or be ignorable;
- * anything else is an `EncodeError`: the peer would act on less than was said.
+ * Compiles the fields of a message, for one version, into a tree of closures that write it to Kafka's wire. An omitted
+ * field is written as its default. A field that the version lacks must hold its default or be ignorable. Anything else
+ * is an `EncodeError`, because the peer would act on an incomplete message.
  */
 import { assert, isBytes } from '@millrace/base'
 import { EncodeError, UnsupportedFieldError } from '../message.ts'

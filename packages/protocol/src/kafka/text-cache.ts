@@ -1,7 +1,7 @@
 /**
- * Short strings and uuids that arrive again and again (topic names, client ids, topic ids), found by their bytes
- * instead of being made anew: making a string from bytes costs a call out of the engine, about ten times as much.
- * Bounded: a fixed number of slots, and the newcomer replaces what is there.
+ * Caches short strings and uuids that arrive again and again (topic names, client ids, topic ids), looked up by their
+ * bytes. Creating a string from bytes is a native call and costs about ten times as much. The number of slots is fixed,
+ * and a new entry replaces the one in its slot.
  */
 import { uuidFromBytes, ZERO_UUID, type Uuid } from '@millrace/base'
 

@@ -196,7 +196,7 @@ export class KafkaWriter {
     this.start = this.position
   }
 
-  /** A tagged field: `write` produces its content, whose size is only known afterwards. It must not be a blob. */
+  /** Writes a tagged field. Its size is known only after `write` has produced the content, which must not be a blob. */
   tagged(tag: number, write: () => void): void {
     this.uvarint(tag)
     // Relative to `start`, because growing moves the message. One byte is nearly always enough for the size.

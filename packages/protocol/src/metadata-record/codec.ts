@@ -12,7 +12,7 @@ import { type MetadataRecord, recordSchema, recordSchemaByKey } from './metadata
 const FRAME_VERSION = 1
 const LENGTH_BYTES = 4
 
-/** Bytes that are no record this software knows: damaged, or written by a newer version. */
+/** Bytes that this software can't read as a record: damaged, or written by a newer version. */
 export interface UnknownMetadataRecord {
   readonly kind: 'unknown-record'
   readonly reason: string
@@ -20,7 +20,7 @@ export interface UnknownMetadataRecord {
 
 const writer = new KafkaWriter()
 
-/** @returns bytes that nobody writes to again */
+/** @returns bytes that are never overwritten */
 export function encodeMetadataRecord(record: MetadataRecord): Uint8Array {
   const schema = recordSchema(record.type)
   writer.begin()

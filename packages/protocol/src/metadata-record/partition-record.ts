@@ -2,7 +2,10 @@ import { array, int32, int8, leaderEpoch, nodeId, uuid } from '../schema/field.t
 import { NO_LEADER_EPOCH, NO_NODE } from '@millrace/base'
 import { defineRecord } from '../schema/define-record.ts'
 
-/** A partition was created, or stands so in a snapshot. Version 1: directories (KIP-858); 2: eligible leaders (KIP-966). */
+/**
+ * A partition as it was created, or as a snapshot has it. Version 1 adds directories (KIP-858), version 2 eligible
+ * leaders (KIP-966).
+ */
 export const partitionRecord = defineRecord({
   key: 3,
   name: 'PartitionRecord',

@@ -8,9 +8,9 @@ export const registerBrokerRecord = defineRecord({
   versions: '0-3',
   fields: {
     brokerId: nodeId(),
-    /** Kafka's, from its migration off ZooKeeper; never set here. */
+    /** Used by Kafka's migration from ZooKeeper; never set here. */
     isMigratingZkBroker: bool({ versions: '2+', default: false }),
-    /** Drawn by each process at its start, so that a restarted broker is told from the one before. */
+    /** A random id, new at each start, that distinguishes a restarted broker from its previous process. */
     incarnationId: uuid(),
     /** Offset of this record in the metadata log. */
     brokerEpoch: int64(),
@@ -20,9 +20,9 @@ export const registerBrokerRecord = defineRecord({
     fenced: bool({ default: true }),
     inControlledShutdown: bool({ versions: '1+', default: false }),
     logDirs: array(uuid(), { versions: '3+', tag: 0 }),
-    /** As the broker says it in BrokerRegistration. Not part of Kafka's schema. */
+    /** Copied from BrokerRegistration. Not part of Kafka's schema. */
     acknowledgesUnflushed: bool({ tag: 10_000, default: false }),
-    /** As the broker last said it in BrokerHeartbeat. Not part of Kafka's schema. */
+    /** Copied from the last BrokerHeartbeat. Not part of Kafka's schema. */
     isDiskFull: bool({ tag: 10_001, default: false }),
   },
 })

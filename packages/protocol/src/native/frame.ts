@@ -50,7 +50,10 @@ export function encodeNativeRequest<N extends ApiName>(
 
 /** Brokers name all their partitions at once, each with its replicas. */
 const REQUEST_ARRAYS_MAX = 1_000_000
-/** The header is unpacked before `EntryBudget` can count, so beyond a free number its arrays need bytes, too. */
+/**
+ * The header is unpacked before `EntryBudget` can count. So beyond a free allowance, the frame's size limits its
+ * arrays.
+ */
 const FREE_ARRAYS = 100_000
 const BYTES_PER_ARRAY = 3
 
@@ -78,7 +81,7 @@ export function decodeNativeRequest(frame: Buffer, isCut = false): DecodedReques
 }
 
 /**
- * @param version of the request that this answers, served or not
+ * @param version the version of the request that this answers, served or not
  * @throws EncodeError when a value is not of its declared type
  */
 export function encodeNativeResponse<N extends ApiName>(
@@ -110,7 +113,7 @@ export function decodeNativeResponse<N extends ApiName>(
   })
 }
 
-/** Of a response, without decoding the rest; null when the frame has none. */
+/** The correlation id of a response, without decoding the rest; null if the frame has none. */
 export function nativeCorrelationId(frame: Buffer): number | null {
   const result = orCorrupt(() => {
     const { start, end } = headerBounds(frame)

@@ -24,7 +24,7 @@ const FIXED_BYTES = new Map<number, number>([
   [0xd2, 4],
 ])
 
-/** Of the header that is being checked. */
+/** Remaining allowances for the header that is being checked. */
 let arraysLeft = 0
 let valuesLeft = 0
 
@@ -32,7 +32,7 @@ let valuesLeft = 0
 const VALUES_PER_ARRAY = 3
 
 /**
- * @param arraysMax structs and lists, however deep: one takes a byte here, and a hundred when it is unpacked
+ * @param arraysMax limit on structs and lists at any depth. Each takes one byte here and a hundred once unpacked.
  * @throws DecodeError unless the bytes are exactly one well-formed value
  */
 export function checkHeader(bytes: Buffer, start: number, end: number, arraysMax = Infinity): void {

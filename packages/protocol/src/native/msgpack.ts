@@ -1,7 +1,7 @@
 /**
- * msgpackr, in its build without `new Function`: that one has no native part, whose loading costs twice as much as the rest,
- * and which gains nothing with messages such as ours. In published packages the import runs with the first native frame (see
- * scripts/bundling), because it is a third of what importing this package costs.
+ * Loads msgpackr in its build without `new Function`. That build has no native addon, which would take twice as long to
+ * load as the rest and gains nothing for our messages. Published packages defer the import to the first native frame
+ * (see scripts/bundling), because it is a third of this package's import time.
  */
 import msgpackr from '../../vendor/msgpackr.cjs'
 

@@ -19,7 +19,7 @@ export class AttachmentReader {
   private position: number
   private readonly isCut: boolean
 
-  /** @param isCut the frame's end is missing, and with it what is taken from there */
+  /** @param isCut the frame was cut off, so attachments beyond its end come out empty */
   constructor(frame: Buffer, position: number, isCut = false) {
     this.frame = frame
     this.position = position

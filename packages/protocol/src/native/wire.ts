@@ -1,7 +1,7 @@
 /**
- * How two sides find out that they may speak the native wire, and how a connection says that it does.
- * A client that names itself `NATIVE_CLIENT_NAME` in ApiVersions (version 3 or newer, on Kafka's wire) is told the
- * native version in the response's tagged field `nativeWire`; it may then open connections with the preamble.
+ * How two peers agree on the native wire. A client that names itself `NATIVE_CLIENT_NAME` in ApiVersions (version 3 or
+ * newer, on Kafka's wire) gets the native version in the response's tagged field `nativeWire`. It may then open
+ * connections with the preamble.
  */
 
 /** First bytes of a native connection. As Kafka's frame length it would be negative, so no Kafka frame starts so. */

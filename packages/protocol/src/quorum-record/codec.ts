@@ -27,7 +27,7 @@ export interface EncodedQuorumRecord {
 const writer = new KafkaWriter()
 
 /**
- * @returns bytes that nobody writes to again
+ * @returns bytes that are never overwritten
  * @throws EncodeError when there is no such `version`, or it lacks a field that is set
  */
 export function encodeQuorumRecord(record: QuorumRecord): EncodedQuorumRecord {

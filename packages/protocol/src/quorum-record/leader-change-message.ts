@@ -2,7 +2,7 @@ import { ZERO_UUID } from '@millrace/base'
 import { array, int16, nodeId, struct, uuid } from '../schema/field.ts'
 import { defineRecord } from '../schema/define-record.ts'
 
-/** Directory ids can only be said in version 1, which Kafka (4.2) neither writes nor reads. */
+/** Only version 1 has directory ids, and Kafka 4.2 neither writes nor reads that version. */
 const voter = struct({
   voterId: nodeId(),
   voterDirectoryId: uuid({ versions: '1+', default: ZERO_UUID }),

@@ -1,7 +1,7 @@
 import { array, int16, nodeId, string, struct, uint16, uuid } from '../schema/field.ts'
 import { defineRecord } from '../schema/define-record.ts'
 
-/** Who votes, in force from the moment the record is written (KIP-853). */
+/** The voter set. It takes effect as soon as the record is written (KIP-853). */
 export const votersRecord = defineRecord({
   key: 6,
   name: 'VotersRecord',
@@ -13,7 +13,7 @@ export const votersRecord = defineRecord({
         voterId: nodeId(),
         voterDirectoryId: uuid(),
         endpoints: array(struct({ name: string(), host: string(), port: uint16() })),
-        /** Versions of KRaft that the voter can work by. */
+        /** The KRaft versions that the voter supports. */
         kRaftVersionFeature: struct({ minSupportedVersion: int16(), maxSupportedVersion: int16() }),
       }),
     ),

@@ -25,17 +25,17 @@ interface ApiDeclaration<
   readonly key: number
   readonly name: Name
   /**
-   * Where the API is served, as Kafka has it. Empty: nowhere yet. The codecs speak it, it is not advertised, and nobody has to
-   * have a handler for it.
+   * Where the API is served, as in Kafka. If empty, the codecs support it, but it is not advertised and needs no
+   * handler.
    */
   readonly listeners: readonly Listener[]
   /** Versions that the codecs speak. */
   readonly versions: VersionsText
   /** Versions in the compact encoding with tagged fields (KIP-482). */
   readonly flexible: VersionsText
-  /** Versions whose requests are answered; others are refused. */
+  /** Requests in these versions are answered; others are refused. */
   readonly served: VersionsText
-  /** What ApiVersions says; `served` unless clients need to see more than is served. */
+  /** The versions that ApiVersions lists. Default: `served`. Set it if clients need to see more than is served. */
   readonly advertised?: VersionsText
   readonly request: Request
   readonly response: Response

@@ -1,6 +1,6 @@
 /**
- * One kind of record in a log of the cluster's own: its number, its versions and its fields, in the same language as the APIs.
- * Numbers, names, fields and tags are Kafka's. The coordinators' records are compacted by key, so theirs has fields, too.
+ * One kind of record in an internal log: its number, versions and fields, in the same language as the APIs. Numbers,
+ * names, fields and tags are Kafka's. Coordinator records are compacted by key, so their keys have fields, too.
  */
 import { defaultMaker } from './default-value.ts'
 import {
@@ -25,9 +25,9 @@ export interface RecordSchema<
   readonly key: number
   readonly name: Name
   readonly versions: VersionRange
-  /** Versions in the compact encoding with tagged fields (KIP-482). The record's key never is. */
+  /** Versions in the compact encoding with tagged fields (KIP-482). The record's key is never flexible. */
   readonly flexible: VersionRange
-  /** What a coordinator's record is compacted by; empty for other logs. */
+  /** The compaction key of a coordinator's record; empty for other logs. */
   readonly keyFields: readonly FieldSpec[]
   readonly fields: readonly FieldSpec[]
   readonly [recordTypes]?: { readonly value: Value; readonly input: Input; readonly key: KeyFields }
@@ -41,7 +41,7 @@ export type RecordInput<S extends RecordSchema> = NonNullable<S[typeof recordTyp
 /** The decoded key of a coordinator's record. */
 export type RecordKey<S extends RecordSchema> = NonNullable<S[typeof recordTypes]>['key']
 
-/** What a log holds of such records: every field present, told apart by `type`. */
+/** A record as a log holds it: every field is present, and `type` discriminates. */
 export type TaggedRecord<S> =
   S extends RecordSchema<infer Name> ? { readonly type: Name } & Readonly<RecordValue<S>> : never
 

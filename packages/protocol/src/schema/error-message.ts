@@ -1,7 +1,7 @@
 /** An error message may quote a name from the request, and so outgrow what a string on the wire can hold. Both encoders cut it. */
 import type { FieldSpec } from './field.ts'
 
-/** In UTF-16 units, of which each takes three bytes at most. */
+/** Counted in UTF-16 units, each of which takes at most three bytes. */
 const LENGTH_MAX = 4000
 
 export function isErrorMessage({ name }: FieldSpec): boolean {

@@ -57,7 +57,7 @@ export interface FieldSpec {
   readonly optional: boolean
   /** Index in the native wire's array of the struct. */
   readonly position: number
-  /** The value where the field is absent; structs: null, and unless they may be null, their fields have their own. */
+  /** The value of an absent field. It is null for structs; a non-nullable struct uses the defaults of its fields. */
   readonly default: DefaultValue
 }
 
@@ -137,7 +137,7 @@ export const int32 = <const O extends Options<number>>(options?: O) =>
 /** A number within ±(2^53 − 1); decoding anything beyond is an error. */
 export const int64 = <const O extends Options<number>>(options?: O) =>
   scalar<number, number, O>('int64', options)
-/** Int64. Decoding clamps beyond ±(2^53 − 1): for durations, of which some clients send the longest there is. */
+/** Int64, clamped to ±(2^53 − 1) when decoded. Used for durations, because some clients send the largest int64. */
 export const clampedInt64 = <const O extends Options<number>>(options?: O) =>
   scalar<number, number, O>('clampedInt64', options)
 export const string = <const O extends Options<string>>(options?: O) =>
@@ -152,10 +152,10 @@ export const bytes = <const O extends Options<Uint8Array>>(options?: O) =>
 export const records = <const O extends Options<Uint8Array>>(options?: O) =>
   scalar<Buffer, Uint8Array, O>('records', options)
 
-/** Int64. Beyond ±(2^53 − 1) decoding clamps: such an offset is outside every log, before and after. */
+/** Int64, clamped to ±(2^53 − 1) when decoded. Such an offset is outside every log, clamped or not. */
 export const offset = <const O extends Options<Offset>>(options?: O) =>
   scalar<Offset, Offset, O>('clampedInt64', options)
-/** Int64, clamped like an offset: later than every record stays later than every record. */
+/** Int64, clamped like an offset. A timestamp that is later than every record remains so. */
 export const timestampMs = <const O extends Options<TimestampMs>>(options?: O) =>
   scalar<TimestampMs, TimestampMs, O>('clampedInt64', options)
 export const leaderEpoch = <const O extends Options<LeaderEpoch>>(options?: O) =>
@@ -171,7 +171,7 @@ export function array<Value, Input, Optional extends boolean, const O extends Op
   return { type: { kind: 'array', element: element.type }, options: options ?? {} }
 }
 
-/** The default of a struct is the one whose fields all have their defaults; that of one that may be null is null. */
+/** A struct's default has the default in each field. A nullable struct's default is null. */
 export function struct<F extends Fields, const O extends Options<never>>(
   fields: F,
   options?: O,
@@ -186,10 +186,7 @@ export function struct<F extends Fields, const O extends Options<never>>(
   return { type, options: options ?? {} }
 }
 
-/**
- * Resolved when first asked for, and checked then: a process declares every API and record, which costs at each start and
- * in each thread, and speaks a few.
- */
+/** Resolves and checks the fields on first use. Every thread declares all APIs and records at start, but uses few. */
 export function lazyFieldSpecs(
   fields: Fields,
   check: (specs: readonly FieldSpec[]) => void = () => {},
@@ -203,7 +200,7 @@ export function lazyFieldSpecs(
   }
 }
 
-/** Elsewhere there is no place for a tagged field, and its value would be lost without a word. */
+/** Other versions have no place for a tagged field, and its value would be lost silently. */
 export function assertTagsAreFlexible(fields: readonly FieldSpec[], flexible: VersionRange): void {
   for (const { name, tag, versions, type } of fields) {
     assert(
@@ -253,7 +250,7 @@ function fieldSpec(name: string, { type, options }: AnyField, position: number):
   }
 }
 
-/** In some version. On the native wire, which knows no versions: always. */
+/** Whether the field is nullable in any version. On the native wire such a field is always nullable. */
 export function isNullable({ nullable }: Pick<FieldSpec, 'nullable'>): boolean {
   return nullable.min <= nullable.max
 }
