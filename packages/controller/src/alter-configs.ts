@@ -32,13 +32,13 @@ type Result = Response['responses'][number]
 /** Numbers of the protocol. */
 export const Operation = { SET: 0, DELETE: 1, APPEND: 2, SUBTRACT: 3 } as const
 
-/** What a resource has now, and which keys it may have. */
+/** A resource's current configuration, and the keys that it may have. */
 interface Target {
   readonly keys: ConfigTable
   readonly entries: ConfigEntries
-  /** The elements of a list key that hold now, wherever they come from. */
+  /** The effective elements of a list key, whether set on the resource or inherited. */
   currentList(name: string): readonly string[]
-  /** Why it can't have this configuration. */
+  /** Why the resource can't have this configuration; null if it can. */
   invalid(entries: ConfigEntries): string | null
 }
 
@@ -115,7 +115,7 @@ function changeRecord(
 function applyChange(change: Change, target: Target, entries: Map<string, string>): Refusal | null {
   const { name, configOperation: operation, value } = change
   if (operation === Operation.DELETE) {
-    // Also a key that nobody knows, as with Kafka: `kafka-reassign-partitions --verify` deletes all throttles there are.
+    // Unknown keys may be deleted, as in Kafka: `kafka-reassign-partitions --verify` deletes every throttle key.
     entries.delete(name)
     return null
   }
@@ -187,7 +187,7 @@ function findBroker(
   { image, config }: DecisionContext,
 ): Target | Refusal {
   if (resourceName !== ALL_BROKERS) {
-    // "01" would be kept under a name by which no broker looks.
+    // "01" would be stored under a name that no broker looks up.
     if (!/^(?:0|[1-9]\d*)$/.test(resourceName)) {
       return refusal(ErrorCode.INVALID_REQUEST, `Broker id must be an integer, but it is: ${resourceName}`)
     }

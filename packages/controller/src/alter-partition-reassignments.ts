@@ -1,6 +1,7 @@
 /**
- * AlterPartitionReassignments: partitions get other replicas, or keep those they had (KIP-455). New replicas are added at
- * once and catch up; AlterPartition completes the reassignment when the whole target is in sync, and only then old ones go.
+ * AlterPartitionReassignments: moves partitions to other replicas, or cancels a move (KIP-455). New replicas are added
+ * at once and catch up. AlterPartition completes the move when the whole target is in sync, and only then are the old
+ * replicas removed.
  */
 import type { NodeId } from '@millrace/base'
 import type { BrokersImage, LocatedPartition, PartitionImage } from '@millrace/metadata'
@@ -13,13 +14,14 @@ type Request = RequestOf<'AlterPartitionReassignments'>
 type PartitionRequest = Request['topics'][number]['partitions'][number]
 type Response = ResponseInputOf<'AlterPartitionReassignments'>
 
-/** What a reassignment, or its end, changes at once. */
+/** The immediate changes of starting or cancelling a reassignment. */
 type Plan = Required<Pick<WantedPartition, 'replicas' | 'addingReplicas' | 'removingReplicas' | 'isr'>>
 
 /**
- * A reassignment that is in progress is replaced by a new one; null instead of replicas cancels it.
- * Errors by partition: UNKNOWN_TOPIC_OR_PARTITION, INVALID_REPLICA_ASSIGNMENT (no replicas, one twice, not registered, or
- * nobody in sync would be left), INVALID_REPLICATION_FACTOR (changed without leave), NO_REASSIGNMENT_IN_PROGRESS.
+ * A new reassignment replaces one in progress; null instead of replicas cancels it.
+ * Errors by partition: UNKNOWN_TOPIC_OR_PARTITION, INVALID_REPLICA_ASSIGNMENT (no replicas, a duplicate, an
+ * unregistered broker, or no in-sync replica would be left), INVALID_REPLICATION_FACTOR (changed although the request
+ * forbids it), NO_REASSIGNMENT_IN_PROGRESS.
  */
 export function handleAlterPartitionReassignments(
   request: Request,
@@ -106,7 +108,7 @@ function factorProblem(target: readonly NodeId[], partition: PartitionImage): Re
       )
 }
 
-/** Is there anybody left who has every acknowledged record? */
+/** Whether the plan keeps a replica that has every acknowledged record. */
 function leavesSomebody({ eligibleLeaderReplicas }: PartitionImage, { replicas, isr }: Plan): boolean {
   return isr.length > 0 || eligibleLeaderReplicas.some((id) => replicas.includes(id))
 }
@@ -117,7 +119,7 @@ export function isInProgress({ addingReplicas, removingReplicas }: PartitionImag
   return addingReplicas.length > 0 || removingReplicas.length > 0
 }
 
-/** Replicas that an earlier reassignment wanted to add, and this one does not, go at once. */
+/** Replicas that an earlier reassignment was adding are removed at once, unless the new target has them. */
 function reassignment(partition: PartitionImage, target: readonly NodeId[]): Plan {
   const before = beforeReassignment(partition)
   const removingReplicas = before.filter((id) => !target.includes(id))
@@ -130,7 +132,7 @@ function reassignment(partition: PartitionImage, target: readonly NodeId[]): Pla
   }
 }
 
-/** Everything as it was, but for the order. */
+/** Restores the original replicas, though not their order. */
 function cancellation(partition: PartitionImage): Plan {
   const replicas = beforeReassignment(partition)
   const isr = partition.isr.filter((id) => replicas.includes(id))

@@ -1,10 +1,10 @@
 /**
- * AlterPartition: a leader says who is in sync (KIP-497, KIP-704), or that it must not lead. Only the leader of the current
- * leader epoch may, of the partition as it stands now, and nobody joins an ISR who is fenced, stopping (KIP-841) or a
- * newer process than the one that the leader saw (KIP-903).
+ * AlterPartition: a leader reports which replicas are in sync (KIP-497, KIP-704), or that it must not lead. The request
+ * must come from the leader of the current leader epoch and name the current partition epoch. A replica can't join the
+ * ISR if its broker is fenced, stopping (KIP-841), or a newer process than the leader saw (KIP-903).
  *
- * A proposal that leaves the ISR as it is raises the partition epoch all the same: it is how a leader makes sure that an
- * expansion whose answer was lost can't be carried out any more.
+ * A proposal that leaves the ISR unchanged still raises the partition epoch. A leader uses this to make sure that an
+ * expansion with a lost answer can no longer be applied.
  *
  * A reassignment is completed here, by the change that brings the last replica of its target into sync (KIP-455).
  */
@@ -26,7 +26,7 @@ type PartitionRequest = Request['topics'][number]['partitions'][number]
 type Response = ResponseInputOf<'AlterPartition'>
 type PartitionResponse = NonNullable<Response['topics']>[number]['partitions'][number]
 
-/** Of `leadershipRefusal`: the replica is well, but the leader epoch was given to an earlier process of the broker. */
+/** A `leadershipRefusal` of a sound replica: the leader epoch was given to an earlier process of the broker. */
 const EPOCH_OF_ANOTHER_PROCESS = 3
 /** A `leadershipRefusal` of a sound replica that can store nothing more. */
 const DISK_FULL = 5
@@ -79,7 +79,7 @@ function alterOne(
 
 interface Member {
   readonly brokerId: NodeId
-  /** Null: requests of this version do not say. −1: no process of it has fetched from the leader. */
+  /** Null if the request's version has no epochs; −1 if the replica has not fetched from the leader. */
   readonly brokerEpoch: number | null
 }
 
@@ -101,7 +101,7 @@ function isrProblem(
     ids.includes(leader) &&
     new Set(ids).size === ids.length &&
     ids.every((id) => replicas.includes(id)) &&
-    // Only a leader that has recovered, or never had to, has others beside it.
+    // A leader may stay in recovery or leave it, but never enter it.
     (asked.leaderRecoveryState === 0 || (asked.leaderRecoveryState === 1 && leaderRecoveryState === 1))
   if (!isWellFormed) return ErrorCode.INVALID_REQUEST
   const joining = members.filter(({ brokerId }) => !isr.includes(brokerId))
@@ -121,15 +121,15 @@ function changed(
   const { partitionIndex, leaderRecoveryState } = asked
   const isr = membersOf(asked).map(({ brokerId }) => brokerId)
   const after = changes.change(located, { isr, leaderRecoveryState, isRecordedAnyway: true })
-  // The reassignment that it completed took the leader away, or other replicas: who is asking learns of it as everybody.
+  // Completing a reassignment removed replicas, maybe the leader. The caller learns the result from the metadata log.
   if (after.leaderEpoch !== asked.leaderEpoch) return failed(asked, ErrorCode.NEW_LEADER_ELECTED)
   const { leader: leaderId, leaderEpoch, partitionEpoch } = after
   return { partitionIndex, leaderId, leaderEpoch, isr: after.isr, leaderRecoveryState, partitionEpoch }
 }
 
 /**
- * Whoever must not lead is not in sync either, unless it is the last who may have everything. Only one that merely needs
- * another epoch is elected again, when nobody else can be.
+ * A replica that must not lead also leaves the ISR, unless it is the last one that may have every record. It is elected
+ * again only if it merely needs a new epoch and no other replica can lead.
  */
 function refused(
   brokerId: NodeId,

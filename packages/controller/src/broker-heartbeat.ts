@@ -1,9 +1,9 @@
 /**
- * BrokerHeartbeat: what a registered broker may do next (KIP-631). Fenced, it waits until it has caught up with its own
- * registration; unfenced, it may lead; a broker that wants to stop first hands over what others can lead, waits until
- * they know, and is fenced last.
+ * BrokerHeartbeat: decides what a registered broker may do next (KIP-631). A fenced broker waits until it has caught up
+ * with its own registration. An unfenced one may lead. A broker that wants to stop first hands over its leaderships,
+ * then waits until the other brokers know, and is fenced last.
  *
- * A heartbeat that changes nothing costs a look at one registration.
+ * A heartbeat that changes nothing costs one lookup of a registration.
  */
 import type { BrokerImage, MetadataRecord } from '@millrace/metadata'
 import { ErrorCode, metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
@@ -43,7 +43,7 @@ function nextOfFenced(
 ): Next {
   if (wantShutDown) return { records: [], isFenced: true, shouldShutDown: true }
   if (wantFence || !isCaughtUp) return { records: [], isFenced: true, shouldShutDown: false }
-  // A shutdown that was begun is not taken back: this process gets no leaderships any more.
+  // A controlled shutdown is never undone: this process gets no more leaderships.
   const elections = broker.inControlledShutdown ? NO_CHANGES : changesForLive(context, broker.id)
   const { records, uncleanElections } = elections
   return {
@@ -64,14 +64,14 @@ function nextOfUnfenced(request: Request, broker: BrokerImage, context: Decision
     return { records: [...begin, ...records], uncleanElections, ...running }
   }
   if (!isHandoverKnown(broker, context)) return { records: [], ...running }
-  // What is still led here, nobody else could lead.
+  // No other replica can take over the partitions that this broker still leads.
   return { ...fencing(broker, context), isFenced: true, shouldShutDown: true }
 }
 
 const NO_CHANGES = { records: [], uncleanElections: [] } as const
 const running = { isFenced: false, shouldShutDown: false } as const
 
-/** Until the others know whom to ask instead, stopping would be an outage for their clients. */
+/** Until the other brokers know the new leaders, stopping would be an outage for their clients. */
 function isHandoverKnown({ id, epoch }: BrokerImage, { image, sessions }: DecisionContext): boolean {
   const handedOver = sessions.shutdownOffset(id, epoch)
   for (const other of image.brokers.values()) {

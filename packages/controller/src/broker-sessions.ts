@@ -1,14 +1,13 @@
 /**
- * Which broker processes were heard from when, and whose session has ended (KIP-631).
+ * Tracks when each broker process was last heard from, and which sessions have expired (KIP-631).
  *
- * Owns: one session per broker id, always of the newest process that was heard of.
- * Must not know: the clock. Every method is told the time, in milliseconds of a clock that never goes back.
- * Invariants: only the process that a session belongs to extends it; a session ends once, until its process is heard
- * again.
+ * Owns: one session per broker id, always for the newest known process.
+ * Must not know: the clock. Every method is given the time, in milliseconds of a monotonic clock.
+ * Invariants: only a session's own process extends it; a session expires once, until its process is heard again.
  *
- * Fast fencing: `gone` ends a session early, on evidence that is no proof. When the process is heard from after all, the
- * next guess about it has to stand for a while before the session ends, and twice as long after each further wrong one,
- * up to a whole session; a broker that guesses keep failing for is judged by its session alone.
+ * Fast fencing: `gone` ends a session early, on a guess. If the process is heard from after all, the next guess only
+ * takes effect after a delay. The delay doubles with each wrong guess, up to a whole session, at which point only the
+ * session timeout counts.
  */
 import { assert, NO_OFFSET, type NodeId, type Offset } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
@@ -19,7 +18,7 @@ import type { BrokerProcess } from './fence-broker.ts'
 export interface BrokerSessionsConfig {
   /** `broker.session.timeout.ms` */
   readonly sessionTimeoutMs: number
-  /** How long the guess after a first wrong one has to stand. */
+  /** Delay before a guess takes effect, after the first wrong guess. */
   readonly wrongGuessDelayMs: number
   /** After how much time without a wrong guess the earlier ones are forgotten. */
   readonly wrongGuessForgottenMs: number
@@ -31,17 +30,17 @@ export interface EndedSession extends BrokerProcess {
 
 interface Session {
   readonly brokerEpoch: number
-  /** False while it is alive only by what the controller before may have heard. */
+  /** False while the session is only assumed, because the previous controller may have heard from the broker. */
   isHeard: boolean
   lastHeardMs: number
-  /** When it ends, or, after it has ended, when that is told once more. Infinity: it has been told. */
+  /** When the session expires, or when its expiry is reported again. Infinity once it has been reported. */
   deadlineMs: number
   hasEnded: boolean
   appliedOffset: Offset
   shutdownOffset: Offset
-  /** The process was called gone, and has not been heard from since. */
+  /** `gone` was called for the process, and it has not been heard from since. */
   guessedGone: boolean
-  /** How long a guess has to stand. */
+  /** Delay before the next guess takes effect. */
   guessDelayMs: number
   wrongGuessMs: number
 }
@@ -58,8 +57,8 @@ export class BrokerSessions {
   }
 
   /**
-   * For a controller that becomes active: whoever is not fenced gets a whole session, because the controller before may
-   * have heard from it a moment ago.
+   * Called when a controller becomes active. Every unfenced broker gets a whole session, because the previous
+   * controller may have heard from it a moment ago.
    */
   reset(image: MetadataImage, nowMs: number): void {
     this.#sessions.clear()
@@ -77,9 +76,9 @@ export class BrokerSessions {
   }
 
   /**
-   * A heartbeat was accepted: call it as soon as the heartbeat has been decided on, so that one which arrived before the
-   * evidence of `gone` does not count as a sign of life after it.
-   * @param decidedOffset last offset of the records that it led to; null when there were none
+   * A heartbeat was accepted. Call this right after the decision, so that a heartbeat that arrived before `gone` does
+   * not count as a sign of life after it.
+   * @param decidedOffset offset of the last record that the heartbeat caused; null if it caused none
    */
   heard(heartbeat: RequestOf<'BrokerHeartbeat'>, decidedOffset: Offset | null, nowMs: number): void {
     const session = this.#hear(heartbeat.brokerId, heartbeat.brokerEpoch, nowMs)
@@ -89,8 +88,8 @@ export class BrokerSessions {
   }
 
   /**
-   * The process seems to have ended: its connection was reset and nobody listens where it did (fast fencing). `expired`
-   * names it, at once or after a while: see `nextDeadlineMs`.
+   * The process seems to have ended: its connection was reset and its port is closed (fast fencing). `expired` returns
+   * it at once or after a delay: see `nextDeadlineMs`.
    */
   gone({ brokerId, brokerEpoch }: BrokerProcess, nowMs: number): void {
     const session = this.#sessions.get(brokerId)
@@ -100,7 +99,7 @@ export class BrokerSessions {
     session.deadlineMs = Math.min(session.deadlineMs, nowMs + session.guessDelayMs)
   }
 
-  /** It could not be fenced although its session has ended: `expired` names it again after another session. */
+  /** Fencing failed after the session expired. `expired` returns it again after another session timeout. */
   fencingFailed({ brokerId, brokerEpoch }: BrokerProcess, nowMs: number): void {
     const session = this.#sessions.get(brokerId)
     if (session?.brokerEpoch !== brokerEpoch || !session.hasEnded) return
@@ -112,7 +111,7 @@ export class BrokerSessions {
     this.#sessions.delete(brokerId)
   }
 
-  /** Ends the sessions that are over, and names each of them this once. */
+  /** Ends the sessions that are due, and returns each of them once. */
   expired(nowMs: number): EndedSession[] {
     const ended: EndedSession[] = []
     for (const [brokerId, session] of this.#sessions) {
@@ -125,8 +124,8 @@ export class BrokerSessions {
   }
 
   /**
-   * When the next session may end; null while there is none. Heartbeats only put it off, so a timer that is set need not
-   * be set again for them; the other methods may bring it nearer.
+   * When the next session may expire; null if there is none. Heartbeats only postpone this time, so they need no new
+   * timer. The other methods may bring it forward.
    */
   nextDeadlineMs(): number | null {
     let next = TOLD
@@ -139,7 +138,7 @@ export class BrokerSessions {
     return this.#sessions.get(brokerId)?.lastHeardMs ?? null
   }
 
-  /** What decisions may know at this time. */
+  /** The state of the sessions at this time, as input for decisions. */
   at(nowMs: number): LiveSessions {
     const alive = (brokerId: NodeId, brokerEpoch: number): Session | null => {
       const session = this.#sessions.get(brokerId)
@@ -154,7 +153,7 @@ export class BrokerSessions {
     }
   }
 
-  /** @returns null for a process that another one of the same broker has replaced */
+  /** @returns null if a newer process of the broker has replaced this one */
   #hear(brokerId: NodeId, brokerEpoch: number, nowMs: number): Session | null {
     const session = this.#sessions.get(brokerId)
     if (session === undefined || session.brokerEpoch < brokerEpoch) {

@@ -1,9 +1,9 @@
 /**
- * What a change of configuration changes of partitions at once: who is eligible depends on `min.insync.replicas`
- * (KIP-966), and where `unclean.leader.election.enable` becomes true, partitions without a leader may get one.
+ * The partition changes that follow at once from a config change. Eligibility depends on `min.insync.replicas`
+ * (KIP-966), and enabling `unclean.leader.election.enable` may give leaderless partitions a leader.
  *
- * Eligible replicas go with the same append as a smaller minimum: the high watermark may rise again as soon as leaders
- * know of it, and then they no longer hold all that is acknowledged.
+ * Eligible replicas are cleared in the same append that lowers the minimum. As soon as leaders know the new minimum,
+ * the high watermark may rise, and those replicas no longer hold every acknowledged record.
  */
 import {
   ConfigResourceType,
@@ -17,7 +17,7 @@ import { PartitionChanges } from './partition-changes.ts'
 const CONSEQUENTIAL: ReadonlySet<string> = new Set(['min.insync.replicas', 'unclean.leader.election.enable'])
 const NOTHING = { records: [], uncleanElections: [] } as const
 
-/** @param configRecords decided, and first in the decision */
+/** @param configRecords the config changes, which come first in the decision */
 export function changesForConfig(
   configRecords: readonly MetadataRecord[],
   context: DecisionContext,

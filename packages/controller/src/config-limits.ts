@@ -7,9 +7,9 @@ interface ConfigSetting {
   readonly value: string | null
 }
 
-/** Of all keys and values of a request together, in UTF-16 units. */
+/** Limit on all keys and values of a request together, in UTF-16 units. */
 const REQUEST_LENGTH_MAX = 2 ** 20
-/** Of one value; Kafka's bound. */
+/** Limit on one value, as in Kafka. */
 const VALUE_LENGTH_MAX = 32_767
 
 /** @returns why the request as a whole is refused: POLICY_VIOLATION; null when it is not */
@@ -27,7 +27,7 @@ export function tooMuchConfig(
   )
 }
 
-/** @returns why a key can't have this value: INVALID_REQUEST; null when it can, as far as its length goes */
+/** @returns INVALID_REQUEST if the value is too long; otherwise null */
 export function tooLongValue(name: string, value: string): Refusal | null {
   if (value.length <= VALUE_LENGTH_MAX) return null
   return refusal(

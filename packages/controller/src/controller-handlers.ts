@@ -1,4 +1,4 @@
-/** All requests that change metadata on somebody's word, client's or broker's: one file each, and this list. */
+/** The handlers of all requests that the controller decides, from clients and brokers: one file each, and this list. */
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { handleAllocateProducerIds } from './allocate-producer-ids.ts'
 import { handleIncrementalAlterConfigs } from './alter-configs.ts'

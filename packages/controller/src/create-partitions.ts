@@ -92,7 +92,7 @@ function newReplicas(
   })
 }
 
-/** As it will be when reassignments that are in progress are done. */
+/** The replication factor once any reassignment in progress is done. */
 function replicationFactorOf({ partitions: [first] }: TopicImage): number | undefined {
   return first === undefined ? undefined : first.replicas.length - first.removingReplicas.length
 }

@@ -69,7 +69,7 @@ export function handleCreateTopics(request: Request, context: DecisionContext): 
       }
     names.take(topic.name)
     placed += plan.assignment.replicas.length
-    // An id of a topic that was only checked would name a topic that never exists.
+    // A topic that was only validated gets no id, because it will never exist.
     const topicId = request.validateOnly ? undefined : context.random.topicIds[created++]!
     if (topicId !== undefined) records.push(...topicRecords(topic.name, topicId, plan, context.image))
     return {
@@ -201,7 +201,7 @@ function topicRecords(name: string, topicId: Uuid, plan: Plan, image: MetadataIm
   ]
 }
 
-/** Which of the requested names may be taken: valid, asked for once, free, and not colliding with another. */
+/** Checks the requested names: each must be valid, requested once, unused, and not collide with another. */
 class RequestedNames {
   readonly #image: MetadataImage
   readonly #byName = new Map<string, NewTopic>()
@@ -249,7 +249,7 @@ class RequestedNames {
   }
 }
 
-/** The configuration that a new topic ends up with. Most topics have none of their own: theirs is made once. */
+/** Describes the effective configuration of new topics. Most have no keys of their own and share one description. */
 class ConfigDescriber {
   readonly #context: DecisionContext
   #inherited: ResultConfigs | null = null

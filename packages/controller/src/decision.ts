@@ -14,7 +14,7 @@ export interface DecidedChanges {
   readonly uncleanElections?: readonly UncleanElection[]
 }
 
-/** With the answer to give once the records are committed. */
+/** The changes, plus the answer to give once their records are committed. */
 export interface Decision<Response> extends DecidedChanges {
   readonly response: Response
 }
@@ -32,17 +32,17 @@ export interface DecisionContext {
 
 /** What the controller knows of broker processes at the time of the decision: see `BrokerSessions.at`. */
 export interface LiveSessions {
-  /** Has the process been heard from within its session? */
+  /** Whether the process was heard from within its session. */
   isAlive(brokerId: NodeId, brokerEpoch: number): boolean
-  /** Has it been by this controller? One that has just become active takes all for alive. */
+  /** Whether this controller has heard from it. A newly active controller assumes that all brokers are alive. */
   isHeard(brokerId: NodeId, brokerEpoch: number): boolean
-  /** Up to where the process has applied the metadata log, by its last heartbeat; null when it is not alive. */
+  /** The metadata offset that the process reported in its last heartbeat; null if it is not alive. */
   appliedOffset(brokerId: NodeId, brokerEpoch: number): Offset | null
-  /** Of the last record that its controlled shutdown led to; `NO_OFFSET` when there is none. */
+  /** Offset of the last record that its controlled shutdown caused; `NO_OFFSET` if there is none. */
   shutdownOffset(brokerId: NodeId, brokerEpoch: number): Offset
 }
 
-/** Drawn by the driver before it asks, because a decision may not draw for itself. */
+/** Random values, drawn in advance by the driver because decisions are pure. */
 export interface RandomInput {
   /** Unused ids for new topics: at least `topicIdsNeeded`. */
   readonly topicIds: readonly Uuid[]
@@ -56,7 +56,7 @@ export interface ControllerConfig {
   readonly defaultPartitions: number
   /** `default.replication.factor` */
   readonly defaultReplicationFactor: number
-  /** `offsets.topic.replication.factor`: of topics of the cluster itself, once there are enough brokers */
+  /** `offsets.topic.replication.factor`: applies to internal topics once there are enough brokers. */
   readonly internalReplicationFactor: number
   /**
    * Most partitions, and thereby topics, that one request may create: bounds the size of one append to the metadata log
@@ -65,11 +65,11 @@ export interface ControllerConfig {
   readonly partitionsPerRequestMax: number
   /** Every key that a broker has. */
   readonly brokerKeys: ConfigTable
-  /** From this node's file, flags and environment: only what was set there. */
+  /** Only the keys set in this node's file, flags and environment. */
   readonly staticEntries: ConfigEntries
 }
 
-/** Offset of the record at this place of a decision made on the image, provided that the decision is the next append. */
+/** The offset that the record at `index` of a decision gets, if the decision is the next append after the image. */
 export function recordOffset(image: MetadataImage, index: number): Offset {
   return (image.position.lastOffset + 1 + index) as Offset
 }
@@ -84,7 +84,7 @@ export function refusal(errorCode: number, errorMessage: string): Refusal {
   return { errorCode, errorMessage }
 }
 
-/** Without the topic's name: a request says it once, and its answer would repeat it for every partition. */
+/** The message omits the topic's name, which the answer would otherwise repeat for every partition. */
 export const UNKNOWN_PARTITION: Refusal = refusal(
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   'There is no such partition.',

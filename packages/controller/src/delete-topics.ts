@@ -1,8 +1,8 @@
 /**
  * DeleteTopics, by name or by id. The records name ids, so a topic created later under the same name is safe.
  *
- * A topic that is named more than once, in whatever way, is not deleted, as with Kafka: a client that is wrong about what it
- * asks for may be wrong about the topic.
+ * As in Kafka, a topic that is named more than once, by name or id, is not deleted: a client that sends a confused
+ * request may also be wrong about the topic.
  */
 import { type Uuid, ZERO_UUID } from '@millrace/base'
 import type { MetadataImage, MetadataRecord, TopicImage } from '@millrace/metadata'

@@ -1,6 +1,6 @@
 /**
- * Writes into a broker's registration whether its disk is full, as its heartbeats say. This is apart from the heartbeat's own
- * decision: a controller on the same full disk may be unable to append, and the session must not end because of that.
+ * Records in a broker's registration whether its disk is full, as its heartbeats report. This is separate from the
+ * heartbeat's own decision: a controller on the same full disk may fail to append, and that must not end the session.
  */
 import { featureLevel } from '@millrace/metadata'
 import { metadataRecord, type RequestOf } from '@millrace/protocol'

@@ -1,6 +1,6 @@
 /**
- * ElectLeaders: an operator wants preferred replicas to lead again (KIP-183), or lets a replica lead that may lack
- * acknowledged records, where nobody else can (KIP-460).
+ * ElectLeaders: an operator makes the preferred replicas lead again (KIP-183), or gives a leaderless partition to a
+ * replica that may lack acknowledged records (KIP-460).
  */
 import { NO_NODE } from '@millrace/base'
 import type { LocatedPartition, MetadataImage } from '@millrace/metadata'
@@ -53,7 +53,7 @@ export function handleElectLeaders(request: Request, context: DecisionContext): 
   return { records, response: { replicaElectionResults }, uncleanElections }
 }
 
-/** Version 0 has no other place for an error than beside each partition. */
+/** Version 0 has no top-level error, so each partition gets one too. */
 function refusedElection(asked: NonNullable<Request['topicPartitions']>): Response {
   const errorCode = ErrorCode.INVALID_REQUEST
   const replicaElectionResults = asked.map(({ topic, partitions }) => ({

@@ -1,9 +1,9 @@
 /**
- * Whether a crash may have taken from a broker what it had acknowledged: by the flush policies that hold, and by those that held
- * while the process ran.
+ * Whether a broker's crash may have lost acknowledged records, judged by the current flush policies and by those in
+ * force while the process ran.
  *
- * Invariant: a change to a safer policy is remembered with the offset before it, until the topic is deleted: processes
- * that registered up to there had acknowledged records under the policy before.
+ * Invariant: a change to a safer policy is recorded with the offset before it, until the topic is deleted. Processes
+ * that registered up to that offset have acknowledged records under the earlier policy.
  */
 import { NO_NODE, type NodeId } from '@millrace/base'
 import {
@@ -27,13 +27,13 @@ export interface CrashedProcess {
 
 const OF_TOPIC = 'flush.policy'
 const OF_BROKER = 'log.flush.policy'
-/** Of a history: the last offset at which the policy was less safe. */
+/** Key in a config history: the last offset at which the policy was less safe. */
 const UNFLUSHED_UNTIL = 'unflushed.until'
 
-/** It may have crashed all the same. */
+/** Stands for any broker that is not registered. It may have crashed too. */
 const UNREGISTERED: CrashedProcess = { brokerId: NO_NODE, epoch: -1, acknowledgesUnflushed: false }
 
-/** @param topic null: any that leaves the policy to its brokers */
+/** @param topic null stands for any topic that uses its brokers' policy */
 export function mayLoseAcknowledged(
   { configs }: MetadataImage,
   topic: string | null,
@@ -55,7 +55,10 @@ function leavesUnflushed(policy: string): boolean {
   return policy.trim() !== 'commit'
 }
 
-/** @param configRecords decided on the image. @returns what has to be remembered once they hold */
+/**
+ * @param configRecords the config changes decided on `image`
+ * @returns history records for the changes that make a policy safer
+ */
 export function formerFlushPolicies(
   configRecords: readonly MetadataRecord[],
   image: MetadataImage,

@@ -1,6 +1,6 @@
 /**
- * Topics of the cluster itself get their replicas as brokers come: the first consumer of a starting cluster creates
- * `__consumer_offsets` when there may be one broker only, and nobody would look at its replication again.
+ * Adds replicas to internal topics as brokers join. The first consumer of a starting cluster may create
+ * `__consumer_offsets` while there is only one broker, and an operator is unlikely to check its replication later.
  */
 import { INTERNAL_TOPICS, type MetadataImage, type TopicImage } from '@millrace/metadata'
 import { ErrorCode, type RequestOf } from '@millrace/protocol'

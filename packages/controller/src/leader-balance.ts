@@ -1,6 +1,6 @@
 /**
- * Leaderships go back to the preferred replicas, the first of each partition, once brokers that were away are in sync
- * again: else those that never went away would lead more and more.
+ * Gives leaderships back to the preferred replicas, the first of each partition, once they are in sync again. Otherwise
+ * the brokers that never went down would lead more and more partitions.
  */
 import type { NodeId } from '@millrace/base'
 import type { LocatedPartition, MetadataImage } from '@millrace/metadata'
@@ -18,8 +18,8 @@ export interface LeaderBalance {
 const ELECTIONS_MAX = 1000
 
 /**
- * @param imbalancePercentage `leader.imbalance.per.broker.percentage`: how much of what a broker is the preferred leader
- * of others may lead before that is changed. 0, the default, moves all that can be moved, as Kafka 4 does
+ * @param imbalancePercentage `leader.imbalance.per.broker.percentage`: the share of a broker's preferred partitions
+ * that other brokers may lead. The default, 0, moves every leadership that can be moved, as Kafka 4 does.
  */
 export function balanceLeaders(
   context: Pick<DecisionContext, 'image' | 'config'>,
@@ -42,7 +42,7 @@ export function balanceLeaders(
 interface Preference {
   /** How many partitions it should lead. */
   preferred: number
-  /** Those of them that another leads. */
+  /** The preferred partitions that it does not lead. */
   readonly strayed: LocatedPartition[]
 }
 

@@ -1,6 +1,6 @@
 /**
- * What becomes of the partitions of a broker that comes, goes, or is about to go: who leads them, and who stays in sync.
- * How a partition is changed is `partition-change.ts`'s.
+ * Changes the leaders and ISRs of a broker's partitions when the broker joins, leaves or is about to leave.
+ * `partition-change.ts` decides how each partition changes.
  */
 import type { NodeId } from '@millrace/base'
 import { isAvailable, type LocatedPartition, type MetadataImage } from '@millrace/metadata'
@@ -19,9 +19,9 @@ export function changesForGone(context: Context, brokerId: NodeId): PartitionCha
 }
 
 /**
- * For a new process: it has to prove its log before it is in sync again (KIP-841, KIP-903), and leads nothing that the
- * process before it led. Where that may have taken with it what it acknowledged, this one is not eligible (KIP-966).
- * @param mayLack whether the new process may lack records of the partition that the one before it acknowledged
+ * For a new process. It must catch up before it is in sync again (KIP-841, KIP-903), and does not inherit the previous
+ * process's leaderships. If acknowledged records may have been lost, it is not eligible either (KIP-966).
+ * @param mayLack whether the new process may lack records of the partition that the previous one acknowledged
  */
 export function changesForNewProcess(
   context: Context,
@@ -32,8 +32,8 @@ export function changesForNewProcess(
 }
 
 /**
- * For a broker that is about to be forgotten. Where its replicas are is written down first: nobody could tell any more when
- * their leaders go, and what it has fetched on a new disk would count for nothing.
+ * For a broker that is about to be unregistered. Its replicas' directories are recorded first. Otherwise they would be
+ * unknown when the leaders fail, and records that it has fetched onto a new disk would not count.
  */
 export function changesForUnregistered(context: Context, brokerId: NodeId): PartitionChanges {
   const changes = changesForGone(context, brokerId)
@@ -65,8 +65,8 @@ function changesWithout(
 }
 
 /**
- * For a broker that wants to stop (controlled shutdown): it hands over what another in-sync replica can take, and leaves
- * those ISRs (KIP-841). What nobody can take it leads on, readable and writable, until it is fenced.
+ * For a broker in controlled shutdown. It hands over the partitions that another in-sync replica can take, and leaves
+ * their ISRs (KIP-841). It keeps leading the others, readable and writable, until it is fenced.
  */
 export function changesForShutdown(context: Context, brokerId: NodeId): PartitionChanges {
   const { image } = context
@@ -79,7 +79,7 @@ export function changesForShutdown(context: Context, brokerId: NodeId): Partitio
   return changes
 }
 
-/** For a broker that may lead again: partitions of its that have no leader may get one. */
+/** For a broker that may lead again: its leaderless partitions may get a leader. */
 export function changesForLive(context: Context, brokerId: NodeId): PartitionChanges {
   const changes = new PartitionChanges(context, { brokerId, becomes: 'live' })
   for (const located of context.image.topics.leaderlessPartitions()) {

@@ -2,7 +2,7 @@
 import type { NodeId, Uuid } from '@millrace/base'
 import { type BrokersImage, UNASSIGNED_DIRECTORY } from '@millrace/metadata'
 
-/** Of a replica that is new to the broker. */
+/** The directory for a replica that is new to the broker. */
 export function directoryOf(brokers: BrokersImage, id: NodeId): Uuid {
   const [only, ...others] = brokers.get(id)?.logDirs ?? []
   return only !== undefined && others.length === 0 ? only : UNASSIGNED_DIRECTORY

@@ -39,7 +39,7 @@ export function placedAssignment(brokers: BrokersImage, placement: Placement): A
 
 /**
  * Checks an assignment that the client made.
- * @param replicationFactor of the partitions that exist; null: as the first new one has it
+ * @param replicationFactor that of the existing partitions; null: that of the first new one
  * @param firstPartition index of the first new partition, for messages
  */
 export function manualAssignment(

@@ -1,27 +1,27 @@
 /**
- * From what a decision wants of a partition to the record that says it: every change of a partition that exists is made
- * here, so that elections, eligible replicas and epochs follow the same rules whatever happened.
+ * Turns the wanted state of a partition into a change record. Every change of an existing partition is made here, so
+ * that elections, eligible replicas and epochs always follow the same rules.
  *
- * Must not know: why anything is wanted, which brokers are registered.
+ * Must not know: why a change is wanted, which brokers are registered.
  *
- * Invariants of what comes out, given such a partition:
- * - a leader is in the ISR; the ISR is empty only where replicas are eligible;
- * - eligible replicas were in sync when the ISR became smaller than `min.insync.replicas`; since then the high watermark
- *   stands still, so each of them has every acknowledged record (KIP-966);
- * - nobody but a member of the ISR or an eligible replica is elected, unless the election is unclean;
- * - nobody whose disk is gone is elected while another replica may have records, not even the last of the ISR. There it
- *   stays all the same: if the disk comes back before anybody else has led, every acknowledged record is on it;
- * - the leader epoch rises with each election and when a replica is taken away, so that its late fetches are refused
- *   (KAFKA-14094); not when the ISR alone becomes smaller.
+ * Invariants that every change preserves:
+ * - The leader is in the ISR. The ISR is empty only if there are eligible replicas.
+ * - Eligible replicas were in sync when the ISR fell below `min.insync.replicas`. The high watermark has not moved
+ *   since, so each of them has every acknowledged record (KIP-966).
+ * - Only a member of the ISR or an eligible replica is elected, unless the election is unclean.
+ * - A replica that lost its disk is not elected while another may have records, even if it is the last in the ISR. It
+ *   stays in the ISR: if the disk comes back before another replica has led, it holds every acknowledged record.
+ * - The leader epoch rises with each election, and when a replica is removed, so that its late fetches are refused
+ *   (KAFKA-14094). It does not rise when only the ISR shrinks.
  */
 import { NO_NODE, type NodeId } from '@millrace/base'
 import { changedPartition, type LocatedPartition, type PartitionImage } from '@millrace/metadata'
 import { metadataRecord, type MetadataRecordOf } from '@millrace/protocol'
 import { directoriesAfter, type DirectoryRules, isLost, isWhereItWas } from './replica-directories.ts'
 
-/** What holds for the partitions of a topic at the time of the decision. */
+/** The rules for a topic's partitions at the time of the decision. */
 export interface PartitionRules extends DirectoryRules {
-  /** Of the topic; a partition with fewer replicas needs no more than it has. */
+  /** The topic's minimum. A partition with fewer replicas needs only as many as it has. */
   readonly minInsyncReplicas: number
   /** `unclean.leader.election.enable` */
   readonly allowsUncleanElection: boolean
@@ -31,7 +31,10 @@ export interface PartitionRules extends DirectoryRules {
   mayStayLeader(id: NodeId): boolean
 }
 
-/** What is left out stays as it is, as far as the rest allows. A partition without a leader gets one if anybody may lead. */
+/**
+ * The wanted state. Omitted fields stay unchanged if possible. A leaderless partition gets a leader if a replica may
+ * lead.
+ */
 export interface WantedPartition {
   readonly replicas?: readonly NodeId[]
   readonly addingReplicas?: readonly NodeId[]
@@ -39,15 +42,18 @@ export interface WantedPartition {
   readonly isr?: readonly NodeId[]
   readonly leaderRecoveryState?: number
   /**
-   * A replica that may lack what it acknowledged: not eligible any more, and in sync only where nobody else is, or is
-   * eligible: then it is all there is.
+   * A replica that may lack records it acknowledged. It loses its eligibility, and stays in the ISR only if no other
+   * replica is in sync or eligible.
    */
   readonly distrusted?: NodeId
-  /** `preferred`: the first replica, if it is in sync and may lead. `unclean`: of a partition without a leader, whoever may. */
+  /**
+   * `preferred`: elect the first replica, if it is in sync and may lead. `unclean`: give a leaderless partition to any
+   * replica that may lead.
+   */
   readonly election?: 'preferred' | 'unclean'
-  /** A leader that can't lead in this epoch. In a later one it may, with `isLastResort`, when nobody else can. */
+  /** A leader that can't lead in this epoch. With `isLastResort` it may lead in a new epoch if no other replica can. */
   readonly refuser?: { readonly id: NodeId; readonly isLastResort: boolean }
-  /** Also a change to the very same raises the partition epoch. */
+  /** Write a record, and so raise the partition epoch, even if nothing changes. */
   readonly isRecordedAnyway?: true
 }
 
@@ -95,7 +101,7 @@ export function changePartition(
     isUnclean: false,
   }
   const { leaderRecoveryState = partition.leaderRecoveryState } = wanted
-  // Who was elected out of sync may be all that a reassignment waited for, and nobody else may ever be in sync.
+  // Electing an out-of-sync replica may complete a reassignment. Check now, because the ISR may never change again.
   const settled = isr === members.isr ? members : completed(partition, { ...wanted, isr })
   const { replicas } = settled
   const draft: Draft = {
@@ -168,7 +174,9 @@ function withoutDistrusted(
   return isr.length > 0 || eligibleLeaderReplicas.some(isOther) ? { ...members, isr } : members
 }
 
-/** Who is not in sync, yet known to hold every acknowledged record, and who once was. */
+/**
+ * Computes the eligible replicas (out of sync, but known to hold every acknowledged record) and the formerly eligible.
+ */
 function outOfSync(
   partition: PartitionImage,
   replicas: readonly NodeId[],
@@ -181,7 +189,7 @@ function outOfSync(
   }
   const { isr: wasInSync, eligibleLeaderReplicas: wasEligible, lastKnownElr: wasKnown, leader } = partition
   const hadEverything = (id: NodeId): boolean => wasInSync.includes(id) || wasEligible.includes(id)
-  // On another disk it has what it fetched since: less than others, most likely.
+  // A replica on a new disk has only what it fetched since, which is probably less than the others have.
   const isStillKnown = (id: NodeId): boolean =>
     wasKnown.includes(id) && (leader === NO_NODE || isWhereItWas(partition, id, rules))
   const known = replicas.filter((id) => !isr.includes(id) && (hadEverything(id) || isStillKnown(id)))
@@ -219,8 +227,8 @@ function preferredOr(
 }
 
 /**
- * In sync first, in order of preference, then eligible, then nobody; anybody only where an unclean election is allowed. Who
- * is lost leads where all are; else only an operator can want it, when nobody else is there.
+ * Elects an in-sync replica in order of preference, else an eligible one. Any other replica needs an unclean election.
+ * A lost replica leads only if all are lost, or if an operator forces it and no other is available.
  */
 function elect(
   partition: PartitionImage,
@@ -232,7 +240,7 @@ function elect(
   const lost = members.replicas.filter((id) => isLost(partition, id, rules))
   const isAllLost = lost.length === members.replicas.length
   const mayLead = (id: NodeId): boolean => (isAllLost || !lost.includes(id)) && rules.mayLead(id)
-  // Who could be elected otherwise was, and has refused.
+  // Skip the clean election: any clean candidate was elected earlier and has refused.
   const clean = isWanted ? null : electClean(partition, members, wanted, { ...rules, mayLead })
   if (clean !== null) return clean
   if (isWanted || rules.allowsUncleanElection) {
@@ -262,8 +270,8 @@ function electClean(
 }
 
 /**
- * Whoever was known to have everything may still have most of it; whoever still is was elected, and refused. New replicas
- * may have only begun to fetch.
+ * Ranks the candidates of an unclean election. Formerly eligible replicas probably still have most records. New
+ * replicas may have only begun to fetch. Replicas that are still in sync or eligible were elected earlier and refused.
  */
 function uncleanCandidates(
   { lastKnownElr, eligibleLeaderReplicas }: PartitionImage,
@@ -292,7 +300,7 @@ const LISTS = [
 
 type Changes = { [Name in (typeof LISTS)[number]]?: readonly NodeId[] } & { leaderRecoveryState?: number }
 
-/** The fields that change, but for the leader; null: none. */
+/** The changed fields, except the leader; null if there are none. */
 function difference(partition: PartitionImage, draft: Draft): Changes | null {
   let changes: Changes | null = null
   for (const name of LISTS) {

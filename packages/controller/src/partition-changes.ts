@@ -1,8 +1,8 @@
 /**
- * The changes of partitions that one decision makes, as records, and what there is to tell of them. Finds out which rules
- * hold for each partition: what its topic is configured to, and which brokers may lead.
+ * Collects the partition changes of one decision as records, along with its unclean elections. Works out the rules for
+ * each partition from its topic's configuration and the state of the brokers.
  *
- * Invariant: a partition that is changed twice in one decision is changed from what the first change made of it.
+ * Invariant: a second change of a partition in one decision starts from the result of the first.
  */
 import type { LeaderEpoch, NodeId, Uuid } from '@millrace/base'
 import {
@@ -19,7 +19,7 @@ import type { DecisionContext } from './decision.ts'
 import { directoryOf } from './log-directory.ts'
 import { changePartition, type PartitionRules, type WantedPartition } from './partition-change.ts'
 
-/** A replica leads that may lack acknowledged records: they are lost if it does. */
+/** The election of a replica that may lack acknowledged records. Any that it lacks are lost. */
 export interface UncleanElection {
   readonly topic: string
   readonly partition: number
@@ -27,10 +27,10 @@ export interface UncleanElection {
   readonly leaderEpoch: LeaderEpoch
 }
 
-/** What is being decided on a broker, and is not in the image yet. */
+/** A broker's change of state that is part of this decision and not in the image yet. */
 export interface BrokerEvent {
   readonly brokerId: NodeId
-  /** `gone`: leads nothing. `stopping`: is made leader of nothing any more. `live`: may lead. */
+  /** `gone`: leads nothing. `stopping`: gets no new leaderships. `live`: may lead. */
   readonly becomes: 'gone' | 'stopping' | 'live'
 }
 
@@ -45,7 +45,7 @@ export class PartitionChanges {
   readonly #uncleanElections: UncleanElection[] = []
   readonly #changed = new Map<Uuid, Map<number, PartitionImage>>()
   readonly #clusterMinInsyncReplicas: number
-  /** Of the topic that was last asked for: partitions of a topic come one after another. */
+  /** Cached rules of the last topic, because a topic's partitions come one after another. */
   #rules: { readonly topicId: Uuid; readonly rules: PartitionRules } | null = null
 
   constructor(context: RulesContext, event: BrokerEvent | null = null) {
@@ -62,7 +62,7 @@ export class PartitionChanges {
     return this.#uncleanElections
   }
 
-  /** As it stands after what was decided so far. */
+  /** The partition including the changes made so far. */
   find(topic: TopicImage, partitionId: number): LocatedPartition | undefined {
     const partition = this.#changed.get(topic.id)?.get(partitionId) ?? topic.partitions[partitionId]
     return partition === undefined ? undefined : { topic, partitionId, partition }
@@ -124,8 +124,9 @@ const MIN_INSYNC_REPLICAS = 'min.insync.replicas'
 const UNCLEAN_ELECTION = 'unclean.leader.election.enable'
 
 /**
- * The least that holds on any broker for a topic that does not set its own. What a broker was started with is not known
- * here: without a value for all brokers it may be 1. Too small a value makes no replica eligible that is not.
+ * The lowest `min.insync.replicas` on any broker, for topics that don't set their own. The brokers' static
+ * configuration is unknown here, so without a cluster-wide value we assume 1. Too low a value never makes a replica
+ * wrongly eligible.
  */
 function clusterMinInsyncReplicas({ brokers, configs }: MetadataImage): number {
   const forAll = Number(configs.forAllBrokers().get(MIN_INSYNC_REPLICAS) ?? 1)
@@ -136,7 +137,7 @@ function clusterMinInsyncReplicas({ brokers, configs }: MetadataImage): number {
   return least
 }
 
-/** What is set at run time for topics that do not set it themselves. */
+/** The run-time broker setting that applies to topics without their own. */
 function inherited({ configs }: MetadataImage, brokerId: NodeId, key: string): string | undefined {
   return configs.forBroker(brokerId).get(key) ?? configs.forAllBrokers().get(key)
 }

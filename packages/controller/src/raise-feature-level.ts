@@ -13,13 +13,13 @@ import type { Decision } from './decision.ts'
 export interface LevelRise {
   /** The cluster's level after the decision. */
   readonly level: number
-  /** Nodes that keep it below what this controller could write. */
+  /** Nodes that keep the level below this controller's maximum. */
   readonly waitsFor: readonly NodeId[]
 }
 
 /**
- * A fenced broker counts, because it may come back as it was; unregistering it ends the wait.
- * @param voters what each voter can read; 0 for one that has not said so
+ * A fenced broker counts, because it may come back without an update. Unregistering it ends the wait.
+ * @param voters the level that each voter can read; 0 if it has not reported one
  */
 export function raiseFeatureLevel(
   image: MetadataImage,

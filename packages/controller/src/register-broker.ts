@@ -1,9 +1,9 @@
 /**
- * BrokerRegistration: a broker process joins (KIP-631). It is fenced until it has caught up with the metadata log, and its
- * epoch, the offset of its registration, tells it from every process before it.
+ * BrokerRegistration: a broker process joins (KIP-631). It is fenced until it has caught up with the metadata log. Its
+ * epoch, the offset of its registration, distinguishes it from all earlier processes.
  *
- * A new process leads nothing and leaves the ISRs it can leave: the process before it may have acknowledged what it had
- * not flushed (KIP-903). Whether it may be elected out of sync depends on how that one ended (KIP-966).
+ * A new process leads nothing and leaves every ISR that it can, because the previous process may have acknowledged
+ * unflushed records (KIP-903). Whether it stays eligible depends on how that process ended (KIP-966).
  */
 import { ZERO_UUID } from '@millrace/base'
 import {
@@ -49,7 +49,7 @@ export function handleBrokerRegistration(request: Request, context: DecisionCont
     logDirs: request.logDirs,
     acknowledgesUnflushed: request.acknowledgesUnflushed,
   })
-  // Of a process that was unregistered, or of an earlier release, nothing is known: it is taken to be as the new one.
+  // If the previous process was unregistered or ran an older release, assume that it had the new one's flush policy.
   const acknowledgesUnflushed = request.acknowledgesUnflushed || registered?.acknowledgesUnflushed === true
   const crashed = { brokerId: request.brokerId, epoch: registered?.epoch ?? -1, acknowledgesUnflushed }
   const { records, uncleanElections } = changesForNewProcess(
@@ -62,14 +62,16 @@ export function handleBrokerRegistration(request: Request, context: DecisionCont
   return { records: [registration, ...records], response: { brokerEpoch }, uncleanElections }
 }
 
-/** The process before it, which it found in its data folder, was the registered one, and had flushed everything. */
+/**
+ * Whether the clean mark in the broker's data folder comes from the registered process, which thus flushed everything.
+ */
 function endedCleanly({ previousBrokerEpoch }: Request, registered: BrokerImage | undefined): boolean {
   return previousBrokerEpoch === registered?.epoch
 }
 
 /**
- * It has none of the log directories that the process before it had: whatever was acknowledged, it is not there. Of one that
- * was unregistered only the partition tells where it was.
+ * Whether the broker has none of the previous process's log directories, and so none of its records. If that process
+ * was unregistered, only the partition still records the directory.
  */
 function hasOtherDisk(
   request: Request,
@@ -113,9 +115,9 @@ function isMalformed({ brokerId, incarnationId, listeners, logDirs }: Request): 
 }
 
 /**
- * Is the process that is registered still running? Not when it is fenced or is shutting down, and not when the new one
- * found in its data folder that it stopped cleanly in just this epoch (KIP-966). Nor when the new one has its disk and its
- * address, as only one process at a time can, and this controller has never heard it: then all nodes have crashed at once.
+ * Whether the registered process is still running. It is not if it is fenced or shutting down, or if the new process
+ * found a clean mark of exactly this epoch (KIP-966). Nor is it if the new process has its disk and address, which only
+ * one process can hold, and this controller has never heard from it: then all nodes crashed at once.
  */
 function isDuplicate(request: Request, registered: BrokerImage, sessions: LiveSessions): boolean {
   return (

@@ -1,13 +1,12 @@
 /**
- * In which log directory each replica was when the partition last had a leader (KIP-858). Only from a leader does a replica
- * get records, so this tells one that has what it ever had from one whose disk was replaced since, or is not mounted: the
- * broker may run, and be the last of the ISR, and have nothing.
+ * Tracks the log directory that each replica was in when the partition last had a leader (KIP-858). A replica gets
+ * records only from a leader, so this shows whether it still has its data, or whether its disk was replaced or is not
+ * mounted. A broker may be running, be the last member of the ISR, and have no records at all.
  *
- * Must not know: which brokers are registered, who is elected.
- * Invariants:
- * - while a partition has a leader nobody is lost: who has nothing can fetch it;
- * - without a leader directories stay as they are, and a replica that is added has nothing. So a disk that comes back is
- *   known, and what is on it counts again.
+ * Must not know: which brokers are registered, which replica is elected.
+ * Invariants: while a partition has a leader no replica is lost, because an empty one can fetch. Without a leader the
+ * recorded directories don't change, and an added replica is empty. So a disk that comes back is recognized, and its
+ * records count again.
  */
 import { NO_NODE, type NodeId, type Uuid } from '@millrace/base'
 import { LOST_DIRECTORY, type PartitionImage } from '@millrace/metadata'
@@ -19,7 +18,7 @@ export interface DirectoryRules {
   hasDirectory(id: NodeId, directory: Uuid): boolean
 }
 
-/** There is nothing of the replica: its disk is gone, or it is new, and nobody has led since from whom it could fetch. */
+/** Whether the replica is empty: its disk is gone or it is new, and there has been no leader to fetch from since. */
 export function isLost(partition: PartitionImage, id: NodeId, rules: DirectoryRules): boolean {
   return partition.leader === NO_NODE && !isWhereItWas(partition, id, rules)
 }
@@ -29,7 +28,7 @@ export function isWhereItWas(partition: PartitionImage, id: NodeId, rules: Direc
   return rules.hasDirectory(id, recordedDirectory(partition, id))
 }
 
-/** Whether the next change of the partition, which somebody leads, would record another log directory of the replica. */
+/** Whether the partition has a leader, and its next change would record another log directory for the replica. */
 export function isDirectoryOutdated(partition: PartitionImage, id: NodeId, rules: DirectoryRules): boolean {
   if (partition.leader === NO_NODE || !partition.replicas.includes(id)) return false
   return recordedDirectory(partition, id) !== rules.directoryOf(id)

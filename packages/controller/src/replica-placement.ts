@@ -25,7 +25,7 @@ export function availableAmong(brokers: readonly BrokerImage[]): BrokerImage[] {
   return withRoom.length > 0 ? withRoom : live
 }
 
-/** Brokers that get replicas only where there are not enough others, in the hope that they come back or get room. */
+/** Brokers that get replicas only if there are too few others, in the hope that they come back or get room. */
 export function unavailableBrokers(brokers: BrokersImage): BrokerImage[] {
   const available = new Set(availableBrokers(brokers))
   return [...brokers.values()].filter((broker) => !available.has(broker))
@@ -56,7 +56,7 @@ export function placeReplicas(
 }
 
 /**
- * @param turn place of the partition in the round: gives the leader, and, once round the circle, shifts the followers
+ * @param turn the partition's place in the rotation. It picks the leader, and each full circle shifts the followers.
  */
 function replicasOf(circle: readonly BrokerImage[], turn: number, replicationFactor: number): NodeId[] {
   const leaderIndex = turn % circle.length
@@ -77,12 +77,15 @@ function replicasOf(circle: readonly BrokerImage[], turn: number, replicationFac
   return chosen.map(({ id }) => id)
 }
 
-/** How many of the brokers are in the rack; a broker without one shares it with nobody. */
+/** How many of the brokers are in the rack. Brokers without a rack never count. */
 function inRack(brokers: readonly BrokerImage[], rack: string | null): number {
   return rack === null ? 0 : brokers.filter((broker) => broker.rack === rack).length
 }
 
-/** Neighbours in different racks as far as possible: first of each rack, second of each rack, and so on. */
+/**
+ * Orders brokers so that neighbours are in different racks if possible: the first of each rack, then the second, and so
+ * on.
+ */
 function inRackAlternation(brokers: readonly BrokerImage[]): BrokerImage[] {
   const byRack = new Map<string | null, BrokerImage[]>()
   for (const broker of brokers.toSorted((a, b) => a.id - b.id)) {

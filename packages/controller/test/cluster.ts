@@ -46,7 +46,7 @@ export class TestCluster {
   config = testConfig
   /** Sees each decision as it was applied. */
   onChange: ((before: MetadataImage, after: MetadataImage) => void) | null = null
-  /** Of the decisions so far. */
+  /** Collected from the decisions so far. */
   readonly uncleanElections: UncleanElection[] = []
   placementStart = 0
   nowMs = 0
@@ -136,7 +136,7 @@ export class TestCluster {
     return response
   }
 
-  /** Time passes; brokers whose session is over are fenced. */
+  /** Time passes; brokers with an expired session are fenced. */
   pass(ms: number): void {
     this.nowMs += ms
     for (const ended of this.sessions.expired(this.nowMs)) this.fence(ended)
@@ -167,7 +167,7 @@ export function uuid(number: number): Uuid {
   return bytes.toString('base64url') as Uuid
 }
 
-/** Of an unfenced broker by default, as if it had been through everything already. */
+/** The default is the heartbeat of an unfenced broker that has caught up. */
 function registration({ id, rack, fenced, logDirs }: TestBroker, offset: number): MetadataRecord {
   return metadataRecord('RegisterBrokerRecord', {
     brokerId: node(id),

@@ -26,7 +26,7 @@ test('a topic of the cluster itself gets replicas on brokers that come later, an
   for (const { replicas, leader, isr } of partitions) {
     expect(replicas).toHaveLength(3)
     expect(new Set(replicas).size).toBe(3)
-    // Who has the records goes on leading until others have them too.
+    // The replica with the records keeps leading until others have them too.
     expect([replicas.includes(node(1)), leader, isr]).toEqual([true, 1, [1]])
   }
   expect(new Set(partitions.map(({ replicas }) => replicas[0])).size).toBeGreaterThan(2)

@@ -9,11 +9,11 @@ import { expect } from 'vitest'
 
 /** What the step that was just taken may do. */
 export interface Licence {
-  /** May join the ISR: whom a leader proposed. */
+  /** Replicas that a leader proposed, and that may therefore join the ISR. */
   readonly joiners?: readonly NodeId[]
   /** Replicas may be given up: a reassignment, an operator's election, a changed minimum, a replica that lost its log. */
   readonly givesUpReplicas?: boolean
-  /** An operator elects: whoever is there may lead. */
+  /** An operator forces the election: any live replica may lead. */
   readonly isOperators?: boolean
 }
 
@@ -24,11 +24,11 @@ export interface Observed {
 }
 
 export class ReplicasOracle {
-  /** By partition: who has every acknowledged record. */
+  /** By partition: the replicas that have every acknowledged record. */
   readonly #complete = new Map<string, ReadonlySet<NodeId>>()
   /** By partition: leaders that have refused since anybody else led. */
   readonly #refusers = new Map<string, Set<NodeId>>()
-  /** By partition: who is new, or got an empty disk, since anybody led from whom it could fetch. */
+  /** By partition: replicas that are new or got an empty disk, and have had no leader to fetch from since. */
   readonly #emptied = new Map<string, Set<NodeId>>()
 
   /** A record is acknowledged, if that is possible. */
@@ -97,7 +97,7 @@ export class ReplicasOracle {
 
   #checkWaiting({ key, after }: Observed, { brokers }: MetadataImage): void {
     if (after.leader !== NO_NODE) return void this.#refusers.delete(key)
-    // What an unregistered broker has nobody knows: who has nothing may wait for it.
+    // An unregistered broker may still have records, so an empty replica may wait for it.
     const isKnown = after.replicas.every((id) => brokers.has(id))
     const empty = isKnown ? this.#withNothing(key, after) : this.#emptiedOf(key, after)
     const able = [...after.isr, ...after.eligibleLeaderReplicas].filter((id) => {
@@ -130,7 +130,7 @@ export class ReplicasOracle {
     if (this.#complete.get(key)!.has(after.leader)) return
     const better = candidates.filter((id) => this.#complete.get(key)!.has(id))
     expect(better, `${after.leader} leads ${key}, and lacks what others have`).toEqual([])
-    // Everybody who could be known to have it has lost it.
+    // Every replica that could be known to have it has lost it.
     this.#reset({ key, before, after })
   }
 }

@@ -119,7 +119,7 @@ class Model {
   #disks = 0
   /** Also of brokers that are not registered. */
   readonly #diskOf = new Map(brokerIds.map((id) => [id, uuid(7000 + id)]))
-  /** Whose latest process has run under flush policy os, if only for a while. */
+  /** Brokers that have run under flush policy os at some time during their latest process. */
   readonly #unflushed = new Set<number>()
   #licence: Licence = {}
 
