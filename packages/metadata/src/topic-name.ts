@@ -23,7 +23,7 @@ export function invalidTopicName(name: string): string | null {
   return null
 }
 
-/** Topics that the cluster itself writes: Metadata marks them, and they are never created on a client's word. */
+/** Topics that the cluster itself writes. Metadata marks them, and a client's request never auto-creates them. */
 export function isInternalTopic(name: string): boolean {
   return INTERNAL_TOPICS.has(name)
 }

@@ -23,12 +23,12 @@ export type ConfigUnit = 'ms' | 'hours' | 'minutes' | 'bytes' | 'ratio' | 'count
 /** When a changed value takes effect. `dynamic`: at once, by IncrementalAlterConfigs. `restart`: from the next start on. */
 export type ConfigUpdate = 'dynamic' | 'restart'
 
-/** What the elements of a list are to be together, where `values` can't say it. */
+/** A rule for the elements of a list, for cases that `values` can't express. */
 export interface ListForm {
   matches(elements: readonly string[]): boolean
-  /** Why others are refused, as `ParsedConfig.reason`. */
+  /** Why a list that does not match is refused; becomes `ParsedConfig.reason`. */
   readonly reason: string
-  /** In short, for generated pages. */
+  /** A short description for generated pages. */
   readonly text: string
 }
 
@@ -41,9 +41,9 @@ export interface ConfigKey<Value = unknown> {
   readonly unit?: ConfigUnit
   readonly min?: number
   readonly max?: number
-  /** Of an enum, or of each element of a list. */
+  /** The allowed values of an enum, or of each element of a list. */
   readonly values?: readonly string[]
-  /** Of a list. */
+  /** The rule that a list must match. */
   readonly form?: ListForm
   /** The empty text means "not set", which is null. */
   readonly nullable?: true
@@ -123,7 +123,7 @@ export type ParsedConfig<Value = unknown> =
   | { readonly ok: false; readonly reason: string }
 
 export function parseConfigValue<Value>(key: ConfigKey<Value>, text: string): ParsedConfig<Value> {
-  // The declaration's type parameter follows from `type`: the one place where that is taken on trust.
+  // The compiler can't see that `Value` follows from `key.type`. This is the only cast that relies on it.
   return parseByType(key, text) as ParsedConfig<Value>
 }
 

@@ -24,7 +24,7 @@ export class ConfigTable<Keys extends ConfigKeys = ConfigKeys> {
     return this.#keys.entries()
   }
 
-  /** @returns why this entry is refused, as a sentence for the person who wrote it; null when it is valid */
+  /** @returns a message that says why this entry is refused; null if it is valid */
   invalidEntry(name: string, text: string): string | null {
     const key = this.#keys.get(name)
     if (key === undefined) return `Unknown configuration ${name}.${this.suggestion(name)}`

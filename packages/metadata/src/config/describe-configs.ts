@@ -22,7 +22,7 @@ export interface DescribingBroker {
   readonly id: NodeId
   /** Every key that a broker has. */
   readonly keys: ConfigTable
-  /** From its file, flags and environment: only what was set there. */
+  /** Only the keys set in its file, flags and environment. */
   readonly staticEntries: ConfigEntries
 }
 
@@ -42,7 +42,9 @@ const TYPE_NUMBER: Readonly<Record<ConfigType, number>> = {
   password: 9,
 }
 
-/** A resource that is asked for more than once is told once: its description takes a thousand times the room of its name. */
+/**
+ * A resource that is requested more than once is described once: a description is a thousand times larger than a name.
+ */
 export function describeConfigs(
   request: Request,
   image: MetadataImage,
@@ -119,7 +121,7 @@ function describeBroker(
   return { ...described(resource), configs }
 }
 
-/** Only what was set for all brokers: their files may differ. */
+/** Describes only the run-time settings for all brokers, because their files may differ. */
 function describeAllBrokers(
   resource: Resource,
   request: Request,

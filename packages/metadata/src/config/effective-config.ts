@@ -1,6 +1,7 @@
 /**
- * Which value of a key holds, and why: a topic's own, else what is set at run time for this broker, else for all
- * brokers, else what this broker was started with, else the default. DescribeConfigs shows the whole chain.
+ * Finds the effective value of a key and its source. The order is: the topic's own value, the run-time value for this
+ * broker, the run-time value for all brokers, this broker's static configuration, the default. DescribeConfigs shows
+ * the whole chain.
  */
 import type { NodeId } from '@millrace/base'
 import type { ConfigEntries } from '../image/configs-image.ts'
@@ -19,13 +20,13 @@ export const ConfigSource = {
 } as const
 export type ConfigSource = (typeof ConfigSource)[keyof typeof ConfigSource]
 
-/** A broker's own configuration: what holds for topics that say nothing. */
+/** A broker's own configuration, which applies to topics that don't set a key themselves. */
 export interface BrokerConfigSources {
   /** Set at run time for this broker. */
   readonly broker: ConfigEntries
   /** Set at run time for all brokers. */
   readonly allBrokers: ConfigEntries
-  /** From this broker's file, flags and environment: only what was set there. */
+  /** Only the keys set in this broker's file, flags and environment. */
   readonly static: ConfigEntries
 }
 
@@ -41,7 +42,7 @@ export interface EffectiveConfig {
   /** Null: not set. */
   readonly value: string | null
   readonly source: ConfigSource
-  /** Every value that is set for it, the one that holds first. */
+  /** Every value that is set for the key, the effective one first. */
   readonly synonyms: readonly ConfigSynonym[]
 }
 
@@ -80,7 +81,7 @@ export function effectiveTopicConfig(
   const defaultValue = formatConfigValue(key, key.default)
   const synonyms: ConfigSynonym[] = inherited.map(({ name, value, source }) => ({ name, value, source }))
   if (own !== undefined) synonyms.unshift({ name, value: own, source: ConfigSource.TOPIC })
-  // As Kafka has it: a default counts as a synonym only where the broker key of the same unit carries it.
+  // As in Kafka, the default is listed as a synonym only if a broker key with the same unit carries it.
   const [primary, ...others] = topicConfigSynonyms(name)
   if (primary !== undefined && others.length === 0) {
     synonyms.push({ name: primary.name, value: defaultValue, source: ConfigSource.DEFAULT })
@@ -133,7 +134,7 @@ function inPrecedence(sources: BrokerConfigSources): { entries: ConfigEntries; s
   ]
 }
 
-/** The empty text is a value of lists; elsewhere it leaves the topic's value to the next key, or source. */
+/** An empty text is a valid list. For nullable keys it means "not set", so the next key or source applies. */
 function isLeftOpen(brokerKey: string, value: string): boolean {
   return value.trim() === '' && topicDefaultKeys[brokerKey]?.nullable === true
 }

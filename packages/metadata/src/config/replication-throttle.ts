@@ -1,6 +1,6 @@
 /**
- * The keys by which replication is throttled (KIP-73): a rate for each side of a broker, and for each topic the replicas that
- * keep to it.
+ * The keys that throttle replication (KIP-73): a leader and a follower rate for each broker, and for each topic the
+ * throttled replicas.
  *
  * Owns: their form and defaults. Must not know: how bytes are counted.
  */
@@ -15,15 +15,15 @@ const RATE = {
   unit: 'bytes',
 } as const
 
-/** Of a broker, per second. */
+/** A broker's rates, in bytes per second. */
 export const replicationThrottleKeys = {
   'leader.replication.throttled.rate': longKey({
     ...RATE,
-    text: 'Bytes a second that this broker sends as leader to replicas that are not in sync, where `leader.replication.throttled.replicas` of the topic names them; all its shards together. What goes to replicas in sync of these partitions counts, but never waits: a rate below what is produced to them stops the others. 0: nothing goes. Without a rate, and for replicas that are not named, there is only the rule that always holds: who catches up has a quarter of each answer, and producers never wait for it.',
+    text: 'Bytes a second that this broker, over all its shards, sends to out-of-sync replicas of the partitions in `leader.replication.throttled.replicas`. Traffic to in-sync replicas of these partitions counts but is never delayed, so a rate below the produce rate stops the out-of-sync replicas. 0: nothing is sent. With or without a throttle, replicas that catch up get a quarter of each answer, and producers never wait for them.',
   }),
   'follower.replication.throttled.rate': longKey({
     ...RATE,
-    text: 'Bytes a second that this broker fetches as follower that is not in sync, where `follower.replication.throttled.replicas` of the topic names it; all its shards together. What is fetched in sync of these partitions counts, but never waits. 0: nothing is fetched.',
+    text: 'Bytes a second that this broker, over all its shards, fetches for its out-of-sync replicas listed in `follower.replication.throttled.replicas`. Fetches of listed replicas that are in sync count but are never delayed. 0: nothing is fetched.',
   }),
 } as const satisfies ConfigKeys
 
@@ -35,7 +35,7 @@ type ThrottledReplicasKeyName =
 
 const ANY = '*'
 
-/** @param side who of the pair a listed broker is: the one that leads the partition, or one that follows */
+/** @param side whether a listed broker is throttled as the partition's leader or as a follower */
 export function throttledReplicasKey(
   side: 'leader' | 'follower',
   text: string,
@@ -52,12 +52,12 @@ export function throttledReplicasKey(
   })
 }
 
-/** Partitions of one topic whose replica on one broker is throttled. */
+/** The partitions of one topic that have a throttled replica on one broker. */
 export type ThrottledPartitions = 'all' | ReadonlySet<number>
 
 const NO_PARTITIONS: ReadonlySet<number> = new Set()
 
-/** @param elements of a valid `…replication.throttled.replicas` */
+/** @param elements the elements of a valid `…replication.throttled.replicas` */
 export function throttledPartitions(elements: readonly string[], brokerId: NodeId): ThrottledPartitions {
   if (elements.length === 0) return NO_PARTITIONS
   if (elements[0] === ANY) return 'all'
@@ -73,7 +73,7 @@ export function isThrottled(partitions: ThrottledPartitions, partition: number):
   return partitions === 'all' || partitions.has(partition)
 }
 
-/** An empty element is what is left when somebody takes the last one away by text. */
+/** Empty elements are allowed: they are left over when a tool removes the last entry from the text. */
 function isThrottledReplicas(elements: readonly string[]): boolean {
   if (elements.length === 1 && elements[0] === ANY) return true
   return elements.every((element) => element === '' || /^\d+:\d+$/.test(element))

@@ -24,7 +24,7 @@ export const topicConfigKeys = {
   'cleanup.policy': listKey({
     default: ['delete'],
     values: ['compact', 'delete'],
-    text: 'What happens to old records. delete: segments past retention.ms or retention.bytes are removed. compact: the last record of each key stays; records without keys are refused, and removed where there are any from before. With both, what is left is removed as by delete.',
+    text: 'What happens to old records. delete: segments past retention.ms or retention.bytes are removed. compact: the last record of each key stays; records without keys are refused, and existing ones are removed. With both, retention also applies to the compacted log.',
   }),
   'compression.gzip.level': intKey({ default: -1, min: -1, max: 9, text: NO_EFFECT }),
   'compression.lz4.level': intKey({ default: 9, min: 1, max: 17, text: NO_EFFECT }),
@@ -75,7 +75,7 @@ export const topicConfigKeys = {
   }),
   'leader.replication.throttled.replicas': throttledReplicasKey(
     'leader',
-    'Replicas that, where they lead, send to those that are not in sync no faster than leader.replication.throttled.rate of their broker: each as PARTITION:BROKER with the id of the broker that leads, or * for all.',
+    'Replicas that, as leaders, send to out-of-sync followers no faster than leader.replication.throttled.rate of their broker: each as PARTITION:BROKER with the id of the broker that leads, or * for all.',
   ),
   'local.retention.bytes': longKey({ default: -2, min: -2, unit: 'bytes', text: NO_TIERS }),
   'local.retention.ms': longKey({ default: -2, min: -2, unit: 'ms', text: NO_TIERS }),
@@ -83,7 +83,7 @@ export const topicConfigKeys = {
     default: NO_LIMIT,
     min: 1,
     unit: 'ms',
-    text: 'After so long a record is compacted, however few there are.',
+    text: 'Longest time before a record is compacted, even if the log has few new records.',
   }),
   'max.message.bytes': intKey({
     default: 1_048_588,
@@ -113,13 +113,13 @@ export const topicConfigKeys = {
     min: 0,
     max: 1,
     unit: 'ratio',
-    text: 'Share of bytes written since the last compaction from which on a log is compacted again.',
+    text: 'A log is compacted again once this share of its bytes was written since the last compaction.',
   }),
   'min.compaction.lag.ms': longKey({
     default: 0,
     min: 0,
     unit: 'ms',
-    text: 'For so long a record is not compacted.',
+    text: 'Shortest time before a record may be compacted.',
   }),
   'min.insync.replicas': intKey({
     default: 1,
@@ -176,7 +176,7 @@ export type TopicConfig = ConfigValues<typeof topicConfigKeys>
 
 export const topicConfigTable = new ConfigTable(topicConfigKeys)
 
-/** @returns why a topic can't have this configuration, as a sentence for whoever asked for it; null when it can */
+/** @returns a message that says why a topic can't have this configuration; null if it can */
 export function invalidTopicConfig(entries: ReadonlyMap<string, string>): string | null {
   if (entries.size === 0) return null
   for (const [name, text] of entries) {

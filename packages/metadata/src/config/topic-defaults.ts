@@ -1,7 +1,7 @@
 /**
- * The broker-wide keys that stand behind topic keys: a topic without its own `retention.ms` takes the broker's
- * `log.retention.ms`, else `log.retention.minutes`, else `log.retention.hours`. Names and order are Kafka's. The keys
- * are derived from the topic keys, so that type, bounds and text are said once.
+ * The broker-wide defaults of topic keys. A topic without its own `retention.ms` takes the broker's `log.retention.ms`,
+ * else `log.retention.minutes`, else `log.retention.hours`. Names and order are Kafka's. The keys are derived from the
+ * topic keys, so that type, bounds and text are declared once.
  */
 import { type ConfigKey, type ConfigKeys, intKey, NO_LIMIT } from './config-key.ts'
 import { topicConfigKeys } from './topic-config-keys.ts'
@@ -9,16 +9,16 @@ import { topicConfigKeys } from './topic-config-keys.ts'
 /** A broker key that a topic key falls back on. */
 export interface TopicConfigSynonym {
   readonly name: string
-  /** What one unit of the broker's value is in units of the topic's: 3,600,000 for hours. */
+  /** Converts the broker key's unit to the topic key's: 3,600,000 for hours. */
   readonly factor: number
 }
 
 interface SynonymDeclaration {
   readonly name: string
   readonly in?: 'minutes' | 'hours'
-  /** Of the broker key, where it is the one that carries the default of the whole chain. */
+  /** The broker key's default, if this key carries the default of the whole chain. */
   readonly default?: number
-  /** For people, behind what the topic key says. */
+  /** Appended to the topic key's description. */
   readonly note?: string
 }
 
@@ -52,7 +52,7 @@ const declarations: ReadonlyMap<string, readonly SynonymDeclaration[]> = new Map
     'min.insync.replicas': [
       {
         name: 'min.insync.replicas',
-        note: 'What the first active controller was started with holds for the whole cluster from then on, whatever is configured later: change it at run time, for all brokers.',
+        note: 'The value that the first active controller starts with applies to the whole cluster from then on, and later changes to files are ignored. Change it at run time, for all brokers.',
       },
     ],
     preallocate: [{ name: 'log.preallocate' }],

@@ -1,9 +1,11 @@
-/** What a change record makes of a partition: replayed by everybody, and foreseen by the controller that decides on it. */
+/**
+ * Applies a change record to a partition. Every node uses it to replay, and the controller to see a decision's result.
+ */
 import type { LeaderEpoch } from '@millrace/base'
 import { type MetadataRecordOf, NO_LEADER_CHANGE } from '@millrace/protocol'
 import type { PartitionImage } from '../image/topics-image.ts'
 
-/** A record that names a leader raises the leader epoch, whoever led before. */
+/** A record that names a leader raises the leader epoch, even if the leader stays the same. */
 export function changedPartition(
   partition: PartitionImage,
   record: MetadataRecordOf<'PartitionChangeRecord'>,

@@ -23,7 +23,7 @@ export class ConfigsDelta {
     return this.#changed.size === 0
   }
 
-  /** Names of topics whose own configuration changed, deleted topics included. */
+  /** Names of topics with a change in their own configuration, including deleted topics. */
   get changedTopics(): ReadonlySet<string> {
     return this.#changedTopics
   }
@@ -52,7 +52,7 @@ export class ConfigsDelta {
     const editor = this.#base.map().edit()
     for (const [key, entries] of this.#changed) {
       if (entries.size === 0) editor.delete(key)
-      // Copied: the delta may still be replayed into by whoever holds it.
+      // Copy, because the caller may replay more records into this delta.
       else editor.set(key, new Map(entries) satisfies ConfigEntries)
     }
     return new ConfigsImage(editor.done())

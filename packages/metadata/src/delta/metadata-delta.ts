@@ -35,7 +35,7 @@ export class MetadataDelta {
     return isStructureEmpty && this.#features.size === 0 && this.#nextProducerId === this.base.nextProducerId
   }
 
-  /** Features whose level changed; 0: gone. */
+  /** The changed feature levels; 0 means that the feature is gone. */
   get features(): ReadonlyMap<string, number> {
     return this.#features
   }

@@ -18,7 +18,7 @@ export interface BrokerFeature {
 
 export interface BrokerImage {
   readonly id: NodeId
-  /** Offset of the registration; a request with an older one comes from a process that is gone. */
+  /** Offset of the registration. A request with an older epoch comes from an earlier process. */
   readonly epoch: number
   readonly incarnationId: Uuid
   readonly endpoints: readonly BrokerEndpoint[]
@@ -28,7 +28,7 @@ export interface BrokerImage {
   readonly fenced: boolean
   readonly inControlledShutdown: boolean
   readonly logDirs: readonly Uuid[]
-  /** A crash of this process may take what it acknowledged for topics that leave `flush.policy` open. */
+  /** A crash of this process may lose acknowledged records of topics that don't set `flush.policy`. */
   readonly acknowledgesUnflushed: boolean
   /** The broker's last heartbeat said that it has no room for records. */
   readonly isDiskFull: boolean
@@ -39,10 +39,10 @@ export type BrokersImage = ReadonlyMap<NodeId, BrokerImage>
 /** Kafka's id for "on whichever log directory the broker chooses" (KIP-858). */
 export const UNASSIGNED_DIRECTORY = 'AAAAAAAAAAAAAAAAAAAAAQ' as Uuid
 
-/** Kafka's id for "on none": there is nothing of the replica. */
+/** Kafka's id for "in no directory": the replica has no data. */
 export const LOST_DIRECTORY = 'AAAAAAAAAAAAAAAAAAAAAg' as Uuid
 
-/** False: the disk with this log directory was replaced, or is not mounted. A broker that is away has what it had. */
+/** False if the disk with this log directory was replaced or is not mounted. An absent broker is assumed to have it. */
 export function hasDirectory(broker: BrokerImage | undefined, directory: Uuid): boolean {
   if (directory === LOST_DIRECTORY) return false
   const logDirs = broker?.logDirs ?? []

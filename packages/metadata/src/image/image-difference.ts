@@ -1,6 +1,6 @@
 /**
- * What leads from one image to another, as records. A node whose metadata ends before the leader's log begins gets a
- * snapshot (KIP-630): everything behind it takes this difference like any other commit, and needs no second way in.
+ * The records that lead from one image to another. A node that is behind the start of the leader's log gets a snapshot
+ * (KIP-630). Its subscribers receive this difference like any other commit, so they need no special case.
  */
 import { assert } from '@millrace/base'
 import { metadataRecord, type MetadataRecord } from '@millrace/protocol'
@@ -11,8 +11,8 @@ import type { MetadataImage } from './metadata-image.ts'
 import type { PartitionImage, TopicImage } from './topics-image.ts'
 
 /**
- * @param to of the same cluster, and not older
- * @returns records that, replayed on `from`, give everything that `to` holds; empty when they hold the same
+ * @param to an image of the same cluster, not older than `from`
+ * @returns records that turn `from` into `to`; empty if the two are equal
  */
 export function imageDifferenceRecords(from: MetadataImage, to: MetadataImage): MetadataRecord[] {
   assert(from.clusterId === to.clusterId, `clusters ${from.clusterId} and ${to.clusterId} have no difference`)
@@ -96,7 +96,7 @@ function* configsDifference(from: MetadataImage, to: MetadataImage): IterableIte
   }
 }
 
-/** A topic that goes takes its configuration with it, also when another of its name comes. */
+/** Removing a topic removes its configuration, even if a new topic takes its name. */
 function removesConfig(from: MetadataImage, to: MetadataImage, type: number, name: string): boolean {
   const isOfTopic = type === ConfigResourceType.TOPIC || type === ConfigHistoryType.TOPIC
   const topic = isOfTopic ? from.topics.byName(name) : undefined

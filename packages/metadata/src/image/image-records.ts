@@ -1,6 +1,6 @@
 /**
- * An image as records: replayed into an empty image they give this one again. What snapshots hold, and what a thread
- * gets that starts late.
+ * An image as records: replaying them into an empty image recreates it. Snapshots hold these records, and a thread that
+ * starts late receives them.
  */
 import { NO_NODE } from '@millrace/base'
 import { metadataRecord, type MetadataRecord } from '@millrace/protocol'
@@ -23,12 +23,12 @@ export function* imageRecords(image: MetadataImage): IterableIterator<MetadataRe
   if (image.nextProducerId > 0) yield producerIdsRecord(image.nextProducerId)
 }
 
-/** Whoever got the last block does not matter any more. */
+/** The broker that got the last block no longer matters. */
 export function producerIdsRecord(nextProducerId: number): MetadataRecord {
   return metadataRecord('ProducerIdsRecord', { brokerId: NO_NODE, brokerEpoch: -1, nextProducerId })
 }
 
-/** A registration as it stands, whatever it has been through. */
+/** One record with a registration's current state. */
 export function brokerRecord(broker: BrokerImage): MetadataRecord {
   return metadataRecord('RegisterBrokerRecord', {
     brokerId: broker.id,
@@ -52,7 +52,7 @@ export function* topicRecords(topic: TopicImage): IterableIterator<MetadataRecor
   }
 }
 
-/** A partition as it stands; replaces what a replica knew of it. */
+/** One record with a partition's current state. It replaces any earlier state when replayed. */
 export function partitionRecord(
   topic: TopicImage,
   partitionId: number,

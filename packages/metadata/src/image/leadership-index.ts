@@ -1,9 +1,9 @@
 /**
- * From a broker to the partitions that it may lead, being in sync or eligible (KIP-966), and to those that nobody leads, so
- * that the controller finds what the coming and going of a broker touches without looking at every partition of the
- * cluster (KIP-631 keeps "brokers to ISRs" for the same reason). Immutable.
+ * Maps each broker to the partitions that it may lead, being in sync or eligible (KIP-966), and also lists the
+ * leaderless partitions. When a broker joins or leaves, the controller need not scan every partition of the cluster
+ * (KIP-631 keeps "brokers to ISRs" for the same reason). Immutable.
  *
- * Invariant: says exactly what the partitions of its topics say.
+ * Invariant: it always agrees with the partitions of its topics.
  */
 import { NO_NODE, type NodeId, type Uuid } from '@millrace/base'
 import { PersistentMap } from './persistent-map.ts'
@@ -12,7 +12,7 @@ import type { PartitionImage, TopicImage } from './topics-image.ts'
 /** Partition indexes by topic id. */
 type Partitions = PersistentMap<ReadonlySet<number>>
 
-/** One topic's partitions before and after a change; undefined: was not there, or is gone. */
+/** One partition before and after a change; undefined if it does not exist on that side. */
 export interface PartitionDifference {
   readonly topicId: Uuid
   readonly partitionId: number
@@ -31,14 +31,14 @@ export class LeadershipIndex {
     return new LeadershipIndex(new Map()).changed(partitionsOf(topics))
   }
 
-  /** Partitions that the broker may lead, `NO_NODE`: that have no leader, by topic id; in no particular order. */
+  /** The partitions that the broker may lead, by topic id and unordered. For `NO_NODE`: the leaderless partitions. */
   *entries(broker: NodeId): IterableIterator<[Uuid, ReadonlySet<number>]> {
     const partitions = this.#byBroker.get(broker)
     if (partitions === undefined) return
     for (const [topicId, indexes] of partitions.entries()) yield [topicId as Uuid, indexes]
   }
 
-  /** Costs as much as the change is large. */
+  /** The cost is proportional to the size of the change. */
   changed(changes: Iterable<PartitionDifference>): LeadershipIndex {
     const drafts = new Map<NodeId, Map<Uuid, Set<number>>>()
     for (const { topicId, partitionId, before, after } of changes) {

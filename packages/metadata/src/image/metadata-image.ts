@@ -1,15 +1,15 @@
 /**
- * Everything a cluster knows about itself at one offset of the metadata log. Immutable: whoever holds an image may
- * read it at leisure while later ones are made from it.
+ * Everything a cluster knows about itself at one offset of the metadata log. Immutable, so it stays readable while
+ * later images are made from it.
  */
 import { NO_NODE, NO_OFFSET, NO_TIMESTAMP, type NodeId, type Offset, type TimestampMs } from '@millrace/base'
 import type { BrokersImage } from './brokers-image.ts'
 import { ConfigsImage } from './configs-image.ts'
 import { type PartitionImage, TopicsImage } from './topics-image.ts'
 
-/** Up to where in the metadata log an image goes. */
+/** How far into the metadata log an image goes. */
 export interface ImagePosition {
-  /** Of the last record applied; −1 before the first. */
+  /** Offset of the last record applied; −1 before the first. */
   readonly lastOffset: Offset
   /** Epoch of the controller that wrote it; −1 before the first. */
   readonly epoch: number
@@ -37,7 +37,7 @@ export class MetadataImage implements MetadataImageParts {
   readonly brokers: BrokersImage
   readonly topics: TopicsImage
   readonly configs: ConfigsImage
-  /** First that no broker was given yet. */
+  /** The first producer id that has not been given to a broker. */
   readonly nextProducerId: number
 
   constructor(parts: MetadataImageParts) {

@@ -15,7 +15,10 @@ export interface PartitionImage {
   readonly addingReplicas: readonly NodeId[]
   /** Out of sync, yet known to hold everything below the high watermark (KIP-966). */
   readonly eligibleLeaderReplicas: readonly NodeId[]
-  /** Once in sync or eligible since the ISR became too small, and not any more: what an unclean election tries first. */
+  /**
+   * Replicas that were in sync or eligible since the ISR became too small, but no longer are. An unclean election tries
+   * them first.
+   */
   readonly lastKnownElr: readonly NodeId[]
   /** In which log directory each replica was last in sync, in the order of `replicas`. */
   readonly directories: readonly Uuid[]
@@ -35,7 +38,7 @@ export interface TopicImage {
   readonly partitions: readonly PartitionImage[]
 }
 
-/** A partition with where it belongs. */
+/** A partition with its topic and index. */
 export interface LocatedPartition {
   readonly topic: TopicImage
   readonly partitionId: number
@@ -49,7 +52,7 @@ export class TopicsImage {
   readonly #byId: PersistentMap<TopicImage>
   /** Names by `collisionKey`, for those that have one. */
   readonly #collisions: PersistentMap<readonly string[]>
-  /** Made when it is first asked for, then carried on from image to image: only controllers pay for it. */
+  /** Built on first use, then updated from image to image, so only controllers pay for it. */
   #leadershipIndex: LeadershipIndex | null
 
   constructor(
@@ -91,14 +94,14 @@ export class TopicsImage {
   }
 
   /**
-   * The partitions that the broker may lead, because it is in their ISR or eligible, which are all it leads and some more;
-   * in no particular order. Costs as much as there are of them, but for the first time that any image of this line is asked.
+   * The partitions that the broker may lead, because it is in their ISR or eligible; unordered. They include all that
+   * it leads. The cost is proportional to their number, except for the first call, which builds the index.
    */
   candidatePartitions(broker: NodeId): IterableIterator<LocatedPartition> {
     return this.#indexed(broker)
   }
 
-  /** In no particular order; costs as much as there are of them. */
+  /** Unordered. The cost is proportional to their number. */
   leaderlessPartitions(): IterableIterator<LocatedPartition> {
     return this.#indexed(NO_NODE)
   }
@@ -118,7 +121,7 @@ export class TopicsImage {
     readonly byName: PersistentMap<TopicImage>
     readonly byId: PersistentMap<TopicImage>
     readonly collisions: PersistentMap<readonly string[]>
-    /** Null: nobody has asked for it yet. */
+    /** Null until the index is first used. */
     readonly leadershipIndex: LeadershipIndex | null
   } {
     return {
