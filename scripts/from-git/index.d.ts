@@ -328,7 +328,7 @@ interface FieldSpec {
   readonly optional: boolean;
   /** Index in the native wire's array of the struct. */
   readonly position: number;
-  /** The value where the field is absent; structs: null, and unless they may be null, their fields have their own. */
+  /** The value of an absent field. It is null for structs; a non-nullable struct uses the defaults of its fields. */
   readonly default: DefaultValue;
 }
 type DefaultValue = number | string | boolean | null | readonly [];
@@ -2254,9 +2254,9 @@ interface RecordSchema<Name extends string = string, Value = unknown, Input = un
   readonly key: number;
   readonly name: Name;
   readonly versions: VersionRange;
-  /** Versions in the compact encoding with tagged fields (KIP-482). The record's key never is. */
+  /** Versions in the compact encoding with tagged fields (KIP-482). The record's key is never flexible. */
   readonly flexible: VersionRange;
-  /** What a coordinator's record is compacted by; empty for other logs. */
+  /** The compaction key of a coordinator's record; empty for other logs. */
   readonly keyFields: readonly FieldSpec[];
   readonly fields: readonly FieldSpec[];
   readonly [recordTypes]?: {
@@ -2267,7 +2267,7 @@ interface RecordSchema<Name extends string = string, Value = unknown, Input = un
 }
 /** A decoded record: every field is there. */
 type RecordValue<S extends RecordSchema> = NonNullable<S[typeof recordTypes]>['value'];
-/** What a log holds of such records: every field present, told apart by `type`. */
+/** A record as a log holds it: every field is present, and `type` discriminates. */
 type TaggedRecord<S> = S extends RecordSchema<infer Name> ? {
   readonly type: Name;
 } & Readonly<RecordValue<S>> : never;
@@ -4955,7 +4955,7 @@ interface BrokerFeature {
 }
 interface BrokerImage {
   readonly id: NodeId;
-  /** Offset of the registration; a request with an older one comes from a process that is gone. */
+  /** Offset of the registration. A request with an older epoch comes from an earlier process. */
   readonly epoch: number;
   readonly incarnationId: Uuid;
   readonly endpoints: readonly BrokerEndpoint[];
@@ -4965,13 +4965,13 @@ interface BrokerImage {
   readonly fenced: boolean;
   readonly inControlledShutdown: boolean;
   readonly logDirs: readonly Uuid[];
-  /** A crash of this process may take what it acknowledged for topics that leave `flush.policy` open. */
+  /** A crash of this process may lose acknowledged records of topics that don't set `flush.policy`. */
   readonly acknowledgesUnflushed: boolean;
   /** The broker's last heartbeat said that it has no room for records. */
   readonly isDiskFull: boolean;
 }
 type BrokersImage = ReadonlyMap<NodeId, BrokerImage>;
-/** One topic's partitions before and after a change; undefined: was not there, or is gone. */
+/** One partition before and after a change; undefined if it does not exist on that side. */
 interface PartitionDifference {
   readonly topicId: Uuid;
   readonly partitionId: number;
@@ -4982,9 +4982,9 @@ declare class LeadershipIndex {
   #private;
   private constructor();
   static of(topics: Iterable<TopicImage>): LeadershipIndex;
-  /** Partitions that the broker may lead, `NO_NODE`: that have no leader, by topic id; in no particular order. */
+  /** The partitions that the broker may lead, by topic id and unordered. For `NO_NODE`: the leaderless partitions. */
   entries(broker: NodeId): IterableIterator<[Uuid, ReadonlySet<number>]>;
-  /** Costs as much as the change is large. */
+  /** The cost is proportional to the size of the change. */
   changed(changes: Iterable<PartitionDifference>): LeadershipIndex;
 }
 interface PartitionImage {
@@ -4995,7 +4995,10 @@ interface PartitionImage {
   readonly addingReplicas: readonly NodeId[];
   /** Out of sync, yet known to hold everything below the high watermark (KIP-966). */
   readonly eligibleLeaderReplicas: readonly NodeId[];
-  /** Once in sync or eligible since the ISR became too small, and not any more: what an unclean election tries first. */
+  /**
+   * Replicas that were in sync or eligible since the ISR became too small, but no longer are. An unclean election tries
+   * them first.
+   */
   readonly lastKnownElr: readonly NodeId[];
   /** In which log directory each replica was last in sync, in the order of `replicas`. */
   readonly directories: readonly Uuid[];
@@ -5013,7 +5016,7 @@ interface TopicImage {
   readonly id: Uuid;
   readonly partitions: readonly PartitionImage[];
 }
-/** A partition with where it belongs. */
+/** A partition with its topic and index. */
 interface LocatedPartition {
   readonly topic: TopicImage;
   readonly partitionId: number;
@@ -5032,24 +5035,24 @@ declare class TopicsImage {
   /** Existing names with this `collisionKey`. */
   collidingNames(key: string): readonly string[];
   /**
-   * The partitions that the broker may lead, because it is in their ISR or eligible, which are all it leads and some more;
-   * in no particular order. Costs as much as there are of them, but for the first time that any image of this line is asked.
+   * The partitions that the broker may lead, because it is in their ISR or eligible; unordered. They include all that
+   * it leads. The cost is proportional to their number, except for the first call, which builds the index.
    */
   candidatePartitions(broker: NodeId): IterableIterator<LocatedPartition>;
-  /** In no particular order; costs as much as there are of them. */
+  /** Unordered. The cost is proportional to their number. */
   leaderlessPartitions(): IterableIterator<LocatedPartition>;
   /** For the delta, which replays into them. */
   maps(): {
     readonly byName: PersistentMap<TopicImage>;
     readonly byId: PersistentMap<TopicImage>;
     readonly collisions: PersistentMap<readonly string[]>;
-    /** Null: nobody has asked for it yet. */
+    /** Null until the index is first used. */
     readonly leadershipIndex: LeadershipIndex | null;
   };
 }
-/** Up to where in the metadata log an image goes. */
+/** How far into the metadata log an image goes. */
 interface ImagePosition {
-  /** Of the last record applied; −1 before the first. */
+  /** Offset of the last record applied; −1 before the first. */
   readonly lastOffset: Offset;
   /** Epoch of the controller that wrote it; −1 before the first. */
   readonly epoch: number;
@@ -5075,7 +5078,7 @@ declare class MetadataImage implements MetadataImageParts {
   readonly brokers: BrokersImage;
   readonly topics: TopicsImage;
   readonly configs: ConfigsImage;
-  /** First that no broker was given yet. */
+  /** The first producer id that has not been given to a broker. */
   readonly nextProducerId: number;
   constructor(parts: MetadataImageParts);
   /** Before the first record. */
@@ -5098,7 +5101,7 @@ declare class ConfigsDelta {
   #private;
   constructor(base: ConfigsImage);
   get isEmpty(): boolean;
-  /** Names of topics whose own configuration changed, deleted topics included. */
+  /** Names of topics with a change in their own configuration, including deleted topics. */
   get changedTopics(): ReadonlySet<string>;
   /** Ids of brokers in decimal; the empty name stands for all brokers. */
   get changedBrokers(): ReadonlySet<string>;
@@ -5141,7 +5144,7 @@ declare class MetadataDelta {
   readonly brokers: BrokersDelta;
   constructor(base: MetadataImage);
   get isEmpty(): boolean;
-  /** Features whose level changed; 0: gone. */
+  /** The changed feature levels; 0 means that the feature is gone. */
   get features(): ReadonlyMap<string, number>;
   replayAll(records: Iterable<MetadataRecord>): this;
   replay(record: MetadataRecord): void;
