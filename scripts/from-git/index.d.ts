@@ -2432,16 +2432,16 @@ type MetadataRecordOf<Type extends MetadataRecordType> = Extract<MetadataRecord,
 /** `native`: Millrace's own frames. `kafka`: Kafka's protocol, for any broker that speaks it. */
 type Wire = 'native' | 'kafka';
 interface SendOptions {
-  /** How long to wait: for the answer, or for the operating system where there is none. */
+  /** How long to wait for the answer. For a request without an answer, how long to wait until the OS accepts it. */
   readonly timeoutMs: number;
 }
 interface RequestOptions extends SendOptions {
   readonly signal?: AbortSignal | undefined;
-  /** Of the API; the highest that both sides speak, when left out. */
+  /** The API version. Default: the highest that both sides speak. */
   readonly version?: number | undefined;
   /**
-   * Given by whoever is done with the answer's bytes at some time: they may lie in memory that is used again once `recycle` is
-   * called. Links need not make use of it.
+   * Allows the answer's bytes to lie in pooled memory. The caller calls `recycle` when it no longer needs them. A link
+   * may ignore this option.
    */
   readonly onPooled?: ((recycle: () => void) => void) | undefined;
 }
@@ -2449,11 +2449,11 @@ interface Link {
   /** What was negotiated. */
   readonly wire: Wire;
   readonly isOpen: boolean;
-  /** The highest version of an API that both sides speak, null where the broker lacks it. Links need not tell. */
+  /** The highest version of an API that both sides speak; null if the broker lacks the API. Optional. */
   versionOf?(api: ApiName): number | null;
   /**
-   * Until when the broker throttles this connection (KIP-219), on the monotonic clock: what is sent before that waits here, and
-   * its time begins afterwards. In the past, or left out: it doesn't.
+   * End of the broker's throttling of this connection (KIP-219), on the monotonic clock. Requests are held until then,
+   * and their timeouts start afterwards. A past time or undefined means no throttling.
    */
   readonly mutedUntilMs?: number | undefined;
   /**
@@ -2465,10 +2465,10 @@ interface Link {
   /**
    * Sends a request that gets no answer (Produce with `acks: 0`); resolves once the operating system has taken it.
    *
-   * @throws ConnectionError when the connection breaks before that, or when its time is up, which ends it
+   * @throws ConnectionError if the connection breaks first, or on a timeout, which closes the connection
    */
   send<Name extends ApiName>(api: Name, body: RequestInputOf<Name>, options: SendOptions): Promise<void>;
-  /** Tells once that the connection has ended; the error is null after `close`. Links need not tell. */
+  /** Calls the listener once when the connection has ended; the error is null after `close`. Optional. */
   onceClosed?(listener: (error: Error | null) => void): void;
   /** Closes the connection; requests in flight reject. */
   close(): void;
@@ -2513,11 +2513,11 @@ interface ClientOptions {
   /** Brokers to begin with, `host:port,host:port`; the others are found through them. */
   readonly bootstrap: string | readonly string[];
   /**
-   * Encrypted connections. `true` trusts the authorities that Node trusts; an object says more. Default: plaintext, unless
-   * `bootstrap` begins with `SSL://` or `SASL_SSL://`.
+   * Encrypted connections. `true` trusts the authorities that Node trusts; an object gives detailed options. Default:
+   * plaintext, unless `bootstrap` begins with `SSL://` or `SASL_SSL://`.
    */
   readonly tls?: boolean | TlsOptions | undefined;
-  /** kafkajs's name for `tls`, with the shapes that it takes there. */
+  /** kafkajs's name for `tls`. Accepts the same values as in kafkajs. */
   readonly ssl?: boolean | object | undefined;
   /**
    * The login: `{ mechanism, username, password }` for `plain`, `scram-sha-256` and `scram-sha-512`, or
@@ -2528,22 +2528,22 @@ interface ClientOptions {
   readonly clientId?: string | undefined;
   /** Default `auto`: Millrace's own frames where the broker understands them, else Kafka's protocol. */
   readonly wire?: Wire | 'auto' | undefined;
-  /** For TCP connection and version negotiation, and for each step of a login. Default 10,000. */
+  /** Time limit for connecting and negotiating versions, and for each step of a login. Default 10,000. */
   readonly connectTimeoutMs?: number | undefined;
-  /** For one request. Default 30,000. */
+  /** Time limit for one request. Default 30,000. */
   readonly requestTimeoutMs?: number | undefined;
-  /** For one call with all its retries. Default 60,000. */
+  /** Time limit for one call with all its retries. Default 60,000. */
   readonly apiTimeoutMs?: number | undefined;
-  /** How long a topic that the brokers do not know may take to appear before that is an error. Default 5,000. */
+  /** How long to wait for an unknown topic to appear before failing. Default 5,000. */
   readonly unknownTopicTimeoutMs?: number | undefined;
   /**
-   * How long calls that need the active controller are tried while the brokers say that there is none. Default: for the
-   * whole time of the call, because elections pass.
+   * How long to retry calls that need the active controller while the brokers report that there is none. Default: the
+   * call's whole time limit, because an election ends soon.
    */
   readonly noControllerTimeoutMs?: number | undefined;
   /**
-   * How long calls are tried while no broker has ever answered this client: a wrong address, or nothing runs there. Once one
-   * has answered, calls are tried for their whole time. Default 5,000; more for programs that start before their brokers.
+   * How long to retry calls while no broker has ever answered this client, as with a wrong address. Once a broker has
+   * answered, calls use their whole time limit. Default 5,000; raise it for programs that start before their brokers.
    */
   readonly noBrokerTimeoutMs?: number | undefined;
   /** Wait before the first retry; doubles, with jitter. Default 50. */
@@ -2556,7 +2556,10 @@ interface ClientOptions {
   readonly reconnectBackoffMaxMs?: number | undefined;
   /** Metadata is fetched anew after this long even when nothing failed. Default 300,000. */
   readonly metadataMaxAgeMs?: number | undefined;
-  /** A logger with pino's methods. Default: warnings go to `process.emitWarning`, once for each cause, and the rest nowhere. */
+  /**
+   * A logger with pino's methods. Default: warnings go to `process.emitWarning`, once for each cause, and other lines
+   * are dropped.
+   */
   readonly log?: Logger | undefined;
   /** Clock, timers, randomness, network and log; default: the real ones, with a silent log. */
   readonly env?: ClientEnv | undefined;
@@ -2567,7 +2570,7 @@ interface ClientOptions {
 type ResolvedClientOptions = { readonly [Key in Exclude<keyof ClientOptions, 'bootstrap' | 'env' | 'dial' | 'tls' | 'ssl' | 'sasl' | 'log'>]-?: NonNullable<ClientOptions[Key]>; };
 /** What every asynchronous call of the clients accepts. */
 interface CallOptions {
-  /** For the whole call with its retries; default `apiTimeoutMs` of the client. */
+  /** Time limit for the whole call with its retries; default `apiTimeoutMs` of the client. */
   readonly timeoutMs?: number | undefined;
   /** Aborting rejects the call with the signal's reason. What has been sent may still take effect. */
   readonly signal?: AbortSignal | undefined;
@@ -2701,7 +2704,7 @@ type ClientEvent<Name extends ClientEventName = ClientEventName> = { [Each in Na
 declare class ClientEvents {
   #private;
   constructor(client: ClientIdentity);
-  /** Frequent events ask this first, so that their fields are not gathered in vain. */
+  /** Callers check this before frequent events, to avoid building fields that no listener needs. */
   hasSubscribers(name: ClientEventName): boolean;
   publish<Name extends ClientEventName>(name: Name, fields: ClientEventFields[Name]): void;
 }
@@ -2719,12 +2722,12 @@ declare class Warnings {
   /** @param log null: warnings go to `process.emitWarning` */
   constructor(log: Logger$1 | null);
   /**
-   * Does nothing for a cause that has been warned of.
+   * Does nothing if this cause has already been reported.
    * @param cause tells warnings apart, such as `schema:orders`; never shown
    * @param message must make sense without `fields`, which only a logger gets
    */
   warn(cause: string, message: string, fields?: object): void;
-  /** The trouble is over: a logger hears of it again when it comes back. `process.emitWarning` does not. */
+  /** Marks the problem as solved, so that a logger is warned again if it returns. `process.emitWarning` is not. */
   clear(cause: string): void;
 }
 type MetadataResponse = ResponseOf<'Metadata'>;
@@ -2740,18 +2743,18 @@ interface PartitionMetadata {
   readonly partition: number;
   /** `NO_NODE` while there is none. */
   readonly leader: NodeId;
-  /** −1 where brokers are too old to tell. */
+  /** −1 if the brokers are too old to report it. */
   readonly leaderEpoch: LeaderEpoch;
   readonly replicas: readonly NodeId[];
   readonly isr: readonly NodeId[];
-  /** Where the leading broker's thread for this partition listens itself; 0: at the broker's port only. */
+  /** Direct port of the leader's thread for this partition; 0 if only the broker's main port serves it. */
   readonly shardPort: number;
 }
 interface BrokerMetadata extends Endpoint {
   readonly nodeId: NodeId;
   readonly rack: string | null;
 }
-/** A leader that a broker named in passing, in the answer to a produce or fetch that went to the wrong one. */
+/** The current leader, as reported in the answer to a produce or fetch that went to the wrong broker. */
 interface LeaderHint {
   readonly topic: string;
   readonly partition: number;
@@ -2774,11 +2777,11 @@ declare class MetadataCache {
   partition(topic: string, partition: number): PartitionMetadata | undefined;
   /** Whether brokers said that there is no such topic, or that the topic has fewer partitions. */
   isMissing(topic: string, partition: number): boolean;
-  /** Drops the error that was given for a topic which nobody asks for any more. */
+  /** Drops the stored error of a topic that is no longer requested. */
   forgetError(topic: string): void;
-  /** Takes over an answer: all brokers, and the topics that it speaks of. */
+  /** Applies an answer: replaces all brokers, and updates the topics that it lists. */
   update(response: MetadataResponse): void;
-  /** @returns whether the hint was news */
+  /** @returns whether the hint was newer than the cache */
   applyLeaderHint({ topic, partition, leader, leaderEpoch }: LeaderHint): boolean;
   /** Brokers named beside a leader hint, which may be newer than the last metadata. */
   addBrokers(brokers: readonly BrokerMetadata[]): void;
@@ -2795,7 +2798,7 @@ interface ClusterRequestOptions {
   /** Default: `requestTimeoutMs` of the client. */
   readonly timeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** As for a link's request. */
+  /** See `RequestOptions.onPooled`. */
   readonly onPooled?: RequestOptions['onPooled'];
 }
 declare class Cluster {
@@ -2813,12 +2816,12 @@ declare class Cluster {
   scope(options?: CallOptions): CallScope;
   /** Reaches any broker and learns about the others. */
   connect(scope: CallScope): Promise<void>;
-  /** Fetches metadata of all topics of interest, `topics` from now on among them. One try. */
+  /** Adds `topics` to the topics of interest, and fetches metadata for all of them. Does not retry. */
   refresh(topics?: readonly string[]): Promise<void>;
   /**
-   * Refreshes in the background; a failure is logged, because whoever needs the answer asks again.
+   * Refreshes in the background. A failure is only logged, because a caller that needs the answer asks again.
    * @param topics as for `refresh`
-   * @returns resolves when that is over, whatever came of it
+   * @returns resolves when the refresh has ended, even if it failed
    */
   refreshSoon(topics?: readonly string[]): Promise<void>;
   refreshIfStale(): void;
@@ -2827,7 +2830,7 @@ declare class Cluster {
    * @throws BrokerError UNKNOWN_TOPIC_OR_PARTITION when it has not appeared within `unknownTopicTimeoutMs`
    */
   topic(name: string, scope: CallScope): Promise<TopicMetadata>;
-  /** Where requests for a partition go; undefined while it has no leader as far as is known. */
+  /** The address for a partition's requests; undefined while no leader is known. */
   route(topic: string, partition: number): Endpoint | undefined;
   /** One try at one address. */
   request<Name extends ApiName>(endpoint: Endpoint, api: Name, body: RequestInputOf<Name>, options?: ClusterRequestOptions): Promise<ResponseOf<Name>>;
@@ -2835,13 +2838,13 @@ declare class Cluster {
   link(endpoint: Endpoint, { lane, signal }?: ClusterRequestOptions): Promise<Link>;
   /** One try at whichever broker can be reached, open connections first. */
   requestAny<Name extends ApiName>(api: Name, body: RequestInputOf<Name>, { signal, timeoutMs }?: Omit<ClusterRequestOptions, 'lane'>): Promise<ResponseOf<Name>>;
-  /** The last answer of whichever broker was no help: it may be cut off from the others, who are asked before it now. */
+  /** Marks the last answer as unhelpful. Its broker may be cut off, so other brokers are asked first from now on. */
   doubtLastAnswer(): void;
   /** One try at the active controller, or at any broker (which forwards) while it is not known. */
   requestController<Name extends ApiName>(api: Name, body: RequestInputOf<Name>, signal: AbortSignal): Promise<ResponseOf<Name>>;
   /**
-   * Runs `attempt` until it succeeds, fails for good, runs out of time or is aborted; errors that ask for it refresh the
-   * metadata. The signal that it gets aborts for any of these reasons.
+   * Runs `attempt` until it succeeds, fails for good, times out or is aborted. Errors that point to stale metadata
+   * trigger a refresh. The signal passed to `attempt` aborts when the call ends early.
    */
   retrying<T>(what: string, scope: CallScope, attempt: (signal: AbortSignal) => Promise<T>): Promise<T>;
   /** Closes the connections that were opened for `lane`. */
@@ -2910,13 +2913,13 @@ export declare class BrokerError extends MillraceError {
 export declare class ConnectionError extends MillraceError {
   static readonly [KIND] = "ConnectionError";
   readonly name = "ConnectionError";
-  /** False: no connection came about, so that what was to be asked for has not been done either. */
+  /** False if no connection was ever established, so the request was certainly not carried out. */
   readonly wasOpen: boolean;
   constructor(message: string, cause?: unknown, wasOpen?: boolean);
 }
 /**
- * Client and broker don't accept each other, and trying again doesn't help. `code` is `TLS` for certificates and for plaintext
- * where TLS is spoken, `SASL` for logins.
+ * Client and broker don't accept each other, and trying again doesn't help. `code` is `TLS` for certificates and for a
+ * mix-up of TLS and plaintext ports, `SASL` for logins.
  */
 export declare class AuthenticationError extends MillraceError {
   static readonly [KIND] = "AuthenticationError";
@@ -2939,7 +2942,7 @@ export declare class ConfigError extends MillraceError {
 export declare class SerdeError extends MillraceError {
   static readonly [KIND] = "SerdeError";
   readonly name = "SerdeError";
-  /** What the validator found, each with its `message` and `path`. Empty when no validator refused, as for bytes that are no JSON. */
+  /** The validator's findings, each with `message` and `path`. Empty if validation was not the cause, as with invalid JSON. */
   readonly issues: readonly SchemaIssue[];
   /** @param place what was being converted, such as `value of flights-3 at offset 42` */
   constructor(direction: 'encode' | 'decode', place: string, cause: unknown);
@@ -2970,8 +2973,9 @@ export declare function partitionName({ topic, partition }: TopicPartition): str
  */
 type IsolationLevel = 'read_committed' | 'read_uncommitted';
 /**
- * `beginning`: the first record that is still there. `end`: behind the last record that may be read. `maxTimestamp`: the record
- * with the greatest timestamp (KIP-734). A timestamp: the first record that is not older, in ms since 1970 or a Date.
+ * `beginning`: the first record that is still there. `end`: just after the last record that may be read.
+ * `maxTimestamp`: the record with the greatest timestamp (KIP-734). A timestamp: the first record that is not older
+ * than that time, given in ms since 1970 or a Date.
  */
 type OffsetSpec = 'beginning' | 'end' | 'maxTimestamp' | {
   readonly timestamp: number | Date;
@@ -2982,34 +2986,34 @@ interface OffsetQuery extends TopicPartition {
 interface FoundOffset extends TopicPartition {
   /** −1 when no record is that recent. */
   readonly offset: Offset;
-  /** Of the record found by time; −1 otherwise. */
+  /** Timestamp of the record, for a lookup by time; −1 otherwise. */
   readonly timestamp: TimestampMs;
   readonly leaderEpoch: LeaderEpoch;
 }
 interface DescribeClusterOptions extends CallOptions {
   /**
-   * Brokers that are registered but lead nothing, because they are starting, stopping or gone, are listed too, where
-   * the cluster can tell (DescribeCluster v2, KIP-1073).
+   * Also lists registered brokers that lead nothing because they are starting, stopping or gone. The cluster must
+   * support it (DescribeCluster v2, KIP-1073).
    */
   readonly includeFenced?: boolean | undefined;
 }
 interface BrokerDescription extends BrokerMetadata {
   /** Registered, but neither leading partitions nor shown to clients. */
   readonly isFenced: boolean;
-  /** It runs, but has no room for records. Always false with Apache Kafka, which does not tell. */
+  /** The broker runs, but has no room for records. Always false with Apache Kafka, which does not report it. */
   readonly isDiskFull: boolean;
 }
 interface ClusterDescription {
   readonly clusterId: string;
   /** The active controller, or a broker that reaches it; −1 while there is none. */
   readonly controllerId: NodeId;
-  /** By id. */
+  /** Sorted by id. */
   readonly brokers: readonly BrokerDescription[];
 }
-/** Whose configs: `{ type: 'topic', name: 'flights' }` or `{ type: 'broker', name: '1' }`. */
+/** The topic or broker that configs belong to: `{ type: 'topic', name: 'flights' }` or `{ type: 'broker', name: '1' }`. */
 interface ConfigResource {
   readonly type: 'topic' | 'broker';
-  /** Of a broker: its node id; empty for what all brokers share. */
+  /** The topic's name, or the broker's node id. Empty for the defaults of all brokers. */
   readonly name: string;
 }
 interface ConfigEntry {
@@ -3025,9 +3029,9 @@ interface ConfigEntry {
 interface ConfigDescription extends ConfigResource {
   readonly configs: readonly ConfigEntry[];
 }
-/** Where a value comes from; Kafka's names of DescribeConfigs' numbers. */
+/** Where a value comes from, by Kafka's name for the number in DescribeConfigs. */
 type ConfigSource = (typeof CONFIG_SOURCES)[number];
-/** Kafka's names of DescribeConfigs' numbers. */
+/** A config's type, by Kafka's name for the number in DescribeConfigs. */
 type ConfigType = (typeof CONFIG_TYPES)[number];
 interface ConfigAlteration extends ConfigResource {
   /** New value by config name. */
@@ -3036,13 +3040,13 @@ interface ConfigAlteration extends ConfigResource {
   readonly remove?: readonly string[] | undefined;
   /** Elements added to list-valued configs. */
   readonly append?: Readonly<Record<string, string>> | undefined;
-  /** Elements taken from list-valued configs. */
+  /** Elements removed from list-valued configs. */
   readonly subtract?: Readonly<Record<string, string>> | undefined;
 }
 declare const CONFIG_SOURCES: readonly ['unknown', 'dynamic-topic', 'dynamic-broker', 'dynamic-default-broker', 'static-broker', 'default', 'dynamic-broker-logger'];
 declare const CONFIG_TYPES: readonly ['unknown', 'boolean', 'string', 'int', 'short', 'long', 'double', 'list', 'class', 'password'];
 interface DeleteRecordsTarget extends TopicPartition {
-  /** Records below are deleted; `end`: all that are there now. */
+  /** Records below this offset are deleted. `end` deletes all current records. */
   readonly before: number | 'end';
 }
 interface DeletedRecords extends TopicPartition {
@@ -3058,11 +3062,11 @@ interface FeatureDescription {
 }
 interface ReplicaDescription extends TopicPartition {
   readonly broker: NodeId;
-  /** Of its segments; null where its broker did not answer. */
+  /** Total size of the segments; null if the broker did not answer. */
   readonly sizeBytes: number | null;
-  /** Records that its leader has and it lacks; null while not known, and with Kafka's brokers. */
+  /** Number of records that the replica is behind its leader; null if unknown, and with Kafka's brokers. */
   readonly lag: number | null;
-  /** Null where the topic is not compacted, its broker did not answer, and with Kafka's brokers. */
+  /** Null if the topic is not compacted or the broker did not answer, and with Kafka's brokers. */
   readonly compaction: ReplicaCompaction | null;
 }
 /** Each replica is compacted by its own broker. */
@@ -3071,7 +3075,7 @@ interface ReplicaCompaction {
   readonly dirtyBytes: number;
   /** When it was last compacted, in ms since 1970; null: never. */
   readonly compactedAt: number | null;
-  /** Why it can't be compacted, such as a damaged segment or a full disk; null: it can. */
+  /** Why compaction fails, such as a damaged segment or a full disk; null if it works. */
   readonly fault: string | null;
 }
 interface ReplicaDescriptions {
@@ -3086,13 +3090,13 @@ interface PartitionDescription {
   readonly leaderEpoch: LeaderEpoch;
   /** The preferred leader first. */
   readonly replicas: readonly NodeId[];
-  /** Those that have every acknowledged record, as the controller knows it. */
+  /** Replicas that have every acknowledged record, as far as the controller knows. */
   readonly isr: readonly NodeId[];
-  /** On brokers that cannot be reached. */
+  /** Replicas on brokers that cannot be reached. */
   readonly offlineReplicas: readonly NodeId[];
-  /** Not in sync, and may lead without losing anything (KIP-966); null where the cluster does not tell. */
+  /** Replicas outside the ISR that can lead without losing records (KIP-966); null if the cluster does not report them. */
   readonly eligibleLeaderReplicas: readonly NodeId[] | null;
-  /** Those that were eligible until they stopped uncleanly: what an unclean election tries first; null likewise. */
+  /** Replicas that were eligible until they stopped uncleanly. An unclean election tries them first. Null if not reported. */
   readonly lastKnownElr: readonly NodeId[] | null;
 }
 interface TopicDescription {
@@ -3103,15 +3107,15 @@ interface TopicDescription {
   /** By partition number, without holes. */
   readonly partitions: readonly PartitionDescription[];
 }
-/** Those with fewer replicas in sync than they are to have. Replicas that are being added do not count yet. */
+/** Whether the ISR is smaller than the replica set. Replicas that are being added do not count yet. */
 export declare function isUnderReplicated({ replicas, isr }: Pick<PartitionDescription, 'replicas' | 'isr'>, adding?: readonly number[]): boolean;
 /**
- * `preferred`: the first replica leads, when it is live and in sync. `unclean`: where there is no leader, a live replica
- * becomes one even if it lacks acknowledged records, which are lost then.
+ * `preferred`: the first replica leads if it is live and in sync. `unclean`: a partition without a leader gets a live
+ * replica as its leader, even if that loses acknowledged records.
  */
 type ElectionType = 'preferred' | 'unclean';
 interface ElectionOutcome extends TopicPartition {
-  /** False: there was no need of an election. */
+  /** False if no election was needed. */
   readonly elected: boolean;
 }
 interface GroupListing {
@@ -3130,36 +3134,36 @@ interface GroupMemberDescription {
   readonly partitions: readonly TopicPartition[];
 }
 interface GroupDescription extends GroupListing {
-  /** How partitions are dealt out, such as `range`; empty unless the group is stable. */
+  /** The assignment strategy, such as `range`; empty unless the group is stable. */
   readonly assignor: string;
   readonly members: readonly GroupMemberDescription[];
-  /** Whom a rebalance waits for, where the broker says so, as Millrace does; else null. */
+  /** The members that a rebalance waits for, if the broker reports them, as Millrace does; else null. */
   readonly waitingFor: string | null;
 }
 interface CommittedOffset extends TopicPartition {
-  /** Of the next message that the group will read. */
+  /** Offset of the next message that the group will read. */
   readonly offset: number;
   readonly metadata: string;
 }
-/** Where a controller listens, by the name of the listener. */
+/** A controller's address, with the name of its listener. */
 interface QuorumEndpoint extends Endpoint {
   readonly name: string;
 }
 interface QuorumReplica {
   readonly id: NodeId;
-  /** Which data folder: a node that lost its disk comes back with another. Zero where the cluster does not say. */
+  /** Id of the data folder: a node that lost its disk comes back with a new one. Zero if the cluster does not report it. */
   readonly directoryId: Uuid;
-  /** Offset of the next record that it lacks; −1 while the leader has not heard from it. */
+  /** Offset of the next record that the replica needs; −1 until the leader has heard from it. */
   readonly logEndOffset: Offset;
-  /** Records that the leader has and this replica lacks; null while not known. */
+  /** Number of records that the replica is behind the leader; null if unknown. */
   readonly lag: number | null;
-  /** Of its last fetch, by the leader's clock; −1 for the leader itself, and while not known. */
+  /** Time of the last fetch, by the leader's clock; −1 for the leader itself, or if unknown. */
   readonly lastFetchTimestamp: TimestampMs;
-  /** When the leader had no more than the replica has by now, by the leader's clock; −1 while not known. */
+  /** The last time that the replica was caught up with the leader, by the leader's clock; −1 if unknown. */
   readonly lastCaughtUpTimestamp: TimestampMs;
-  /** How long ago it fetched last, both ends measured by the leader's clock; 0 for the leader, null while not known. */
+  /** Time since the last fetch, by the leader's clock; 0 for the leader, null if unknown. */
   readonly lastFetchAgeMs: number | null;
-  /** Of a controller. Empty for a broker, and where the cluster does not say (DescribeQuorum before v2). */
+  /** A controller's addresses. Empty for a broker, or if the cluster does not report them (DescribeQuorum before v2). */
   readonly endpoints: readonly QuorumEndpoint[];
 }
 interface QuorumDescription {
@@ -3172,28 +3176,28 @@ interface QuorumDescription {
   /** Replicas without a vote: brokers, and controllers that have not been added. */
   readonly observers: readonly QuorumReplica[];
 }
-/** A node of the quorum, in one data folder of which it has a vote. */
+/** Identifies a voter by its node id and the id of its data folder. */
 interface VoterKey {
   readonly id: number;
   /** 22 characters, as `describeQuorum` shows them. */
   readonly directoryId: string;
 }
 interface NewVoter extends VoterKey {
-  /** Where the other controllers reach it; at least one. The name is that of the listener, by default `CONTROLLER`. */
+  /** Addresses at which the other controllers reach it; at least one. `name` is the listener's, by default `CONTROLLER`. */
   readonly endpoints: readonly (Endpoint & {
     readonly name?: string | undefined;
   })[];
 }
 interface PartitionReassignment extends TopicPartition {
-  /** The brokers that are to have it, the preferred leader first; null: cancel the reassignment that is going on. */
+  /** The target brokers, the preferred leader first. Null cancels the reassignment in progress. */
   readonly replicas: readonly number[] | null;
 }
 interface OngoingReassignment extends TopicPartition {
-  /** All that there are now, those that come and those that go among them. */
+  /** All current replicas, including those that are being added or removed. */
   readonly replicas: readonly NodeId[];
-  /** They copy the partition, and stay. */
+  /** New replicas, which are copying the partition. */
   readonly addingReplicas: readonly NodeId[];
-  /** They go when those that are added have caught up. */
+  /** Replicas that are removed once the new ones have caught up. */
   readonly removingReplicas: readonly NodeId[];
 }
 interface NewTopic {
@@ -3240,9 +3244,9 @@ interface DescribeConfigsOptions extends CallOptions {
   readonly names?: readonly string[] | undefined;
 }
 /**
- * Connects when first used. Methods reject with a `BrokerError` that carries Kafka's error code, or, when several
- * items were asked for, a `PartialFailureError` with one for each item that failed; with a `TimeoutError` after
- * `timeoutMs`, retries included; with the signal's reason when aborted.
+ * Connects on first use. Methods reject with a `BrokerError` that carries Kafka's error code. A call for several items
+ * rejects with a `PartialFailureError`, which has one error per failed item. A call that exceeds `timeoutMs`, retries
+ * included, rejects with a `TimeoutError`, and an aborted call with the signal's reason.
  *
  * @example
  * ```ts
@@ -3263,17 +3267,17 @@ export declare class Admin {
   createTopics(topics: readonly NewTopic[], options?: CreateTopicsOptions): Promise<CreatedTopic[]>;
   /** @throws BrokerError UNKNOWN_TOPIC_OR_PARTITION */
   deleteTopics(names: readonly string[], options?: CallOptions): Promise<void>;
-  /** All topics, by name. */
+  /** All topics, sorted by name. */
   listTopics(options?: CallOptions): Promise<TopicListing[]>;
-  /** Partitions with leaders, replicas and who of them is in sync, in the order of `names`. */
+  /** Each topic's partitions with their leader, replicas and ISR, in the order of `names`. */
   describeTopics(names: readonly string[], options?: CallOptions): Promise<TopicDescription[]>;
   /**
-   * Adds partitions. Keys that producers hash are spread over the new number from then on, so that records of one key
-   * end up in two partitions.
+   * Adds partitions. Producers then hash keys over the new partition count, so records with the same key can end up in
+   * two partitions.
    */
   createPartitions(topics: readonly NewPartitions[], options?: ValidateOptions): Promise<void>;
   /**
-   * Sizes of replicas, and how far they lag and are compacted where that is known. `topics`: null for all.
+   * Size of each replica and, if known, its lag and compaction state. `topics`: null for all.
    *
    * @example
    * ```ts
@@ -3283,14 +3287,14 @@ export declare class Admin {
    */
   describeReplicas(topics: readonly string[] | null, options?: CallOptions): Promise<ReplicaDescriptions>;
   /**
-   * Has leaders elected now: the preferred ones, or, where nobody could lead without losing acknowledged records, `unclean`
-   * ones that lose them. `partitions`: null for all that need it.
+   * Elects leaders now. `preferred` elects the preferred replicas. `unclean` elects a leader for partitions that have
+   * none, even if that loses acknowledged records. `partitions`: null for all that need an election.
    * @throws BrokerError PREFERRED_LEADER_NOT_AVAILABLE, ELIGIBLE_LEADERS_NOT_AVAILABLE, UNKNOWN_TOPIC_OR_PARTITION
    */
   electLeaders(type: ElectionType, partitions: readonly TopicPartition[] | null, options?: CallOptions): Promise<ElectionOutcome[]>;
   /**
-   * Moves partitions to other brokers, or cancels that (KIP-455). Resolves when it has begun; the copying goes on while
-   * `listPartitionReassignments` shows it.
+   * Moves partitions to other brokers, or cancels a move (KIP-455). Resolves once the move has started;
+   * `listPartitionReassignments` lists it until the copying is done.
    *
    * @example
    * ```ts
@@ -3299,18 +3303,19 @@ export declare class Admin {
    * @throws BrokerError INVALID_REPLICA_ASSIGNMENT, NO_REASSIGNMENT_IN_PROGRESS, UNKNOWN_TOPIC_OR_PARTITION
    */
   alterPartitionReassignments(reassignments: readonly PartitionReassignment[], options?: CallOptions): Promise<void>;
-  /** Partitions that are on their way to other brokers, by topic and number. `partitions`: null for all. */
+  /** Reassignments in progress, sorted by topic and partition. `partitions`: null for all. */
   listPartitionReassignments(partitions?: readonly TopicPartition[] | null, options?: CallOptions): Promise<OngoingReassignment[]>;
   describeConfigs(resources: readonly ConfigResource[], options?: DescribeConfigsOptions): Promise<ConfigDescription[]>;
   /**
-   * Changes the named configs and leaves the others as they are (KIP-339). Kafka before 2.3 can only replace all configs of a topic
-   * or broker: there they are read first, and a change that somebody else makes in that moment is lost.
+   * Changes the named configs and leaves the others as they are (KIP-339). Kafka before 2.3 can only replace all
+   * configs of a topic or broker, so the client reads them first; a concurrent change is then lost.
    */
   alterConfigs(alterations: readonly ConfigAlteration[], options?: ValidateOptions): Promise<void>;
   /** @throws BrokerError OFFSET_OUT_OF_RANGE when `before` lies beyond the end */
   deleteRecords(targets: readonly DeleteRecordsTarget[], options?: CallOptions): Promise<DeletedRecords[]>;
   /**
-   * What consumers can read: the end is the last stable offset, unless `isolationLevel` is `read_uncommitted`.
+   * Looks up offsets as consumers see them: the end is the last stable offset, unless `isolationLevel` is
+   * `read_uncommitted`.
    *
    * @example
    * ```ts
@@ -3320,16 +3325,16 @@ export declare class Admin {
   listOffsets(queries: readonly OffsetQuery[], options?: CallOptions & {
     readonly isolationLevel?: IsolationLevel | undefined;
   }): Promise<FoundOffset[]>;
-  /** All groups that brokers coordinate, by name; with `broker`, only those of the broker with this id. */
+  /** All groups, sorted by name. With `broker`, only the groups that the broker with this id coordinates. */
   listGroups(options?: CallOptions & {
     readonly broker?: number | undefined;
   }): Promise<GroupListing[]>;
   /** State and members, in the order of `groups`. @throws BrokerError GROUP_ID_NOT_FOUND */
   describeGroups(groups: readonly string[], options?: CallOptions): Promise<GroupDescription[]>;
-  /** How far a group has got, by topic and partition. With `listOffsets` at the end that is its lag. */
+  /** A group's committed offsets, sorted by topic and partition. Subtract them from the end offsets to get its lag. */
   listGroupOffsets(group: string, options?: CallOptions): Promise<CommittedOffset[]>;
   /**
-   * Has a group go on from other offsets. It must have no members.
+   * Sets a group's committed offsets. The group must have no members.
    *
    * @example
    * ```ts
@@ -3340,26 +3345,25 @@ export declare class Admin {
   alterGroupOffsets(group: string, offsets: readonly (TopicPartition & {
     readonly offset: number;
   })[], options?: CallOptions): Promise<void>;
-  /** Has a group forget partitions that no member reads. @throws BrokerError GROUP_SUBSCRIBED_TO_TOPIC */
+  /** Deletes a group's offsets for partitions that no member reads. @throws BrokerError GROUP_SUBSCRIBED_TO_TOPIC */
   deleteGroupOffsets(group: string, partitions: readonly TopicPartition[], options?: CallOptions): Promise<void>;
   /** Removes groups without members, with their offsets. @throws BrokerError NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND */
   deleteGroups(groups: readonly string[], options?: CallOptions): Promise<void>;
-  /** Brokers that clients may use, and with `includeFenced` the others that are registered. */
+  /** Brokers that clients may use. `includeFenced` adds the other registered brokers. */
   describeCluster(options?: DescribeClusterOptions): Promise<ClusterDescription>;
-  /** All brokers that are registered, the fenced ones too where the cluster tells, by id. */
+  /** All registered brokers, sorted by id. Includes fenced brokers if the cluster reports them. */
   listBrokers(options?: CallOptions): Promise<readonly BrokerDescription[]>;
   /**
-   * Makes the cluster forget a broker that will not come back. Replicas that it still has stay assigned to it, without
-   * hope.
+   * Removes the registration of a broker that will not come back. Its replicas stay assigned to it, and stay offline.
    * @throws BrokerError BROKER_ID_NOT_REGISTERED
    */
   unregisterBroker(id: number, options?: CallOptions): Promise<void>;
-  /** The cluster's feature levels; none where the broker that answers knows no levels. */
+  /** The cluster's feature levels; empty if the answering broker has no feature levels. */
   describeFeatures(options?: CallOptions): Promise<readonly FeatureDescription[]>;
-  /** The metadata quorum as its leader sees it. While the controllers elect one, waits for it. */
+  /** The metadata quorum as its leader sees it. Waits while the controllers elect a leader. */
   describeQuorum(options?: CallOptions): Promise<QuorumDescription>;
   /**
-   * Gives a controller that follows the quorum a vote (KIP-853).
+   * Turns a controller that follows the quorum into a voter (KIP-853).
    *
    * @example
    * ```ts
@@ -3370,8 +3374,8 @@ export declare class Admin {
    */
   addVoter(voter: NewVoter, options?: CallOptions): Promise<void>;
   /**
-   * Takes a controller's vote (KIP-853). It goes on following until it is stopped.
-   * @throws BrokerError VOTER_NOT_FOUND when that id with that directory has none
+   * Removes a controller from the voters (KIP-853). It keeps following the quorum until it is stopped.
+   * @throws BrokerError VOTER_NOT_FOUND if no voter has this id and directory id
    */
   removeVoter(voter: VoterKey, options?: CallOptions): Promise<void>;
   /** Closes the connections; calls in progress reject. */
@@ -3383,7 +3387,7 @@ export declare class Admin {
  * @throws ConfigError naming the address that cannot be read
  */
 export declare function parseBootstrap(bootstrap: string | readonly string[] | undefined): readonly Endpoint[];
-/** `host:port` for people and keys; brackets around IPv6. */
+/** Formats `host:port` for messages and map keys, with brackets around IPv6. */
 export declare function formatEndpoint({ host, port }: Endpoint): string;
 /** How an application turns spans on. These types compile without `@opentelemetry/api`. */
 /** The module `@opentelemetry/api`, version 1. */
@@ -3430,11 +3434,12 @@ declare class MessagingTracer {
    */
   static of({ tracing }: TracingOptions, clientId: string): MessagingTracer | null;
   private constructor();
-  /** The parent is the active span. Without one, a record that is passed on stays in the trace that its headers name. */
+  /** The parent is the active span. If there is none, a forwarded record stays in the trace that its headers name. */
   startSend(topic: string, headers: readonly Header[], facts?: SpanFacts): MessagingSpan;
   /**
-   * The parent is the span that the headers name, never the active one: a loop would add to that trace for days.
-   * @param linked the headers of a batch's messages, whose spans it links to
+   * The parent is the span that the headers name. It is never the active span, or a consumer loop would extend that
+   * trace for days.
+   * @param linked the headers of a batch's messages; the new span links to the spans that they name
    */
   startProcess(topic: string, headers: readonly Header[], facts: SpanFacts, linked?: readonly (readonly Header[])[]): MessagingSpan;
 }
@@ -3458,7 +3463,7 @@ interface Serde<Out, In = Out> {
   /** Present where a validator may answer asynchronously, as in `json(schema)`. */
   readonly validation?: SerdeValidation<Out, In> | undefined;
 }
-/** The steps of a serde apart, so that clients can wait for its validator. */
+/** A serde's steps as separate functions, so that clients can await its validator. */
 interface SerdeValidation<Out, In = Out> {
   /** While this is true, consumers call `decode` for each record before they deliver it. */
   mayBeAsync(): boolean;
@@ -3471,7 +3476,7 @@ interface SerdeValidation<Out, In = Out> {
 }
 /** What may be stored without a serde. Strings become UTF-8. */
 type RawInput = string | Uint8Array | null;
-/** Anything that can be stored, as bytes; the serde of topics that are given by name only. */
+/** Bytes, text or null, stored as they are. The serde of topics that are given by name only. */
 export declare function raw(): Serde<Buffer | null, RawInput>;
 /** UTF-8 text. */
 export declare function string(): Serde<string>;
@@ -3484,7 +3489,7 @@ export declare function int64(): Serde<number>;
 /** A uuid in its 36-character text form, as Kafka's UUIDSerializer writes it. */
 export declare function uuid(): Serde<string>;
 /**
- * Allows null beside what `inner` holds: tombstones of a compacted topic, optional keys.
+ * Adds null to the values of `inner`, for tombstones of a compacted topic and for optional keys.
  *
  * @example
  * ```ts
@@ -3520,7 +3525,7 @@ interface Topic<Key, Value, KeyInput = Key, ValueInput = Value, Name extends str
   readonly key: Serde<Key, KeyInput>;
   readonly value: Serde<Value, ValueInput>;
 }
-/** A topic whose keys and values are plain bytes: what a bare topic name stands for. */
+/** A topic with plain bytes as keys and values. A bare topic name stands for one. */
 type RawTopic = Topic<Buffer | null, Buffer | null, RawInput, RawInput>;
 interface TopicSerdes<Key, Value, KeyInput, ValueInput> {
   /** Default: `raw()`, that is strings, bytes or null. */
@@ -3539,7 +3544,7 @@ interface TopicSerdes<Key, Value, KeyInput, ValueInput> {
  * ```
  */
 export declare function topic<Key = Buffer | null, Value = Buffer | null, KeyInput = RawInput, ValueInput = RawInput, Name extends string = string>(name: Name, serdes?: TopicSerdes<Key, Value, KeyInput, ValueInput>): Topic<Key, Value, KeyInput, ValueInput, Name>;
-/** The raw topic of a name; the same object for the same name, as long as there are not absurdly many. */
+/** The raw topic for a name. Returns the same object for the same name, up to `RAW_TOPICS_MAX` names. */
 export declare function rawTopic(name: string): RawTopic;
 /** Kafka's names of the strategies. */
 type AssignorName = 'cooperative-sticky' | 'range' | 'roundrobin';
@@ -3550,7 +3555,7 @@ interface MemberConfig {
   readonly rack: string | null;
   /** The topics that were named. */
   readonly topics: readonly string[];
-  /** Says which other topics belong to the subscription; null: none. */
+  /** Selects further topics for the subscription; null for none. */
   readonly pattern: ((topic: string) => boolean) | null;
   readonly assignors: readonly AssignorName[];
   readonly commit: 'processed' | 'manual';
@@ -3570,7 +3575,7 @@ interface TopicPartition$1 {
   readonly topic: string;
   readonly partition: number;
 }
-/** What commits are sent with. */
+/** The identity that commits carry. */
 interface MemberIdentity {
   readonly memberId: string;
   /** −1: the member is in no generation. */
@@ -3589,7 +3594,7 @@ type Problem = {
   readonly kind: 'thrown';
   readonly error: unknown;
 } |
-/** `cause` is why the commit failed for good, where that came before the partition went. */
+/** `cause` is set if the commit had failed for good before the partition was lost. */
 {
   readonly kind: 'partition-lost';
   readonly partition: TopicPartition$1;
@@ -3621,7 +3626,7 @@ interface MemberWait {
   readonly problem?: Problem;
 }
 interface MemberStatus {
-  /** Whether the member is in a generation, and its session is known to last. */
+  /** Whether the member is in a generation, with a session that is known to be alive. */
   readonly isJoined: boolean;
   readonly identity: MemberIdentity;
   readonly answeredAtMs: number | null;
@@ -3630,37 +3635,37 @@ interface MemberStatus {
 }
 /** Options of a consumer that shares the work of a group. Only `group` is required. */
 interface GroupOptions {
-  /** Name of the group (Kafka's `group.id`): its members share the partitions, and go on where the group has got to. */
+  /** Name of the group (Kafka's `group.id`). Its members share the partitions, and resume at its committed offsets. */
   readonly group?: string | undefined;
   /**
-   * A name of this member that outlives its process (KIP-345): a restart within `sessionTimeoutMs` gets the same partitions
-   * back without a rebalance. No two members that run may have the same.
+   * A name for this member that outlives its process (KIP-345). After a restart within `sessionTimeoutMs` it gets the
+   * same partitions back without a rebalance. It must be unique among running members.
    */
   readonly groupInstanceId?: string | undefined;
-  /** A member that was not heard of for so long has lost its partitions. Default 45,000. */
+  /** A member loses its partitions after this long without a heartbeat. Default 45,000. */
   readonly sessionTimeoutMs?: number | undefined;
-  /** How often the group hears of this member, and this member of changes. Default 1,000. */
+  /** Interval between heartbeats, which also tell the member about rebalances. Default 1,000. */
   readonly heartbeatIntervalMs?: number | undefined;
   /**
-   * How long the application may take for a message, or a batch, before its partitions go to others. Default 300,000. A
-   * process that computes without giving its event loop a turn stays in its group for as long, too.
+   * How long the application may take for a message, or a batch, before its partitions go to others. Default 300,000.
+   * The same limit applies to a process that blocks its event loop.
    */
   readonly maxPollIntervalMs?: number | undefined;
   /**
-   * How partitions are dealt out, in the order of preference; all members need one in common. Default `cooperative-sticky`: a
-   * member reads the partitions that it keeps while others join and leave. In a group with other clients, name what these
-   * have: `range` and `roundrobin` are the defaults of many.
+   * Assignment strategies, in order of preference; all members need one in common. Default `cooperative-sticky`: a
+   * member goes on reading the partitions that it keeps while others join and leave. In a group with other clients,
+   * name their strategies: many default to `range` and `roundrobin`.
    */
   readonly assignors?: readonly AssignorName[] | undefined;
-  /** How often the offsets of processed messages are committed, besides when a partition is given up. Default 5,000. */
+  /** Interval between commits of processed messages. Giving up a partition also commits. Default 5,000. */
   readonly commitIntervalMs?: number | undefined;
   /** `false` makes `commit: 'manual'` the default of `subscribe`. Default true. */
   readonly autoCommit?: boolean | undefined;
 }
 interface SubscribeOptions {
   /**
-   * Where a partition starts for which the group has no offset. Default `beginning`, so that a new group skips
-   * nothing. With `end`, topics and partitions that appear while the member runs start at their beginning.
+   * Where a partition starts if the group has no offset for it. Default `beginning`, so that a new group skips nothing.
+   * With `end`, topics and partitions that appear while the member runs start at their beginning.
    */
   readonly from?: Position | undefined;
   /**
@@ -3671,20 +3676,20 @@ interface SubscribeOptions {
   /** `false` is another way to say `commit: 'manual'`. */
   readonly autoCommit?: boolean | undefined;
   /**
-   * The message that a loop had when it was left, by `break` or by an error. `done`, the default: it counts as processed once a new
-   * loop on this reader goes on behind it. `again`: the new loop gets it again.
+   * What happens to a loop's current message when the loop exits by `break` or by an error. `done`, the default: it
+   * counts as processed once a new loop on this reader continues after it. `again`: the new loop gets it again.
    */
   readonly unfinished?: Unfinished | undefined;
-  /** Aborting ends the loop after the message in hand; what was processed is committed, and the group knows at once. */
+  /** Aborting ends the loop after the current message, commits what was processed, and leaves the group at once. */
   readonly signal?: AbortSignal | undefined;
-  /** These partitions are this member's from now on. */
+  /** Called when this member gets these partitions. */
   readonly onAssigned?: ((partitions: readonly TopicPartition[]) => void | Promise<void>) | undefined;
   /**
-   * These partitions go to another member when this is done: their message in hand was processed, and nothing more of them is
-   * delivered. What was processed is committed afterwards.
+   * Called before these partitions go to another member. Their current messages are processed, and no more of them are
+   * delivered. The member commits after the callback has finished.
    */
   readonly onRevoked?: ((partitions: readonly TopicPartition[]) => void | Promise<void>) | undefined;
-  /** These partitions may be another member's already, because this one was not heard of for too long. */
+  /** Called when these partitions may already belong to another member, because this one was silent for too long. */
   readonly onLost?: ((partitions: readonly TopicPartition[]) => void | Promise<void>) | undefined;
 }
 /** `GroupOptions` with the defaults filled in. */
@@ -3693,12 +3698,12 @@ interface ResolvedGroupOptions extends Required<Omit<{ readonly [Key in keyof Gr
 }
 /** Offset of the next record to read of a partition. */
 interface PartitionOffset {
-  /** May be left out where one topic is read. */
+  /** Optional if only one topic is read. */
   readonly topic?: string | undefined;
   readonly partition: number;
   readonly offset: number;
 }
-/** By partition in a `Map`, or as a list, which may be of several topics. */
+/** A `Map` from partition to offset, or a list, which may span several topics. */
 type PartitionOffsets = ReadonlyMap<number, number> | readonly PartitionOffset[];
 interface Starts {
   /** Partitions that have an offset of their own. */
@@ -3707,41 +3712,41 @@ interface Starts {
 }
 /** Only `bootstrap` is required; the defaults are for throughput. */
 interface ConsumerOptions extends ClientOptions, GroupOptions, TracingOptions {
-  /** A broker answers when it has this much, or after `maxWaitMs`. Default 1: at once when there is anything. */
+  /** A broker answers once it has this many bytes, or after `maxWaitMs`. Default 1: as soon as it has anything. */
   readonly minBytes?: number | undefined;
   /** How long a broker may wait for `minBytes`. Default 500. */
   readonly maxWaitMs?: number | undefined;
-  /** Most that one answer carries; a batch is always whole, however large. Default 2,031,616; more for far networks. */
+  /** Maximum bytes per answer, except that a batch is never split. Default 2,031,616; raise it on high-latency networks. */
   readonly maxBytes?: number | undefined;
-  /** Most that one answer carries of one partition. Default 1,048,576. */
+  /** Maximum bytes per partition in one answer. Default 1,048,576. */
   readonly partitionMaxBytes?: number | undefined;
-  /** Memory of a reader for what was fetched ahead or is being fetched. Default 8,388,608. */
+  /** Memory limit of each reader for records that were fetched ahead or are being fetched. Default 8,388,608. */
   readonly prefetchBytes?: number | undefined;
   /**
-   * Where to go on when the next offset is not there. With `error`, iteration throws an OffsetOutOfRangeError. With `earliest` or
-   * `latest`, a log that was cut back after a failure is read on from there. Default: `error` for `read` and `assign`; for
-   * `subscribe`, `latest` with `from: 'end'`, else `earliest`.
+   * Where to continue when the next offset is not in the log. With `error`, iteration throws an OffsetOutOfRangeError.
+   * With `earliest` or `latest`, a log that was truncated after a failure is read from the truncation point. Default:
+   * `error` for `read` and `assign`; for `subscribe`, `latest` with `from: 'end'`, else `earliest`.
    */
   readonly offsetReset?: OffsetReset | undefined;
   /**
-   * `read_committed`, the default: records of aborted transactions are passed over, and those of open ones waited for, with all
-   * that stands behind them. `read_uncommitted`: everything is delivered as soon as it is replicated.
+   * `read_committed`, the default, skips records of aborted transactions. It holds back an open transaction's records,
+   * and everything after them. `read_uncommitted` delivers everything as soon as it is replicated.
    */
   readonly isolationLevel?: IsolationLevel | undefined;
   /**
-   * Where this consumer runs, in the words of `broker.rack`. Apache Kafka with a `replica.selector.class` then lets it read from a
-   * replica there (KIP-392). Default: none, leaders are read.
+   * This consumer's rack, as named in `broker.rack`. Apache Kafka with a `replica.selector.class` then lets it read
+   * from a replica in that rack (KIP-392). Default: none, so it reads from leaders.
    */
   readonly rack?: string | undefined;
-  /** Whether the checksum of each batch is compared. Default true. */
+  /** Whether each batch's checksum is verified. Default true. */
   readonly checkCrc?: boolean | undefined;
-  /** A compressed batch that unpacks to more is refused. Default 134,217,728. */
+  /** A compressed batch that unpacks to more bytes than this is refused. Default 134,217,728. */
   readonly decompressedBytesMax?: number | undefined;
 }
-/** What becomes of the message that a loop had when it was left, by `break` or by an error. */
+/** What happens to a loop's current message when the loop exits by `break` or by an error. */
 type Unfinished = 'done' | 'again';
 type OffsetReset = 'earliest' | 'latest' | 'error';
-/** `ConsumerOptions` of its own, with the defaults filled in. */
+/** The consumer's own options, with the defaults filled in. */
 type ResolvedConsumerOptions = { readonly [Key in Exclude<keyof ConsumerOptions, keyof ClientOptions | keyof GroupOptions | keyof TracingOptions>]-?: NonNullable<ConsumerOptions[Key]>; };
 /** An offset, the first record that is not older than a time, or one of the ends of the log. */
 type Position = 'beginning' | 'end' | {
@@ -3753,24 +3758,24 @@ interface ReadOptions {
   /** `false`: this reader makes no spans, although its consumer has `tracing`. For replays of old records. */
   readonly tracing?: false | undefined;
   /**
-   * Where each partition starts. A time beyond the last record means the end. Or an offset for each partition, as
-   * `reader.positions` gives them: those without one start at their beginning.
+   * Where each partition starts. A time after the last record means the end. Also takes an offset per partition, as
+   * `reader.positions` returns them; partitions without one start at their beginning.
    */
   readonly from: Position | PartitionOffsets;
   /**
-   * Where each partition stops, as it is when reading starts; iteration ends when all have. Default: never, new records
-   * are waited for. Where a partition has lost its end since then, as a leader without a replica may that does not flush
-   * (`log.flush.policy=os`), it stops where it ends now; an offset is waited for all the same.
+   * Where each partition stops, looked up when reading starts. Iteration ends once all partitions have stopped.
+   * Default: never; the reader waits for new records. If a partition loses its last records meanwhile, as an
+   * unreplicated one can with `log.flush.policy=os`, it stops at its new end. An explicit offset is still waited for.
    */
   readonly until?: Position | undefined;
-  /** Only these partitions, of one topic; default: all, and those that are added later from their beginning. */
+  /** Reads only these partitions, of a single topic. Default: all; partitions added later are read from their beginning. */
   readonly partitions?: readonly number[] | undefined;
   /**
-   * What to do about a topic that does not exist. `wait`: until it does, and then from its beginning unless `from` has an
-   * offset or a time; the default without `until`. `error`: iteration throws after `unknownTopicTimeoutMs`.
+   * What to do if a topic does not exist. `wait`, the default without `until`: wait for it, then read from its
+   * beginning unless `from` is an offset or a time. `error`: iteration throws after `unknownTopicTimeoutMs`.
    */
   readonly missingTopic?: MissingTopic | undefined;
-  /** The message that a loop had when it was left: with `done`, the default, a new loop goes on behind it; `again` delivers it again. */
+  /** If a loop exits during a message: with `done`, the default, a new loop continues after it; `again` redelivers it. */
   readonly unfinished?: Unfinished | undefined;
   /** Aborting makes iteration throw the signal's reason. */
   readonly signal?: AbortSignal | undefined;
@@ -3952,15 +3957,15 @@ export declare class OffsetOutOfRangeError extends MillraceError {
   constructor({ topic, partition }: TopicPartition, offset: number);
 }
 /**
- * A fetched batch is whole, but this process cannot read it: it is compressed in a way that this version of Node or of the
- * client does not know, or it has the format of very old producers. After an upgrade reading goes on with this batch.
+ * A fetched batch is intact, but this process cannot read it. Either this version of Node or of the client lacks its
+ * compression, or it has the format of very old producers. After an upgrade, reading continues with this batch.
  */
 export declare class UnreadableBatchError extends MillraceError {
   static readonly [KIND] = "UnreadableBatchError";
   readonly name = "UnreadableBatchError";
   readonly topic: string;
   readonly partition: number;
-  /** Of the next record to read. */
+  /** Offset of the next record to read. */
   readonly offset: number;
   constructor(code: 'UNSUPPORTED_COMPRESSION_TYPE' | 'UNSUPPORTED_FOR_MESSAGE_FORMAT', { topic, partition }: TopicPartition, offset: number, reason: string);
 }
@@ -3970,9 +3975,9 @@ export declare class CorruptBatchError extends MillraceError {
   readonly name = "CorruptBatchError";
   readonly topic: string;
   readonly partition: number;
-  /** Of the batch's first record. */
+  /** Offset of the batch's first record. */
   readonly offset: number;
-  /** Behind the batch, as far as its header can be believed. */
+  /** The offset after the batch, as far as its header can be trusted. */
   readonly nextOffset: number;
   constructor({ topic, partition }: TopicPartition, offset: number, nextOffset: number, reason: string);
 }
@@ -3982,7 +3987,7 @@ declare class ReadReplica {
   /** While this is true, requests leave the rack out: the leader would name the same follower again, and send no records. */
   isAvoided(nowMs: number): boolean;
   onNamed(follower: NodeId, leader: NodeId, expiresAtMs: number): void;
-  /** Gives up a follower that is no longer a good choice. @returns the follower for the next fetch; undefined: the leader */
+  /** Drops a follower that is no longer a good choice. @returns the follower for the next fetch; undefined for the leader */
   choose({ topic, partition }: TopicPartition, metadata: MetadataCache, nowMs: number): BrokerMetadata | undefined;
   /** The leader chooses again. */
   forget(): void;
@@ -4012,41 +4017,41 @@ declare class PartitionCursor {
   fetchOffset: number;
   /** First offset that is not delivered any more; Infinity: read on for ever. */
   endOffset: number;
-  /** Behind the last record that may be read, as of the last fetch: high watermark or last stable offset. −1 until a broker told. */
+  /** The end of the readable records at the last fetch: high watermark or last stable offset. −1 until a broker reports it. */
   readableEnd: number;
-  /** When that was true. */
+  /** When `readableEnd` was reported. */
   readableEndAtMs: number;
-  /** Of the last batch that was fetched: the broker compares it with its own history (KIP-595). */
+  /** Leader epoch of the last fetched batch. The broker compares it with its own history (KIP-595). */
   lastFetchedEpoch: LeaderEpoch;
-  /** Of the topic that the offsets belong to; null where brokers give no ids. */
+  /** Id of the topic that the offsets belong to; null if brokers give no ids. */
   topicId: Uuid | null;
   /** The leader at the time of the last fetch. */
   leader: NodeId;
-  /** That leader's epoch; −1 where brokers don't tell. */
+  /** That leader's epoch; −1 if brokers don't report it. */
   leaderEpoch: LeaderEpoch;
-  /** Whatever stands for the lookup or fetch that is under way; null: another may begin. */
+  /** A token for the look-up or fetch in flight; null if another may start. */
   request: object | null;
-  /** Its start, or that of another partition of the same leader, was not found in time: it is looked up by itself. */
+  /** A shared look-up with this partition timed out, so its start is looked up separately. */
   isSlow: boolean;
-  /** When it was the first of a request last, in requests of the reader. */
+  /** Sequence number of the last fetch in which this partition came first. */
   lastTurn: number;
   /** Failures in a row, since when, and when to try again; on the monotonic clock. */
   failures: number;
   failingSinceMs: number;
   retryAtMs: number;
   lastError: Error | null;
-  /** Since when brokers say that there is no such partition; Infinity: they do not. */
+  /** Since when brokers have reported the partition as missing; Infinity if they don't. */
   missingSinceMs: number;
   constructor(topic: string, partition: number, start: Position, until: Position | undefined);
   /** What has to be looked up before the first fetch; null when the position is known. */
   get start(): Position | null;
-  /** What has to be looked up before it is known where to stop. */
+  /** The stop position that still has to be looked up; null if there is none. */
   get until(): Position | null;
   /** Whether its group has stopped it. */
   get isStopped(): boolean;
   /** Nothing of it is delivered for now. */
   get isPaused(): boolean;
-  /** Nothing will be delivered any more, unless somebody seeks. */
+  /** Nothing more will be delivered, except after a seek. */
   get isFinished(): boolean;
   /** Records between an offset and the end of what may be read; null while either is unknown, or the end is old. */
   lagFrom(offset: number, nowMs: number): number | null;
@@ -4055,42 +4060,42 @@ declare class PartitionCursor {
   needsStart(nowMs: number): boolean;
   /** The start was looked up. */
   onStart(offset: number): void;
-  /** @returns whether that is less than was known: records have been lost since then */
+  /** @returns whether the new end is lower than the known one, which means that records were lost */
   onUntil(offset: number): boolean;
   /**
-   * All there is was fetched, and the end is not reached: perhaps the log has lost what was there when the end was looked
-   * up. An end that was given as a number may be ahead of the log and is waited for.
+   * Looks up the end again if everything was fetched without reaching it: the log may have lost records since the first
+   * look-up. An end given as an offset may lie ahead of the log, so it is waited for instead.
    */
   askForEndAgain(): void;
   onFetched(nextOffset: number, lastEpoch: LeaderEpoch): void;
-  /** Everything below `offset` has been delivered or was nothing to deliver. @param epoch of the last record before it */
+  /** Everything below `offset` was delivered or skipped. @param epoch leader epoch of the last record before it */
   advanceTo(offset: number, epoch: LeaderEpoch): void;
-  /** Starts at a committed offset. The leader compares the epoch with its history, and tells of a truncation (KIP-320). */
+  /** Starts at a committed offset. The leader compares the epoch with its history, and reports a truncation (KIP-320). */
   resumeAt(offset: number, epoch: LeaderEpoch): void;
-  /** There is no end to stop at any more. */
+  /** Removes the stop position. */
   readOn(): void;
   remove(): void;
   seek(to: Position): void;
-  /** What was fetched or delivered from `offset` on is no part of the log any more. @param epoch of the last record before it */
+  /** The log was truncated at `offset`: forgets all from there on. @param epoch leader epoch of the last record before it */
   goBackTo(offset: number, epoch: LeaderEpoch): void;
-  /** The position is outside the log: starts again from what it was asked to start from, if that was no number. */
+  /** The requested start, unless it is an offset or records were already fetched. Used again after OFFSET_OUT_OF_RANGE. */
   get symbolicStart(): Position | null;
-  /** Fetched records are dropped, so that they do not occupy memory that others wait for; resuming fetches them anew. */
+  /** Drops the fetched records, to free their memory for other partitions. Resuming fetches them again. */
   pause(): void;
   resume(): void;
   /** A pause that `resume` does not end. */
   stop(): void;
-  /** After `stop`. */
+  /** Undoes `stop`. */
   go(): void;
-  /** Nothing is fetched until the error was reported, or the reset done: what had been fetched before comes first. */
+  /** Stops fetching until the error is reported or the reset is done. Records fetched earlier are delivered first. */
   fail(): void;
-  /** The error was reported: whoever asks for more tries once more from the same position. */
+  /** The error was reported. The next request for a message retries from the same position. */
   recover(): void;
   onRequestEnd(request: object): void;
   onSuccess(): void;
-  /** This is the leader now: a fetch that has failed at another one has no reason to wait. */
+  /** Cancels the backoff if the leader has changed since the failed fetch. */
   onLeader(leader: NodeId, leaderEpoch: LeaderEpoch, nowMs: number): void;
-  /** It can be tried again: the time in which nobody did is none in which it failed. */
+  /** Called before a retry. Time in which no retry was attempted does not count as time spent failing. */
   onRetry(nowMs: number): void;
   onFailure(nowMs: number): void;
 }
@@ -4118,11 +4123,11 @@ export declare class Message<Key, Value, Name extends string = string> {
   get topic(): Name;
   get partition(): number;
   get offset(): Offset;
-  /** Milliseconds since 1970: the producer's time, or the broker's where the topic stores that. */
+  /** Milliseconds since 1970: the producer's time, or the broker's if the topic stores append times. */
   get timestamp(): TimestampMs;
   /**
-   * Aborts when the member no longer has the message's partition, after a loss or a handover: pass it to what
-   * takes long. Without a group, never.
+   * Aborts when the member no longer has the message's partition, after a loss or a handover. Pass it to long-running
+   * work. Never aborts outside a group.
    */
   get signal(): AbortSignal;
   /** @throws SerdeError naming topic, partition and offset */
@@ -4133,11 +4138,11 @@ export declare class Message<Key, Value, Name extends string = string> {
   get raw(): RawMessage;
   /** In the producer's order; keys may repeat. */
   get headers(): MessageHeader[];
-  /** Of the first header with this key as text; undefined when there is none, null when its value is null. */
+  /** The value of the first header with this key, as text; undefined if there is none, null if its value is null. */
   header(key: string): string | null | undefined;
   /**
-   * A plain object with everything decoded. It never throws: a field that can't be decoded is `{ error, base64 }`, and one that JSON
-   * has no form for, such as a bigint, has its bigints as strings, or is shown in the same way.
+   * A plain object with everything decoded. Never throws: bigints become strings, and a field that can't be decoded or
+   * expressed in JSON becomes `{ error, base64 }`.
    */
   toJSON(): object;
 }
@@ -4145,7 +4150,7 @@ export declare class Message<Key, Value, Name extends string = string> {
 interface StoredBatch {
   readonly bytes: Buffer;
   readonly maxDecompressedBytes: number;
-  /** As the broker stores it. */
+  /** The batch's size as the broker stores it. */
   readonly sizeInBytes: number;
 }
 declare class OpenBatch<Key, Value> {
@@ -4156,12 +4161,12 @@ declare class OpenBatch<Key, Value> {
   readonly isControl: boolean;
   /** First offset of interest: the reader's position when the batch was opened, if that lies inside. */
   readonly firstOffset: number;
-  /** Behind the last offset of interest. */
+  /** The offset after the last one of interest. */
   readonly endOffset: number;
   readonly leaderEpoch: LeaderEpoch;
-  /** Behind the last message that was taken out of it. */
+  /** The offset after the last message that was taken out. */
   nextOffset: number;
-  /** The message at which a loop over this batch was left; −1: none was. */
+  /** Offset of the message at which a loop over this batch exited; −1 if none did. */
   leftAtOffset: number;
   constructor(cursor: PartitionCursor, source: MessageSource<Key, Value>, records: RecordReader, stored: StoredBatch, offset?: number, endOffset?: number);
   /** Whether its messages are being taken out, or have been validated. */
@@ -4172,7 +4177,7 @@ declare class OpenBatch<Key, Value> {
   slice(offset: number, endOffset: number): OpenBatch<Key, Value>;
   /** False after a seek or pause: the rest of the batch is of no interest. */
   get isWanted(): boolean;
-  /** @returns null behind the last message @throws CorruptBatchError */
+  /** @returns null after the last message @throws CorruptBatchError */
   next(): Message<Key, Value> | null;
   /** Decodes all messages before the first `next`, for as long as they are needed. Never rejects. */
   validate(isNeeded: () => boolean): Promise<void>;
@@ -4184,9 +4189,9 @@ export declare class MessageBatch<Key, Value, Name extends string = string> impl
   readonly partition: number;
   /** The offset of the first message; offsets may have gaps in compacted topics. */
   readonly firstOffset: Offset;
-  /** Behind the last message: where reading goes on. */
+  /** The offset after the last message, where reading continues. */
   readonly endOffset: Offset;
-  /** As the batch is stored, with its header, compressed or not. */
+  /** The batch's stored size, with its header and after any compression. */
   readonly sizeInBytes: number;
   /** End of what consumers may read of the partition, as of the fetch. */
   readonly highWatermark: Offset;
@@ -4209,7 +4214,7 @@ interface ReaderStatus {
   readonly lastReset: ReaderReset | null;
 }
 interface GroupReaderStatus extends ReaderStatus {
-  /** Whether the member is in a generation of its group, and its session is known to last. */
+  /** Whether the member is in a generation of its group, with a session that is known to be alive. */
   readonly joined: boolean;
   /** Null while it has none. */
   readonly memberId: string | null;
@@ -4229,7 +4234,7 @@ interface ReaderReset {
   readonly partition: number;
   /** The position that was gone. */
   readonly offset: number;
-  /** An end of the log, or the offset that a truncated log was read on from. */
+  /** Where reading continued: an end of the log, or the offset at which the log was truncated. */
   readonly to: 'earliest' | 'latest' | number;
 }
 type AnyBatch = OpenBatch<unknown, unknown>;
@@ -4237,25 +4242,25 @@ type AnyBatch = OpenBatch<unknown, unknown>;
 interface Hand {
   /** Null: the hand is empty. */
   batch: AnyBatch | null;
-  /** The first offset that is not finished. A commit by hand moves it. */
+  /** The first unfinished offset. A manual commit advances it. */
   offset: number;
   endOffset: number;
   /** How often the loop has asked for more. */
   asked: number;
-  /** The value of `asked` at the last look, and since when it has had that value. */
+  /** The value of `asked` at the last `busyMs` call, and the time when that value was first seen. */
   seen: number;
   seenAtMs: number;
 }
 interface InHandOptions {
   readonly clock: Clock;
   readonly unfinished: Unfinished;
-  /** Whether what one of several loops leaves goes to another, also under `done`. */
+  /** Whether an exiting loop's message goes to another running loop, even with `unfinished: 'done'`. */
   readonly isShared: boolean;
   /** Delivers this part of a batch again. */
   readonly repeat: (batch: AnyBatch, offset: number, endOffset: number) => void;
-  /** The first offsets of what is to be delivered again. */
+  /** The first offset of each range that awaits redelivery. */
   readonly repeatsOf: (cursor: PartitionCursor) => number[];
-  /** A later loop goes on behind a message that was left. */
+  /** A later loop continues after an unfinished message. */
   readonly onPassed: (cursor: PartitionCursor, offset: number, wasLeftTwice: boolean) => void;
   /** A message of a stopped partition is not in hand any more. */
   readonly onDrained: () => void;
@@ -4263,9 +4268,9 @@ interface InHandOptions {
 declare class MessagesInHand {
   #private;
   constructor(options: InHandOptions);
-  /** Whether there was a loop, and is none any more. */
+  /** Whether there was a loop, and all loops have exited. */
   get isLeft(): boolean;
-  /** What the only loop holds; null where it holds nothing, or there are several. */
+  /** What the only loop holds; null if it holds nothing, or if there are several loops. */
   get only(): (TopicPartition & {
     readonly endOffset: number;
     readonly signal: AbortSignal | undefined;
@@ -4274,23 +4279,22 @@ declare class MessagesInHand {
   open(): Hand;
   /** The loop asks for more, so it has finished what it had. */
   onNext(hand: Hand): void;
-  /** The loop was left, perhaps by an error: an iterator can't tell. */
+  /** The loop exited, perhaps by an error: an iterator can't tell. */
   close(hand: Hand): void;
   /** The first offset of each range of a partition that was handed out and is not finished. */
   unfinished(cursor: PartitionCursor): number[];
-  /** The offset of the next message that a loop gets of a partition; −1: not known. */
+  /** The offset of the next message that a loop will get from a partition; −1 if unknown. */
   nextOffset(cursor: PartitionCursor): number;
   /**
-   * The application says that it has finished the message before `endOffset`. That speaks for the loop that had this message, and
-   * for no other.
-   * @param isCurrent false for a message from an earlier time in which the member had the partition
+   * The application confirms the message before `endOffset`. This affects only the loop that had that message.
+   * @param isCurrent false for a message from an earlier ownership of the partition
    */
   confirm(cursor: PartitionCursor, endOffset: number, isCurrent: boolean): void;
-  /** The application says that it has finished what it was given. With several loops nobody can tell which of them says so. */
+  /** The application confirms all that it was given. Does nothing with several loops, because the caller's loop is unknown. */
   confirmAll(): void;
   /** Whether a loop is working on a message of the partition. */
   isHolding(cursor: PartitionCursor): boolean;
-  /** How long no loop has asked for more, or one has held the same message. It is as exact as its calls are frequent. */
+  /** How long no loop has asked for more, or one loop has held the same message. Its precision is the interval between calls. */
   busyMs(isAwaited: boolean): number;
 }
 /** Says which partitions a reader reads, and when. */
@@ -4303,7 +4307,7 @@ interface PartitionSource {
   join(): Promise<void>;
   /** Messages are about to be delivered after a wait. Timers that are overdue may not have run yet. */
   onTurn(): void;
-  /** A loop has finished or left a message of a partition that was stopped. */
+  /** A loop has finished or abandoned a message of a stopped partition. */
   onProgress(): void;
   /** A partition's topic has another id now. */
   onOtherTopic(): void;
@@ -4320,10 +4324,10 @@ interface PartitionStart {
 }
 interface ReaderControls {
   readonly inHand: MessagesInHand;
-  /** Reads a partition from its first `go` on. */
+  /** Adds a partition, which stays stopped until `go`. */
   add(partition: TopicPartition, start: PartitionStart): PartitionCursor;
   go(cursor: PartitionCursor): void;
-  /** Delivers nothing more of it, whatever the application pauses and resumes. */
+  /** Stops delivering the partition, regardless of the application's `pause` and `resume`. */
   stop(cursor: PartitionCursor): void;
   remove(cursor: PartitionCursor): void;
   onFirstAssignment(): void;
@@ -4342,7 +4346,7 @@ declare class Patience {
     readonly sinceMs: number;
   }) | null;
   constructor(giveUpMs: number);
-  /** Runs a call of the reader's start, again and again while it runs out of time and the reader may wait. */
+  /** Runs a call during the reader's start. If the reader may wait forever, retries the call after each timeout. */
   outlast<T>(cluster: Cluster, signal: AbortSignal, call: (scope: CallScope) => Promise<T>): Promise<T>;
 }
 type Processable = Message<unknown, unknown> | MessageBatch<unknown, unknown>;
@@ -4352,20 +4356,20 @@ declare class ProcessSpans {
   around<Item extends Processable>(items: AsyncIterableIterator<Item>): AsyncIterableIterator<Item>;
   run<Result>(item: Processable, work: () => Result): Promise<Awaited<Result>>;
 }
-/** A partition by number where the reader has one topic, else with its topic. */
+/** A partition: its number if the reader has one topic, else topic and number. */
 type PartitionRef = number | TopicPartition;
 /** What a reader is made of; applications get readers from `Consumer.read` and `Consumer.assign`. */
 interface ReaderPlan<Key, Value> {
   readonly key: Serde<Key, never>;
   readonly value: Serde<Value, never>;
-  /** Where the topics have serdes of their own. */
+  /** Serdes per topic, if they differ between topics. */
   readonly serdesOf?: ((topic: string) => {
     readonly key: Serde<Key, never>;
     readonly value: Serde<Value, never>;
   }) | undefined;
   /** Partitions that are known beforehand. */
   readonly cursors: readonly PartitionCursor[];
-  /** Topics all of whose partitions are read, those that are added later from their beginning. */
+  /** Topics that are read in full. Partitions added later are read from their beginning. */
   readonly wholeTopics: {
     readonly names: readonly string[];
     readonly starts: Starts;
@@ -4375,7 +4379,7 @@ interface ReaderPlan<Key, Value> {
   readonly waitsForTopics: boolean;
   readonly patience: Patience;
   readonly unfinished: Unfinished | undefined;
-  /** The group that says which partitions are read; left out: those above. */
+  /** The group that assigns the partitions. Without it, `cursors` and `wholeTopics` name them. */
   readonly source?: PartitionSource | undefined;
   readonly signal: AbortSignal | undefined;
   readonly tracing?: false | undefined;
@@ -4391,12 +4395,12 @@ interface ReaderContext {
  * Iterate over it for messages, or over `batches()`. Leaving the loop keeps the position: another loop goes on where
  * the last one stopped. Iteration throws
  * - `OffsetOutOfRangeError` when the next record is gone and `offsetReset` is `error`,
- * - `CorruptBatchError` for a batch whose checksum or structure is wrong,
- * - `UnreadableBatchError` for a batch whose compression or format this version cannot read,
+ * - `CorruptBatchError` for a batch with a wrong checksum or structure,
+ * - `UnreadableBatchError` for a compression or format that this version cannot read,
  * - `BrokerError` when a broker refuses for good; iterating again tries again.
  *
- * A reader without `until` outlasts outages and waits for deleted topics. One with `until`, or whose consumer was given
- * `apiTimeoutMs`, throws when a partition cannot be read for that long.
+ * A reader without `until` outlasts outages and waits for deleted topics. With `until`, or if its consumer was given
+ * `apiTimeoutMs`, it throws when a partition cannot be read for that long.
  *
  * @example
  * ```ts
@@ -4408,7 +4412,7 @@ export declare class Reader<Key, Value, Item = Message<Key, Value>, Batch = Mess
   #private;
   /** @internal Use `Consumer.read` or `Consumer.assign`. */
   constructor(plan: ReaderPlan<Key, Value>, { cluster, options, lane, spans, onClosed }: ReaderContext);
-  /** @internal A reader of whole topics that has come to its `until` goes on without an end. */
+  /** @internal Lets a reader of whole topics continue without an end, after it has reached its `until`. */
   static readOn(reader: Reader<unknown, unknown>): void;
   /** Partitions as known so far: all of them after `connect` or the first message. */
   get partitions(): readonly TopicPartition[];
@@ -4417,7 +4421,8 @@ export declare class Reader<Key, Value, Item = Message<Key, Value>, Batch = Mess
   /**
    * Finds the partitions now instead of at the first message.
    *
-   * @throws BrokerError UNKNOWN_TOPIC_OR_PARTITION where a topic is not waited for, ConfigError for a partition that it lacks
+   * @throws BrokerError UNKNOWN_TOPIC_OR_PARTITION for a missing topic that is not waited for, ConfigError for a
+   * missing partition
    */
   connect(): Promise<void>;
   /** The same as iterating over the reader. */
@@ -4425,7 +4430,7 @@ export declare class Reader<Key, Value, Item = Message<Key, Value>, Batch = Mess
   /** Messages as they were stored together: quicker than one by one. */
   batches(): AsyncIterableIterator<Batch>;
   [Symbol.asyncIterator](): AsyncIterator<Item>;
-  /** Goes on from another position; what was fetched ahead of the partition is dropped. */
+  /** Continues from another position, and drops the partition's prefetched records. */
   seek(partition: PartitionRef, to: Position): void;
   /** Delivers nothing of these partitions until `resume`; all partitions when left out. */
   pause(partitions?: readonly PartitionRef[]): void;
@@ -4434,13 +4439,13 @@ export declare class Reader<Key, Value, Item = Message<Key, Value>, Batch = Mess
   /** Offset of the next message of a partition; null until it was looked up. */
   position(partition: PartitionRef): number | null;
   /**
-   * Where reading goes on, to save it and pass it to `read` as `from`, also as JSON. Partitions of which nothing was
-   * looked up yet are left out.
+   * The next offset of each partition. Save it, as JSON if you like, and pass it to `read` as `from`. Partitions
+   * without a known position yet are left out.
    */
   get positions(): Required<PartitionOffset>[];
-  /** Messages between here and the end of a partition, or of all. Null unless a broker has told the end in the last seconds. */
+  /** Messages left in one partition, or in all; null unless a broker reported the end in the last few seconds. */
   lag(partition?: PartitionRef): number | null;
-  /** How the reader is, for a health check. It asks no broker. */
+  /** The reader's state, for a health check. Sends no request. */
   status(): ReaderStatus;
   /** Ends iteration and drops what was fetched ahead. */
   close(): Promise<void>;
@@ -4459,7 +4464,7 @@ interface MemberDriverOptions {
   readonly patience: Patience;
   readonly lane: string;
 }
-/** What `commit` takes, with the signal of the ownership in which it was delivered, where that is known. */
+/** A position to commit. `signal` identifies the ownership under which the message was delivered, if known. */
 interface CommitTarget extends TopicPartition {
   readonly endOffset: number;
   readonly signal: AbortSignal | undefined;
@@ -4478,8 +4483,9 @@ declare class MemberDriver implements PartitionSource {
   onOtherTopic(): void;
   onProgress(): void;
   /**
-   * A later subscription of the same consumer would wait for these partitions in vain, once the loop here was left.
-   * @returns whether to close: iterating again throws from now on
+   * Yields to a later subscription of the same consumer if the loop here has exited. Otherwise the later one would wait
+   * forever for these partitions.
+   * @returns whether the caller should close this member; if so, iterating again throws
    */
   giveWay(later: MemberDriver): boolean;
   /** Tells the member how far the application has got, before a seek changes that. */
@@ -4501,10 +4507,10 @@ interface GroupReaderOptions {
   readonly onClosed: () => void;
 }
 /**
- * Iterate over it for messages, or over `batches()`; several loops share the work. A message counts as processed when its loop asks
- * for the next one. The message of a loop that is left, by `break` or an error, goes to another loop if there is one. Otherwise it
- * stays uncommitted, and `unfinished` says whether a later loop gets it again. The partitions stay this member's until it is closed,
- * or its consumer subscribes to the topic again.
+ * Iterate over it for messages, or over `batches()`; several loops share the work. A message counts as processed when
+ * its loop asks for the next one. If a loop exits by `break` or an error, its message goes to another loop if there is
+ * one. Otherwise it stays uncommitted, and `unfinished` says whether a later loop gets it again. The member keeps its
+ * partitions until it is closed, or until its consumer subscribes to the topic again.
  *
  * Joining happens with the first request for a message. Iteration ends when the reader is closed or its signal aborts.
  *
@@ -4528,42 +4534,43 @@ export declare class GroupReader<Key, Value, Item = Message<Key, Value>, Batch =
   batches(): AsyncIterableIterator<Batch>;
   [Symbol.asyncIterator](): AsyncIterator<Item>;
   /**
-   * Commits everything that was handed out so far, the message in hand included; or of one partition what lies before and with
-   * `upTo`. Resolves when the group has it. With several loops it never passes a message that another loop has not finished: it
-   * stores what lies below that, and the rest follows when that loop is done. Without `upTo`, a batch that is being read
-   * counts up to the last message that was taken out of it.
+   * Commits everything handed out so far, including the current message. With `upTo`, commits only that partition, up
+   * to and including that message or batch. Resolves when the group has stored the commit. With several loops, it never
+   * passes a message that another loop has not finished: the rest follows when that loop is done. Without `upTo`, a
+   * batch that is being read counts up to the last message taken out of it.
    *
-   * @throws MillraceError `PARTITION_LOST` when the partition is not this member's any more; any other error leaves it this member's
+   * @throws MillraceError `PARTITION_LOST` if this member no longer has the partition; after any other error it still
+   * has it
    */
   commit(upTo?: Processed<Key, Value>): Promise<void>;
-  /** Delivers nothing of these partitions until `resume`; all when left out. They stay this member's, and a pause outlives rebalances. */
+  /** Stops delivering these partitions (default: all) until `resume`. The member keeps them, and a pause outlives rebalances. */
   pause(partitions?: readonly TopicPartition[]): void;
   resume(partitions?: readonly TopicPartition[]): void;
-  /** Goes on from another position; what was fetched ahead of the partition is dropped. A partition that is another's stays as it is. */
+  /** Continues from another position, and drops the partition's prefetched records. Ignored for another member's partition. */
   seek(partition: TopicPartition, to: Position): void;
   /** Offset of the next message of a partition; null until it was looked up, and for a partition that this member does not have. */
   position(partition: TopicPartition): number | null;
-  /** Messages between here and the end of this member's partitions, or of one; null unless brokers have told in the last seconds. */
+  /** Messages left in one or all of this member's partitions; null unless brokers reported the ends in the last few seconds. */
   lag(partition?: TopicPartition): number | null;
-  /** How the member is, for a health check. It asks no broker. */
+  /** The member's state, for a health check. Sends no request. */
   status(): GroupReaderStatus;
   /**
-   * Commits what was processed, and leaves the group, so that others go on at once. The message in hand has five seconds to be
-   * finished; to give it as long as it takes, abort the `signal` of `subscribe`. Inside a callback it begins the close and returns
-   * at once, because the close has to wait for that callback.
+   * Commits what was processed and leaves the group, so that other members take over at once. Waits up to five seconds
+   * for the current message; to wait without a limit, abort the `signal` of `subscribe` instead. Inside a callback it
+   * starts the close and returns at once, because the close has to wait for that callback.
    */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
-/** Tells any number of loops what changes in a table; each remembers no more than the latest change of a key. */
+/** Delivers a table's changes to any number of loops. Each loop buffers only the latest change per key. */
 interface TableChange<Key, Value> {
   readonly key: Key;
-  /** Undefined: deleted, or it can't be decoded. */
+  /** Undefined if the key was deleted, or if its value can't be decoded. */
   readonly value: Value | undefined;
   /** Why the key's new value can't be decoded. */
   readonly error?: Error;
 }
-/** A topic whose keys can be looked up: what its values take from producers does not matter here. */
+/** A topic for a table. The key's input type is needed for look-ups; the value's is not. */
 type TableTopic<Key, Value, KeyInput> = Topic<Key, Value, KeyInput, never>;
 interface TableOptions {
   /** Aborting ends the table's updates, as `close` does; what it holds stays. */
@@ -4576,9 +4583,9 @@ interface TableContext {
   readonly clock: Clock;
 }
 /**
- * Made for compacted topics, and right for all: the last record of a key is its value, and one without a value deletes it.
- * It outlasts outages, and keeps serving its last values meanwhile. When its topic is created again, it empties. After an error that
- * can't get better has ended its updates, such as a missing permission, every look-up throws that error.
+ * Made for compacted topics, but works for all: a key's last record is its value, and a null value deletes the key.
+ * During an outage the table keeps serving its last values. If its topic is recreated, it empties. After a permanent
+ * error, such as a missing permission, updates stop and every look-up throws that error.
  *
  * @example
  * ```ts
@@ -4590,33 +4597,33 @@ interface TableContext {
  */
 export declare class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>, AsyncDisposable {
   #private;
-  /** Resolves when everything is there that the topic had at the start; rejects where it can't be read. */
+  /** Resolves once the table holds everything that the topic had at the start; rejects if the topic can't be read. */
   readonly caughtUp: Promise<void>;
   /** @internal Use `Consumer.table`. */
   constructor(topic: TableTopic<Key, Value, KeyInput>, context: TableContext, { signal }: TableOptions);
   /** Number of keys that have a value. */
   get size(): number;
-  /** The errors of the keys whose last record can't be decoded. Iteration and `size` leave these keys out. */
+  /** Errors of the keys with an undecodable last record. Iteration and `size` leave these keys out. */
   get errors(): readonly SerdeError[];
   /** @throws SerdeError as `get` does */
   has(key: KeyInput): boolean;
   /** Undefined where the key has no value. @throws SerdeError while the key's last record can't be decoded */
   get(key: KeyInput): Value | undefined;
-  /** How the table's updates are, for a health check. It asks no broker. */
+  /** The state of the table's updates, for a health check. Sends no request. */
   status(): ReaderStatus;
   keys(): IterableIterator<Key>;
   values(): IterableIterator<Value>;
   [Symbol.iterator](): IterableIterator<[Key, Value]>;
   /**
-   * What changes from now on. A loop that takes long gets the latest value of each key that changed meanwhile, not every one.
-   * Ends when the table is closed, and throws what keeps it from being read.
+   * Iterates over changes from now on. A slow loop gets only the latest value of each key that changed meanwhile. Ends
+   * when the table is closed, and throws if the topic can no longer be read.
    */
   changes(): AsyncIterableIterator<TableChange<Key, Value>>;
   /** Ends its updates. What it holds can still be read. */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
-/** A topic to read: what its serdes take from producers does not matter here. */
+/** A topic to read. The input types of its serdes don't matter here. */
 type ConsumedTopic<Key, Value, Name extends string = string> = Topic<Key, Value, never, never, Name>;
 /** A message of one of these topics. Its `topic` tells which. */
 type MessageOf<Topics> = Topics extends ConsumedTopic<infer Key, infer Value, infer Name> ? Message<Key, Value, Name> : never;
@@ -4628,8 +4635,8 @@ type SeveralTopics = readonly [AnyTopic, AnyTopic, ...AnyTopic[]];
 type AnyTopic = ConsumedTopic<unknown, unknown>;
 type OneOrMore<T> = T | readonly T[];
 /**
- * Reads partitions at positions of one's own choosing with `read` and `assign`, or as a member of a group with `subscribe`, which
- * commits how far the group has got. Connects when first used.
+ * Reads partitions from positions that you choose, with `read` and `assign`. Or reads as a member of a group, with
+ * `subscribe`, which commits the group's progress. Connects on first use.
  *
  * @example
  * ```ts
@@ -4645,7 +4652,7 @@ export declare class Consumer {
   /** Reaches the cluster now instead of at the first message. */
   connect(options?: CallOptions): Promise<void>;
   /**
-   * Reads topics: all partitions or some. Records of a partition come in order; between partitions there is none.
+   * Reads all or some partitions of topics. Records are ordered within a partition, but not across partitions.
    *
    * @param topics one or several: typed topics, or names for keys and values of `Buffer | null`
    * @throws ConfigError for options that cannot work
@@ -4680,8 +4687,8 @@ export declare class Consumer {
    */
   assign(assignments: readonly Assignment[], options?: Pick<ReadOptions, 'missingTopic' | 'unfinished' | 'signal'>): Reader<Buffer | null, Buffer | null>;
   /**
-   * Reads topics as a member of the consumer's `group`, which shares their partitions out. Goes on where the group has got to, and
-   * commits what was processed. Topics that don't exist yet are waited for.
+   * Reads topics as a member of the consumer's `group`, sharing the partitions with the other members. Resumes at the
+   * group's committed offsets, and commits what was processed. Waits for topics that don't exist yet.
    *
    * @param topics one or several: typed topics, or names and patterns for keys and values of `Buffer | null`
    * @throws ConfigError for options that cannot work
@@ -4701,7 +4708,7 @@ export declare class Consumer {
    * @example `for await (const message of reader) await consumer.traced(message, () => bill(message.value))`
    */
   traced<Result>(message: Processable, work: () => Result): Promise<Awaited<Result>>;
-  /** Ends all readers, leaves groups, and closes the connections. Inside a group's callback it begins that, and returns at once. */
+  /** Ends all readers, leaves groups, and closes the connections. Inside a group's callback, it does not wait for that. */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
@@ -4723,13 +4730,14 @@ interface RecordFields<Value> {
   /** Overrules the partitioner. */
   readonly partition?: number | undefined;
   /**
-   * Milliseconds since 1970 or a `Date`. Topics may store the broker's time instead. Default: now, but records that come quickly
-   * share a reading of the clock: 17 at most from a synchronous iterable of `sendMany`, 16 at most after more than 128 calls of `send`
-   * in a millisecond. Where slow synchronous work follows, they have the time from before it. No reading outlives an `await`.
+   * Milliseconds since 1970 or a `Date`. Topics may store the broker's time instead. Default: now. Records in quick
+   * succession share one clock reading: up to 17 from a synchronous iterable in `sendMany`, and up to 16 after more
+   * than 128 `send` calls in a millisecond. So after slow synchronous work, a few records can carry the time from
+   * before it. No reading outlives an `await`.
    */
   readonly timestamp?: number | Date | undefined;
 }
-/** One record to send. The key may be left out where null is a key that the topic accepts. */
+/** One record to send. The key is optional if the topic accepts null keys. */
 type ProducerRecord<Key, Value> = RecordFields<Value> & (null extends Key ? {
   readonly key?: Key | undefined;
 } : {
@@ -4741,9 +4749,9 @@ type BulkRecords<Key, Value> = Iterable<ProducerRecord<Key, Value>> | AsyncItera
 interface RecordResult {
   readonly topic: string;
   readonly partition: number;
-  /** −1 with `acks: 0`, where nobody tells. */
+  /** −1 with `acks: 0`, because the broker does not answer. */
   readonly offset: Offset;
-  /** The broker's time where the topic stores that, else the record's own. */
+  /** The broker's time if the topic stores append times, else the record's own. */
   readonly timestamp: TimestampMs;
 }
 /** Records of one call that were stored next to each other. */
@@ -4756,7 +4764,7 @@ interface StoredRange {
 interface SendManyResult {
   readonly topic: string;
   readonly recordCount: number;
-  /** In the order of acknowledgement; neighbours are merged. */
+  /** In the order of acknowledgement; adjacent ranges are merged. */
   readonly ranges: readonly StoredRange[];
 }
 /** Some records of a `sendMany` were not stored, or it is unknown whether they were; `stored` tells which were. */
@@ -4765,11 +4773,11 @@ export declare class SendManyError extends MillraceError {
   readonly name = "SendManyError";
   readonly stored: SendManyResult;
   readonly failedCount: number;
-  /** @param cause of the first failure */
+  /** @param cause the first failure */
   constructor(stored: SendManyResult, failedCount: number, cause: Error);
 }
 type EncodedField = string | Uint8Array | null;
-/** What a function of the application gets to choose by. */
+/** The input of an application's partition function. */
 interface PartitionRequest {
   readonly topic: string;
   /** As stored; a string stands for its UTF-8 bytes. */
@@ -4781,9 +4789,9 @@ interface PartitionRequest {
 /** @returns 0 … partitionCount − 1 */
 type PartitionFunction = (request: PartitionRequest) => number;
 /**
- * `default`: murmur2 of the key; without a key one partition until it got a batch's worth of bytes, then another
- * (KIP-794). `round-robin`: one after the other, whatever the key. Where there is a choice, partitions without a leader are
- * passed over.
+ * `default`: murmur2 of the key. Records without a key stay on one partition for a batch's worth of bytes, then move to
+ * another (KIP-794). `round-robin`: one partition after the other, whatever the key. Both skip partitions without a
+ * leader if they have a choice.
  */
 type PartitionerOption = 'default' | 'round-robin' | PartitionFunction;
 /** `toPositive(murmur2(key)) % partitionCount` of the Java client. */
@@ -4796,17 +4804,17 @@ interface ProducerOptions extends ClientOptions, TracingOptions {
    */
   readonly acks?: Acks | undefined;
   /**
-   * Whether a batch that is sent again is stored once, in its place: brokers recognize it (KIP-98). Needs `acks: 'all'`,
-   * and is the default there. Brokers that give no producer ids (Kafka before 0.11) fail every record: turn it off then.
+   * Whether brokers recognize a resent batch, and store it only once and in order (KIP-98). Needs `acks: 'all'`, and is
+   * the default with it. Turn it off for brokers without producer ids (Kafka before 0.11), or every record fails.
    */
   readonly enableIdempotence?: boolean | undefined;
-  /** How long a record may wait for company in its batch. Default 5; 0 sends at the end of the turn. */
+  /** How long a batch waits for more records. Default 5; 0 sends at the end of the event loop turn. */
   readonly lingerMs?: number | undefined;
   /** A batch of this size is sent without waiting. Default 65,536. */
   readonly batchBytes?: number | undefined;
   /**
-   * Batches grow up to this while the partition's previous one is on its way: the busier the partition, the fewer and
-   * larger its requests. Keep it below the topics' `max.message.bytes`. Default 512,000.
+   * A batch grows up to this size while the partition's previous one is in flight, so a busy partition sends fewer and
+   * larger requests. Keep it below the topics' `max.message.bytes`. Default 512,000.
    */
   readonly batchBytesMax?: number | undefined;
   /** Memory for records that are not acknowledged yet; beyond it `send` waits. Default 67,108,864. */
@@ -4816,15 +4824,15 @@ interface ProducerOptions extends ClientOptions, TracingOptions {
   /** `send` rejects at once when this many records wait for memory or metadata. Default 1,000,000. */
   readonly waitingRecordsMax?: number | undefined;
   /**
-   * Largest request, and so the largest record. Default 1,048,576. Several batches share a request only up to 1,040,000 bytes,
-   * which Azure Event Hubs takes, or up to twice `batchBytesMax` where that is more.
+   * Largest request, and so the largest record. Default 1,048,576. Several batches share a request only up to 1,040,000
+   * bytes, the limit of Azure Event Hubs, or up to twice `batchBytesMax` if that is more.
    */
   readonly requestBytesMax?: number | undefined;
-  /** Requests on their way to one broker at the same time. Default 5; of one partition at most 5, and 1 without idempotence. */
+  /** Requests in flight per broker. Default 5. One partition has at most 5 in flight, and 1 without idempotence. */
   readonly inFlightMax?: number | undefined;
   /**
-   * From accepting a record to giving up on it, retries included. No try begins later; one that is on its way then is waited
-   * for, for `requestTimeoutMs` at most. Default 120,000.
+   * Time from accepting a record to giving up on it, retries included. No try starts after that, but a try in flight
+   * gets up to `requestTimeoutMs` to finish. Default 120,000.
    */
   readonly deliveryTimeoutMs?: number | undefined;
   /** `none` (default), `gzip`, `snappy`, `lz4` or `zstd`. `zstd` is the best choice for text and JSON. */
@@ -4838,12 +4846,12 @@ interface ProducerOptions extends ClientOptions, TracingOptions {
 type Acks = 0 | 1 | 'all';
 export declare const COMPRESSIONS: readonly ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 type Compression = (typeof COMPRESSIONS)[number];
-/** A topic to send to: what its serdes yield for consumers does not matter here. */
+/** A topic to send to. The output types of its serdes don't matter here. */
 type ProducedTopic<Key, Value> = Topic<unknown, unknown, Key, Value>;
 /**
- * Sends records in batches. Connects when first used. Records of a partition keep their order through retries, and each
- * is stored once, however often it had to be sent (`enableIdempotence`): a record whose `send` failed for lack of an answer
- * may be stored all the same, once.
+ * Sends records in batches. Connects on first use. With `enableIdempotence`, each record is stored once, however often
+ * it is resent, and a partition's records keep their order through retries. If `send` fails for lack of an answer, the
+ * record may still have been stored, once.
  *
  * @example
  * ```ts
@@ -4864,15 +4872,15 @@ export declare class Producer {
    * Sends one record. Calls need not be awaited one by one: awaiting many at once is what fills batches. Key and value are
    * copied before it returns. Calls without `options` for one partition resolve in the order of their offsets.
    *
-   * @returns where it was stored, once as many replicas have it as `acks` says
+   * @returns where it was stored, once as many replicas have it as `acks` requires
    * @throws SerdeError; BrokerError when it was refused; TimeoutError after `deliveryTimeoutMs`, or after `maxBlockMs`
    * without room or metadata; the signal's reason. After an abort the record may be stored all the same.
    */
   send(topic: string, record: ProducerRecord<RawInput, RawInput>, options?: CallOptions): Promise<RecordResult>;
   send<Key, Value>(topic: ProducedTopic<Key, Value>, record: NoInfer<ProducerRecord<Key, Value>>, options?: CallOptions): Promise<RecordResult>;
   /**
-   * Sends many records as fast as it goes, without a promise for each: for imports and streams. Takes from `records`
-   * only what fits into memory.
+   * Sends many records as fast as possible, without a promise for each: for imports and streams. Reads from `records`
+   * only as much as fits into memory.
    *
    * @returns what was stored where, when all of it is acknowledged
    * @throws SendManyError, after the first failure, with what had been stored until then
@@ -4885,8 +4893,8 @@ export declare class Producer {
   sendMany(topic: string, records: BulkRecords<RawInput, RawInput>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
   sendMany<Key, Value>(topic: ProducedTopic<Key, Value>, records: NoInfer<BulkRecords<Key, Value>>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
   /**
-   * Sends what has been accepted without lingering; resolves when all of it is delivered or failed. Failures are told
-   * to whoever sent the records, not here.
+   * Sends all accepted records without lingering, and resolves when they are delivered or have failed. Failures go to
+   * the calls that sent the records, not to `flush`.
    */
   flush({ timeoutMs, signal }?: CallOptions): Promise<void>;
   /**

@@ -19,7 +19,7 @@ export function parseBootstrap(bootstrap: string | readonly string[] | undefined
 }
 
 /**
- * @returns the security protocol that the addresses begin with, in capitals; null when none names one
+ * @returns the security protocol that the addresses begin with, in capitals; null if they have no such prefix
  * @throws ConfigError when they name different ones
  */
 export function bootstrapProtocol(bootstrap: string | readonly string[]): string | null {
@@ -29,14 +29,15 @@ export function bootstrapProtocol(bootstrap: string | readonly string[]): string
   throw new ConfigError(`bootstrap mixes ${protocol}:// and ${other}://: give the addresses of one listener`)
 }
 
-/** `host:port` for people and keys; brackets around IPv6. */
+/** Formats `host:port` for messages and map keys, with brackets around IPv6. */
 export function formatEndpoint({ host, port }: Endpoint): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
 }
 
 function addressesOf(bootstrap: string | readonly string[] | undefined): string[] {
   const texts = typeof bootstrap === 'string' ? [bootstrap] : (bootstrap ?? [])
-  // Checked first, because the other messages quote the address: `user:password@host`, or a connection string of Event Hubs.
+  // Checked first, because the other errors quote the address. Catches `user:password@host` and Event Hubs connection
+  // strings.
   if (texts.some((text) => /@|;\w+=/.test(text)))
     throw new ConfigError('bootstrap seems to hold a login: write it as host:port, and add the option sasl')
   const addresses = texts.flatMap((text) => text.split(',')).map((address) => address.trim())

@@ -11,11 +11,11 @@ export interface ClientOptions {
   /** Brokers to begin with, `host:port,host:port`; the others are found through them. */
   readonly bootstrap: string | readonly string[]
   /**
-   * Encrypted connections. `true` trusts the authorities that Node trusts; an object says more. Default: plaintext, unless
-   * `bootstrap` begins with `SSL://` or `SASL_SSL://`.
+   * Encrypted connections. `true` trusts the authorities that Node trusts; an object gives detailed options. Default:
+   * plaintext, unless `bootstrap` begins with `SSL://` or `SASL_SSL://`.
    */
   readonly tls?: boolean | TlsOptions | undefined
-  /** kafkajs's name for `tls`, with the shapes that it takes there. */
+  /** kafkajs's name for `tls`. Accepts the same values as in kafkajs. */
   readonly ssl?: boolean | object | undefined
   /**
    * The login: `{ mechanism, username, password }` for `plain`, `scram-sha-256` and `scram-sha-512`, or
@@ -26,22 +26,22 @@ export interface ClientOptions {
   readonly clientId?: string | undefined
   /** Default `auto`: Millrace's own frames where the broker understands them, else Kafka's protocol. */
   readonly wire?: Wire | 'auto' | undefined
-  /** For TCP connection and version negotiation, and for each step of a login. Default 10,000. */
+  /** Time limit for connecting and negotiating versions, and for each step of a login. Default 10,000. */
   readonly connectTimeoutMs?: number | undefined
-  /** For one request. Default 30,000. */
+  /** Time limit for one request. Default 30,000. */
   readonly requestTimeoutMs?: number | undefined
-  /** For one call with all its retries. Default 60,000. */
+  /** Time limit for one call with all its retries. Default 60,000. */
   readonly apiTimeoutMs?: number | undefined
-  /** How long a topic that the brokers do not know may take to appear before that is an error. Default 5,000. */
+  /** How long to wait for an unknown topic to appear before failing. Default 5,000. */
   readonly unknownTopicTimeoutMs?: number | undefined
   /**
-   * How long calls that need the active controller are tried while the brokers say that there is none. Default: for the
-   * whole time of the call, because elections pass.
+   * How long to retry calls that need the active controller while the brokers report that there is none. Default: the
+   * call's whole time limit, because an election ends soon.
    */
   readonly noControllerTimeoutMs?: number | undefined
   /**
-   * How long calls are tried while no broker has ever answered this client: a wrong address, or nothing runs there. Once one
-   * has answered, calls are tried for their whole time. Default 5,000; more for programs that start before their brokers.
+   * How long to retry calls while no broker has ever answered this client, as with a wrong address. Once a broker has
+   * answered, calls use their whole time limit. Default 5,000; raise it for programs that start before their brokers.
    */
   readonly noBrokerTimeoutMs?: number | undefined
   /** Wait before the first retry; doubles, with jitter. Default 50. */
@@ -54,7 +54,10 @@ export interface ClientOptions {
   readonly reconnectBackoffMaxMs?: number | undefined
   /** Metadata is fetched anew after this long even when nothing failed. Default 300,000. */
   readonly metadataMaxAgeMs?: number | undefined
-  /** A logger with pino's methods. Default: warnings go to `process.emitWarning`, once for each cause, and the rest nowhere. */
+  /**
+   * A logger with pino's methods. Default: warnings go to `process.emitWarning`, once for each cause, and other lines
+   * are dropped.
+   */
   readonly log?: Logger | undefined
   /** Clock, timers, randomness, network and log; default: the real ones, with a silent log. */
   readonly env?: ClientEnv | undefined
@@ -99,12 +102,12 @@ export const CLIENT_OPTION_NAMES: readonly string[] = Object.keys({
 } satisfies Record<keyof ClientOptions, unknown>)
 
 /**
- * The share of a request's time that the broker gets: its answer comes before this side gives up, which would end
- * the connection with everything else that is on its way there.
+ * The fraction of the request timeout that the broker may use. Its answer then arrives before the client times out,
+ * which would close the connection and fail all other requests on it.
  */
 const BROKER_SHARE = 0.9
 
-/** What a request says that the broker may take. @param requestTimeoutMs how long its answer is waited for */
+/** The `timeoutMs` field for a request. @param requestTimeoutMs how long the client waits for the answer */
 export function brokerTimeoutMs(requestTimeoutMs: number): number {
   return Math.ceil(requestTimeoutMs * BROKER_SHARE)
 }

@@ -1,7 +1,7 @@
 /**
- * Everything that clients throw or reject with. Each error has a `code` for programs, `retriable` for those that
- * retry themselves, and a message that says what to do next. Aborting by an `AbortSignal` is the exception: it
- * rejects with the signal's own reason, as everywhere in the platform.
+ * Everything that clients throw or reject with. Each error has a `code` for programs, `retriable` for applications with
+ * their own retries, and a message that says what to do next. An aborted call is the exception: it rejects with the
+ * `AbortSignal`'s own reason, as is usual in Node.
  */
 import { isOfKind, KIND, messageOf } from '@millrace/base'
 import { errorInfo } from '@millrace/protocol'
@@ -52,7 +52,7 @@ export class BrokerError extends MillraceError {
 export class ConnectionError extends MillraceError {
   static override readonly [KIND] = 'ConnectionError'
   override readonly name = 'ConnectionError'
-  /** False: no connection came about, so that what was to be asked for has not been done either. */
+  /** False if no connection was ever established, so the request was certainly not carried out. */
   readonly wasOpen: boolean
 
   constructor(message: string, cause?: unknown, wasOpen = true) {
@@ -62,8 +62,8 @@ export class ConnectionError extends MillraceError {
 }
 
 /**
- * Client and broker don't accept each other, and trying again doesn't help. `code` is `TLS` for certificates and for plaintext
- * where TLS is spoken, `SASL` for logins.
+ * Client and broker don't accept each other, and trying again doesn't help. `code` is `TLS` for certificates and for a
+ * mix-up of TLS and plaintext ports, `SASL` for logins.
  */
 export class AuthenticationError extends MillraceError {
   static override readonly [KIND] = 'AuthenticationError'
@@ -95,7 +95,7 @@ export class ConfigError extends MillraceError {
 export class SerdeError extends MillraceError {
   static override readonly [KIND] = 'SerdeError'
   override readonly name = 'SerdeError'
-  /** What the validator found, each with its `message` and `path`. Empty when no validator refused, as for bytes that are no JSON. */
+  /** The validator's findings, each with `message` and `path`. Empty if validation was not the cause, as with invalid JSON. */
   readonly issues: readonly SchemaIssue[]
 
   /** @param place what was being converted, such as `value of flights-3 at offset 42` */

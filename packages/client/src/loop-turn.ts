@@ -1,14 +1,14 @@
 /**
- * Tells a loop that never has to wait when to let the event loop run. Awaiting promises that are already resolved
- * keeps timers, sockets and signals from being served, for as long as there is something to hand out.
+ * Tells a busy loop when to yield to the event loop. Awaiting promises that are already resolved starves timers,
+ * sockets and signals for as long as the loop has items.
  */
 import type { Clock } from '@millrace/base'
 
-/** How long the loop may go on. Shorter ones cost throughput: each ends with a round of the event loop. */
+/** How long the loop may run without yielding. Shorter turns cost throughput, because each adds an event loop round. */
 const TURN_MS = 2
-/** Reading the clock for each of millions of items a second would cost a tenth of the time. */
+/** The clock is read once per this many items. Reading it for every item would cost a tenth of the time. */
 const ITEMS_PER_LOOK = 16
-/** Items that took this long between two looks are slow: the clock is read for the next one, too. */
+/** If this much time passes between two clock reads, items are slow, and the clock is read after the next item too. */
 const SLOW_MS = TURN_MS / 8
 
 export class LoopTurn {
@@ -23,7 +23,7 @@ export class LoopTurn {
     this.#beganMs = this.#lookedMs = clock.monoMs()
   }
 
-  /** The event loop has just run. */
+  /** Call this right after the event loop has run. */
   begin(): void {
     this.#beganMs = this.#lookedMs = this.#clock.monoMs()
     this.#isOver = false
@@ -34,7 +34,7 @@ export class LoopTurn {
     return this.#itemsUntilLook <= 0
   }
 
-  /** Reads the clock. Once it says true, it does so until `begin`. */
+  /** Reads the clock. Once true, it stays true until `begin`. */
   isOver(): boolean {
     if (this.#isOver) return true
     const nowMs = this.#clock.monoMs()
@@ -44,7 +44,7 @@ export class LoopTurn {
     return this.#isOver
   }
 
-  /** The same, for a loop over items that mostly take less than a microsecond: reads the clock only now and then. */
+  /** Like `isOver`, but reads the clock only now and then. For items that mostly take less than a microsecond. */
   isOverAfterItem(): boolean {
     return this.#itemsUntilLook-- > 0 && !this.#isOver ? false : this.isOver()
   }

@@ -12,44 +12,44 @@ import type { PartitionOffsets } from './start-offsets.ts'
 
 /** Only `bootstrap` is required; the defaults are for throughput. */
 export interface ConsumerOptions extends ClientOptions, GroupOptions, TracingOptions {
-  /** A broker answers when it has this much, or after `maxWaitMs`. Default 1: at once when there is anything. */
+  /** A broker answers once it has this many bytes, or after `maxWaitMs`. Default 1: as soon as it has anything. */
   readonly minBytes?: number | undefined
   /** How long a broker may wait for `minBytes`. Default 500. */
   readonly maxWaitMs?: number | undefined
-  /** Most that one answer carries; a batch is always whole, however large. Default 2,031,616; more for far networks. */
+  /** Maximum bytes per answer, except that a batch is never split. Default 2,031,616; raise it on high-latency networks. */
   readonly maxBytes?: number | undefined
-  /** Most that one answer carries of one partition. Default 1,048,576. */
+  /** Maximum bytes per partition in one answer. Default 1,048,576. */
   readonly partitionMaxBytes?: number | undefined
-  /** Memory of a reader for what was fetched ahead or is being fetched. Default 8,388,608. */
+  /** Memory limit of each reader for records that were fetched ahead or are being fetched. Default 8,388,608. */
   readonly prefetchBytes?: number | undefined
   /**
-   * Where to go on when the next offset is not there. With `error`, iteration throws an OffsetOutOfRangeError. With `earliest` or
-   * `latest`, a log that was cut back after a failure is read on from there. Default: `error` for `read` and `assign`; for
-   * `subscribe`, `latest` with `from: 'end'`, else `earliest`.
+   * Where to continue when the next offset is not in the log. With `error`, iteration throws an OffsetOutOfRangeError.
+   * With `earliest` or `latest`, a log that was truncated after a failure is read from the truncation point. Default:
+   * `error` for `read` and `assign`; for `subscribe`, `latest` with `from: 'end'`, else `earliest`.
    */
   readonly offsetReset?: OffsetReset | undefined
   /**
-   * `read_committed`, the default: records of aborted transactions are passed over, and those of open ones waited for, with all
-   * that stands behind them. `read_uncommitted`: everything is delivered as soon as it is replicated.
+   * `read_committed`, the default, skips records of aborted transactions. It holds back an open transaction's records,
+   * and everything after them. `read_uncommitted` delivers everything as soon as it is replicated.
    */
   readonly isolationLevel?: IsolationLevel | undefined
   /**
-   * Where this consumer runs, in the words of `broker.rack`. Apache Kafka with a `replica.selector.class` then lets it read from a
-   * replica there (KIP-392). Default: none, leaders are read.
+   * This consumer's rack, as named in `broker.rack`. Apache Kafka with a `replica.selector.class` then lets it read
+   * from a replica in that rack (KIP-392). Default: none, so it reads from leaders.
    */
   readonly rack?: string | undefined
-  /** Whether the checksum of each batch is compared. Default true. */
+  /** Whether each batch's checksum is verified. Default true. */
   readonly checkCrc?: boolean | undefined
-  /** A compressed batch that unpacks to more is refused. Default 134,217,728. */
+  /** A compressed batch that unpacks to more bytes than this is refused. Default 134,217,728. */
   readonly decompressedBytesMax?: number | undefined
 }
 
-/** What becomes of the message that a loop had when it was left, by `break` or by an error. */
+/** What happens to a loop's current message when the loop exits by `break` or by an error. */
 export type Unfinished = 'done' | 'again'
 
 export type OffsetReset = 'earliest' | 'latest' | 'error'
 
-/** `ConsumerOptions` of its own, with the defaults filled in. */
+/** The consumer's own options, with the defaults filled in. */
 export type ResolvedConsumerOptions = {
   readonly [
     Key in Exclude<keyof ConsumerOptions, keyof ClientOptions | keyof GroupOptions | keyof TracingOptions>
@@ -67,24 +67,24 @@ export interface ReadOptions {
   /** `false`: this reader makes no spans, although its consumer has `tracing`. For replays of old records. */
   readonly tracing?: false | undefined
   /**
-   * Where each partition starts. A time beyond the last record means the end. Or an offset for each partition, as
-   * `reader.positions` gives them: those without one start at their beginning.
+   * Where each partition starts. A time after the last record means the end. Also takes an offset per partition, as
+   * `reader.positions` returns them; partitions without one start at their beginning.
    */
   readonly from: Position | PartitionOffsets
   /**
-   * Where each partition stops, as it is when reading starts; iteration ends when all have. Default: never, new records
-   * are waited for. Where a partition has lost its end since then, as a leader without a replica may that does not flush
-   * (`log.flush.policy=os`), it stops where it ends now; an offset is waited for all the same.
+   * Where each partition stops, looked up when reading starts. Iteration ends once all partitions have stopped.
+   * Default: never; the reader waits for new records. If a partition loses its last records meanwhile, as an
+   * unreplicated one can with `log.flush.policy=os`, it stops at its new end. An explicit offset is still waited for.
    */
   readonly until?: Position | undefined
-  /** Only these partitions, of one topic; default: all, and those that are added later from their beginning. */
+  /** Reads only these partitions, of a single topic. Default: all; partitions added later are read from their beginning. */
   readonly partitions?: readonly number[] | undefined
   /**
-   * What to do about a topic that does not exist. `wait`: until it does, and then from its beginning unless `from` has an
-   * offset or a time; the default without `until`. `error`: iteration throws after `unknownTopicTimeoutMs`.
+   * What to do if a topic does not exist. `wait`, the default without `until`: wait for it, then read from its
+   * beginning unless `from` is an offset or a time. `error`: iteration throws after `unknownTopicTimeoutMs`.
    */
   readonly missingTopic?: MissingTopic | undefined
-  /** The message that a loop had when it was left: with `done`, the default, a new loop goes on behind it; `again` delivers it again. */
+  /** If a loop exits during a message: with `done`, the default, a new loop continues after it; `again` redelivers it. */
   readonly unfinished?: Unfinished | undefined
   /** Aborting makes iteration throw the signal's reason. */
   readonly signal?: AbortSignal | undefined
@@ -114,7 +114,7 @@ const DEFAULTS: ResolvedConsumerOptions = {
   decompressedBytesMax: 128 * 1024 * 1024,
 }
 
-/** Without those of groups. */
+/** The option names, except those for groups. */
 export const CONSUMER_OPTION_NAMES: readonly string[] = [
   ...CLIENT_OPTION_NAMES,
   'tracing',
@@ -152,7 +152,7 @@ export function resolveConsumerOptions(options: ConsumerOptions): ResolvedConsum
   return resolved
 }
 
-/** @throws ConfigError for a position that cannot be one */
+/** @throws ConfigError for an invalid position */
 export function requirePosition(option: string, position: Position): void {
   if (position === 'beginning' || position === 'end') return
   if (typeof position === 'object' && position !== null) {

@@ -42,8 +42,8 @@ import type { BatchOf, ConsumedTopic, KeyOf, MessageOf, SeveralTopics, ValueOf }
 type OneOrMore<T> = T | readonly T[]
 
 /**
- * Reads partitions at positions of one's own choosing with `read` and `assign`, or as a member of a group with `subscribe`, which
- * commits how far the group has got. Connects when first used.
+ * Reads partitions from positions that you choose, with `read` and `assign`. Or reads as a member of a group, with
+ * `subscribe`, which commits the group's progress. Connects on first use.
  *
  * @example
  * ```ts
@@ -55,7 +55,7 @@ type OneOrMore<T> = T | readonly T[]
 export class Consumer {
   readonly #cluster: Cluster
   readonly #options: ResolvedConsumerOptions
-  /** Weak, because most are never closed: what one has fetched ahead goes when the application has let go of it. */
+  /** Weak, because most readers are never closed. A reader's prefetched records are freed once the application drops it. */
   readonly #readers = new Set<WeakRef<Reader<unknown, unknown>>>()
   /** Closes the tables. */
   readonly #closing = new AbortController()
@@ -63,7 +63,7 @@ export class Consumer {
   readonly #members = new Map<{ close(): Promise<void> }, MemberDriver>()
   readonly #group: ResolvedGroupOptions | null
   readonly #spans: ProcessSpans | null
-  /** What the application has set itself, where that makes a difference. */
+  /** Options as the application gave them, for cases in which a default differs from an explicit value. */
   readonly #given: {
     readonly apiTimeoutMs: number | undefined
     readonly offsetReset: OffsetReset | undefined
@@ -87,7 +87,7 @@ export class Consumer {
   }
 
   /**
-   * Reads topics: all partitions or some. Records of a partition come in order; between partitions there is none.
+   * Reads all or some partitions of topics. Records are ordered within a partition, but not across partitions.
    *
    * @param topics one or several: typed topics, or names for keys and values of `Buffer | null`
    * @throws ConfigError for options that cannot work
@@ -138,7 +138,7 @@ export class Consumer {
   ): Table<Key, Value, KeyInput> {
     const signal = AbortSignal.any([this.#closing.signal, ...(options.signal ? [options.signal] : [])])
     this.#checkNames('table', options, ['signal'])
-    // Nobody awaits a table's updates, so nobody could act on a time-out.
+    // The application does not await a table's updates, so it could not react to a timeout.
     const open = <K, V>(stored: ConsumedTopic<K, V>, readOptions: ReadOptions): Reader<K, V> =>
       this.#open(planOfRead(stored, { ...readOptions, tracing: false }, new Patience(Infinity)), {
         offsetReset: 'error',
@@ -185,8 +185,8 @@ export class Consumer {
   }
 
   /**
-   * Reads topics as a member of the consumer's `group`, which shares their partitions out. Goes on where the group has got to, and
-   * commits what was processed. Topics that don't exist yet are waited for.
+   * Reads topics as a member of the consumer's `group`, sharing the partitions with the other members. Resumes at the
+   * group's committed offsets, and commits what was processed. Waits for topics that don't exist yet.
    *
    * @param topics one or several: typed topics, or names and patterns for keys and values of `Buffer | null`
    * @throws ConfigError for options that cannot work
@@ -253,7 +253,7 @@ export class Consumer {
     const offsetReset = this.#given.offsetReset ?? (options.from === 'end' ? 'latest' : 'earliest')
     const reader = this.#open(plan, { offsetReset })
     for (const [member, earlier] of this.#members) {
-      // What a callback throws is in the log, and ends the loop of the earlier one.
+      // A callback's error is logged, and ends the earlier member's loop.
       if (earlier.giveWay(driver)) member.close().catch(() => undefined)
     }
     const member = new GroupReader(reader, driver, {
@@ -275,12 +275,12 @@ export class Consumer {
     return await (this.#spans === null ? work() : this.#spans.run(message, work))
   }
 
-  /** Ends all readers, leaves groups, and closes the connections. Inside a group's callback it begins that, and returns at once. */
+  /** Ends all readers, leaves groups, and closes the connections. Inside a group's callback, it does not wait for that. */
   close(): Promise<void> {
     const isInCallback = [...this.#members.values()].some(({ callback }) => callback.isCaller)
     const closing = this.#close()
     if (!isInCallback) return closing
-    // What a callback throws ends the loop.
+    // The loop throws a callback's error.
     closing.catch(() => undefined)
     return Promise.resolve()
   }
@@ -331,7 +331,7 @@ export class Consumer {
   }
 }
 
-/** In the order of `topics`, without repetitions. @throws ConfigError for none */
+/** Serdes by topic name, in the order of `topics`, without duplicates. @throws ConfigError if there is no topic */
 function serdesByTopic<Key, Value>(
   method: string,
   topics: OneOrMore<string | ConsumedTopic<Key, Value>>,
@@ -387,7 +387,7 @@ function planOfRead<Key, Value>(
   if (until !== undefined) requirePosition('until', until)
   const starts = startsOf(from, names)
   if (partitions !== undefined && names.length > 1)
-    throw new ConfigError('partitions are those of one topic: use assign for some of several topics')
+    throw new ConfigError('the option partitions needs a single topic: use assign for partitions of several')
   const places = partitions?.map((partition) => ({ topic: names[0]!, partition })) ?? starts.named
   return {
     ...serdes.get(names[0]!)!,

@@ -1,4 +1,4 @@
-/** What reading adds to the clients' errors. Each names topic, partition and offset. */
+/** The errors specific to reading. Each names topic, partition and offset. */
 import { KIND } from '@millrace/base'
 import { MillraceError } from '@millrace/client'
 import type { TopicPartition } from '@millrace/client'
@@ -21,15 +21,15 @@ export class OffsetOutOfRangeError extends MillraceError {
 }
 
 /**
- * A fetched batch is whole, but this process cannot read it: it is compressed in a way that this version of Node or of the
- * client does not know, or it has the format of very old producers. After an upgrade reading goes on with this batch.
+ * A fetched batch is intact, but this process cannot read it. Either this version of Node or of the client lacks its
+ * compression, or it has the format of very old producers. After an upgrade, reading continues with this batch.
  */
 export class UnreadableBatchError extends MillraceError {
   static override readonly [KIND] = 'UnreadableBatchError'
   override readonly name = 'UnreadableBatchError'
   readonly topic: string
   readonly partition: number
-  /** Of the next record to read. */
+  /** Offset of the next record to read. */
   readonly offset: number
 
   constructor(
@@ -51,15 +51,15 @@ export class CorruptBatchError extends MillraceError {
   override readonly name = 'CorruptBatchError'
   readonly topic: string
   readonly partition: number
-  /** Of the batch's first record. */
+  /** Offset of the batch's first record. */
   readonly offset: number
-  /** Behind the batch, as far as its header can be believed. */
+  /** The offset after the batch, as far as its header can be trusted. */
   readonly nextOffset: number
 
   constructor({ topic, partition }: TopicPartition, offset: number, nextOffset: number, reason: string) {
     super(
       'CORRUPT_MESSAGE',
-      `${topic}-${partition} at offset ${offset}: ${reason}. Seek to ${nextOffset} to go on behind it`,
+      `${topic}-${partition} at offset ${offset}: ${reason}. Seek to ${nextOffset} to skip the batch`,
     )
     this.topic = topic
     this.partition = partition

@@ -15,9 +15,9 @@ export class MessageBatch<Key, Value, Name extends string = string> implements I
   readonly partition: number
   /** The offset of the first message; offsets may have gaps in compacted topics. */
   readonly firstOffset: Offset
-  /** Behind the last message: where reading goes on. */
+  /** The offset after the last message, where reading continues. */
   readonly endOffset: Offset
-  /** As the batch is stored, with its header, compressed or not. */
+  /** The batch's stored size, with its header and after any compression. */
   readonly sizeInBytes: number
   /** End of what consumers may read of the partition, as of the fetch. */
   readonly highWatermark: Offset

@@ -1,6 +1,6 @@
 /**
- * One record as applications see it. Key, value and headers are decoded when they are asked for, so that a record
- * which cannot be decoded throws where it is used, and reading can go on behind it.
+ * One record as applications see it. Key, value and headers are decoded on first access. So a record that cannot be
+ * decoded throws where it is used, and reading can continue after it.
  */
 import { asBuffer, messageOf } from '@millrace/base'
 import type { Offset, TimestampMs } from '@millrace/base'
@@ -56,14 +56,14 @@ export class Message<Key, Value, Name extends string = string> {
     return this.#record.offset
   }
 
-  /** Milliseconds since 1970: the producer's time, or the broker's where the topic stores that. */
+  /** Milliseconds since 1970: the producer's time, or the broker's if the topic stores append times. */
   get timestamp(): TimestampMs {
     return this.#record.timestamp
   }
 
   /**
-   * Aborts when the member no longer has the message's partition, after a loss or a handover: pass it to what
-   * takes long. Without a group, never.
+   * Aborts when the member no longer has the message's partition, after a loss or a handover. Pass it to long-running
+   * work. Never aborts outside a group.
    */
   get signal(): AbortSignal {
     return this.#source.lost ?? NEVER_LOST
@@ -95,15 +95,15 @@ export class Message<Key, Value, Name extends string = string> {
     }))
   }
 
-  /** Of the first header with this key as text; undefined when there is none, null when its value is null. */
+  /** The value of the first header with this key, as text; undefined if there is none, null if its value is null. */
   header(key: string): string | null | undefined {
     const header = this.headers.find((candidate) => candidate.key === key)
     return header === undefined ? undefined : (header.value?.toString('utf8') ?? null)
   }
 
   /**
-   * A plain object with everything decoded. It never throws: a field that can't be decoded is `{ error, base64 }`, and one that JSON
-   * has no form for, such as a bigint, has its bigints as strings, or is shown in the same way.
+   * A plain object with everything decoded. Never throws: bigints become strings, and a field that can't be decoded or
+   * expressed in JSON becomes `{ error, base64 }`.
    */
   toJSON(): object {
     return this.#shown((field) => jsonSafe(this[field]))
@@ -140,7 +140,7 @@ export class Message<Key, Value, Name extends string = string> {
   }
 }
 
-/** @returns the same value unless it holds a bigint @throws TypeError for one that contains itself */
+/** @returns the same value unless it holds a bigint @throws TypeError for a circular value */
 function jsonSafe(decoded: unknown): unknown {
   if (decoded instanceof Uint8Array) return decoded
   let hasBigint = false

@@ -1,4 +1,4 @@
-/** How a reader works together with a consumer group, which deals out its partitions. */
+/** The interface between a reader and the consumer group that assigns its partitions. */
 import type { LeaderEpoch, Uuid } from '@millrace/base'
 import type { TopicPartition } from '@millrace/client'
 import type { Position } from './consumer-options.ts'
@@ -15,7 +15,7 @@ export interface PartitionSource {
   join(): Promise<void>
   /** Messages are about to be delivered after a wait. Timers that are overdue may not have run yet. */
   onTurn(): void
-  /** A loop has finished or left a message of a partition that was stopped. */
+  /** A loop has finished or abandoned a message of a stopped partition. */
   onProgress(): void
   /** A partition's topic has another id now. */
   onOtherTopic(): void
@@ -31,10 +31,10 @@ export interface PartitionStart {
 
 export interface ReaderControls {
   readonly inHand: MessagesInHand
-  /** Reads a partition from its first `go` on. */
+  /** Adds a partition, which stays stopped until `go`. */
   add(partition: TopicPartition, start: PartitionStart): PartitionCursor
   go(cursor: PartitionCursor): void
-  /** Delivers nothing more of it, whatever the application pauses and resumes. */
+  /** Stops delivering the partition, regardless of the application's `pause` and `resume`. */
   stop(cursor: PartitionCursor): void
   remove(cursor: PartitionCursor): void
   onFirstAssignment(): void

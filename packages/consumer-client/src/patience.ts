@@ -1,10 +1,10 @@
-/** How long a reader waits when brokers don't answer. An endless reader waits for as long as it takes, and says so. */
+/** How long a reader waits when brokers don't answer. An endless reader waits forever, with a warning. */
 import { messageOf } from '@millrace/base'
 import { TimeoutError } from '@millrace/client'
 import type { CallScope, Cluster } from '@millrace/client'
 import type { ReaderWait } from './reader-status.ts'
 
-/** A wait that lasts longer is warned of. */
+/** A wait longer than this causes a warning. */
 export const WARN_AFTER_MS = 5_000
 
 export class Patience {
@@ -17,7 +17,7 @@ export class Patience {
     this.giveUpMs = giveUpMs
   }
 
-  /** Runs a call of the reader's start, again and again while it runs out of time and the reader may wait. */
+  /** Runs a call during the reader's start. If the reader may wait forever, retries the call after each timeout. */
   async outlast<T>(
     cluster: Cluster,
     signal: AbortSignal,

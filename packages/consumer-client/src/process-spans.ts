@@ -1,6 +1,6 @@
 /**
- * The spans of a consumer. A span begins when a loop gets a message or a batch, and ends when the loop asks for the next one
- * or is left. `run` takes the span over from the loop, and ends it with the work that it is given.
+ * The spans of a consumer. A span begins when a loop gets a message or a batch, and ends when the loop asks for the
+ * next one or exits. `run` takes the span over from the loop, and ends it with the work that it is given.
  */
 import type { MessagingSpan, MessagingTracer } from '@millrace/client'
 import { CorruptBatchError } from './errors.ts'
@@ -94,7 +94,7 @@ function headersOf(batch: MessageBatch<unknown, unknown>): {
     for (const message of MessageBatch.peek(batch))
       if (recordCount++ < LINKS_MAX) linked.push(message.headers)
   } catch (error) {
-    // The application meets the same error when it reads the batch.
+    // The application gets the same error when it reads the batch.
     if (!(error instanceof CorruptBatchError)) throw error
   }
   return { linked, recordCount }

@@ -1,4 +1,4 @@
-/** The partitions that a reader has, and what the application has said about them, also about those that it does not have now. */
+/** A reader's partitions, and the application's pauses and seeks, including those for partitions that it does not have now. */
 import { partitionName } from '@millrace/client'
 import type { TopicPartition } from '@millrace/client'
 import type { Position } from './consumer-options.ts'
@@ -8,9 +8,9 @@ export class ReaderPartitions {
   readonly #cursors = new Map<string, PartitionCursor>()
   /** Whether all partitions are paused, those that come later too. */
   #isPaused = false
-  /** The exceptions from that, by name. They outlive rebalances. */
+  /** Exceptions to `#isPaused`, by partition name. They outlive rebalances. */
   readonly #pauses = new Map<string, boolean>()
-  /** Seeks that came before a member's first assignment, by name; null: it has come. */
+  /** Seeks made before a member's first assignment, by partition name; null after that assignment. */
   #earlySeeks: Map<string, Position> | null = new Map()
 
   get size(): number {
@@ -57,7 +57,7 @@ export class ReaderPartitions {
     }
   }
 
-  /** @returns false where the seek is dropped: applied at some later time, it could skip what others have not read */
+  /** @returns false if the seek is dropped. Applying it at some later time could skip records that no member has read. */
   seek(partition: TopicPartition, to: Position): boolean {
     const cursor = this.get(partition)
     if (cursor === undefined) this.#earlySeeks?.set(partitionName(partition), to)
@@ -65,7 +65,7 @@ export class ReaderPartitions {
     return cursor !== undefined || this.#earlySeeks !== null
   }
 
-  /** @returns the names of partitions whose seeks were waiting for them in vain */
+  /** @returns the names of partitions that had an early seek but were not assigned */
   endEarlySeeks(): string[] {
     const names = [...(this.#earlySeeks?.keys() ?? [])].filter((name) => !this.#cursors.has(name))
     this.#earlySeeks = null

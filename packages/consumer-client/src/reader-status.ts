@@ -1,4 +1,4 @@
-/** What `status()` tells of a reader, for health checks. Times are milliseconds since 1970, and all of it can be sent as JSON. */
+/** The result of a reader's `status()`, for health checks. Times are milliseconds since 1970. It can be sent as JSON. */
 import type { Clock } from '@millrace/base'
 
 export interface ReaderStatus {
@@ -13,7 +13,7 @@ export interface ReaderStatus {
 }
 
 export interface GroupReaderStatus extends ReaderStatus {
-  /** Whether the member is in a generation of its group, and its session is known to last. */
+  /** Whether the member is in a generation of its group, with a session that is known to be alive. */
   readonly joined: boolean
   /** Null while it has none. */
   readonly memberId: string | null
@@ -43,7 +43,7 @@ export interface ReaderReset {
   readonly partition: number
   /** The position that was gone. */
   readonly offset: number
-  /** An end of the log, or the offset that a truncated log was read on from. */
+  /** Where reading continued: an end of the log, or the offset at which the log was truncated. */
   readonly to: 'earliest' | 'latest' | number
 }
 

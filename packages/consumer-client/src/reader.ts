@@ -1,6 +1,6 @@
 /**
- * Reads some partitions: the whole of a topic, or those that were assigned. Fetching ahead begins with the first
- * request for a message and rests while nobody iterates.
+ * Reads whole topics or assigned partitions. Prefetching starts with the first request for a message, and pauses while
+ * no loop iterates.
  */
 import { ZERO_UUID } from '@millrace/base'
 import { abortable, ClosedError, ConfigError, partitionName } from '@millrace/client'
@@ -31,20 +31,20 @@ import { topicArrival } from './topic-arrival.ts'
 /** A busy reader of whole topics looks for new partitions this often. An idle one does so more often anyway. */
 const NEW_PARTITIONS_MS = 10_000
 
-/** A partition by number where the reader has one topic, else with its topic. */
+/** A partition: its number if the reader has one topic, else topic and number. */
 export type PartitionRef = number | TopicPartition
 
 /** What a reader is made of; applications get readers from `Consumer.read` and `Consumer.assign`. */
 export interface ReaderPlan<Key, Value> {
   readonly key: Serde<Key, never>
   readonly value: Serde<Value, never>
-  /** Where the topics have serdes of their own. */
+  /** Serdes per topic, if they differ between topics. */
   readonly serdesOf?:
     | ((topic: string) => { readonly key: Serde<Key, never>; readonly value: Serde<Value, never> })
     | undefined
   /** Partitions that are known beforehand. */
   readonly cursors: readonly PartitionCursor[]
-  /** Topics all of whose partitions are read, those that are added later from their beginning. */
+  /** Topics that are read in full. Partitions added later are read from their beginning. */
   readonly wholeTopics: {
     readonly names: readonly string[]
     readonly starts: Starts
@@ -54,7 +54,7 @@ export interface ReaderPlan<Key, Value> {
   readonly waitsForTopics: boolean
   readonly patience: Patience
   readonly unfinished: Unfinished | undefined
-  /** The group that says which partitions are read; left out: those above. */
+  /** The group that assigns the partitions. Without it, `cursors` and `wholeTopics` name them. */
   readonly source?: PartitionSource | undefined
   readonly signal: AbortSignal | undefined
   readonly tracing?: false | undefined
@@ -72,12 +72,12 @@ export interface ReaderContext {
  * Iterate over it for messages, or over `batches()`. Leaving the loop keeps the position: another loop goes on where
  * the last one stopped. Iteration throws
  * - `OffsetOutOfRangeError` when the next record is gone and `offsetReset` is `error`,
- * - `CorruptBatchError` for a batch whose checksum or structure is wrong,
- * - `UnreadableBatchError` for a batch whose compression or format this version cannot read,
+ * - `CorruptBatchError` for a batch with a wrong checksum or structure,
+ * - `UnreadableBatchError` for a compression or format that this version cannot read,
  * - `BrokerError` when a broker refuses for good; iterating again tries again.
  *
- * A reader without `until` outlasts outages and waits for deleted topics. One with `until`, or whose consumer was given
- * `apiTimeoutMs`, throws when a partition cannot be read for that long.
+ * A reader without `until` outlasts outages and waits for deleted topics. With `until`, or if its consumer was given
+ * `apiTimeoutMs`, it throws when a partition cannot be read for that long.
  *
  * @example
  * ```ts
@@ -110,7 +110,7 @@ export class Reader<
   #isReady = false
   #wasAskedForLag = false
   #lookedAtMs: number
-  /** What ends iteration, though no partition has failed. One that is not final ends a single loop. */
+  /** An error that ends iteration although no partition has failed. If it is not final, it ends only one loop. */
   #failure: { readonly error: Error; readonly isFinal: boolean } | null = null
 
   /** @internal Use `Consumer.read` or `Consumer.assign`. */
@@ -140,7 +140,7 @@ export class Reader<
       cluster,
       isolationLevel: options.isolationLevel,
       cursors: () => this.#cursors.values(),
-      // A reader that the application has merely let go of must not keep its process running.
+      // A reader that the application has dropped without closing must not keep the process running.
       isNeeded: () =>
         source === undefined
           ? this.#fetcher.isWanted && (this.#wasAskedForLag || this.#delivery.isAwaited)
@@ -170,7 +170,7 @@ export class Reader<
     source?.attach(this.#controls())
   }
 
-  /** @internal A reader of whole topics that has come to its `until` goes on without an end. */
+  /** @internal Lets a reader of whole topics continue without an end, after it has reached its `until`. */
   static readOn(reader: Reader<unknown, unknown>): void {
     reader.#wholeTopics &&= { ...reader.#wholeTopics, until: undefined }
     for (const cursor of reader.#cursors.values()) cursor.readOn()
@@ -190,7 +190,8 @@ export class Reader<
   /**
    * Finds the partitions now instead of at the first message.
    *
-   * @throws BrokerError UNKNOWN_TOPIC_OR_PARTITION where a topic is not waited for, ConfigError for a partition that it lacks
+   * @throws BrokerError UNKNOWN_TOPIC_OR_PARTITION for a missing topic that is not waited for, ConfigError for a
+   * missing partition
    */
   async connect(): Promise<void> {
     this.#requireOpen()
@@ -214,7 +215,7 @@ export class Reader<
     return this.messages()
   }
 
-  /** Goes on from another position; what was fetched ahead of the partition is dropped. */
+  /** Continues from another position, and drops the partition's prefetched records. */
   seek(partition: PartitionRef, to: Position): void {
     requirePosition('to', to)
     const isInGroup = this.#plan.source !== undefined
@@ -246,8 +247,8 @@ export class Reader<
   }
 
   /**
-   * Where reading goes on, to save it and pass it to `read` as `from`, also as JSON. Partitions of which nothing was
-   * looked up yet are left out.
+   * The next offset of each partition. Save it, as JSON if you like, and pass it to `read` as `from`. Partitions
+   * without a known position yet are left out.
    */
   get positions(): Required<PartitionOffset>[] {
     return [...this.#cursors.values()].flatMap((cursor) => {
@@ -256,7 +257,7 @@ export class Reader<
     })
   }
 
-  /** Messages between here and the end of a partition, or of all. Null unless a broker has told the end in the last seconds. */
+  /** Messages left in one partition, or in all; null unless a broker reported the end in the last few seconds. */
   lag(partition?: PartitionRef): number | null {
     this.#wasAskedForLag = true
     if (this.#fetcher.isWanted) this.#ends.start()
@@ -272,7 +273,7 @@ export class Reader<
     return this.#isReady ? total : null
   }
 
-  /** How the reader is, for a health check. It asks no broker. */
+  /** The reader's state, for a health check. Sends no request. */
   status(): ReaderStatus {
     const { clock } = this.#cluster.env
     const { answeredAtMs, lastReset } = this.#troubles
@@ -322,7 +323,7 @@ export class Reader<
         this.#plan.signal?.removeEventListener('abort', this.#onAbort)
         this.#fetcher.rest()
         if (this.#plan.source === undefined) this.#ends.rest()
-        // Other loops that wait for a message ask for more again.
+        // Wakes other waiting loops, so that they resume the fetcher.
         this.#delivery.wake()
       },
     }
@@ -354,7 +355,7 @@ export class Reader<
     }
     const signal = AbortSignal.any([this.#closing.signal, ...(this.#plan.signal ? [this.#plan.signal] : [])])
     const topics = [...this.#topics]
-    // What this consumer learned of a topic earlier lacks the partitions that were added since.
+    // Cached metadata may lack partitions that were added since.
     if (wholeTopics !== null || this.#lacksPartition())
       await patience.outlast(cluster, signal, (scope) =>
         cluster.retrying(`look up ${topics.join(', ')}`, scope, () => cluster.refresh(topics)),
@@ -367,14 +368,14 @@ export class Reader<
       const { partitions } = await cluster.topic(name, scope)
       for (const { partition } of partitions) {
         const start = wholeTopics!.starts.of(name, partition)
-        // All of its records are newer than the question.
+        // The topic appeared while we waited, so all its records are newer than the reader.
         this.#addCursor(name, partition, start === 'end' && arrived.has(name) ? 'beginning' : start)
       }
     }
     for (const cursor of this.#cursors.values()) {
       const { partitions } = await cluster.topic(cursor.topic, scope)
       if (cursor.partition < partitions.length) continue
-      // The application has just named it, as for a seek: the reader is there for the others.
+      // The application named it, as in a seek. Drop it, so that the reader still works for the other partitions.
       if (wholeTopics !== null) this.#cursors.remove(cursor)
       const range = `0 to ${partitions.length - 1}`
       throw new ConfigError(`topic ${cursor.topic} has no partition ${cursor.partition}: it has ${range}`)
@@ -394,7 +395,7 @@ export class Reader<
     return new Set([...(this.#plan.wholeTopics?.names ?? []), ...ofCursors])
   }
 
-  /** Takes in partitions that were added to the topics. */
+  /** The cursors, including new ones for partitions that were added to the topics. */
   #currentCursors(): Iterable<PartitionCursor> {
     const wholeTopics = this.#wholeTopics
     if (wholeTopics === null || wholeTopics.until !== undefined) return this.#cursors.values()
@@ -423,7 +424,7 @@ export class Reader<
       if (this.#failure?.isFinal !== true && (isFinal || this.#isReady)) this.#failure = { error, isFinal }
       this.#delivery.wake()
     }
-    // A rebalance changes many partitions at once, and they are to share their requests.
+    // A rebalance changes many partitions at once. Handle them together, so that they share requests.
     let isChanged = false
     const change = (): void => {
       if (isChanged) return
@@ -479,8 +480,8 @@ export class Reader<
 
   #onPassed({ topic, partition }: PartitionCursor, offset: number, wasLeftTwice: boolean): void {
     if (this.#plan.source === undefined || this.#plan.unfinished !== undefined) return
-    const message = `a loop was left at offset ${offset} of ${partitionName({ topic, partition })}, and a new loop goes on behind it, so that message counts as processed. Subscribe with unfinished: 'again' to get it again, or with unfinished: 'done' to end this warning`
-    // A program may break out of its loop all day, but a message that has ended two loops has failed.
+    const message = `a loop was left at offset ${offset} of ${partitionName({ topic, partition })}, and a new loop continues after it, so that message counts as processed. Subscribe with unfinished: 'again' to get it again, or with unfinished: 'done' to end this warning`
+    // Warn once per topic, because a `break` may be routine. But a message that ended two loops gets its own warning.
     const cause = wasLeftTwice ? `${partitionName({ topic, partition })}:${offset}` : topic
     this.#cluster.warnings.warn(`unfinished:${cause}`, message, {
       topic,

@@ -1,4 +1,4 @@
-/** Where each partition starts, when `from` has an offset for each, as somebody has saved them. Pure. */
+/** Resolves where each partition starts, including a `from` with saved offsets per partition. Pure. */
 import { ConfigError, partitionName } from '@millrace/client'
 import type { TopicPartition } from '@millrace/client'
 import type { Position } from './consumer-options.ts'
@@ -6,13 +6,13 @@ import { requirePosition } from './consumer-options.ts'
 
 /** Offset of the next record to read of a partition. */
 export interface PartitionOffset {
-  /** May be left out where one topic is read. */
+  /** Optional if only one topic is read. */
   readonly topic?: string | undefined
   readonly partition: number
   readonly offset: number
 }
 
-/** By partition in a `Map`, or as a list, which may be of several topics. */
+/** A `Map` from partition to offset, or a list, which may span several topics. */
 export type PartitionOffsets = ReadonlyMap<number, number> | readonly PartitionOffset[]
 
 export interface Starts {
@@ -21,7 +21,7 @@ export interface Starts {
   of(topic: string, partition: number): Position
 }
 
-/** @throws ConfigError for what names no partition of these topics, or no offset */
+/** @throws ConfigError for an entry that names no partition of these topics, or no valid offset */
 export function startsOf(from: Position | PartitionOffsets, topics: readonly string[]): Starts {
   if (typeof from !== 'object' || from === null || !(Symbol.iterator in from)) {
     requirePosition('from', from)
@@ -34,7 +34,7 @@ export function startsOf(from: Position | PartitionOffsets, topics: readonly str
     const name = topic ?? topics[0]!
     if (topic === undefined && topics.length > 1)
       throw new ConfigError(
-        `from has an offset for partition ${partition} and not its topic, of which there are several`,
+        `from has an offset for partition ${partition} without a topic, but several topics are read`,
       )
     if (!topics.includes(name))
       throw new ConfigError(`from has an offset for ${name}-${partition}, which is not read`)
@@ -42,7 +42,7 @@ export function startsOf(from: Position | PartitionOffsets, topics: readonly str
     named.push({ topic: name, partition })
     offsets.set(partitionName({ topic: name, partition }), { offset })
   }
-  // Nothing was saved of it, so nothing was read of it.
+  // A partition without a saved offset has not been read yet.
   return { named, of: (topic, partition) => offsets.get(partitionName({ topic, partition })) ?? 'beginning' }
 }
 

@@ -1,8 +1,8 @@
-/** Tells any number of loops what changes in a table; each remembers no more than the latest change of a key. */
+/** Delivers a table's changes to any number of loops. Each loop buffers only the latest change per key. */
 
 export interface TableChange<Key, Value> {
   readonly key: Key
-  /** Undefined: deleted, or it can't be decoded. */
+  /** Undefined if the key was deleted, or if its value can't be decoded. */
   readonly value: Value | undefined
   /** Why the key's new value can't be decoded. */
   readonly error?: Error
@@ -23,10 +23,10 @@ class Follower<Key, Value> implements AsyncIterableIterator<TableChange<Key, Val
   }
 
   add(key: string, change: TableChange<Key, Value>): void {
-    // Behind what others have waited for longer.
+    // Delete first, so that the key moves behind the changes that have waited longer.
     this.#pending.delete(key)
     this.#pending.set(key, change)
-    // An iterator at rest keeps every hash table that its map has replaced.
+    // An idle iterator keeps alive every hash table that its map has since replaced.
     if (++this.#addedSinceNext > this.#pending.size) this.#oldest = null
     this.#wakeUp()
   }
@@ -85,7 +85,7 @@ export class TableChanges<Key, Value> {
     for (const follower of this.#followers) follower.add(key, change)
   }
 
-  /** @param error why; null: nobody wants more */
+  /** @param error the failure; null for a normal close */
   end(error: Error | null): void {
     this.#end ??= { error }
     for (const follower of this.#followers) follower.end(error)

@@ -10,7 +10,7 @@ import type { ReaderReset, ReaderStatus, ReaderWait } from './reader-status.ts'
 import type { ReadOptions } from './consumer-options.ts'
 import { OffsetOutOfRangeError } from './errors.ts'
 
-/** A topic whose keys can be looked up: what its values take from producers does not matter here. */
+/** A topic for a table. The key's input type is needed for look-ups; the value's is not. */
 export type TableTopic<Key, Value, KeyInput> = Topic<Key, Value, KeyInput, never>
 
 export interface TableOptions {
@@ -23,10 +23,10 @@ interface Entry<Key, Value> {
   readonly value: Value
 }
 
-/** What a topic says, by the stored bytes of each key. A key is in one of the maps at most. */
+/** A topic's current contents, by the stored bytes of each key. A key is in at most one of the maps. */
 class Contents<Key, Value> {
   readonly entries = new Map<string, Entry<Key, Value>>()
-  /** The keys whose last record can't be decoded. */
+  /** Errors of the keys with an undecodable last record. */
   readonly errors = new Map<string, SerdeError>()
 }
 
@@ -41,9 +41,9 @@ export interface TableContext {
 }
 
 /**
- * Made for compacted topics, and right for all: the last record of a key is its value, and one without a value deletes it.
- * It outlasts outages, and keeps serving its last values meanwhile. When its topic is created again, it empties. After an error that
- * can't get better has ended its updates, such as a missing permission, every look-up throws that error.
+ * Made for compacted topics, but works for all: a key's last record is its value, and a null value deletes the key.
+ * During an outage the table keeps serving its last values. If its topic is recreated, it empties. After a permanent
+ * error, such as a missing permission, updates stop and every look-up throws that error.
  *
  * @example
  * ```ts
@@ -54,7 +54,7 @@ export interface TableContext {
  * ```
  */
 export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>, AsyncDisposable {
-  /** Resolves when everything is there that the topic had at the start; rejects where it can't be read. */
+  /** Resolves once the table holds everything that the topic had at the start; rejects if the topic can't be read. */
   readonly caughtUp: Promise<void>
   readonly #topic: TableTopic<Key, Value, KeyInput>
   readonly #context: TableContext
@@ -91,7 +91,7 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
     return this.#current.size
   }
 
-  /** The errors of the keys whose last record can't be decoded. Iteration and `size` leave these keys out. */
+  /** Errors of the keys with an undecodable last record. Iteration and `size` leave these keys out. */
   get errors(): readonly SerdeError[] {
     return [...this.#contents.errors.values()]
   }
@@ -106,7 +106,7 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
     return this.#entryOf(key)?.value
   }
 
-  /** How the table's updates are, for a health check. It asks no broker. */
+  /** The state of the table's updates, for a health check. Sends no request. */
   status(): ReaderStatus {
     const status = this.#reader?.status() ?? { lastAnswerAt: null, lag: null, waiting: [] }
     return {
@@ -129,8 +129,8 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
   }
 
   /**
-   * What changes from now on. A loop that takes long gets the latest value of each key that changed meanwhile, not every one.
-   * Ends when the table is closed, and throws what keeps it from being read.
+   * Iterates over changes from now on. A slow loop gets only the latest value of each key that changed meanwhile. Ends
+   * when the table is closed, and throws if the topic can no longer be read.
    */
   changes(): AsyncIterableIterator<TableChange<Key, Value>> {
     return this.#changes.follow()
@@ -190,7 +190,7 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
     this.#changes.end(null)
   }
 
-  /** What the table holds may not be what the topic says any more, so it is read again. @throws any other error */
+  /** After a lost position the table may no longer match its topic, so it is read again. @throws any other error */
   #onPositionGone(error: unknown): void {
     const isNewTopic = error instanceof MillraceError && error.code === 'INCONSISTENT_TOPIC_ID'
     if (!isNewTopic && !(error instanceof OffsetOutOfRangeError)) throw error
@@ -273,12 +273,12 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
   }
 }
 
-/** One character a byte: the shortest string that tells all bytes apart. */
+/** One character per byte: the shortest string that is unique for these bytes. */
 function textOf(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
 }
 
-/** The same topic with null for keys and values that are not there, whatever the serde makes of them. */
+/** The same topic, but null keys and values decode to null, whatever the serde would do. */
 function storedIn<Key, Value, KeyInput>({ name, key, value }: TableTopic<Key, Value, KeyInput>) {
   return { name, key: kept(key), value: kept(value) }
 }

@@ -1,15 +1,15 @@
-/** Waits for a topic that somebody will create. */
+/** Waits for a topic to be created. */
 import { BrokerError, delay } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
 import type { Patience } from './patience.ts'
 
-/** Between two questions. In the first seconds, in which most topics appear, `Cluster.topic` asks more often. */
+/** Interval between metadata requests. `Cluster.topic` polls faster during the first seconds, when most topics appear. */
 const ASK_AGAIN_MS = 500
 
 /**
- * @returns whether it had to be waited for: all of its records are newer than the question
- * @throws what `Cluster.topic` throws, but for a topic that does not exist; the signal's reason
+ * @returns whether it had to wait, in which case all of the topic's records are newer than the reader
+ * @throws the signal's reason, or what `Cluster.topic` throws, except for a missing topic
  */
 export async function topicArrival(
   cluster: Cluster,

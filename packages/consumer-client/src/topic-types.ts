@@ -3,7 +3,7 @@ import type { Topic } from '@millrace/client'
 import type { MessageBatch } from './message-batch.ts'
 import type { Message } from './message.ts'
 
-/** A topic to read: what its serdes take from producers does not matter here. */
+/** A topic to read. The input types of its serdes don't matter here. */
 export type ConsumedTopic<Key, Value, Name extends string = string> = Topic<Key, Value, never, never, Name>
 
 /** A message of one of these topics. Its `topic` tells which. */

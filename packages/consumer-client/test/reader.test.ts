@@ -83,7 +83,7 @@ describe('an offset for each partition', () => {
       () =>
         consumer.read(topics, { from, until: 'end' })
     expect(reading([{ topic: 'trips', partition: 0, offset: 1 }])).toThrow('trips-0, which is not read')
-    expect(reading([{ partition: 0, offset: 1 }], ['flights', 'trips'])).toThrow('not its topic')
+    expect(reading([{ partition: 0, offset: 1 }], ['flights', 'trips'])).toThrow('without a topic')
     expect(reading(new Map([[0, -1]]))).toThrow('flights-0')
     expect(reading(new Map([[-1, 1]]))).toThrow('partition must be 0 or greater')
     await expect(cluster.until(all(reading(new Map([[7, 1]]))()))).rejects.toThrow('has no partition 7')

@@ -1,8 +1,9 @@
 /**
  * Stores the offsets that are due, and answers the application's calls of `commit`.
  *
- * Invariants: one request is on its way at a time, so an older offset never replaces a newer one. Only partitions that the member
- * has are committed. Every call is settled: when its offsets are stored, when a partition of it is gone, or at its deadline.
+ * Invariants: only one request is in flight at a time, so an older offset never replaces a newer one. Only the member's
+ * own partitions are committed. Every call settles: when its offsets are stored, when one of its partitions is gone, or
+ * at its deadline.
  */
 import type { Offset } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
@@ -83,7 +84,7 @@ export class Commits {
     else this.#calls.add({ commitId, askedAtMs: this.#outbox.nowMs, needs })
   }
 
-  /** What was refused between two generations can go at once. */
+  /** Cancels the backoff, so that commits refused between two generations are retried at once. */
   onAssignment(): void {
     this.#retry.reset()
   }
@@ -100,7 +101,7 @@ export class Commits {
     if (partition.due !== null) this.#fail(partition, partition.due, problem)
   }
 
-  /** Why a commit that began at that time is given up now; null: it still has time. */
+  /** The timeout of a commit that began at `sinceMs`; null if it still has time. */
   timeoutAfter(sinceMs: number): Problem | null {
     const { commitTimeoutMs: afterMs } = this.#outbox.config
     if (!this.#outbox.isDue(sinceMs + afterMs)) return null
@@ -122,7 +123,7 @@ export class Commits {
     if (sent.size > 0 && this.#retry.isDue) this.#send(sent)
   }
 
-  /** Takes up the calls that have waited for a seek. It comes before partitions move on, so that none of them goes first. */
+  /** Resumes the calls that waited for a seek. It runs before partitions change state, so that none is released first. */
   resumeDeferred(): void {
     if (this.#deferred.length === 0) return
     const isSeeking = this.#isSeeking
@@ -139,7 +140,7 @@ export class Commits {
     return [...this.#owned.values()].some(({ isSeeking }) => isSeeking)
   }
 
-  /** A message of an earlier ownership counts where the partition has come back, unless something before it was unfinished. */
+  /** A message from an earlier ownership can be committed if the partition came back and nothing before it was unfinished. */
   #ownerOf(upTo: CommitPoint): OwnedPartition | undefined {
     const partition = this.#owned.get(nameOf(upTo))
     if (partition?.isStarted !== true) return undefined
@@ -158,7 +159,7 @@ export class Commits {
     if (isTime) outbox.isDue((this.#periodicAtMs = outbox.nowMs + commitIntervalMs))
     for (const partition of this.#owned.values()) {
       if (partition.state !== 'reading' && partition.state !== 'draining') continue
-      // An application that never commits wants to begin at the end each time.
+      // Only if the application commits at all. One that never commits wants to start at the end each time.
       if (this.#wasAsked) partition.askForStart()
       const isStart = partition.mustCommitStart && partition.position >= 0
       if (isStart) partition.mustCommitStart = false

@@ -1,4 +1,4 @@
-/** What a member is told at its start. */
+/** A member's configuration. */
 import type { AssignorName } from './assignor/assignors.ts'
 
 export interface MemberConfig {
@@ -8,7 +8,7 @@ export interface MemberConfig {
   readonly rack: string | null
   /** The topics that were named. */
   readonly topics: readonly string[]
-  /** Says which other topics belong to the subscription; null: none. */
+  /** Selects further topics for the subscription; null for none. */
   readonly pattern: ((topic: string) => boolean) | null
   readonly assignors: readonly AssignorName[]
   readonly commit: 'processed' | 'manual'

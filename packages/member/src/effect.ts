@@ -35,9 +35,9 @@ export type MemberEffect =
     }
   /** The next request looks for the coordinator again. With `distrust`, it asks another broker first. */
   | { readonly kind: 'forget-coordinator'; readonly distrust: boolean }
-  /** Nobody waits for the held request any more: close its connection. */
+  /** The held request is no longer needed: close its connection. */
   | { readonly kind: 'hang-up' }
-  /** Replaces the timer before; Infinity: none. */
+  /** Replaces the previous timer; Infinity cancels it. */
   | { readonly kind: 'timer'; readonly atMs: number }
   /** The reader has the partition from now on, and delivers nothing of it before `go`. */
   | {
@@ -60,13 +60,13 @@ export type MemberEffect =
   | { readonly kind: 'settle'; readonly commitId: number; readonly problem: Problem | null }
   /** The first assignment has been taken over. */
   | { readonly kind: 'ready' }
-  /** What another thread sends heartbeats with while this one computes; null: it stops. */
+  /** The identity for the heartbeat thread, which sends while this thread is busy; null stops it. */
   | { readonly kind: 'pulse'; readonly identity: MemberIdentity | null }
-  /** Loops throw this. After one that is not final, a new loop goes on. */
+  /** Loops throw this. If it is not final, a new loop can continue. */
   | { readonly kind: 'throw'; readonly problem: Problem; readonly isFinal: boolean }
-  /** The last effect but for `settle`. `thrown` is what a callback threw while the member was closing. */
+  /** The last effect, except for `settle`. `thrown` is what a callback threw while the member was closing. */
   | { readonly kind: 'closed'; readonly thrown: Problem | null }
-  /** `cause` tells warnings apart: each is said once, until it is cleared. */
+  /** `cause` identifies the warning. Each is reported once until it is cleared. */
   | {
       readonly kind: 'warn'
       readonly cause: string
@@ -79,7 +79,7 @@ export type MemberEffect =
 /** How a member's ownership of a partition ended. It decides about commits that come afterwards. */
 export interface Ending {
   readonly topicId: Uuid
-  /** What the group had; −1: nothing, or not known. */
+  /** The group's committed offset; −1 if none, or unknown. */
   readonly storedOffset: number
   /** The first offset that was handed out and not finished; Infinity: none. */
   readonly unfinishedOffset: number
@@ -90,7 +90,7 @@ export type Problem =
   | { readonly kind: 'refused'; readonly errorCode: number; readonly what: string; readonly advice?: string }
   /** An error of the driver or the application, passed on as it is. */
   | { readonly kind: 'thrown'; readonly error: unknown }
-  /** `cause` is why the commit failed for good, where that came before the partition went. */
+  /** `cause` is set if the commit had failed for good before the partition was lost. */
   | { readonly kind: 'partition-lost'; readonly partition: TopicPartition; readonly cause?: Problem }
   | {
       readonly kind: 'timeout'
@@ -102,7 +102,7 @@ export type Problem =
   | { readonly kind: 'unreachable'; readonly last: Problem }
   | { readonly kind: 'bad-answer'; readonly message: string }
 
-/** What the client's events tell. */
+/** The payloads of the client's group events. */
 export type MemberNotice =
   | { readonly name: 'rebalance' }
   | { readonly name: 'join'; readonly memberId: string; readonly generationId: number }

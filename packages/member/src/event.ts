@@ -1,4 +1,4 @@
-/** Everything that can happen to a member. It hears of ranges of messages, never of each one. */
+/** Everything that can happen to a member. It is told about ranges of messages, never about single ones. */
 import type { LeaderEpoch, Uuid } from '@millrace/base'
 import type { Ending } from './effect.ts'
 import type { TopicPartition } from './partitions-by-topic.ts'
@@ -24,9 +24,9 @@ export type MemberEvent =
     }
   /** The last `timer` is due. One that comes early does no harm. */
   | { readonly kind: 'timer' }
-  /** A fetch has met a topic with another id. */
+  /** A fetch found that a topic has a new id. */
   | { readonly kind: 'metadata-changed' }
-  /** What was handed out, finished and left. It precedes every other event, and follows a `stop` and each drained message. */
+  /** The application's progress. It precedes every other event, and follows a `stop` and each drained message. */
   | {
       readonly kind: 'progress'
       readonly partitions: readonly Progress[]
@@ -75,6 +75,6 @@ export interface EpochStart {
 
 export interface CommitPoint extends TopicPartition {
   readonly endOffset: number
-  /** How the ownership ended in which the message was delivered; null: it lasts. */
+  /** How the ownership that delivered this message ended; null if it still lasts. */
   readonly ending: Ending | null
 }

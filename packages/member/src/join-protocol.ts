@@ -5,7 +5,7 @@
 import type { Problem } from './effect.ts'
 import type { TopicPartition } from './partitions-by-topic.ts'
 
-/** What commits are sent with. */
+/** The identity that commits carry. */
 export interface MemberIdentity {
   readonly memberId: string
   /** −1: the member is in no generation. */
@@ -25,13 +25,13 @@ export interface JoinProtocol {
   readonly hasLeft: boolean
   /** Sends what is due. It is called at the end of every step. */
   advance(): void
-  /** The member takes part from now on, also after it has left. */
+  /** Starts taking part in the group, also after having left it. */
   enter(): void
   /** The member begins no more joins. It stays in the group while it gives its partitions up. */
   windDown(): void
-  /** The member has no partitions any more, and tells the group. With `isUnreachable` it does not try. */
+  /** The member has released all partitions, and leaves the group. With `isUnreachable` it sends no request. */
   leave(reason: string, isUnreachable: boolean): void
-  /** The member has taken its partitions for lost, and needs a new assignment. */
+  /** The member considers its partitions lost, and needs a new assignment. */
   onExpired(): void
   /** @returns whether the error is about the membership, which means that the commit waits or its partition is lost */
   onCommitRefused(errorCode: number, sentAs: MemberIdentity): boolean
@@ -41,13 +41,13 @@ export interface JoinProtocol {
 export interface JoinHost {
   /** The partitions that the member has, in any state. */
   owned(): readonly TopicPartition[]
-  /** Whether it still has some that are not in its assignment. */
+  /** Whether the member still has partitions that are not in its assignment. */
   isReleasing(): boolean
   /** The group has decided what the member reads. */
   onAssignment(partitions: readonly TopicPartition[]): void
   /** The member must hand over all partitions before it can join again. */
   releaseAll(): void
-  /** All partitions may be other members' already. */
+  /** All partitions may already belong to other members. */
   onLost(): void
   /** Trying again would not help. */
   onFatal(problem: Problem): void

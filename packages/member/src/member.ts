@@ -1,6 +1,6 @@
 /**
- * One member of a consumer group. An event changes a few facts, and then every part looks at the state and does what is due. So no
- * part waits for another, and the order in which events come needs no cases of its own.
+ * One member of a consumer group. An event changes a few facts, and then every part looks at the state and does what is
+ * due. So no part waits for another, and no order of events needs special handling.
  *
  * Owns: the member's life from `subscribe` to `closed`, and the decision that its partitions are lost.
  * Must not know: sockets, messages, promises, wall time.
@@ -26,7 +26,7 @@ export interface MemberWait {
 }
 
 export interface MemberStatus {
-  /** Whether the member is in a generation, and its session is known to last. */
+  /** Whether the member is in a generation, with a session that is known to be alive. */
   readonly isJoined: boolean
   readonly identity: MemberIdentity
   readonly answeredAtMs: number | null
@@ -39,13 +39,13 @@ type MakeProtocol = (outbox: Outbox, topics: TopicWatch, host: JoinHost) => Join
 /** `aside`: the application is stuck, and the member has left until it is back. */
 type Phase = 'new' | 'active' | 'aside' | 'closing' | 'closed'
 
-/** A wait that lasts longer is warned of. */
+/** A wait longer than this causes a warning. */
 const PATIENCE_MS = 5_000
 /** Joining often takes some seconds: Kafka delays a new group, and other members finish their messages. */
 const REBALANCE_PATIENCE_MS = 30_000
 /** A closing member gives up when its coordinator has not answered for this long. */
 const CLOSING_SILENCE_MS = 10_000
-/** A timer that is later than this shows that the process stood still. */
+/** A timer that fires this late shows that the process was stalled. */
 const STALL_MS = 1_000
 
 export class Member {
@@ -66,7 +66,7 @@ export class Member {
   #hasFailed = false
   /** What a callback threw while the member was closing. */
   #thrown: Problem | null = null
-  /** The look at the metadata that tells a closing member whether any broker is there. */
+  /** The metadata look with which a closing member checks whether any broker is reachable. */
   #probe: number | null = null
 
   constructor(
@@ -158,7 +158,8 @@ export class Member {
     this.#commits.resumeDeferred()
     const unreachable = this.#unreachable() ?? this.#silence()
     const ownership = this.#ownership
-    // The protocol may ask for all partitions back, and joins as soon as they are gone: each part sees what the other did.
+    // Two rounds, so that each part sees what the other did: the protocol may release all partitions, and joins once
+    // they are gone.
     for (let round = 0; round < 2; round++) {
       ownership.advance(unreachable)
       if (this.#phase === 'closing' && ownership.isSettled)
@@ -200,7 +201,7 @@ export class Member {
     this.#outbox.emit({ kind: 'closed', thrown: this.#thrown })
   }
 
-  /** The member gives its partitions up in good order, as far as it still can, and does not come back. */
+  /** Closes the member for good, releasing its partitions cleanly as far as it still can. */
   #fail(problem: Problem): void {
     if (this.#phase === 'closing' || this.#phase === 'closed') return
     this.#hasFailed = true
@@ -255,8 +256,9 @@ export class Member {
   }
 
   /**
-   * Once a session's length has passed without an answer, others may have the partitions. A process that stood still has not been
-   * able to ask, and another thread may have kept its session: it delivers nothing until it has asked, and loses nothing before.
+   * After a whole session without an answer, other members may have the partitions. But a stalled process could not
+   * send heartbeats, and the heartbeat thread may have kept its session. So it pauses delivery and asks before it gives
+   * up.
    */
   #checkSession(): void {
     const outbox = this.#outbox
@@ -294,7 +296,7 @@ export class Member {
     })
   }
 
-  /** A closing member does not wait when no broker at all answers: they may have been stopped first, as at the end of a test. */
+  /** A closing member does not wait if no broker is reachable. They may have been stopped first, as at the end of a test. */
   #unreachable(): Problem | null {
     const { outage } = this.#outbox
     if (this.#phase !== 'closing' || outage === null) return (this.#probe = null)
@@ -303,7 +305,7 @@ export class Member {
     return this.#topics.failedLook >= this.#probe ? { kind: 'unreachable', last: outage.problem } : null
   }
 
-  /** Nor does it wait for long on a network that has gone quiet: whatever stops the process will not, either. */
+  /** A closing member also waits only briefly on a silent network, because the process is likely to be killed soon. */
   #silence(): Problem | null {
     const sinceMs = Math.max(this.#closingSinceMs, this.#outbox.answeredAtMs ?? 0, this.#stalledAtMs)
     const afterMs = CLOSING_SILENCE_MS + this.#outbox.config.heartbeatIntervalMs

@@ -1,7 +1,7 @@
 /**
  * What the parts of a member share during a step: the time, the effects so far, and the requests that wait for an answer.
  *
- * Invariant: a request is completed once at most, and never after it was cancelled. Late answers are dropped here alone.
+ * Invariant: a request completes at most once, and never after it was cancelled. Only this class drops late answers.
  */
 import { ErrorCode, errorInfo } from '@millrace/protocol'
 import type { RequestInputOf, ResponseOf } from '@millrace/protocol'
@@ -99,7 +99,7 @@ export class Outbox {
     pending.onFailure(problem, event.isRetriable)
   }
 
-  /** The coordinator said no. Where it says that it is none, the next request looks for it again. */
+  /** Turns the coordinator's error into a problem. If it is no longer the coordinator, the next request looks for the new one. */
   refusal(errorCode: number, what: string): Problem {
     if (errorCode === ErrorCode.NOT_COORDINATOR || errorCode === ErrorCode.COORDINATOR_NOT_AVAILABLE)
       this.emit({ kind: 'forget-coordinator', distrust: false })

@@ -29,7 +29,7 @@ export interface OffsetToCommit {
   readonly sequence: number
 }
 
-/** How often a member looks whether the offset of a seek has been found. */
+/** How often a member checks whether a seek's offset has been found. */
 export const SEEK_POLL_MS = 10
 
 export class OwnedPartition implements TopicPartition {
@@ -40,25 +40,25 @@ export class OwnedPartition implements TopicPartition {
   sinceMs = 0
   /** The topic that the offsets belong to. */
   topicId: Uuid = ZERO_UUID
-  /** The look at the metadata that must be answered before its offset is fetched. */
+  /** The metadata look that must be answered before its committed offset is fetched. */
   look: number
   isDelivering = false
-  /** Taken as true from a stop until the reader has said otherwise. */
+  /** Assumed true from a stop until the reader reports otherwise. */
   isInHand = false
-  /** What the group has; −1: nothing, or not known. */
+  /** The group's committed offset; −1 if none, or unknown. */
   storedOffset = -1
-  /** What is to be stored and is not yet. */
+  /** The offset that is waiting to be committed. */
   due: OffsetToCommit | null = null
   /** The sequence of the last offset that was stored or given up. */
   settledSequence = 0
-  /** Its start is committed as soon as it is known: the next owner might begin elsewhere otherwise. */
+  /** Whether to commit the start offset as soon as it is known. Otherwise the next owner might start elsewhere. */
   mustCommitStart = false
-  /** The application has sought a position whose offset is still being looked up. */
+  /** The offset of the application's seek is still being looked up. */
   isSeeking = false
   #sequence = 0
   #progress: Progress | null = null
   #seekCount = 0
-  /** The application has asked to commit up to here; −1: it has not since the last seek. */
+  /** The offset that the application asked to commit; −1 if it has not asked since the last seek. */
   #askedOffset = -1
 
   constructor({ topic, partition }: TopicPartition, look: number) {
@@ -72,7 +72,7 @@ export class OwnedPartition implements TopicPartition {
     return this.state !== 'assigned' && this.state !== 'gone'
   }
 
-  /** Behind the last message that was handed out; −1: not known. */
+  /** The offset after the last message that was handed out; −1 if unknown. */
   get position(): number {
     return this.#progress?.position ?? -1
   }
@@ -102,20 +102,20 @@ export class OwnedPartition implements TopicPartition {
     this.#progress = progress
   }
 
-  /** Without any commit, the next owner would begin at the end as it is then, and skip what came in between. */
+  /** Asks to commit the start offset. Without a commit, the next owner would start at the later end and skip records. */
   askForStart(): void {
     const { startOffset = -1, seekCount = 0 } = this.#progress ?? {}
     if (this.#askedOffset < 0 && seekCount === 0) this.#askedOffset = startOffset
   }
 
-  /** The application says that it has processed what lies below, apart from what its loops have not finished. */
+  /** The application reports that it has processed everything below `endOffset`, except its loops' unfinished messages. */
   ask(endOffset: number): void {
     this.#askedOffset = Math.max(this.#askedOffset, endOffset)
   }
 
   /**
-   * Makes the finished prefix due: as far as the application has asked, or with `isAutomatic` all of it.
-   * @returns the sequence that must be settled for the group to have it
+   * Marks the finished prefix for commit: as far as the application asked, or all of it with `isAutomatic`.
+   * @returns the sequence that must settle before the group has this offset
    */
   markDue(isAutomatic: boolean): number {
     const wanted = isAutomatic ? Math.max(this.position, this.#askedOffset) : this.#askedOffset
@@ -125,7 +125,7 @@ export class OwnedPartition implements TopicPartition {
     return this.due?.sequence ?? this.settledSequence
   }
 
-  /** @param isStored false: it was given up, and an earlier try may have stored it */
+  /** @param isStored false if the commit was given up; an earlier try may still have stored it */
   settle({ offset, sequence }: OffsetToCommit, isStored: boolean): void {
     this.storedOffset = isStored ? offset : -1
     this.settledSequence = Math.max(this.settledSequence, sequence)

@@ -1,8 +1,9 @@
 /**
  * Moves a member's partitions toward its assignment, and tells the application.
  *
- * Invariants: one callback runs at a time. A partition that `onAssigned` named is named by one of `onRevoked` and `onLost`. Nothing of
- * a partition is delivered once its handover has begun, and it stays the member's until its last commit is over.
+ * Invariants: one callback runs at a time. Each partition passed to `onAssigned` is later passed to either `onRevoked`
+ * or `onLost`. A partition delivers nothing once its handover has begun, and stays the member's until its last commit
+ * ends.
  */
 import type { Commits } from './commits.ts'
 import type { Callback, Problem } from './effect.ts'
@@ -36,7 +37,7 @@ const SEEK_WAIT_MS = 5_000
 export class Ownership {
   /** The callback that has not returned yet. */
   call: RunningCall | null = null
-  /** When messages in hand are not waited for any more, because the member closes. */
+  /** When a closing member stops waiting for messages in hand. */
   hurryAtMs = Infinity
   /** False while the member's session is in doubt. */
   mayDeliver = true
@@ -56,7 +57,7 @@ export class Ownership {
     return false
   }
 
-  /** Whether the application has been told everything, and all assigned partitions that exist are read. */
+  /** Whether all callbacks are done, and all assigned partitions that exist are being read. */
   get isSettled(): boolean {
     const { owned, topics } = this.#parts
     if (this.call !== null || this.#lost.length > 0 || owned.size !== this.#assignment.size) return false
@@ -71,7 +72,7 @@ export class Ownership {
     this.#assignment = new Map(partitions.map((partition) => [nameOf(partition), partition]))
   }
 
-  /** All partitions may be other members' already. */
+  /** All partitions may already belong to other members. */
   loseAll(): void {
     this.assign([])
     this.#lose([...this.#parts.owned.values()])
@@ -98,7 +99,7 @@ export class Ownership {
     return true
   }
 
-  /** @param unreachable why last commits are not tried any more; null: they are */
+  /** @param unreachable the reason to give up on last commits; null to keep trying */
   advance(unreachable: Problem | null): void {
     const { owned, topics, starts } = this.#parts
     this.#loseReplaced()
@@ -109,13 +110,13 @@ export class Ownership {
     for (const [name, partition] of this.#assignment)
       if (!owned.has(name)) owned.set(name, new OwnedPartition(partition, topics.lookSoon()))
     if (this.call === null) this.#maybeCall()
-    // The application hears of what goes before it hears of what comes.
+    // Report revoked partitions to the application before newly assigned ones.
     if (this.call === null && !this.isReleasing) starts.advance(this.#inState('assigned'))
     for (const partition of owned.values())
       this.#setDelivering(partition, partition.state === 'reading' && this.mayDeliver)
   }
 
-  /** The offsets of a topic that was created again mean nothing in the new one: its partitions begin anew. */
+  /** Drops the partitions of a recreated topic, because the old offsets mean nothing in the new one. */
   #loseReplaced(): void {
     const { outbox, owned, topics } = this.#parts
     const replaced = [...owned.values()].filter(
@@ -160,7 +161,7 @@ export class Ownership {
   #isDrained(draining: readonly OwnedPartition[]): boolean {
     const { outbox } = this.#parts
     const { group, maxPollIntervalMs } = outbox.config
-    // The last commit is to store where a seek has gone.
+    // Wait for the seek's offset, because the last commit should store it.
     const seeking = draining.find(({ isSeeking }) => isSeeking)
     if (seeking !== undefined && outbox.nowMs < seeking.sinceMs + SEEK_WAIT_MS)
       return outbox.isDue(outbox.nowMs + SEEK_POLL_MS)

@@ -1,4 +1,4 @@
-/** Sets of partitions as a group's members tell them each other. */
+/** Sets of partitions, in the forms that group members exchange. */
 import type { PartitionsByTopic } from './assignor/assignor.ts'
 
 export interface TopicPartition {
@@ -6,7 +6,7 @@ export interface TopicPartition {
   readonly partition: number
 }
 
-/** The shape of the wire. */
+/** The form used on the wire. */
 type PartitionList = readonly { readonly topic: string; readonly partitions: readonly number[] }[]
 
 /** `topic-partition`, as Kafka writes it. */

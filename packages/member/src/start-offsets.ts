@@ -29,12 +29,12 @@ export class StartOffsets {
     this.#retry = new Retry(outbox, `${WHAT} of group ${outbox.config.group}`)
   }
 
-  /** @param assigned partitions in that state; one whose topic is missing waits, and holds up no other */
+  /** @param assigned partitions in the state `assigned`; one with a missing topic waits without delaying the others */
   advance(assigned: readonly OwnedPartition[]): void {
     const watch = this.#topics
     const ready = assigned.filter((each) => each.look <= watch.answeredLook && watch.exists(each))
     if (this.#isFetching || ready.length === 0 || !this.#retry.isDue) return
-    // The id is taken before the question, so that the answer is never applied to a later topic of the same name.
+    // Take the id before asking, so that the answer is never applied to a later topic of the same name.
     for (const partition of ready) partition.topicId = watch.topicId(partition.topic)
     const topics = toList(ready).map(({ topic, partitions }) => ({
       name: topic,
@@ -94,7 +94,7 @@ export class StartOffsets {
       partition.mustCommitStart = commit === 'processed'
     } else if (marksOtherTopic(committed.metadata, this.#topics.clusterId, topicId)) {
       at = 'beginning'
-      // Other clients would believe the old offset.
+      // Overwrite the old offset, because other clients would trust it.
       partition.mustCommitStart = true
       const message = `group ${group} has offsets of an earlier topic ${topic}, and reads the new one from its beginning`
       this.#outbox.warn(`replaced:${topicId}`, message)

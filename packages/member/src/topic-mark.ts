@@ -1,6 +1,7 @@
 /**
- * Most brokers take commits by a topic's name. One that is on its way while the topic is deleted and created again would make the
- * group skip the new topic's first records. So each commit's metadata names the topic's id, and an offset of another id is not used.
+ * Most brokers store commits by topic name. A commit in flight while the topic is recreated would make the group skip
+ * the new topic's first records. So each commit's metadata carries the topic id, and offsets with another id are
+ * ignored.
  *
  * The mark also names the cluster: offsets that were mirrored to another cluster, where ids differ, stay valid.
  */
@@ -23,7 +24,7 @@ export function marksOtherTopic(metadata: string | null, clusterId: string | nul
   return !metadata.startsWith(topicMark(clusterId, topicId))
 }
 
-/** Finds the topic that an answer speaks of: by name, or from version 10 on by id alone. */
+/** The topic of an answer: by name, or by id alone from version 10 on. */
 export function answeredName(
   asked: readonly { readonly name: string; readonly topicId: Uuid }[],
   { name, topicId }: { readonly name: string; readonly topicId?: Uuid | undefined },

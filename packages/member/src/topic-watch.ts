@@ -1,6 +1,6 @@
 /**
- * What a member knows of topics: which belong to its subscription, their ids and their sizes. It looks again every few seconds, so
- * that new topics and partitions get an owner soon.
+ * What a member knows of topics: which belong to its subscription, their ids and their sizes. It refreshes them every
+ * few seconds (each refresh is a numbered "look"), so that new topics and partitions soon get an owner.
  */
 import { ZERO_UUID } from '@millrace/base'
 import type { Uuid } from '@millrace/base'
@@ -14,7 +14,7 @@ import type { TopicPartition } from './partitions-by-topic.ts'
 
 const LOOK_MS = 5_000
 const LOOK_FOR_MISSING_MS = 1_000
-/** A broker that is behind may still name an id that was replaced. So many are remembered. */
+/** How many replaced topic ids are remembered. A lagging broker may still report one. */
 const REPLACED_IDS_MAX = 1_000
 
 export class TopicWatch {
@@ -30,7 +30,7 @@ export class TopicWatch {
   readonly #outbox: Outbox
   readonly #onFatal: (problem: Problem) => void
   readonly #retry: Retry
-  /** The topics of other members, which the leader deals out. */
+  /** The topics of other members, which the leader needs for the assignment. */
   #others: readonly string[] = []
   #states = new Map<string, TopicState>()
   /** The topics as the first look found them. */
@@ -76,12 +76,12 @@ export class TopicWatch {
     return first === undefined || partition >= first.partitionCount || this.isReplaced(topic, first.topicId)
   }
 
-  /** The leader may have been there for longer than this member. */
+  /** Records the partitions that the leader marked as new. It may have been a member for longer than this one. */
   onToldNew(partitions: readonly TopicPartition[]): void {
     this.#toldNew = new Set(partitions.map(nameOf))
   }
 
-  /** Asks for a look at once. @returns its number: `answeredLook` reaches it with metadata that is newer than this call */
+  /** Requests a look at once. @returns its number; once `answeredLook` reaches it, the metadata is newer than this call */
   lookSoon(others: readonly string[] = this.#others): number {
     this.#others = others
     this.#isUrgent = true

@@ -1,8 +1,8 @@
 /**
- * Records that cannot enter the accumulator yet, because their topic's partitions are not known, memory is full or a
- * validator is at work: a line per topic, in the order of sending. Pure: times are arguments, letting in is a function.
+ * Records that cannot enter the accumulator yet, because their topic's partitions are unknown, memory is full or a
+ * validator is running. Keeps one line per topic, in the order of sending. Pure: times and the way in are arguments.
  *
- * Invariant: a record of a topic enters only when no other record of that topic stands before it.
+ * Invariant: a record enters only when no earlier record of its topic is waiting.
  */
 import type { RecordData, RecordHeaderInput } from '@millrace/record'
 import type { DeliverySink } from './accumulator/delivery-sink.ts'
@@ -40,7 +40,7 @@ export class Admission {
     return this.#size
   }
 
-  /** What the next record in line will get; records before it have lower ones. */
+  /** The sequence number that the next waiting record will get. */
   get nextSequence(): number {
     return this.#nextSequence
   }
@@ -65,10 +65,10 @@ export class Admission {
   /**
    * Lets records in, topic by topic, each until `enter` refuses one.
    *
-   * @param enter false: not now; an error: never
+   * @param enter returns false if the record must keep waiting, or an error if it is refused
    */
   advance(enter: (topic: string, record: PendingRecord) => boolean | Error): void {
-    // A snapshot: the lines change their order below, so that each is the first one in turn.
+    // Iterate over a copy: the lines are reordered below, so that they take turns at being first.
     for (const [topic, line] of Array.from(this.#lines)) {
       let left = 0
       while (left < line.length) {
@@ -92,14 +92,14 @@ export class Admission {
     }
   }
 
-  /** Fails all that wait for one topic, or for any. */
+  /** Fails all records that wait for one topic, or for any topic. */
   fail(error: Error, topic?: string): void {
     for (const [name, line] of this.#lines) {
       if (topic === undefined || name === topic) this.#failFirst(name, line, line.length, error)
     }
   }
 
-  /** Takes a record out of its line, if it still stands there: its sink hears no more of it. */
+  /** Removes a record from its line if it is still there, without notifying its sink. */
   withdraw(topic: string, sink: DeliverySink): void {
     const line = this.#lines.get(topic)
     const index = line?.findIndex((waiting) => waiting.record.sink === sink) ?? -1
@@ -109,12 +109,12 @@ export class Admission {
     if (line.length === 0) this.#lines.delete(topic)
   }
 
-  /** Infinity when nobody waits. */
+  /** Infinity if no record waits. */
   nextDeadlineMs(): number {
     return Math.min(...this.#heads().map(({ deadlineMs }) => deadlineMs))
   }
 
-  /** Infinity when nobody waits. */
+  /** Infinity if no record waits. */
   oldestSequence(): number {
     return Math.min(...this.#heads().map(({ sequence }) => sequence))
   }

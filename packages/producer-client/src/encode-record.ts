@@ -1,4 +1,4 @@
-/** From what the application passes to what is stored: serdes applied, names of failing fields in the errors. */
+/** Encodes the application's keys, values and headers for storage. Errors name the field that failed. */
 import { isBytes } from '@millrace/base'
 import { SerdeError } from '@millrace/client'
 import type { Serde } from '@millrace/client'
@@ -22,9 +22,9 @@ export function encodeField<Input>(
   throw new SerdeError('encode', `${field} for topic ${topic}`, notData(encoded))
 }
 
-/** @throws SerdeError naming header and topic: what is no data would spoil the whole batch */
+/** @throws SerdeError naming header and topic, because an invalid value would corrupt the whole batch */
 export function encodeHeaders(headers: HeadersInput, topic: string): readonly RecordHeaderInput[] {
-  // Whatever can be iterated holds pairs: lists, a `Map`, the `Headers` of fetch.
+  // Any iterable holds entries: a list, a `Map`, the `Headers` of fetch.
   const entries = isIterable(headers) ? headers : Object.entries(headers)
   return Array.from(entries, (entry: HeaderEntry) => {
     const { key, value } = isPair(entry) ? { key: entry[0], value: entry[1] } : entry

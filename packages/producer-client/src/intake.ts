@@ -28,12 +28,12 @@ export interface IntakeOptions {
 }
 
 interface FlushWaiter {
-  /** Records in line before this have to leave it. */
+  /** The flush waits for the records in line with a lower sequence than this. */
   readonly sequence: number
   readonly resolve: () => void
 }
 
-/** So many topics are kept without looking whether they are still there. */
+/** Up to this many topics are kept without checking whether they still exist. */
 const TOPICS_MIN = 32
 
 export class Intake {
@@ -43,17 +43,17 @@ export class Intake {
   readonly #admission = new Admission()
   readonly #sender: Sender
   readonly #partitioners = new TopicMap<Partitioner>()
-  /** At so many topics, those that are gone are forgotten. */
+  /** At this many topics, deleted ones are forgotten. */
   #topicsMax = TOPICS_MIN
-  /** Topics whose partitions are being looked up. */
+  /** Topics with a partition look-up in flight. */
   readonly #lookups = new Set<string>()
-  /** Why that ran out of time when it was tried last. */
+  /** The timeout of each topic's last look-up, if it timed out. */
   readonly #lookupErrors = new Map<string, Error>()
   #flushWaiters: FlushWaiter[] = []
   #flushes = 0
   /** Why no record is accepted any more. */
   #fatalError: Error | null = null
-  /** Somebody was refused for lack of memory and must not be overtaken by smaller records. */
+  /** A record is waiting for memory, and smaller records must not overtake it. */
   #isFull = false
   #willAdvance = false
   #timer: TimerId | null = null
@@ -90,9 +90,9 @@ export class Intake {
   }
 
   /**
-   * The way of most records: straight into a batch, whose sink the caller names.
+   * The fast path: appends the record straight to a batch. The caller then sets its sink.
    *
-   * @returns null when the record has to wait or is refused: nothing has happened then, and `accept` takes it
+   * @returns null, with no effect, if the record has to wait or is refused; pass it to `accept` then
    * @throws what the partitioner throws
    */
   tryAppend(
@@ -108,7 +108,7 @@ export class Intake {
   }
 
   /**
-   * Takes a record over; its sink hears what became of it.
+   * Takes over a record. Its sink gets the outcome.
    *
    * @returns false when it has to wait in line: `onLeft` will be called
    */
@@ -127,7 +127,7 @@ export class Intake {
     this.#checkFlushes()
   }
 
-  /** Nothing lingers until all records accepted so far are delivered or failed. Never rejects. */
+  /** Turns lingering off until all records accepted so far are delivered or have failed. Never rejects. */
   async drain(): Promise<void> {
     this.#flushes++
     this.#sender.wake()
@@ -162,8 +162,8 @@ export class Intake {
   }
 
   /**
-   * @param isCurrent the topic's partitions were looked up since the record came, and are not just remembered
-   * @returns false: not now; an error: never
+   * @param isCurrent the topic's partitions were looked up after the record arrived, not just cached
+   * @returns false if the record must wait, or an error if it is refused
    */
   #enter(topic: string, record: PendingRecord, isCurrent = false): boolean | Error {
     if (record.check !== null && record.check.verdict !== true) return record.check.verdict
@@ -179,7 +179,7 @@ export class Intake {
     return true
   }
 
-  /** @returns null when `#obstacle` finds one @throws what the partitioner throws */
+  /** @returns null if the record can't enter; `#obstacle` says why @throws what the partitioner throws */
   #append(
     topic: string,
     partition: number,
@@ -202,7 +202,7 @@ export class Intake {
     return !this.#isFull && this.#accumulator.hasRoom(bytes)
   }
 
-  /** Finds out why a record can't enter, and sees to it. @returns false: not now; an error: never */
+  /** Finds out why a record can't enter, and acts on it. @returns false if it must wait, or an error if it is refused */
   #obstacle(
     topic: string,
     { partition, key, value, headers }: PendingRecord,
@@ -218,7 +218,7 @@ export class Intake {
       }
       if (isCurrent) return noPartition(topic, partition, partitions)
     }
-    // The partition may have been added: nothing else would tell a producer that sends to no other one.
+    // The partition may be new. A producer that sends only to that partition would not learn of it otherwise.
     this.#lookUp(topic)
     return false
   }
@@ -238,7 +238,7 @@ export class Intake {
     return false
   }
 
-  /** The first record of a line got its verdict, or left without one. Many verdicts of one turn share one pass. */
+  /** Advances the lines after a first record got its verdict or was removed. All calls in one turn share one pass. */
   #advanceSoon(): void {
     if (this.#willAdvance || this.#admission.size === 0) return
     this.#willAdvance = true
@@ -249,7 +249,7 @@ export class Intake {
     })
   }
 
-  /** @param lookedUp topic whose partitions are known as they are now */
+  /** @param lookedUp a topic with freshly fetched metadata */
   #advance(lookedUp?: string): void {
     if (this.#admission.size > 0) {
       this.#isFull = false
@@ -274,7 +274,7 @@ export class Intake {
         (error: unknown) => error as Error,
       )
       .then((error) => {
-        // Each record has a time of its own: for those that came later, it is tried again.
+        // Each record has its own deadline, so after a timeout the look-up is retried for the later ones.
         if (error instanceof TimeoutError) this.#lookupErrors.set(topic, error)
         else if (error !== undefined) this.#admission.fail(error, topic)
         this.#lookups.delete(topic)
@@ -315,7 +315,7 @@ export class Intake {
     return partitioner
   }
 
-  /** A program that uses a new topic for each task would fill its memory with them. */
+  /** Forgets deleted topics. Otherwise a program that uses a new topic per task would fill its memory. */
   #forgetGone(): void {
     const { metadata } = this.#cluster
     for (const topic of this.#partitioners.keys())
@@ -339,7 +339,7 @@ export class Intake {
   }
 }
 
-/** What enters at once is copied, so whoever sends may fill the same buffers again as soon as `send` has returned. */
+/** Copies a waiting record's bytes, because the caller may reuse its buffers as soon as `send` has returned. */
 function withOwnBytes(record: PendingRecord): PendingRecord {
   const copy = (data: RecordData): RecordData => (isBytes(data) ? new Uint8Array(data) : data)
   const headers = record.headers?.map(({ key, value }) => ({ key, value: copy(value) }))

@@ -11,17 +11,17 @@ export interface ProducerOptions extends ClientOptions, TracingOptions {
    */
   readonly acks?: Acks | undefined
   /**
-   * Whether a batch that is sent again is stored once, in its place: brokers recognize it (KIP-98). Needs `acks: 'all'`,
-   * and is the default there. Brokers that give no producer ids (Kafka before 0.11) fail every record: turn it off then.
+   * Whether brokers recognize a resent batch, and store it only once and in order (KIP-98). Needs `acks: 'all'`, and is
+   * the default with it. Turn it off for brokers without producer ids (Kafka before 0.11), or every record fails.
    */
   readonly enableIdempotence?: boolean | undefined
-  /** How long a record may wait for company in its batch. Default 5; 0 sends at the end of the turn. */
+  /** How long a batch waits for more records. Default 5; 0 sends at the end of the event loop turn. */
   readonly lingerMs?: number | undefined
   /** A batch of this size is sent without waiting. Default 65,536. */
   readonly batchBytes?: number | undefined
   /**
-   * Batches grow up to this while the partition's previous one is on its way: the busier the partition, the fewer and
-   * larger its requests. Keep it below the topics' `max.message.bytes`. Default 512,000.
+   * A batch grows up to this size while the partition's previous one is in flight, so a busy partition sends fewer and
+   * larger requests. Keep it below the topics' `max.message.bytes`. Default 512,000.
    */
   readonly batchBytesMax?: number | undefined
   /** Memory for records that are not acknowledged yet; beyond it `send` waits. Default 67,108,864. */
@@ -31,15 +31,15 @@ export interface ProducerOptions extends ClientOptions, TracingOptions {
   /** `send` rejects at once when this many records wait for memory or metadata. Default 1,000,000. */
   readonly waitingRecordsMax?: number | undefined
   /**
-   * Largest request, and so the largest record. Default 1,048,576. Several batches share a request only up to 1,040,000 bytes,
-   * which Azure Event Hubs takes, or up to twice `batchBytesMax` where that is more.
+   * Largest request, and so the largest record. Default 1,048,576. Several batches share a request only up to 1,040,000
+   * bytes, the limit of Azure Event Hubs, or up to twice `batchBytesMax` if that is more.
    */
   readonly requestBytesMax?: number | undefined
-  /** Requests on their way to one broker at the same time. Default 5; of one partition at most 5, and 1 without idempotence. */
+  /** Requests in flight per broker. Default 5. One partition has at most 5 in flight, and 1 without idempotence. */
   readonly inFlightMax?: number | undefined
   /**
-   * From accepting a record to giving up on it, retries included. No try begins later; one that is on its way then is waited
-   * for, for `requestTimeoutMs` at most. Default 120,000.
+   * Time from accepting a record to giving up on it, retries included. No try starts after that, but a try in flight
+   * gets up to `requestTimeoutMs` to finish. Default 120,000.
    */
   readonly deliveryTimeoutMs?: number | undefined
   /** `none` (default), `gzip`, `snappy`, `lz4` or `zstd`. `zstd` is the best choice for text and JSON. */
@@ -58,7 +58,7 @@ export type Compression = (typeof COMPRESSIONS)[number]
 
 const PARTITIONERS = ['default', 'round-robin']
 
-/** `ProducerOptions` of its own, with the defaults filled in. */
+/** The producer's own options, with the defaults filled in. */
 export type ResolvedProducerOptions = {
   readonly [Key in Exclude<keyof ProducerOptions, keyof ClientOptions | keyof TracingOptions>]-?: NonNullable<
     ProducerOptions[Key]
@@ -122,7 +122,7 @@ export function resolveProducerOptions(options: ProducerOptions): ResolvedProduc
   return resolved
 }
 
-/** Who sets one size need not know the others. */
+/** Adapts the default sizes to those given, so that setting one size does not require setting the others. */
 function fittingDefaults({
   requestBytesMax,
   batchBytesMax,

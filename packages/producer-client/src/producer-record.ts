@@ -21,14 +21,15 @@ interface RecordFields<Value> {
   /** Overrules the partitioner. */
   readonly partition?: number | undefined
   /**
-   * Milliseconds since 1970 or a `Date`. Topics may store the broker's time instead. Default: now, but records that come quickly
-   * share a reading of the clock: 17 at most from a synchronous iterable of `sendMany`, 16 at most after more than 128 calls of `send`
-   * in a millisecond. Where slow synchronous work follows, they have the time from before it. No reading outlives an `await`.
+   * Milliseconds since 1970 or a `Date`. Topics may store the broker's time instead. Default: now. Records in quick
+   * succession share one clock reading: up to 17 from a synchronous iterable in `sendMany`, and up to 16 after more
+   * than 128 `send` calls in a millisecond. So after slow synchronous work, a few records can carry the time from
+   * before it. No reading outlives an `await`.
    */
   readonly timestamp?: number | Date | undefined
 }
 
-/** One record to send. The key may be left out where null is a key that the topic accepts. */
+/** One record to send. The key is optional if the topic accepts null keys. */
 export type ProducerRecord<Key, Value> = RecordFields<Value> &
   (null extends Key ? { readonly key?: Key | undefined } : { readonly key: Key })
 
@@ -41,9 +42,9 @@ export type BulkRecords<Key, Value> =
 export interface RecordResult {
   readonly topic: string
   readonly partition: number
-  /** −1 with `acks: 0`, where nobody tells. */
+  /** −1 with `acks: 0`, because the broker does not answer. */
   readonly offset: Offset
-  /** The broker's time where the topic stores that, else the record's own. */
+  /** The broker's time if the topic stores append times, else the record's own. */
   readonly timestamp: TimestampMs
 }
 
@@ -58,6 +59,6 @@ export interface StoredRange {
 export interface SendManyResult {
   readonly topic: string
   readonly recordCount: number
-  /** In the order of acknowledgement; neighbours are merged. */
+  /** In the order of acknowledgement; adjacent ranges are merged. */
   readonly ranges: readonly StoredRange[]
 }

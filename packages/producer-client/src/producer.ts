@@ -1,5 +1,5 @@
 /**
- * The producer: the way of a record from the application into its partition's batch, and of the result back.
+ * The producer: takes a record from the application to its partition's batch, and brings the result back.
  *
  * Invariant: records of one topic and partition are stored in the order of the calls, whatever waits or is retried.
  */
@@ -33,18 +33,18 @@ import { ReadBackCheck } from './read-back-check.ts'
 import { RecordClock } from './record-clock.ts'
 import { checkRecord } from './record-check.ts'
 
-/** A topic to send to: what its serdes yield for consumers does not matter here. */
+/** A topic to send to. The output types of its serdes don't matter here. */
 type ProducedTopic<Key, Value> = Topic<unknown, unknown, Key, Value>
 
 type WaitingRecord = Omit<PendingRecord, 'sink' | 'onLeft'>
 
-/** Keeps the accumulator's buffers for reuse; half of what may be in use at a time. */
+/** The fraction of `bufferBytes` that the pool keeps for reuse. */
 const POOLED_SHARE = 0.5
 
 /**
- * Sends records in batches. Connects when first used. Records of a partition keep their order through retries, and each
- * is stored once, however often it had to be sent (`enableIdempotence`): a record whose `send` failed for lack of an answer
- * may be stored all the same, once.
+ * Sends records in batches. Connects on first use. With `enableIdempotence`, each record is stored once, however often
+ * it is resent, and a partition's records keep their order through retries. If `send` fails for lack of an answer, the
+ * record may still have been stored, once.
  *
  * @example
  * ```ts
@@ -93,7 +93,7 @@ export class Producer {
    * Sends one record. Calls need not be awaited one by one: awaiting many at once is what fills batches. Key and value are
    * copied before it returns. Calls without `options` for one partition resolve in the order of their offsets.
    *
-   * @returns where it was stored, once as many replicas have it as `acks` says
+   * @returns where it was stored, once as many replicas have it as `acks` requires
    * @throws SerdeError; BrokerError when it was refused; TimeoutError after `deliveryTimeoutMs`, or after `maxBlockMs`
    * without room or metadata; the signal's reason. After an abort the record may be stored all the same.
    */
@@ -159,8 +159,8 @@ export class Producer {
   }
 
   /**
-   * Sends many records as fast as it goes, without a promise for each: for imports and streams. Takes from `records`
-   * only what fits into memory.
+   * Sends many records as fast as possible, without a promise for each: for imports and streams. Reads from `records`
+   * only as much as fits into memory.
    *
    * @returns what was stored where, when all of it is acknowledged
    * @throws SendManyError, after the first failure, with what had been stored until then
@@ -203,11 +203,11 @@ export class Producer {
       signal?.throwIfAborted()
       this.#requireOpen()
       const accepting = this.#acceptAll(typed, records, bulk, signal)
-      // Nobody knows when its next record comes, if one does.
+      // The input may stay quiet forever, so a stop or an abort must not wait for its next record.
       await abortable(abortable(accepting, bulk.stopped), signal)
     } catch (error) {
       bulk.stop(error as Error)
-      // As with `send`: what still stands in line is not sent any more.
+      // As with `send`, a record that still waits in line is not sent.
       if (signal?.aborted === true) this.#intake.withdraw(typed.name, bulk)
     } finally {
       this.#taking.delete(bulk)
@@ -216,8 +216,8 @@ export class Producer {
   }
 
   /**
-   * Sends what has been accepted without lingering; resolves when all of it is delivered or failed. Failures are told
-   * to whoever sent the records, not here.
+   * Sends all accepted records without lingering, and resolves when they are delivered or have failed. Failures go to
+   * the calls that sent the records, not to `flush`.
    */
   async flush({ timeoutMs, signal }: CallOptions = {}): Promise<void> {
     const { maxBlockMs, deliveryTimeoutMs } = this.#options
@@ -258,7 +258,7 @@ export class Producer {
     if (this.#closing !== null) throw new ClosedError('producer')
   }
 
-  /** @returns the batch that has the record now, or the encoded record where it can't enter at once */
+  /** @returns the batch that has the record now, or the encoded record if it can't enter at once */
   #take<Key, Value>(
     topic: ProducedTopic<Key, Value>,
     record: ProducerRecord<Key, Value>,
@@ -294,7 +294,7 @@ export class Producer {
   ): Promise<void> {
     const { clock, timers } = this.#cluster.env
     const turn = new LoopTurn(clock)
-    // A turn ends after a batch's worth of bytes, too: an answer may wait, and with it the broker.
+    // Also yield after a batch's worth of bytes: an answer may be waiting, and the broker is idle until it is read.
     let turnEndBytes = this.bufferedBytes + this.#options.batchBytesMax
     const nextTurn = (): Promise<void> =>
       new Promise((resolve) =>
@@ -304,7 +304,7 @@ export class Producer {
           resolve()
         }),
       )
-    // One record at most stands in line, so all share one callback.
+    // At most one record of this call waits in line at a time, so all share one callback.
     let resume: () => void = noop
     const onLeft = (): void => resume()
     const leaving = (): Promise<void> => new Promise((resolve) => (resume = resolve))
@@ -319,10 +319,10 @@ export class Producer {
         ? abortable(nextTurn(), signal)
         : null
     }
-    // Awaiting only where there is something to wait for is worth a factor of three.
+    // Awaiting only when there is something to wait for is three times faster.
     if (Symbol.asyncIterator in records) {
       const iterator = records[Symbol.asyncIterator]()
-      // Left open, a quiet input would be read on, and its next record lost.
+      // Close the input on a stop. Otherwise its next record would be read and lost.
       const close = (): void =>
         void Promise.resolve()
           .then(() => iterator.return?.())
@@ -361,7 +361,7 @@ export class Producer {
     try {
       return await withinScope(this.#cluster.env, scope, error, () => promise)
     } catch (reason) {
-      // Only now may it still stand in line, and looking for it takes the longer the more do.
+      // Only after a timeout or an abort can it still be in line. The search is linear, so it is done only here.
       if (waiting !== null) this.#intake.withdraw(topic, waiting)
       throw reason
     }

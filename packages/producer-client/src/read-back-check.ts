@@ -18,7 +18,7 @@ export class ReadBackCheck {
     this.#warnings = warnings
   }
 
-  /** @param check the record's validators, where they answer later */
+  /** @param check the record's asynchronous validation, if any */
   onRecord(topic: AnyTopic, key: RecordData, value: RecordData, check: RecordCheck | null): void {
     if (topic.value.validation === undefined && topic.key.validation === undefined) return
     // A tombstone says nothing about the values.

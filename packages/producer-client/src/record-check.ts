@@ -1,4 +1,4 @@
-/** Runs the validators of a record's key and value, and keeps the verdict of those that answer later. */
+/** Runs the validators of a record's key and value, and keeps the verdict of asynchronous ones. */
 import { SerdeError } from '@millrace/client'
 import type { Serde, Topic } from '@millrace/client'
 

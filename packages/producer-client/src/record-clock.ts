@@ -1,12 +1,12 @@
 /**
- * The time of records that `send` gets without one. Reading the clock is a tenth of what a record costs, so the records of a burst
- * share readings.
+ * Timestamps for records that `send` gets without one. Reading the clock is a tenth of a record's cost, so the records
+ * of a burst share readings.
  *
- * Invariant: a burst ends with a microtask that its start queues, so no reading outlives an `await` of the code that sends.
+ * Invariant: a burst ends in a microtask queued at its start, so no reading outlives an `await` in the sending code.
  */
 import { type Clock, queueMicrotask } from '@millrace/base'
 
-/** So many records in one millisecond are a burst. */
+/** This many records in one millisecond are a burst. */
 const BURST_RECORDS = 128
 const RECORDS_PER_READING = 16
 
@@ -15,7 +15,7 @@ export class RecordClock {
   #readMs = 0
   /** Readings in a row that gave `#readMs`. */
   #equalReadings = 0
-  /** The clock has moved on by itself in the middle of a burst. One that a test sets doesn't, and is read for every record. */
+  /** Whether the clock has ticked during a burst. A test's fake clock doesn't, so it is read for every record. */
   #isTicking = false
   #isBurst = false
   #usesLeft = 0

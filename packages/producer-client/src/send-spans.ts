@@ -61,7 +61,7 @@ function replaceContext(
   return [...headers.filter(({ key }) => !replaced.includes(key.toLowerCase())), ...context]
 }
 
-/** The record may be a consumed message, whose getters a spread would miss. */
+/** The record may be a consumed message, and a spread would miss its getters. */
 function withHeaders<Key, Value>(
   { key, value, partition, timestamp }: ProducerRecord<Key, Value>,
   headers: readonly RecordHeaderInput[],

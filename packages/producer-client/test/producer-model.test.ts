@@ -73,7 +73,7 @@ class Application {
     const before = this.#next
     this.#watch(
       this.#producer.flush().then(async () => {
-        // Whoever sent them hears of it in the same turn.
+        // Their `send` calls settle in the same turn.
         for (let tick = 0; tick < 20; tick++) await Promise.resolve()
         for (let number = 0; number < before; number++)
           if (!this.#told.has(`send ${number}`)) this.problems.push(`a flush has left ${number}`)

@@ -52,9 +52,9 @@ export interface DescribeConfigsOptions extends CallOptions {
 }
 
 /**
- * Connects when first used. Methods reject with a `BrokerError` that carries Kafka's error code, or, when several
- * items were asked for, a `PartialFailureError` with one for each item that failed; with a `TimeoutError` after
- * `timeoutMs`, retries included; with the signal's reason when aborted.
+ * Connects on first use. Methods reject with a `BrokerError` that carries Kafka's error code. A call for several items
+ * rejects with a `PartialFailureError`, which has one error per failed item. A call that exceeds `timeoutMs`, retries
+ * included, rejects with a `TimeoutError`, and an aborted call with the signal's reason.
  *
  * @example
  * ```ts
@@ -89,19 +89,19 @@ export class Admin {
     return deleteTopics(this.#cluster, names, this.#cluster.scope(options))
   }
 
-  /** All topics, by name. */
+  /** All topics, sorted by name. */
   listTopics(options: CallOptions = {}): Promise<TopicListing[]> {
     return listTopics(this.#cluster, this.#cluster.scope(options))
   }
 
-  /** Partitions with leaders, replicas and who of them is in sync, in the order of `names`. */
+  /** Each topic's partitions with their leader, replicas and ISR, in the order of `names`. */
   describeTopics(names: readonly string[], options: CallOptions = {}): Promise<TopicDescription[]> {
     return describeTopics(this.#cluster, names, this.#cluster.scope(options))
   }
 
   /**
-   * Adds partitions. Keys that producers hash are spread over the new number from then on, so that records of one key
-   * end up in two partitions.
+   * Adds partitions. Producers then hash keys over the new partition count, so records with the same key can end up in
+   * two partitions.
    */
   createPartitions(topics: readonly NewPartitions[], options: ValidateOptions = {}): Promise<void> {
     return createPartitions(
@@ -113,7 +113,7 @@ export class Admin {
   }
 
   /**
-   * Sizes of replicas, and how far they lag and are compacted where that is known. `topics`: null for all.
+   * Size of each replica and, if known, its lag and compaction state. `topics`: null for all.
    *
    * @example
    * ```ts
@@ -129,8 +129,8 @@ export class Admin {
   }
 
   /**
-   * Has leaders elected now: the preferred ones, or, where nobody could lead without losing acknowledged records, `unclean`
-   * ones that lose them. `partitions`: null for all that need it.
+   * Elects leaders now. `preferred` elects the preferred replicas. `unclean` elects a leader for partitions that have
+   * none, even if that loses acknowledged records. `partitions`: null for all that need an election.
    * @throws BrokerError PREFERRED_LEADER_NOT_AVAILABLE, ELIGIBLE_LEADERS_NOT_AVAILABLE, UNKNOWN_TOPIC_OR_PARTITION
    */
   electLeaders(
@@ -142,8 +142,8 @@ export class Admin {
   }
 
   /**
-   * Moves partitions to other brokers, or cancels that (KIP-455). Resolves when it has begun; the copying goes on while
-   * `listPartitionReassignments` shows it.
+   * Moves partitions to other brokers, or cancels a move (KIP-455). Resolves once the move has started;
+   * `listPartitionReassignments` lists it until the copying is done.
    *
    * @example
    * ```ts
@@ -158,7 +158,7 @@ export class Admin {
     return alterPartitionReassignments(this.#cluster, reassignments, this.#cluster.scope(options))
   }
 
-  /** Partitions that are on their way to other brokers, by topic and number. `partitions`: null for all. */
+  /** Reassignments in progress, sorted by topic and partition. `partitions`: null for all. */
   listPartitionReassignments(
     partitions: readonly TopicPartition[] | null = null,
     options: CallOptions = {},
@@ -174,8 +174,8 @@ export class Admin {
   }
 
   /**
-   * Changes the named configs and leaves the others as they are (KIP-339). Kafka before 2.3 can only replace all configs of a topic
-   * or broker: there they are read first, and a change that somebody else makes in that moment is lost.
+   * Changes the named configs and leaves the others as they are (KIP-339). Kafka before 2.3 can only replace all
+   * configs of a topic or broker, so the client reads them first; a concurrent change is then lost.
    */
   alterConfigs(alterations: readonly ConfigAlteration[], options: ValidateOptions = {}): Promise<void> {
     return alterConfigs(
@@ -195,7 +195,8 @@ export class Admin {
   }
 
   /**
-   * What consumers can read: the end is the last stable offset, unless `isolationLevel` is `read_uncommitted`.
+   * Looks up offsets as consumers see them: the end is the last stable offset, unless `isolationLevel` is
+   * `read_uncommitted`.
    *
    * @example
    * ```ts
@@ -209,7 +210,7 @@ export class Admin {
     return listOffsets(this.#cluster, queries, this.#cluster.scope(options), options.isolationLevel)
   }
 
-  /** All groups that brokers coordinate, by name; with `broker`, only those of the broker with this id. */
+  /** All groups, sorted by name. With `broker`, only the groups that the broker with this id coordinates. */
   listGroups(options: CallOptions & { readonly broker?: number | undefined } = {}): Promise<GroupListing[]> {
     return listGroups(this.#cluster, this.#cluster.scope(options), options.broker)
   }
@@ -219,13 +220,13 @@ export class Admin {
     return describeGroups(this.#cluster, groups, this.#cluster.scope(options))
   }
 
-  /** How far a group has got, by topic and partition. With `listOffsets` at the end that is its lag. */
+  /** A group's committed offsets, sorted by topic and partition. Subtract them from the end offsets to get its lag. */
   listGroupOffsets(group: string, options: CallOptions = {}): Promise<CommittedOffset[]> {
     return listGroupOffsets(this.#cluster, group, this.#cluster.scope(options))
   }
 
   /**
-   * Has a group go on from other offsets. It must have no members.
+   * Sets a group's committed offsets. The group must have no members.
    *
    * @example
    * ```ts
@@ -241,7 +242,7 @@ export class Admin {
     return alterGroupOffsets(this.#cluster, group, offsets, this.#cluster.scope(options))
   }
 
-  /** Has a group forget partitions that no member reads. @throws BrokerError GROUP_SUBSCRIBED_TO_TOPIC */
+  /** Deletes a group's offsets for partitions that no member reads. @throws BrokerError GROUP_SUBSCRIBED_TO_TOPIC */
   deleteGroupOffsets(
     group: string,
     partitions: readonly TopicPartition[],
@@ -255,38 +256,37 @@ export class Admin {
     return deleteGroups(this.#cluster, groups, this.#cluster.scope(options))
   }
 
-  /** Brokers that clients may use, and with `includeFenced` the others that are registered. */
+  /** Brokers that clients may use. `includeFenced` adds the other registered brokers. */
   describeCluster(options: DescribeClusterOptions = {}): Promise<ClusterDescription> {
     return describeCluster(this.#cluster, options.includeFenced ?? false, this.#cluster.scope(options))
   }
 
-  /** All brokers that are registered, the fenced ones too where the cluster tells, by id. */
+  /** All registered brokers, sorted by id. Includes fenced brokers if the cluster reports them. */
   async listBrokers(options: CallOptions = {}): Promise<readonly BrokerDescription[]> {
     const { brokers } = await this.describeCluster({ ...options, includeFenced: true })
     return brokers
   }
 
   /**
-   * Makes the cluster forget a broker that will not come back. Replicas that it still has stay assigned to it, without
-   * hope.
+   * Removes the registration of a broker that will not come back. Its replicas stay assigned to it, and stay offline.
    * @throws BrokerError BROKER_ID_NOT_REGISTERED
    */
   unregisterBroker(id: number, options: CallOptions = {}): Promise<void> {
     return unregisterBroker(this.#cluster, id, this.#cluster.scope(options))
   }
 
-  /** The cluster's feature levels; none where the broker that answers knows no levels. */
+  /** The cluster's feature levels; empty if the answering broker has no feature levels. */
   describeFeatures(options: CallOptions = {}): Promise<readonly FeatureDescription[]> {
     return describeFeatures(this.#cluster, this.#cluster.scope(options))
   }
 
-  /** The metadata quorum as its leader sees it. While the controllers elect one, waits for it. */
+  /** The metadata quorum as its leader sees it. Waits while the controllers elect a leader. */
   describeQuorum(options: CallOptions = {}): Promise<QuorumDescription> {
     return describeQuorum(this.#cluster, this.#cluster.scope(options))
   }
 
   /**
-   * Gives a controller that follows the quorum a vote (KIP-853).
+   * Turns a controller that follows the quorum into a voter (KIP-853).
    *
    * @example
    * ```ts
@@ -300,8 +300,8 @@ export class Admin {
   }
 
   /**
-   * Takes a controller's vote (KIP-853). It goes on following until it is stopped.
-   * @throws BrokerError VOTER_NOT_FOUND when that id with that directory has none
+   * Removes a controller from the voters (KIP-853). It keeps following the quorum until it is stopped.
+   * @throws BrokerError VOTER_NOT_FOUND if no voter has this id and directory id
    */
   removeVoter(voter: VoterKey, options: CallOptions = {}): Promise<void> {
     return removeVoter(this.#cluster, voter, this.#cluster.scope(options))

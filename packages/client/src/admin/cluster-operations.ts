@@ -11,8 +11,8 @@ import { requireSuccess, retryingChange } from './quorum-operations.ts'
 
 export interface DescribeClusterOptions extends CallOptions {
   /**
-   * Brokers that are registered but lead nothing, because they are starting, stopping or gone, are listed too, where
-   * the cluster can tell (DescribeCluster v2, KIP-1073).
+   * Also lists registered brokers that lead nothing because they are starting, stopping or gone. The cluster must
+   * support it (DescribeCluster v2, KIP-1073).
    */
   readonly includeFenced?: boolean | undefined
 }
@@ -20,7 +20,7 @@ export interface DescribeClusterOptions extends CallOptions {
 export interface BrokerDescription extends BrokerMetadata {
   /** Registered, but neither leading partitions nor shown to clients. */
   readonly isFenced: boolean
-  /** It runs, but has no room for records. Always false with Apache Kafka, which does not tell. */
+  /** The broker runs, but has no room for records. Always false with Apache Kafka, which does not report it. */
   readonly isDiskFull: boolean
 }
 
@@ -28,7 +28,7 @@ export interface ClusterDescription {
   readonly clusterId: string
   /** The active controller, or a broker that reaches it; −1 while there is none. */
   readonly controllerId: NodeId
-  /** By id. */
+  /** Sorted by id. */
   readonly brokers: readonly BrokerDescription[]
 }
 
@@ -65,7 +65,7 @@ async function askCluster(cluster: Cluster, includeFenced: boolean, signal: Abor
     cluster.requestAny('DescribeCluster', request, { signal })
   const askOldest = (): Promise<Answer> => askMetadata(cluster, signal)
   if (!includeFenced) return await unlessTooOld(ask({}), askOldest)
-  // A broker that serves no v2 knows of no fenced brokers, or keeps them to itself.
+  // A broker without v2 does not report fenced brokers.
   return await unlessTooOld(ask({ includeFencedBrokers: true }), () => unlessTooOld(ask({}), askOldest))
 }
 
@@ -89,7 +89,7 @@ async function askMetadata(cluster: Cluster, signal: AbortSignal): Promise<Answe
   }
 }
 
-/** Resolves when the cluster has forgotten the broker. A repeated try that finds it unknown has succeeded. */
+/** Resolves when the broker is unregistered. If a retry finds the broker unknown, that counts as success. */
 export async function unregisterBroker(cluster: Cluster, id: number, scope: CallScope): Promise<void> {
   const what = `unregister broker ${id}`
   await retryingChange(cluster, what, scope, async (signal, isRepeated) => {

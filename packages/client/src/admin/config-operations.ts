@@ -10,10 +10,10 @@ import type { Outcome } from '../cluster/settle.ts'
 import { replacementOf } from './replace-configs.ts'
 import { requireList } from './require-list.ts'
 
-/** Whose configs: `{ type: 'topic', name: 'flights' }` or `{ type: 'broker', name: '1' }`. */
+/** The topic or broker that configs belong to: `{ type: 'topic', name: 'flights' }` or `{ type: 'broker', name: '1' }`. */
 export interface ConfigResource {
   readonly type: 'topic' | 'broker'
-  /** Of a broker: its node id; empty for what all brokers share. */
+  /** The topic's name, or the broker's node id. Empty for the defaults of all brokers. */
   readonly name: string
 }
 
@@ -32,9 +32,9 @@ export interface ConfigDescription extends ConfigResource {
   readonly configs: readonly ConfigEntry[]
 }
 
-/** Where a value comes from; Kafka's names of DescribeConfigs' numbers. */
+/** Where a value comes from, by Kafka's name for the number in DescribeConfigs. */
 export type ConfigSource = (typeof CONFIG_SOURCES)[number]
-/** Kafka's names of DescribeConfigs' numbers. */
+/** A config's type, by Kafka's name for the number in DescribeConfigs. */
 export type ConfigType = (typeof CONFIG_TYPES)[number]
 
 export interface ConfigAlteration extends ConfigResource {
@@ -44,7 +44,7 @@ export interface ConfigAlteration extends ConfigResource {
   readonly remove?: readonly string[] | undefined
   /** Elements added to list-valued configs. */
   readonly append?: Readonly<Record<string, string>> | undefined
-  /** Elements taken from list-valued configs. */
+  /** Elements removed from list-valued configs. */
   readonly subtract?: Readonly<Record<string, string>> | undefined
 }
 
@@ -128,7 +128,7 @@ export async function alterConfigs(
       const outcomes = new Map<string, Outcome<true>>()
       for (const [target, group] of byTarget(pending.map((key) => byKey.get(key)!))) {
         const request = { resources: group.map(alterRequest), validateOnly }
-        // Kafka's brokers change no configs of others. For one that is gone, Millrace's do.
+        // A Kafka broker only changes its own configs. Millrace also changes those of a broker that is gone.
         const own = target === null ? undefined : await findBroker(cluster, target)
         const ask = <Name extends 'IncrementalAlterConfigs' | 'AlterConfigs'>(
           api: Name,
@@ -158,7 +158,7 @@ export async function alterConfigs(
   )
 }
 
-/** @param target as `byTarget` says */
+/** @param target a broker's id, or null for any broker */
 async function askConfigs(
   cluster: Cluster,
   target: string | null,
@@ -170,7 +170,7 @@ async function askConfigs(
     endpoint === null
       ? cluster.requestAny('DescribeConfigs', body, { signal })
       : cluster.request(endpoint, 'DescribeConfigs', body, { signal })
-  // Kafka before 2.6 has no documentation to give.
+  // Kafka before 2.6 can't include documentation.
   return await unlessTooOld(
     () => ask({ ...request, includeDocumentation: true }),
     () => ask(request),
@@ -195,7 +195,7 @@ async function replacements(
       ({ resourceType, resourceName }) =>
         resourceType === resource.resourceType && resourceName === resource.resourceName,
     )
-    // Unknown topics and the like: AlterConfigs says the same of them, and changes nothing.
+    // If the read failed, as for an unknown topic, AlterConfigs reports the same error and changes nothing.
     return replacementOf(resource, found?.configs ?? [])
   })
 }
@@ -231,7 +231,7 @@ async function findBroker(cluster: Cluster, id: string): Promise<Endpoint | unde
   return find()
 }
 
-/** A broker answers for its own configs only, by its id; for topics any broker does. */
+/** Groups resources by the broker to ask. A broker's configs need that broker; any broker (null) can answer the rest. */
 function byTarget<Resource extends ConfigResource>(
   resources: readonly Resource[],
 ): Map<string | null, Resource[]> {

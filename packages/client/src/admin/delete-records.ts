@@ -1,4 +1,4 @@
-/** Moves the beginning of partitions forward: what lies before is deleted. */
+/** Advances the log start offset of partitions, which deletes the records before it. */
 import { offset } from '@millrace/base'
 import type { Offset } from '@millrace/base'
 import { brokerTimeoutMs, requireBetween } from '../client-options.ts'
@@ -9,7 +9,7 @@ import { outcomeOf } from '../cluster/settle.ts'
 import type { CallScope } from '../retry/call-scope.ts'
 
 export interface DeleteRecordsTarget extends TopicPartition {
-  /** Records below are deleted; `end`: all that are there now. */
+  /** Records below this offset are deleted. `end` deletes all current records. */
   readonly before: number | 'end'
 }
 
@@ -25,7 +25,7 @@ export async function deleteRecords(
   targets: readonly DeleteRecordsTarget[],
   scope: CallScope,
 ): Promise<DeletedRecords[]> {
-  // On the wire −1 is the end: an offset that was reckoned one too low would delete everything.
+  // On the wire −1 means the end, so an off-by-one offset would delete everything.
   for (const { before } of targets)
     if (before !== 'end') requireBetween('before', before, 0, Number.MAX_SAFE_INTEGER)
   return await requestByLeader(cluster, 'delete records', scope, targets, async (leader, asked, signal) => {

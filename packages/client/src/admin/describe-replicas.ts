@@ -1,6 +1,6 @@
 /**
- * What brokers have on their disks: how large each replica is, how far it lags and is compacted. Kafka's brokers tell only
- * sizes; the rest comes by the native wire: from its leader, how many records a follower lacks.
+ * Describes the replicas on the brokers' disks: size, lag and compaction state. Kafka's brokers report only sizes. The
+ * rest needs the native wire, and a follower's lag comes from its leader.
  */
 import type { NodeId } from '@millrace/base'
 import type { ResponseOf } from '@millrace/protocol'
@@ -15,11 +15,11 @@ import type { CallScope } from '../retry/call-scope.ts'
 
 export interface ReplicaDescription extends TopicPartition {
   readonly broker: NodeId
-  /** Of its segments; null where its broker did not answer. */
+  /** Total size of the segments; null if the broker did not answer. */
   readonly sizeBytes: number | null
-  /** Records that its leader has and it lacks; null while not known, and with Kafka's brokers. */
+  /** Number of records that the replica is behind its leader; null if unknown, and with Kafka's brokers. */
   readonly lag: number | null
-  /** Null where the topic is not compacted, its broker did not answer, and with Kafka's brokers. */
+  /** Null if the topic is not compacted or the broker did not answer, and with Kafka's brokers. */
   readonly compaction: ReplicaCompaction | null
 }
 
@@ -29,7 +29,7 @@ export interface ReplicaCompaction {
   readonly dirtyBytes: number
   /** When it was last compacted, in ms since 1970; null: never. */
   readonly compactedAt: number | null
-  /** Why it can't be compacted, such as a damaged segment or a full disk; null: it can. */
+  /** Why compaction fails, such as a damaged segment or a full disk; null if it works. */
   readonly fault: string | null
 }
 
@@ -39,7 +39,7 @@ export interface ReplicaDescriptions {
   readonly unreachable: readonly NodeId[]
 }
 
-/** One that does not answer must not hold up what the others know. */
+/** A broker that does not answer must not delay the answers of the others. */
 const BROKER_TIMEOUT_MS = 5000
 
 type Answer = ResponseOf<'DescribeLogDirs'>
@@ -60,7 +60,7 @@ export async function describeReplicas(
   })
 }
 
-/** Null: it could not be asked. */
+/** @returns null if the broker could not be asked */
 async function askBroker(
   cluster: Cluster,
   broker: BrokerMetadata,
@@ -73,14 +73,14 @@ async function askBroker(
       return partitions === undefined ? [] : [{ topic, partitions }]
     }) ?? null
   const count = named?.reduce((sum, { partitions }) => sum + partitions.length, 0) ?? 0
-  // A request can't name any number of partitions, but it can ask for all. `Collected` keeps those of the topics.
+  // A request can list only so many partitions. Beyond that, ask for all and let `Collected` filter by topic.
   const request = { topics: count > REQUEST_ITEMS_MAX ? null : named }
   const timeoutMs = Math.min(cluster.options.requestTimeoutMs, BROKER_TIMEOUT_MS)
   try {
     return await cluster.request(broker, 'DescribeLogDirs', request, { timeoutMs, signal })
   } catch (error) {
     const isGone = error instanceof ConnectionError || error instanceof TimeoutError
-    // A cluster that does not serve it knows no less of everything else.
+    // A broker without DescribeLogDirs counts as unreachable, so that the call still succeeds.
     if (!isGone && !isTooOld(error)) throw error
     return null
   }
@@ -102,7 +102,7 @@ class Collected {
         if (this.#topics !== null && !this.#topics.has(topic)) continue
         for (const described of partitions) {
           const { partitionIndex: partition, partitionSize: sizeBytes, followers } = described
-          // Kafka's broker copies it from one of its directories to another.
+          // A future replica is a copy that a Kafka broker is making in another of its directories.
           if (described.isFutureKey) continue
           this.#merge({ topic, partition, broker, sizeBytes, lag: null, compaction: compactionOf(described) })
           for (const { replicaId, offsetLag } of followers) {

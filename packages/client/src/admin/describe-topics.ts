@@ -1,4 +1,4 @@
-/** Topics with their partitions: who leads, who has a replica, who is in sync, and who could lead all the same. */
+/** Describes topics and their partitions: leader, replicas, ISR and eligible leader replicas. */
 import type { LeaderEpoch, NodeId, Uuid } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import type { RequestInputOf, ResponseOf } from '@millrace/protocol'
@@ -17,13 +17,13 @@ export interface PartitionDescription {
   readonly leaderEpoch: LeaderEpoch
   /** The preferred leader first. */
   readonly replicas: readonly NodeId[]
-  /** Those that have every acknowledged record, as the controller knows it. */
+  /** Replicas that have every acknowledged record, as far as the controller knows. */
   readonly isr: readonly NodeId[]
-  /** On brokers that cannot be reached. */
+  /** Replicas on brokers that cannot be reached. */
   readonly offlineReplicas: readonly NodeId[]
-  /** Not in sync, and may lead without losing anything (KIP-966); null where the cluster does not tell. */
+  /** Replicas outside the ISR that can lead without losing records (KIP-966); null if the cluster does not report them. */
   readonly eligibleLeaderReplicas: readonly NodeId[] | null
-  /** Those that were eligible until they stopped uncleanly: what an unclean election tries first; null likewise. */
+  /** Replicas that were eligible until they stopped uncleanly. An unclean election tries them first. Null if not reported. */
   readonly lastKnownElr: readonly NodeId[] | null
 }
 
@@ -50,13 +50,13 @@ export async function describeTopics(
     const described = await ask(cluster, pending, signal)
     const unknown = pending.filter((name) => isUnknown(described.get(name)))
     if (unknown.length === 0) return described
-    // A broker that has not heard of a new topic yet, or is cut off, speaks for itself only.
+    // This broker may be behind or cut off, so ask another one before reporting a topic as unknown.
     cluster.doubtLastAnswer()
     return new Map([...described, ...(await ask(cluster, unknown, signal))])
   })
 }
 
-/** Those with fewer replicas in sync than they are to have. Replicas that are being added do not count yet. */
+/** Whether the ISR is smaller than the replica set. Replicas that are being added do not count yet. */
 export function isUnderReplicated(
   { replicas, isr }: Pick<PartitionDescription, 'replicas' | 'isr'>,
   adding: readonly number[] = [],
@@ -97,7 +97,7 @@ async function askPartitions(
   return new Map([...pages].map(([name, parts]) => [name, description(name, parts)]))
 }
 
-/** A broker that names the same page again would be asked for ever. */
+/** Guards against an endless loop if a broker returns the same page again. */
 function requireProgress(cursor: Answer['nextCursor'] | undefined, next: Answer['nextCursor']): void {
   if (!cursor || next === null) return
   const { topicName, partitionIndex } = cursor
@@ -136,7 +136,7 @@ async function askMetadata(
 ): Promise<Described> {
   const request = { topics: names.map((name) => ({ name })), allowAutoTopicCreation: false }
   const response = await cluster.requestAny('Metadata', request, { signal })
-  // A cache of its own: descriptions come from this answer, not from what the client has been told before.
+  // Uses a fresh cache, so that the descriptions come from this answer alone and not from earlier ones.
   const answer = new MetadataCache()
   answer.update(response)
   const offline = offlineReplicas(response)

@@ -11,13 +11,13 @@ import { BrokerError } from '../errors.ts'
 import type { CallScope } from '../retry/call-scope.ts'
 
 /**
- * `preferred`: the first replica leads, when it is live and in sync. `unclean`: where there is no leader, a live replica
- * becomes one even if it lacks acknowledged records, which are lost then.
+ * `preferred`: the first replica leads if it is live and in sync. `unclean`: a partition without a leader gets a live
+ * replica as its leader, even if that loses acknowledged records.
  */
 export type ElectionType = 'preferred' | 'unclean'
 
 export interface ElectionOutcome extends TopicPartition {
-  /** False: there was no need of an election. */
+  /** False if no election was needed. */
   readonly elected: boolean
 }
 
@@ -26,11 +26,11 @@ type Results = ResponseOf<'ElectLeaders'>['replicaElectionResults']
 const ELECTION_TYPE = { preferred: 0, unclean: 1 } as const
 
 /**
- * A partition that cannot be given a leader now is a failure, and not tried again: whoever asked decides what to do.
+ * A partition that cannot get a leader now fails without a retry. The caller decides what to do.
  *
- * @param partitions null: all that need it; the others are not in the answer
- * @throws BrokerError PREFERRED_LEADER_NOT_AVAILABLE, ELIGIBLE_LEADERS_NOT_AVAILABLE, UNKNOWN_TOPIC_OR_PARTITION of one
- * partition, PartialFailureError of several
+ * @param partitions null: all that need an election; the others are not in the answer
+ * @throws BrokerError PREFERRED_LEADER_NOT_AVAILABLE, ELIGIBLE_LEADERS_NOT_AVAILABLE, UNKNOWN_TOPIC_OR_PARTITION for
+ * one partition, PartialFailureError for several
  */
 export async function electLeaders(
   cluster: Cluster,
@@ -70,14 +70,14 @@ async function elect(
   return answer.replicaElectionResults
 }
 
-/** No decision about partitions: there was no controller to take one, or it refused the request as a whole. */
+/** Throws if the request failed as a whole: there was no controller, or the controller refused it. */
 function throwIfUndecided(
   { errorCode, replicaElectionResults }: ResponseOf<'ElectLeaders'>,
   what: string,
 ): void {
   if (errorCode !== ErrorCode.NONE) throw new BrokerError(errorCode, what)
   for (const { partitionResult } of replicaElectionResults) {
-    // Version 0 tells it of each partition.
+    // Version 0 reports NOT_CONTROLLER per partition.
     const undecided = partitionResult.find((result) => result.errorCode === ErrorCode.NOT_CONTROLLER)
     if (undecided !== undefined) throw new BrokerError(undecided.errorCode, what, undecided.errorMessage)
   }

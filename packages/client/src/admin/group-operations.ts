@@ -1,4 +1,4 @@
-/** Consumer groups: who is in them, how far they have got, and where they go on. */
+/** Consumer groups: listing, describing and deleting them, and reading and changing their offsets. */
 import { NO_LEADER_EPOCH, offset as asOffset, ZERO_UUID } from '@millrace/base'
 import type { Uuid } from '@millrace/base'
 import { decodeConsumerAssignment, ErrorCode } from '@millrace/protocol'
@@ -30,20 +30,20 @@ export interface GroupMemberDescription {
 }
 
 export interface GroupDescription extends GroupListing {
-  /** How partitions are dealt out, such as `range`; empty unless the group is stable. */
+  /** The assignment strategy, such as `range`; empty unless the group is stable. */
   readonly assignor: string
   readonly members: readonly GroupMemberDescription[]
-  /** Whom a rebalance waits for, where the broker says so, as Millrace does; else null. */
+  /** The members that a rebalance waits for, if the broker reports them, as Millrace does; else null. */
   readonly waitingFor: string | null
 }
 
 export interface CommittedOffset extends TopicPartition {
-  /** Of the next message that the group will read. */
+  /** Offset of the next message that the group will read. */
   readonly offset: number
   readonly metadata: string
 }
 
-/** Of all brokers, by name. */
+/** Lists the groups of all brokers, or of broker `only`, sorted by name. */
 export async function listGroups(cluster: Cluster, scope: CallScope, only?: number): Promise<GroupListing[]> {
   return await cluster.retrying('list groups', scope, async (signal) => {
     await cluster.refresh()
@@ -77,7 +77,7 @@ export async function describeGroups(
     return new Map(
       answers.flatMap((answer) =>
         answer.groups.map((found) => {
-          // Older brokers describe what they don't know as a dead group.
+          // Older brokers describe an unknown group as dead.
           const isMissing = found.errorCode === ErrorCode.NONE && found.groupState === 'Dead'
           const errorCode = isMissing ? ErrorCode.GROUP_ID_NOT_FOUND : found.errorCode
           const what = `describe group ${found.groupId}`
@@ -113,7 +113,7 @@ function partitionsOf(assignment: Uint8Array): TopicPartition[] {
   )
 }
 
-/** What the group has committed, by topic and partition; nothing for a group that doesn't exist. */
+/** The group's committed offsets, sorted by topic and partition; empty if the group doesn't exist. */
 export async function listGroupOffsets(
   cluster: Cluster,
   group: string,
@@ -123,7 +123,7 @@ export async function listGroupOffsets(
   return await cluster.retrying(what, scope, async (signal) => {
     const request = { groupId: group, topics: null, groups: [{ groupId: group, topics: null }] }
     const response = await askCoordinator(cluster, group, 'OffsetFetch', request, signal)
-    // A list of groups from version 8 on.
+    // From version 8 on, the answer is a list of groups.
     const answer = response.groups[0] ?? response
     requireNone(answer.errorCode, what)
     const names = await topicNames(cluster, answer.topics, signal)
@@ -141,7 +141,7 @@ export async function listGroupOffsets(
   })
 }
 
-/** For a group without members: a member would not notice, and commit over it. */
+/** The group must have no members: they would not notice the new offsets, and would overwrite them. */
 export async function alterGroupOffsets(
   cluster: Cluster,
   group: string,
@@ -210,7 +210,7 @@ export async function deleteGroupOffsets(
   })
 }
 
-/** With their offsets. @throws BrokerError NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND */
+/** Deletes groups with their offsets. @throws BrokerError NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND */
 export async function deleteGroups(
   cluster: Cluster,
   groups: readonly string[],
@@ -249,7 +249,7 @@ function requireNone(errorCode: number, what: string): void {
   if (errorCode !== ErrorCode.NONE) throw new BrokerError(errorCode, what)
 }
 
-/** What the broker's word means for whoever administers the group. */
+/** Explains an error code to the group's operator. */
 function hint(errorCode: number): string | null {
   const isBusy =
     errorCode === ErrorCode.UNKNOWN_MEMBER_ID ||
@@ -267,7 +267,7 @@ function nameIn(topics: readonly TopicName[], { name, topicId }: TopicName): str
   return name === '' ? (topics.find((topic) => topic.topicId === topicId)?.name ?? `${topicId}`) : name
 }
 
-/** From version 10 on OffsetFetch speaks of topics by their ids alone. */
+/** From version 10 on, OffsetFetch identifies topics only by id. */
 async function topicNames(
   cluster: Cluster,
   answered: readonly TopicName[],

@@ -1,4 +1,4 @@
-/** The metadata quorum (KRaft): who leads and votes, how far each replica has got, and changes of the voter set. */
+/** The metadata quorum (KRaft): its leader and voters, each replica's progress, and changes of the voter set. */
 import { NO_NODE, NO_TIMESTAMP, nodeId, parseUuid } from '@millrace/base'
 import type { Endpoint, LeaderEpoch, NodeId, Offset, TimestampMs, Uuid } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
@@ -9,26 +9,26 @@ import { BrokerError, ConfigError, MillraceError } from '../errors.ts'
 import type { CallScope } from '../retry/call-scope.ts'
 import { mayBeDone } from '../retry/retry-policy.ts'
 
-/** Where a controller listens, by the name of the listener. */
+/** A controller's address, with the name of its listener. */
 export interface QuorumEndpoint extends Endpoint {
   readonly name: string
 }
 
 export interface QuorumReplica {
   readonly id: NodeId
-  /** Which data folder: a node that lost its disk comes back with another. Zero where the cluster does not say. */
+  /** Id of the data folder: a node that lost its disk comes back with a new one. Zero if the cluster does not report it. */
   readonly directoryId: Uuid
-  /** Offset of the next record that it lacks; −1 while the leader has not heard from it. */
+  /** Offset of the next record that the replica needs; −1 until the leader has heard from it. */
   readonly logEndOffset: Offset
-  /** Records that the leader has and this replica lacks; null while not known. */
+  /** Number of records that the replica is behind the leader; null if unknown. */
   readonly lag: number | null
-  /** Of its last fetch, by the leader's clock; −1 for the leader itself, and while not known. */
+  /** Time of the last fetch, by the leader's clock; −1 for the leader itself, or if unknown. */
   readonly lastFetchTimestamp: TimestampMs
-  /** When the leader had no more than the replica has by now, by the leader's clock; −1 while not known. */
+  /** The last time that the replica was caught up with the leader, by the leader's clock; −1 if unknown. */
   readonly lastCaughtUpTimestamp: TimestampMs
-  /** How long ago it fetched last, both ends measured by the leader's clock; 0 for the leader, null while not known. */
+  /** Time since the last fetch, by the leader's clock; 0 for the leader, null if unknown. */
   readonly lastFetchAgeMs: number | null
-  /** Of a controller. Empty for a broker, and where the cluster does not say (DescribeQuorum before v2). */
+  /** A controller's addresses. Empty for a broker, or if the cluster does not report them (DescribeQuorum before v2). */
   readonly endpoints: readonly QuorumEndpoint[]
 }
 
@@ -43,7 +43,7 @@ export interface QuorumDescription {
   readonly observers: readonly QuorumReplica[]
 }
 
-/** A node of the quorum, in one data folder of which it has a vote. */
+/** Identifies a voter by its node id and the id of its data folder. */
 export interface VoterKey {
   readonly id: number
   /** 22 characters, as `describeQuorum` shows them. */
@@ -51,7 +51,7 @@ export interface VoterKey {
 }
 
 export interface NewVoter extends VoterKey {
-  /** Where the other controllers reach it; at least one. The name is that of the listener, by default `CONTROLLER`. */
+  /** Addresses at which the other controllers reach it; at least one. `name` is the listener's, by default `CONTROLLER`. */
   readonly endpoints: readonly (Endpoint & { readonly name?: string | undefined })[]
 }
 
@@ -87,8 +87,7 @@ async function askQuorum(cluster: Cluster, signal: AbortSignal): Promise<QuorumD
 /**
  * Resolves when the voter set with the new voter is committed.
  *
- * An answer that got lost may have been that of success. The try after it then finds the voter there, and that is no
- * failure.
+ * An earlier try may have succeeded although its answer was lost. So a retry that finds the voter there succeeds.
  */
 export async function addVoter(cluster: Cluster, voter: NewVoter, scope: CallScope): Promise<void> {
   if (voter.endpoints.length === 0) throw new ConfigError('a voter needs at least one endpoint')
@@ -113,7 +112,7 @@ export async function addVoter(cluster: Cluster, voter: NewVoter, scope: CallSco
   })
 }
 
-/** Resolves when the voter set without it is committed. A repeated try that finds it gone has succeeded, as above. */
+/** Resolves when the voter set without this voter is committed. A retry that finds the voter gone succeeds. */
 export async function removeVoter(cluster: Cluster, voter: VoterKey, scope: CallScope): Promise<void> {
   const what = `remove voter ${voter.id}`
   await retryingChange(cluster, what, scope, async (signal, isRepeated) => {
@@ -129,8 +128,8 @@ export async function removeVoter(cluster: Cluster, voter: VoterKey, scope: Call
 }
 
 /**
- * Runs a change that can be made only once.
- * @param attempt is told whether an earlier try may have made it
+ * Retries a change that is not idempotent.
+ * @param attempt gets `isRepeated` if an earlier try may have made the change
  */
 export async function retryingChange(
   cluster: Cluster,
@@ -203,7 +202,7 @@ function lagOf(end: number, leaderEnd: number | undefined): number | null {
   return end < 0 || leaderEnd === undefined || leaderEnd < 0 ? null : Math.max(0, leaderEnd - end)
 }
 
-/** @param presentMs by the leader's clock: when it was caught up with itself */
+/** @param presentMs the current time on the leader's clock, which is the leader's own `lastCaughtUpTimestamp` */
 function ageMs(timestampMs: number, presentMs: number | undefined): number | null {
   if (timestampMs === NO_TIMESTAMP || presentMs === undefined || presentMs === NO_TIMESTAMP) return null
   return Math.max(0, presentMs - timestampMs)

@@ -15,23 +15,23 @@ import { mayBeDone } from '../retry/retry-policy.ts'
 import { requireSuccess } from './quorum-operations.ts'
 
 export interface PartitionReassignment extends TopicPartition {
-  /** The brokers that are to have it, the preferred leader first; null: cancel the reassignment that is going on. */
+  /** The target brokers, the preferred leader first. Null cancels the reassignment in progress. */
   readonly replicas: readonly number[] | null
 }
 
 export interface OngoingReassignment extends TopicPartition {
-  /** All that there are now, those that come and those that go among them. */
+  /** All current replicas, including those that are being added or removed. */
   readonly replicas: readonly NodeId[]
-  /** They copy the partition, and stay. */
+  /** New replicas, which are copying the partition. */
   readonly addingReplicas: readonly NodeId[]
-  /** They go when those that are added have caught up. */
+  /** Replicas that are removed once the new ones have caught up. */
   readonly removingReplicas: readonly NodeId[]
 }
 
 /**
- * Resolves when the controller has begun the reassignments; `listPartitionReassignments` shows those that still go on.
- * @throws BrokerError INVALID_REPLICA_ASSIGNMENT, NO_REASSIGNMENT_IN_PROGRESS, UNKNOWN_TOPIC_OR_PARTITION of one
- * partition, PartialFailureError of several
+ * Resolves when the controller has started the reassignments. `listPartitionReassignments` lists those in progress.
+ * @throws BrokerError INVALID_REPLICA_ASSIGNMENT, NO_REASSIGNMENT_IN_PROGRESS, UNKNOWN_TOPIC_OR_PARTITION for one
+ * partition, PartialFailureError for several
  */
 export async function alterPartitionReassignments(
   cluster: Cluster,
@@ -65,7 +65,7 @@ export async function alterPartitionReassignments(
     for (const { name: topic, partitions } of answer.responses) {
       for (const { partitionIndex: partition, errorCode, errorMessage } of partitions) {
         const name = partitionName({ topic, partition })
-        // The answer to the try that cancelled it may have been lost.
+        // An earlier try may have cancelled it although its answer was lost.
         const isCancelled = tried.has(name) && errorCode === ErrorCode.NO_REASSIGNMENT_IN_PROGRESS
         const code = isCancelled ? ErrorCode.NONE : errorCode
         outcomes.set(

@@ -1,6 +1,6 @@
 /**
- * Changing some configs of topics and brokers where only all of them can be replaced: AlterConfigs, for Kafka before 2.3. What is
- * there is read, changed and written back, so that a change that somebody else makes meanwhile is lost.
+ * Changes single configs on Kafka before 2.3, where AlterConfigs can only replace all configs of a resource. The
+ * current configs are read, changed and written back, so a concurrent change is lost.
  */
 import type { RequestInputOf, ResponseOf } from '@millrace/protocol'
 import { ConfigError } from '../errors.ts'
@@ -15,8 +15,8 @@ const BROKER_RESOURCE = 4
 const OPERATION = { set: 0, remove: 1, append: 2, subtract: 3 } as const
 
 /**
- * @returns everything that the resource has set afterwards
- * @throws ConfigError when that can't be told
+ * @returns all configs that are set on the resource after the change
+ * @throws ConfigError if the broker hides one of the current values
  */
 export function replacementOf(
   { resourceType, resourceName, configs }: Changed,
@@ -42,7 +42,7 @@ export function replacementOf(
   const secret = [...replaced].find(([, value]) => value === null)
   if (secret !== undefined)
     throw new ConfigError(
-      `configs of ${resourceName}: this broker only replaces all of them together, and does not tell ${secret[0]}: set it, too`,
+      `configs of ${resourceName}: this broker only replaces all of them together, and hides the value of ${secret[0]}: set that config too`,
     )
   return {
     resourceType,

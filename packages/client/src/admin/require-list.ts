@@ -1,4 +1,4 @@
-/** Checks the lists that admin calls take. JavaScript has no compiler to refuse the arguments of another client's calls. */
+/** Checks the lists that admin calls take. In plain JavaScript, nothing else catches arguments written for another client. */
 import { ConfigError } from '../errors.ts'
 
 type Example = string | Readonly<Record<string, string | number>>

@@ -49,7 +49,7 @@ export interface NewPartitions {
 
 const CHOSEN_BY_CLUSTER = -1
 
-/** What a later try finds when an earlier one, which got no answer, was carried out all the same. */
+/** The error that a retry gets if an earlier, unanswered try succeeded, and the words that explain it. */
 interface Trace {
   readonly errorCode: number
   readonly found: string
@@ -59,7 +59,7 @@ interface Trace {
 const created: Trace = {
   errorCode: ErrorCode.TOPIC_ALREADY_EXISTS,
   found: 'exists',
-  earlierTry: 'created it, or somebody else: see whether describeTopics shows what was asked for',
+  earlierTry: 'created it, or another client did: check its settings with describeTopics',
 }
 const deleted: Trace = {
   errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
@@ -78,18 +78,18 @@ interface TopicAnswer {
   readonly errorMessage?: string | null | undefined
 }
 
-/** Topics of tries of which nobody knows what came. */
+/** Topics that were sent in a try with an unknown outcome. */
 class Unanswered {
   readonly #names = new Set<string>()
 
-  /** @returns those of earlier tries */
+  /** @returns the topics of earlier tries */
   add(names: readonly string[]): ReadonlySet<string> {
     const earlier = new Set(this.#names)
     for (const name of names) this.#names.add(name)
     return earlier
   }
 
-  /** @param earlier as `add` has returned them */
+  /** @param earlier the result of `add` */
   async during<Answer>(earlier: ReadonlySet<string>, request: Promise<Answer>): Promise<Answer> {
     try {
       return await request
@@ -147,7 +147,7 @@ export async function createTopics(
   return results.filter((result) => result !== null)
 }
 
-/** Nothing says which request has changed a topic, so a retry that finds its change made can't be called a success. */
+/** We can't tell which request changed a topic, so a retry that finds its change already made still fails, with a hint. */
 function explained(
   { name, errorCode, errorMessage }: TopicAnswer,
   unsure: ReadonlySet<string>,

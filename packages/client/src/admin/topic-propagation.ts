@@ -1,6 +1,6 @@
 /**
- * Waits until the brokers know of new partitions. Apache Kafka answers when its controller has them, which may be seconds
- * earlier; the next call of the application would then hear that its topic does not exist.
+ * Waits until the brokers know of new partitions. Apache Kafka answers as soon as its controller has them, which can be
+ * seconds earlier. The application's next call would then be told that the topic does not exist.
  */
 import type { Endpoint } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
@@ -17,9 +17,10 @@ const NOT_YET: ReadonlySet<number> = new Set([
 ])
 
 /**
- * Waits for `requestTimeoutMs` at most. A broker that fails or takes longer is only logged, because the change is made.
+ * Waits for `requestTimeoutMs` at most. A broker that fails or takes longer is only logged, because the change
+ * succeeded.
  *
- * @param partitionCounts the least that each topic must show
+ * @param partitionCounts the minimum number of partitions that each topic must show
  * @throws the reason of the scope's signal
  */
 export async function topicPropagation(

@@ -1,8 +1,8 @@
 /**
- * Whom to ask what any broker can answer, and in which order: those that are connected first, and those behind the others
- * that were no help, because one that is cut off goes on to answer, and tells what was true before.
+ * Orders the brokers for requests that any broker can answer. Connected brokers come first. Brokers with recent
+ * unhelpful answers come late, because a broker that is cut off keeps answering with stale metadata.
  *
- * Owns: the addresses that were given or learned, who answered last, who was no help. Must not know: requests.
+ * Owns: the configured and learned addresses, the broker that answered last, the unhelpful brokers.
  */
 import { NO_NODE } from '@millrace/base'
 import type { ClientEnv, Endpoint } from '@millrace/base'
@@ -15,21 +15,21 @@ export interface BrokerCandidatesOptions {
   readonly bootstrap: readonly Endpoint[]
   readonly metadata: Pick<MetadataCache, 'brokers' | 'clusterId'>
   readonly pool: Pick<ConnectionPool, 'isSilent' | 'peek'>
-  /** Connections that count as open. */
+  /** The lane in which open connections are preferred. */
   readonly lane: string
   readonly rng: ClientEnv['rng']
 }
 
-/** As many may be cut off together. With each more, a client that has doubts again and again is connected to one more. */
+/** Up to this many brokers may be cut off together. A higher limit costs a client with repeated doubts more connections. */
 const UNHELPFUL_MAX = 3
-/** So many of the addresses that metadata has named are remembered. */
+/** How many addresses from past metadata are remembered. */
 const FORMER_MAX = 32
 
 export class BrokerCandidates {
   readonly #options: BrokerCandidatesOptions
-  /** Brokers that metadata has named, the latest last: one that is left out now, as when it is restarted, may live longest. */
+  /** Brokers that metadata has named, newest last. One that is missing now, as during a restart, may outlive the others. */
   readonly #former = new Map<string, Endpoint>()
-  /** Who knew no leader or no such topic when it was asked last, or is in doubt: the others may have heard by now. */
+  /** Brokers that last reported an unknown topic or no leader, or that a caller doubts. Other brokers may know more. */
   readonly #unhelpful = new Set<string>()
   #answeredLast: string | null = null
 
@@ -37,7 +37,7 @@ export class BrokerCandidates {
     this.#options = options
   }
 
-  /** Open connections first, then others, then who knew too little, and last those that keep our requests waiting. */
+  /** Order: connected brokers, unconnected ones, unhelpful ones, silent ones. */
   inOrder(): Endpoint[] {
     const { bootstrap, metadata, pool, lane } = this.#options
     const { brokers } = metadata
@@ -50,12 +50,12 @@ export class BrokerCandidates {
     return distinct(all).toSorted((one, other) => rank(one) - rank(other))
   }
 
-  /** The same, and behind them those that metadata does not name any more: it may, once one of them has been asked. */
+  /** Like `inOrder`, followed by the brokers that only earlier metadata named. */
   withFormer(): Endpoint[] {
     return distinct([...this.inOrder(), ...this.#former.values()])
   }
 
-  /** Addresses are used again, and not everybody's were given by the application. */
+  /** Whether a learned address now belongs to another cluster. Bootstrap addresses are always trusted. */
   isForeign({ host, port }: Endpoint, { clusterId }: MetadataResponse): boolean {
     const { metadata, bootstrap } = this.#options
     if (metadata.clusterId === null || clusterId === null || clusterId === metadata.clusterId) return false
@@ -82,7 +82,7 @@ export class BrokerCandidates {
     return this.#answeredLast === formatEndpoint(endpoint)
   }
 
-  /** Who gave the last answer comes behind the others. */
+  /** Moves the broker that answered last behind the others. */
   doubtLastAnswer(): void {
     if (this.#answeredLast === null) return
     this.#unhelpful.delete(this.#answeredLast)

@@ -1,6 +1,6 @@
 /**
- * Requests about partitions go to the partitions' leaders: this groups partitions by leader, sends one request to
- * each, and sends again those whose leader was another one by now.
+ * Sends requests about partitions to their leaders: groups the partitions by leader, sends one request to each leader,
+ * and retries the partitions that have moved to another leader.
  */
 import { ErrorCode } from '@millrace/protocol'
 import type { Endpoint } from '@millrace/base'
@@ -21,7 +21,7 @@ export function partitionName({ topic, partition }: TopicPartition): string {
   return `${topic}-${partition}`
 }
 
-/** Partitions of one topic together, as most requests want them. */
+/** Groups partitions by topic, as most requests need them. */
 export function byTopic<Place extends TopicPartition>(partitions: readonly Place[]): [string, Place[]][] {
   return [...Map.groupBy(partitions, ({ topic }) => topic)]
 }
@@ -88,7 +88,7 @@ function noLeader(cluster: Cluster, what: string, asked: TopicPartition): Broker
   return new BrokerError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, place, detail)
 }
 
-/** One unreachable leader must not lose what the others have answered. */
+/** Turns a connection error into an outcome, so that one unreachable leader does not discard the other answers. */
 async function tried<T>(answer: Promise<T>): Promise<T | BrokerError> {
   try {
     return await answer

@@ -1,6 +1,6 @@
 /**
- * A cluster as producer, consumer and admin client see it: requests by broker, leadership by partition, retries.
- * Owns the connection pool and the metadata; knows no records and no API's meaning beyond Metadata's.
+ * A cluster as producer, consumer and admin client see it: requests by broker, leadership by partition, retries. Owns
+ * the connection pool and the metadata; knows nothing of records, and interprets no API but Metadata.
  */
 import { messageOf } from '@millrace/base'
 import type { ClientEnv, Endpoint, TimerId } from '@millrace/base'
@@ -44,23 +44,23 @@ export interface ClusterRequestOptions {
   /** Default: `requestTimeoutMs` of the client. */
   readonly timeoutMs?: number | undefined
   readonly signal?: AbortSignal | undefined
-  /** As for a link's request. */
+  /** See `RequestOptions.onPooled`. */
   readonly onPooled?: RequestOptions['onPooled']
 }
 
 const SHARED_LANE = 'shared'
-/** For metadata while the shared lane holds up what comes now: long waits for it would end the connection, and all on it. */
+/** Used for metadata while the shared lane is held up. A timeout there would close the connection for all its requests. */
 const METADATA_LANE = 'metadata'
-/** For the question whether a port wants a login, which ends its connection. */
+/** Used to ask whether a port needs a login, because that question ends its connection. */
 const PROBE_LANE = 'probe'
-/** After the first failure; doubles with each. */
+/** How long an unreachable direct port is avoided after the first failure; doubles with each failure. */
 const AVOID_MS = 60_000
 const AVOID_MS_MAX = 3_600_000
-/** Every record for it waits meanwhile, and its broker's own port is an alternative: a firewall says nothing. */
+/** Short, because records wait meanwhile, a firewall drops packets silently, and the broker's main port works too. */
 const DIRECT_CONNECT_TIMEOUT_MS = 1000
-/** Any broker can answer it: one that takes longer is not worth waiting for. */
+/** Any broker can answer Metadata, so a slow one is not worth waiting for. */
 const METADATA_TIMEOUT_MS = 3000
-/** A timer that is later than this shows that the process stood still. */
+/** A timer that fires this late shows that the process was stalled. */
 const STALL_MS = 500
 
 export class Cluster {
@@ -72,7 +72,7 @@ export class Cluster {
   readonly #pool: ConnectionPool
   readonly #candidates: BrokerCandidates
   readonly #refresher: MetadataRefresher
-  /** Direct ports of broker threads that could not be reached: until when, and for how long, they are not tried again. */
+  /** Direct ports of broker threads that could not be reached, with the end and the length of their backoff. */
   readonly #avoided = new Map<string, { readonly untilMs: number; readonly forMs: number }>()
   readonly #security: Security
   #closed = false
@@ -83,7 +83,7 @@ export class Cluster {
     this.options = resolveClientOptions(options)
     const given = options.env ?? nodeClientEnv()
     const env = isLogger(options.log) ? { ...given, log: logOf(options.log) } : given
-    // A simulated env has a log of its own, so that nothing real happens there.
+    // A simulated env has its own logger, so it never reaches `process.emitWarning`.
     this.warnings = new Warnings(env.log === silentLog ? null : env.log)
     if (options.log !== undefined && env === given)
       this.warnings.warn('option:log', 'log is ignored: it needs the methods debug, info, warn and error')
@@ -140,16 +140,16 @@ export class Cluster {
     return this.retrying('connect to the cluster', scope, () => this.refresh())
   }
 
-  /** Fetches metadata of all topics of interest, `topics` from now on among them. One try. */
+  /** Adds `topics` to the topics of interest, and fetches metadata for all of them. Does not retry. */
   refresh(topics: readonly string[] = []): Promise<void> {
     if (this.#closed) return Promise.reject(new ClosedError('client'))
     return this.#refresher.refresh(topics)
   }
 
   /**
-   * Refreshes in the background; a failure is logged, because whoever needs the answer asks again.
+   * Refreshes in the background. A failure is only logged, because a caller that needs the answer asks again.
    * @param topics as for `refresh`
-   * @returns resolves when that is over, whatever came of it
+   * @returns resolves when the refresh has ended, even if it failed
    */
   async refreshSoon(topics: readonly string[] = []): Promise<void> {
     if (this.#closed) return
@@ -190,13 +190,13 @@ export class Cluster {
     }
   }
 
-  /** Where requests for a partition go; undefined while it has no leader as far as is known. */
+  /** The address for a partition's requests; undefined while no leader is known. */
   route(topic: string, partition: number): Endpoint | undefined {
     const known = this.metadata.partition(topic, partition)
     const broker = known === undefined ? undefined : this.metadata.broker(known.leader)
     if (known === undefined || broker === undefined) return undefined
     const direct = { host: broker.host, port: known.shardPort }
-    // Our brokers have no TLS: a proxy in front of them ends it, and has only the ports that clients are told.
+    // Our brokers have no TLS. A proxy in front of them terminates it, and exposes only the advertised ports.
     return known.shardPort === 0 || this.#security.hasTls || this.#isAvoided(direct) ? broker : direct
   }
 
@@ -236,7 +236,7 @@ export class Cluster {
     body: RequestInputOf<Name>,
     { signal, timeoutMs = this.options.requestTimeoutMs }: Omit<ClusterRequestOptions, 'lane'> = {},
   ): Promise<ResponseOf<Name>> {
-    // Before that, an address may be a controller's.
+    // Until metadata has arrived, a bootstrap address could be a controller's.
     if (this.metadata.brokers.length === 0) await abortable(this.refresh(), signal)
     const { endpoint, link } = await abortable(
       this.#first(this.#candidates.inOrder(), async (candidate) => ({
@@ -250,7 +250,7 @@ export class Cluster {
     return response
   }
 
-  /** The last answer of whichever broker was no help: it may be cut off from the others, who are asked before it now. */
+  /** Marks the last answer as unhelpful. Its broker may be cut off, so other brokers are asked first from now on. */
   doubtLastAnswer(): void {
     this.#candidates.doubtLastAnswer()
   }
@@ -268,8 +268,8 @@ export class Cluster {
   }
 
   /**
-   * Runs `attempt` until it succeeds, fails for good, runs out of time or is aborted; errors that ask for it refresh the
-   * metadata. The signal that it gets aborts for any of these reasons.
+   * Runs `attempt` until it succeeds, fails for good, times out or is aborted. Errors that point to stale metadata
+   * trigger a refresh. The signal passed to `attempt` aborts when the call ends early.
    */
   retrying<T>(what: string, scope: CallScope, attempt: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const { retryBackoffMs, retryBackoffMaxMs, noControllerTimeoutMs } = this.options
@@ -305,7 +305,7 @@ export class Cluster {
     this.events.publish('close', {})
   }
 
-  /** Ends `run` early when no broker has answered until then. */
+  /** Aborts `run` if no broker has answered within `noBrokerTimeoutMs`. */
   async #untilFirstAnswer<T>(
     scope: CallScope,
     run: (scope: CallScope) => Promise<T>,
@@ -320,7 +320,7 @@ export class Cluster {
     const arm = (): TimerId => {
       const dueAtMs = this.env.clock.monoMs() + noBrokerTimeoutMs
       return timers.after(noBrokerTimeoutMs, () => {
-        // A process that stood still has not tried for that long.
+        // If the process was stalled, it has not really tried for that long: start over.
         if (this.env.clock.monoMs() - dueAtMs > STALL_MS) timer = arm()
         else
           timers.endOfTurn(() => {
@@ -355,7 +355,8 @@ export class Cluster {
       includeClusterAuthorizedOperations: false,
       includeTopicAuthorizedOperations: false,
     }
-    // Asked of the next broker as well where one that stands still, or is cut off, takes the request and says nothing.
+    // A broker that is stalled or cut off accepts the request and never answers, so `#first` soon asks the next one
+    // too.
     return await this.#first(this.#candidates.withFormer(), async (endpoint) => {
       const lane = this.#pool.holdsUp(SHARED_LANE, endpoint) ? METADATA_LANE : SHARED_LANE
       const link = await this.#pool.acquire(lane, endpoint)
@@ -364,7 +365,7 @@ export class Cluster {
           !this.#security.hasLogin && link.wire === 'kafka' && this.metadata.brokers.length === 0
         if (!isTooOld(error))
           return mayLackLogin ? this.#explainHangUp(endpoint, error) : Promise.reject(error)
-        // An open connection would come first the next time.
+        // Close it, or the open connection would be preferred next time.
         link.close()
         throw notABroker(endpoint)
       })
@@ -383,8 +384,8 @@ export class Cluster {
   }
 
   /**
-   * A broker that the cluster does not count on any more answers nobody, although its connections stay open: what waits
-   * there is asked elsewhere, long before its time is up.
+   * A broker that the cluster has dropped may keep its connections open without answering. Closing them lets the
+   * waiting requests retry elsewhere, long before they time out.
    */
   async #onSilent(endpoint: Endpoint): Promise<void> {
     if (this.#closed) return
@@ -394,12 +395,12 @@ export class Cluster {
       this.env.log.debug({ error }, 'metadata refresh failed')
       return
     }
-    // The cluster may have another name for a broker that it does count on.
+    // The cluster may list a live broker under another address.
     const isAlive = this.metadata.isAt(endpoint) || this.#candidates.hasAnsweredLast(endpoint)
     if (!isAlive) this.#pool.drop(endpoint)
   }
 
-  /** Of whichever broker is the first to answer: each gets a head start before the next is asked, too. */
+  /** Returns the first broker's answer. Each broker gets a head start before the next one is asked too. */
   async #first<T>(candidates: readonly Endpoint[], reach: (endpoint: Endpoint) => Promise<T>): Promise<T> {
     try {
       return await firstReached(this.env.timers, candidates, reach)
@@ -411,12 +412,12 @@ export class Cluster {
     }
   }
 
-  /** A port that only the cluster's own network reaches (containers, firewalls) is not tried again for a while. */
+  /** Backs off from a port that may be reachable only inside the cluster's network (containers, firewalls). */
   #avoid(endpoint: Endpoint): void {
     const key = formatEndpoint(endpoint)
     const nowMs = this.env.clock.monoMs()
     const known = this.#avoided.get(key)
-    // Whoever waited for the same dial has said so already.
+    // Another caller that waited for the same dial has already recorded the failure.
     if (known !== undefined && nowMs < known.untilMs) return
     const forMs = Math.min(AVOID_MS_MAX, known === undefined ? AVOID_MS : 2 * known.forMs)
     this.#avoided.set(key, { untilMs: nowMs + forMs, forMs })
@@ -439,12 +440,12 @@ export class Cluster {
   }
 }
 
-/** A broken connection is a reason too: its broker may have died and its partitions moved. */
+/** Whether an error calls for fresh metadata. A broken connection does: the broker may have died and its partitions moved. */
 export function needsRefresh(error: unknown): boolean {
   return error instanceof ConnectionError || (error instanceof BrokerError && error.refreshMetadata)
 }
 
-/** All brokers answer Metadata, however old they are, and no controller does. */
+/** Every broker serves Metadata, however old, and no controller does. */
 function notABroker(endpoint: Endpoint): ConfigError {
   const address = formatEndpoint(endpoint)
   return new ConfigError(`${address} is the address of a controller: bootstrap takes those of brokers`)

@@ -1,7 +1,7 @@
 /**
- * The connections of one client: at most one per broker and lane, opened when first needed, opened again after a
- * break with backoff. A lane keeps requests apart that must not wait for each other: on Kafka's wire answers come in
- * order, so that a parked fetch would hold up everything behind it.
+ * The connections of one client: at most one per broker and lane, opened on first use and reopened with backoff. Lanes
+ * separate requests that must not wait for each other. On Kafka's wire answers come in order, so a parked fetch would
+ * hold up everything behind it.
  *
  * Must not know: topics, retries of requests.
  */
@@ -23,7 +23,7 @@ export interface ConnectionPoolOptions extends DialOptions {
   readonly dial: Dial
   readonly events: ClientEvents
   readonly reconnectBackoff: BackoffOptions
-  /** Requests or a dial wait at this address, and nothing comes back: told again and again while it lasts. */
+  /** Called repeatedly while requests or a dial wait at this address and nothing comes back. */
   readonly onSilent: (endpoint: Endpoint) => void
 }
 
@@ -35,7 +35,7 @@ interface Slot {
   dialling: AbortController | null
   /** Failed dials in a row. */
   failures: number
-  /** Not before this, after a failure. */
+  /** After a failure, the earliest time for the next dial. */
   retryAtMs: number
 }
 
@@ -78,7 +78,7 @@ export class ConnectionPool {
     return slot.opening
   }
 
-  /** The connection if it is open and not silent: what a request that is no reason to dial uses. */
+  /** The connection if it is open and not silent. Never dials. */
   peek(lane: string, endpoint: Endpoint): Link | null {
     const slot = this.#slots.get(slotKey(lane, endpoint))
     return slot?.link?.isOpen === true && !slot.watch.isSilent ? slot.link : null
@@ -90,8 +90,8 @@ export class ConnectionPool {
   }
 
   /**
-   * Whether a request would wait: for the answers to others, because on Kafka's wire they keep the order of the requests, or
-   * because the broker throttles the connection.
+   * Whether a new request would have to wait, either behind other answers (Kafka's wire keeps them in order) or because
+   * the broker throttles the connection.
    */
   holdsUp(lane: string, endpoint: Endpoint): boolean {
     const slot = this.#slots.get(slotKey(lane, endpoint))
@@ -100,9 +100,9 @@ export class ConnectionPool {
     return isMuted || (slot.link.wire === 'kafka' && slot.watch.isWaiting)
   }
 
-  /** Closes all connections to an address, and dials it no longer: whoever waits there hears of it. */
+  /** Closes all connections to an address and aborts its dials. Waiting requests fail. */
   drop(endpoint: Endpoint): void {
-    const message = `${formatEndpoint(endpoint)} does not answer, and the cluster does not count on it any more`
+    const message = `${formatEndpoint(endpoint)} does not answer, and the cluster no longer lists it`
     for (const { link, dialling } of this.#slotsAt(endpoint)) {
       link?.close()
       dialling?.abort(new ConnectionError(message, undefined, false))
@@ -151,7 +151,7 @@ export class ConnectionPool {
     const waitMs = slot.retryAtMs - env.clock.monoMs()
     if (waitMs > 0) await delay(env.timers, waitMs, signal)
     const dialling = (slot.dialling = new AbortController())
-    // A new connection is not throttled because the last one was.
+    // A new connection does not inherit the throttle of the previous one.
     slot.watch.quietUntil(-Infinity)
     const stopWaiting = whenAborted(signal, () => dialling.abort(signal.reason))
     const events = new LinkEvents(this.#options.events, env.clock, endpoint)
@@ -169,7 +169,7 @@ export class ConnectionPool {
       events.onOpen(link)
       return slot.link
     } catch (error) {
-      // What was negotiated may not hold any more, after an upgrade or behind another address.
+      // The negotiated wire may no longer apply, after an upgrade or at another address.
       this.#wire = null
       slot.failures++
       slot.retryAtMs = env.clock.monoMs() + backoffMs(reconnectBackoff, slot.failures, env.rng.u32())

@@ -14,7 +14,7 @@ export async function findCoordinator(
 ): Promise<Endpoint> {
   const request = { key: group, keyType: GROUP_KEY_TYPE, coordinatorKeys: [group] }
   const response = await cluster.requestAny('FindCoordinator', request, { signal })
-  // A list from version 4 on.
+  // From version 4 on, the answer is a list.
   const found = response.coordinators[0] ?? response
   const what = `find the coordinator of group ${group}`
   if (found.errorCode !== ErrorCode.NONE) throw new BrokerError(found.errorCode, what, found.errorMessage)

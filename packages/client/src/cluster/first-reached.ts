@@ -1,22 +1,22 @@
 /**
- * One of several addresses, whichever can be reached: each gets a head start before the next is tried beside it, so that a
- * machine that takes connections and never says a word (frozen, cut off) does not use up everybody's time (after RFC 8305).
+ * Reaches one of several addresses (like RFC 8305). Each address gets a head start before the next is tried in
+ * parallel. So a frozen or cut-off machine that accepts connections but never answers does not use up the whole time
+ * limit.
  */
 import type { Endpoint, TimerId, Timers } from '@millrace/base'
 import { MillraceError } from '../errors.ts'
 import { isRetriable } from '../retry/retry-policy.ts'
 
-/** Longer than a busy broker needs for its first words. */
+/** Longer than a busy broker needs for its first answer. */
 const HEAD_START_MS = 500
 
-/** What failed at one address for a reason that need not hold for the others. */
+/** Error codes that concern one address, so another address may still work. */
 const OF_ONE_ADDRESS: ReadonlySet<string> = new Set(['CONNECTION', 'TIMEOUT', 'CONFIG', 'TLS'])
 
 /**
- * @param reach is called for one address after another until one is reached; later successes are nobody's concern
+ * @param reach is called for one address after another until one succeeds; later successes are ignored
  * @param endpoints at least one
- * @throws when none can be reached, what failed last, and could pass if anything could; whatever no other address would
- * change, at once
+ * @throws at once, an error that no other address would change; else the last error, preferring a retriable one
  */
 export function firstReached<T>(
   timers: Timers,

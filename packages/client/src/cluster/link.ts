@@ -9,17 +9,17 @@ import type { Endpoint } from '@millrace/base'
 export type Wire = 'native' | 'kafka'
 
 export interface SendOptions {
-  /** How long to wait: for the answer, or for the operating system where there is none. */
+  /** How long to wait for the answer. For a request without an answer, how long to wait until the OS accepts it. */
   readonly timeoutMs: number
 }
 
 export interface RequestOptions extends SendOptions {
   readonly signal?: AbortSignal | undefined
-  /** Of the API; the highest that both sides speak, when left out. */
+  /** The API version. Default: the highest that both sides speak. */
   readonly version?: number | undefined
   /**
-   * Given by whoever is done with the answer's bytes at some time: they may lie in memory that is used again once `recycle` is
-   * called. Links need not make use of it.
+   * Allows the answer's bytes to lie in pooled memory. The caller calls `recycle` when it no longer needs them. A link
+   * may ignore this option.
    */
   readonly onPooled?: ((recycle: () => void) => void) | undefined
 }
@@ -28,11 +28,11 @@ export interface Link {
   /** What was negotiated. */
   readonly wire: Wire
   readonly isOpen: boolean
-  /** The highest version of an API that both sides speak, null where the broker lacks it. Links need not tell. */
+  /** The highest version of an API that both sides speak; null if the broker lacks the API. Optional. */
   versionOf?(api: ApiName): number | null
   /**
-   * Until when the broker throttles this connection (KIP-219), on the monotonic clock: what is sent before that waits here, and
-   * its time begins afterwards. In the past, or left out: it doesn't.
+   * End of the broker's throttling of this connection (KIP-219), on the monotonic clock. Requests are held until then,
+   * and their timeouts start afterwards. A past time or undefined means no throttling.
    */
   readonly mutedUntilMs?: number | undefined
   /**
@@ -48,10 +48,10 @@ export interface Link {
   /**
    * Sends a request that gets no answer (Produce with `acks: 0`); resolves once the operating system has taken it.
    *
-   * @throws ConnectionError when the connection breaks before that, or when its time is up, which ends it
+   * @throws ConnectionError if the connection breaks first, or on a timeout, which closes the connection
    */
   send<Name extends ApiName>(api: Name, body: RequestInputOf<Name>, options: SendOptions): Promise<void>
-  /** Tells once that the connection has ended; the error is null after `close`. Links need not tell. */
+  /** Calls the listener once when the connection has ended; the error is null after `close`. Optional. */
   onceClosed?(listener: (error: Error | null) => void): void
   /** Closes the connection; requests in flight reject. */
   close(): void
@@ -65,7 +65,7 @@ export interface DialOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** The version that a request has unless it names one; Infinity where the link does not tell. */
+/** The default version of a request on this link; Infinity if the link does not report versions. */
 export function versionOf(link: Link, api: ApiName): number {
   return link.versionOf?.(api) ?? Infinity
 }

@@ -16,8 +16,9 @@ import { outcomeOf } from './settle.ts'
 export type IsolationLevel = 'read_committed' | 'read_uncommitted'
 
 /**
- * `beginning`: the first record that is still there. `end`: behind the last record that may be read. `maxTimestamp`: the record
- * with the greatest timestamp (KIP-734). A timestamp: the first record that is not older, in ms since 1970 or a Date.
+ * `beginning`: the first record that is still there. `end`: just after the last record that may be read.
+ * `maxTimestamp`: the record with the greatest timestamp (KIP-734). A timestamp: the first record that is not older
+ * than that time, given in ms since 1970 or a Date.
  */
 export type OffsetSpec = 'beginning' | 'end' | 'maxTimestamp' | { readonly timestamp: number | Date }
 
@@ -28,7 +29,7 @@ export interface OffsetQuery extends TopicPartition {
 export interface FoundOffset extends TopicPartition {
   /** −1 when no record is that recent. */
   readonly offset: Offset
-  /** Of the record found by time; −1 otherwise. */
+  /** Timestamp of the record, for a lookup by time; −1 otherwise. */
   readonly timestamp: TimestampMs
   readonly leaderEpoch: LeaderEpoch
 }
@@ -36,14 +37,14 @@ export interface FoundOffset extends TopicPartition {
 const LATEST = -1
 const EARLIEST = -2
 const MAX_TIMESTAMP = -3
-/** Before it, brokers take −3 for a time, and find the first record (KIP-734). */
+/** In earlier versions brokers read −3 as a time, and return the first record (KIP-734). */
 const MAX_TIMESTAMP_VERSION = 7
 const NO_MAX_TIMESTAMP =
   'the broker is too old to find the record with the greatest timestamp: that takes Apache Kafka 3.0 or newer'
-/** On the wire. */
+/** The numbers used in requests. */
 const ISOLATION_LEVELS: Readonly<Record<IsolationLevel, number>> = { read_uncommitted: 0, read_committed: 1 }
 
-/** @throws ConfigError for what is none @returns the number that stands for it in requests */
+/** @returns the level's number in requests @throws ConfigError for an unknown level */
 export function isolationLevelId(level: IsolationLevel): number {
   if (Object.hasOwn(ISOLATION_LEVELS, level)) return ISOLATION_LEVELS[level]
   const given = JSON.stringify(level)
@@ -70,7 +71,7 @@ export async function listOffsets(
   return found
 }
 
-/** Indexes of queries that may go together: a request names a partition once, its beginning and its end are two. */
+/** Splits the queries' indexes into rounds, because a request can name each partition only once. */
 function rounds(queries: readonly OffsetQuery[]): number[][] {
   const together: number[][] = []
   const timesAsked = new Map<string, number>()
@@ -131,7 +132,7 @@ function wireTimestamp(at: OffsetSpec): number {
     case 'maxTimestamp':
       return MAX_TIMESTAMP
     default:
-      // On the wire a time before 1970 is something else: −1 is the end.
+      // Negative times have special meanings on the wire: −1 is the end.
       return Math.max(0, Number(at.timestamp))
   }
 }

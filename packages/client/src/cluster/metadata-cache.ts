@@ -1,9 +1,9 @@
 /**
- * What a client knows about the cluster: brokers, topics, and who leads which partition. A pure data structure;
- * fetching and timing are `MetadataRefresher`'s.
+ * What a client knows about the cluster: brokers, topics and partition leaders. A pure data structure;
+ * `MetadataRefresher` does the fetching and timing.
  *
- * Invariant: for one topic id, the leader epoch of a partition never falls, where answers have one; an older answer, from a
- * broker that is behind, never replaces a newer one (KIP-320).
+ * Invariant: for one topic id, a partition's leader epoch never falls, provided that answers carry epochs. So a stale
+ * answer from a lagging broker never replaces a newer one (KIP-320).
  */
 import { ErrorCode } from '@millrace/protocol'
 import type { ResponseOf } from '@millrace/protocol'
@@ -28,11 +28,11 @@ export interface PartitionMetadata {
   readonly partition: number
   /** `NO_NODE` while there is none. */
   readonly leader: NodeId
-  /** −1 where brokers are too old to tell. */
+  /** −1 if the brokers are too old to report it. */
   readonly leaderEpoch: LeaderEpoch
   readonly replicas: readonly NodeId[]
   readonly isr: readonly NodeId[]
-  /** Where the leading broker's thread for this partition listens itself; 0: at the broker's port only. */
+  /** Direct port of the leader's thread for this partition; 0 if only the broker's main port serves it. */
   readonly shardPort: number
 }
 
@@ -41,7 +41,7 @@ export interface BrokerMetadata extends Endpoint {
   readonly rack: string | null
 }
 
-/** A leader that a broker named in passing, in the answer to a produce or fetch that went to the wrong one. */
+/** The current leader, as reported in the answer to a produce or fetch that went to the wrong broker. */
 export interface LeaderHint {
   readonly topic: string
   readonly partition: number
@@ -105,12 +105,12 @@ export class MetadataCache {
     return this.topicError(topic) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
   }
 
-  /** Drops the error that was given for a topic which nobody asks for any more. */
+  /** Drops the stored error of a topic that is no longer requested. */
   forgetError(topic: string): void {
     this.#errors.delete(topic)
   }
 
-  /** Takes over an answer: all brokers, and the topics that it speaks of. */
+  /** Applies an answer: replaces all brokers, and updates the topics that it lists. */
   update(response: MetadataResponse): void {
     this.#controllerId = response.controllerId
     this.#clusterId = response.clusterId
@@ -123,7 +123,7 @@ export class MetadataCache {
     }
   }
 
-  /** @returns whether the hint was news */
+  /** @returns whether the hint was newer than the cache */
   applyLeaderHint({ topic, partition, leader, leaderEpoch }: LeaderHint): boolean {
     const known = this.#topics.get(topic)
     const current = known?.partitions[partition]
@@ -155,10 +155,10 @@ export class MetadataCache {
 }
 
 /**
- * Before version 9, brokers may tell a leader epoch that is older than the leader (KAFKA-9212): requests with it are refused for as
- * long as they do.
+ * Before version 9, brokers may report a stale leader epoch (KAFKA-9212), and requests with that epoch are refused. So
+ * the epochs of such answers are dropped.
  *
- * @param version of the answer
+ * @param version the answer's API version
  */
 export function withTrustedEpochs(response: MetadataResponse, version: number): MetadataResponse {
   if (version >= TRUSTED_EPOCHS_VERSION) return response
@@ -176,10 +176,10 @@ function mergePartitions(
   const merged: PartitionMetadata[] = [...before]
   const ordered = answered.toSorted((left, right) => left.partitionIndex - right.partitionIndex)
   for (const { partitionIndex, leaderId, leaderEpoch, replicaNodes, isrNodes, shardPort } of ordered) {
-    // A hole would make the array sparse; a broker that skips a number is not to be believed beyond it.
+    // A hole would make the array sparse, so ignore the partitions after a skipped number.
     if (partitionIndex > merged.length) break
     const known = merged[partitionIndex]
-    // An answer without an epoch can't be compared: in a cluster that is being upgraded, old brokers give such.
+    // An answer without an epoch can't be compared, so it is accepted. Old brokers send those during an upgrade.
     if (known !== undefined && leaderEpoch >= 0 && leaderEpoch < known.leaderEpoch) continue
     merged[partitionIndex] = {
       partition: partitionIndex,

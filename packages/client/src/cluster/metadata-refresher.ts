@@ -1,6 +1,6 @@
 /**
- * Keeps the metadata cache current: asks for all topics of interest at once, joins callers that want the same, and
- * holds back those who ask again and again while the cluster has no news.
+ * Keeps the metadata cache current. It requests all topics of interest at once, shares one request among concurrent
+ * callers, and rate-limits repeated requests for the same topics.
  *
  * Invariants: at most one request in flight; a caller is answered by a request that was sent after it asked.
  */
@@ -11,20 +11,20 @@ import type { MetadataCache, MetadataResponse } from './metadata-cache.ts'
 export interface MetadataRefresherOptions {
   readonly env: Pick<ClientEnv, 'clock' | 'timers'>
   readonly cache: MetadataCache
-  /** Between two requests for the same topics. */
+  /** Minimum time between two requests for the same topics. */
   readonly minIntervalMs: number
   readonly maxAgeMs: number
   /** One try at any broker. */
   readonly fetch: (topics: readonly string[]) => Promise<MetadataResponse>
-  /** The same, where asking creates what does not exist; null: this client creates nothing. */
+  /** Like `fetch`, but creates missing topics; null if this client never creates topics. */
   readonly create: ((topics: readonly string[]) => Promise<MetadataResponse>) | null
 }
 
 export class MetadataRefresher {
   readonly #options: MetadataRefresherOptions
-  /** What every refresh asks for, each with the time when somebody wanted it, or it was there, last. */
+  /** The topics that every refresh requests, each with the last time it was wanted or seen to exist. */
   readonly #topics = new Map<string, number>()
-  /** Of them, those that somebody has asked for by name since the last request. */
+  /** The topics that callers have named since the last request. */
   readonly #wanted = new Set<string>()
   #running: Promise<void> | null = null
   #next: Promise<void> | null = null
@@ -59,7 +59,7 @@ export class MetadataRefresher {
     this.#topics.delete(topic)
   }
 
-  /** Whether so much time has passed that one should refresh without other reason. */
+  /** Whether the metadata is older than `maxAgeMs`. */
   isStale(): boolean {
     return this.#options.env.clock.monoMs() - this.#lastStartMs > this.#options.maxAgeMs
   }
@@ -77,7 +77,7 @@ export class MetadataRefresher {
   async #run(): Promise<void> {
     const { env, cache, minIntervalMs, fetch, create } = this.#options
     const waitMs = this.#lastStartMs + minIntervalMs - env.clock.monoMs()
-    // New topics are news by themselves: only repeated questions wait.
+    // Only a repeated request waits. A request with new topics goes out at once.
     if (waitMs > 0 && this.#topics.size === this.#askedTopics) await delay(env.timers, waitMs, undefined)
     this.#lastStartMs = env.clock.monoMs()
     this.#askedTopics = this.#topics.size
@@ -86,12 +86,12 @@ export class MetadataRefresher {
     cache.update(await fetch([...this.#topics.keys()]))
     this.#forgetGone()
     if (create === null) return
-    // Asked for apart from the others, which would come back after they were deleted.
+    // Create them in a separate request, which does not bring back other topics that were deleted.
     const missing = wanted.filter((topic) => cache.topic(topic) === undefined)
     if (missing.length > 0) cache.update(await create(missing))
   }
 
-  /** Who uses a new topic for each of its tasks would ask for more and more of them. */
+  /** Forgets deleted topics. Otherwise an application that uses a new topic per task would request ever more of them. */
   #forgetGone(): void {
     const { env, cache, maxAgeMs } = this.#options
     const nowMs = env.clock.monoMs()

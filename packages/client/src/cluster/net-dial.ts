@@ -15,7 +15,7 @@ import { AuthenticationError, ConfigError, ConnectionError, MillraceError, Timeo
 import { hungUp, wrongPortAdvice } from '../security/wrong-port.ts'
 import type { Dial, Link, RequestOptions, SendOptions, Wire } from './link.ts'
 
-/** For frames that span reads, shared by the connections of one client. */
+/** Pool size for frames that span several reads. The connections of one client share the pool. */
 const POOLED_BYTES_MAX = 16 * 1024 * 1024
 
 /** @param tls undefined for plaintext */
@@ -35,7 +35,7 @@ export function netDial(env: ClientEnv, tls: TlsDialler | undefined): Dial {
       if (advice !== null)
         throw new AuthenticationError('TLS', `${formatEndpoint(endpoint)}: ${advice}`, error)
       if (error.reason === 'untrusted') throw translated(error, endpoint)
-      // Some servers close connections whose certificate they don't take, and say nothing.
+      // Some servers silently close the connection when they reject the client's certificate.
       const mayBeRefused = hungUp(error) && tls?.options().cert !== undefined
       const message = mayBeRefused ? `${error.message} Or does it refuse tls.cert?` : error.message
       throw new ConnectionError(message, error, false)
@@ -79,7 +79,7 @@ class NetLink implements Link {
       options.onPooled(response.release)
       return response.body
     } catch (error) {
-      // A peer that is silent for so long may be gone without a trace; requests behind this one must not find out again.
+      // A peer that is silent for this long may be gone. Close, so that later requests don't each wait for a timeout.
       if (error instanceof RequestTimeoutError) this.#connection.close()
       throw translated(error, this.#connection.endpoint)
     }
@@ -131,7 +131,7 @@ function translated(error: unknown, endpoint: Endpoint): unknown {
       error,
     )
   }
-  // Arguments are passed on as they are.
-  if (error instanceof EncodeError) return new ConfigError(`no request can say this: ${error.message}`)
+  // The application's arguments reach the encoder unchecked.
+  if (error instanceof EncodeError) return new ConfigError(`the request cannot be encoded: ${error.message}`)
   return error
 }

@@ -1,7 +1,7 @@
-/** What old brokers can't be asked for in the usual way. */
+/** Fallbacks for requests that old brokers don't support. */
 import { MillraceError } from '../errors.ts'
 
-/** Asks in another way where the broker serves no version that can say what `ask` says. */
+/** Runs `ask`, or `otherwise` if the broker has no version that can express the request. */
 export async function unlessTooOld<T>(ask: () => Promise<T>, otherwise: () => Promise<T>): Promise<T> {
   try {
     return await ask()

@@ -28,11 +28,11 @@ export type Outcome<Result> = Result | BrokerError
 export interface Batch {
   /** For messages, such as `create topics`. */
   readonly what: string
-  /** The items; what an outcome belongs to. */
+  /** The items, by the keys that identify their outcomes. */
   readonly keys: readonly string[]
   /**
-   * How long a topic that a broker does not know may take to appear there. Default 0: for the controller, a topic that
-   * it does not know does not exist.
+   * How long to wait for an unknown topic to appear on a broker. Default 0, which suits the controller: a topic that it
+   * does not know does not exist.
    */
   readonly unknownTopicTimeoutMs?: number
 }
@@ -40,7 +40,7 @@ export interface Batch {
 /**
  * @param attempt sends the given items once and returns their outcomes by key
  * @returns the results in the order of the keys
- * @throws BrokerError of a single item, PartialFailureError when there were several
+ * @throws BrokerError if the batch has one item, PartialFailureError if it has several
  */
 export async function settle<Result>(
   cluster: Cluster,
@@ -58,7 +58,7 @@ export async function settle<Result>(
       const isLate = cluster.env.clock.monoMs() >= knownByMs
       for (const [key, outcome] of outcomes) {
         if (!isWorthRetrying(outcome, isLate)) settled.set(key, outcome)
-        // The one that asks for new metadata speaks for all: without it the retry would fail in the same way.
+        // Prefer an error that triggers a metadata refresh: without one, the retry would fail in the same way.
         else if (retriable === null || outcome.refreshMetadata) retriable = outcome
       }
     }

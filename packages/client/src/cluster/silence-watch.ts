@@ -1,33 +1,33 @@
 /**
- * Notices when the other side has gone silent: something is due, and nothing at all comes back. A process that stands
- * still, or a network that swallows everything, looks like that; connections to it stay open for minutes.
+ * Notices when the peer has gone silent: an answer is due, and nothing at all comes back. This happens with a stalled
+ * process or a network that drops all packets, and the connection then stays open for minutes.
  *
- * Must not know: what is waited for, what is done about it.
+ * Must not know: what is awaited, or how the caller reacts to silence.
  */
 import type { ClientEnv, TimerId } from '@millrace/base'
 
-/** Longer than any broker that works takes to say something, much shorter than what a request may take. */
+/** Longer than a healthy broker needs to answer, and much shorter than a request's timeout. */
 const SILENCE_MS = 1000
-/** Told again while it lasts: the cluster needs a while to give such a broker up, and that is what is waited for. */
+/** Interval of repeated `onSilent` calls. The caller polls until the cluster drops the broker, which takes a while. */
 const STILL_SILENT_MS = 250
 
 export class SilenceWatch {
   readonly #env: Pick<ClientEnv, 'clock' | 'timers'>
   readonly #onSilent: () => void
-  /** What is waited for, each with the time from which it is due. */
+  /** The pending waits, each with the time when its answer becomes due. */
   readonly #waiting = new Set<{ readonly dueMs: number }>()
   #heardAtMs = 0
-  /** The other side has said that it will be quiet until then. */
+  /** End of the throttling that the peer has announced. */
   #quietUntilMs = -Infinity
   #timer: TimerId | null = null
 
-  /** @param onSilent again and again while it lasts */
+  /** @param onSilent is called repeatedly while the silence lasts */
   constructor(env: Pick<ClientEnv, 'clock' | 'timers'>, onSilent: () => void) {
     this.#env = env
     this.#onSilent = onSilent
   }
 
-  /** Something has not come yet. */
+  /** Whether any wait is pending. */
   get isWaiting(): boolean {
     return this.#waiting.size > 0
   }
@@ -37,14 +37,14 @@ export class SilenceWatch {
     return this.#silentMs() >= SILENCE_MS
   }
 
-  /** Nothing is due before that; −Infinity: it is again. */
+  /** Makes nothing due before `atMs`. −Infinity cancels this. */
   quietUntil(atMs: number): void {
     this.#quietUntilMs = atMs
   }
 
   /**
-   * Waits for what only the other side can bring about.
-   * @param graceMs how long it is meant to take its time
+   * Watches a wait that only the peer can end.
+   * @param graceMs how long the peer is expected to hold back its answer
    */
   async during<T>(wait: () => Promise<T>, graceMs = 0): Promise<T> {
     const waiting = { dueMs: this.#env.clock.monoMs() + graceMs }
@@ -60,7 +60,7 @@ export class SilenceWatch {
     }
   }
 
-  /** For how long the other side has owed something and said nothing; negative: it owes nothing. */
+  /** How long an answer has been due without a word from the peer; negative if nothing is due. */
   #silentMs(): number {
     let dueMs = Infinity
     for (const waiting of this.#waiting) dueMs = Math.min(dueMs, waiting.dueMs)

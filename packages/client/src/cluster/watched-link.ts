@@ -1,4 +1,4 @@
-/** A link whose requests are watched: whoever gets no answer hears of it long before their time is up. */
+/** A link that watches its requests, so that a silent broker is noticed long before they time out. */
 import type { ApiName, RequestInputOf, ResponseOf } from '@millrace/protocol'
 import type { LinkEvents } from '../observe/link-events.ts'
 import { versionOf } from './link.ts'
@@ -37,7 +37,7 @@ export class WatchedLink implements Link {
     body: RequestInputOf<Name>,
     options: RequestOptions,
   ): Promise<ResponseOf<Name>> {
-    // A fetch is meant to wait: its patience begins when that is over.
+    // A fetch may wait for `maxWaitMs`, so silence counts only after that.
     const graceMs = api === 'Fetch' ? (body as RequestInputOf<'Fetch'>).maxWaitMs : 0
     const answering = this.#watch.during(() => this.#link.request(api, body, options), graceMs)
     this.#events?.onRequest(api, answering)
@@ -46,7 +46,7 @@ export class WatchedLink implements Link {
     return answer
   }
 
-  /** Who reads nothing any more keeps the operating system from taking it. */
+  /** Watched too: if the peer stops reading, the operating system stops accepting data. */
   send<Name extends ApiName>(api: Name, body: RequestInputOf<Name>, options: SendOptions): Promise<void> {
     const sending = this.#watch.during(() => this.#link.send(api, body, options))
     this.#events?.onRequest(api, sending)

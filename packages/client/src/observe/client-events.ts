@@ -34,7 +34,7 @@ export class ClientEvents {
     this.#client = client
   }
 
-  /** Frequent events ask this first, so that their fields are not gathered in vain. */
+  /** Callers check this before frequent events, to avoid building fields that no listener needs. */
   hasSubscribers(name: ClientEventName): boolean {
     return CHANNELS[name].hasSubscribers
   }

@@ -42,7 +42,7 @@ const STATUS_ERROR = 2 as Otel.SpanStatusCode.ERROR
 const HEADER_GETTER: Otel.TextMapGetter<readonly Header[]> = {
   keys: (headers) => headers.map(({ key }) => key),
   get(headers, name) {
-    // Some producers append their context behind that of an earlier hop.
+    // Some producers append their context after that of an earlier hop.
     const value = headers.findLast(({ key }) => key.toLowerCase() === name.toLowerCase())?.value ?? undefined
     return typeof value === 'object' ? Buffer.from(value).toString() : value
   },
@@ -72,7 +72,7 @@ export class MessagingTracer {
     this.#clientId = clientId
   }
 
-  /** The parent is the active span. Without one, a record that is passed on stays in the trace that its headers name. */
+  /** The parent is the active span. If there is none, a forwarded record stays in the trace that its headers name. */
   startSend(topic: string, headers: readonly Header[], facts: SpanFacts = {}): MessagingSpan {
     const { context, propagation, trace } = this.#api
     const active = context.active()
@@ -82,8 +82,9 @@ export class MessagingTracer {
   }
 
   /**
-   * The parent is the span that the headers name, never the active one: a loop would add to that trace for days.
-   * @param linked the headers of a batch's messages, whose spans it links to
+   * The parent is the span that the headers name. It is never the active span, or a consumer loop would extend that
+   * trace for days.
+   * @param linked the headers of a batch's messages; the new span links to the spans that they name
    */
   startProcess(
     topic: string,

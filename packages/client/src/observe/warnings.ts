@@ -1,4 +1,4 @@
-/** What a client has to tell the people who run it, although no call fails: said once for each cause. */
+/** Warnings for operators about problems that make no call fail. Each cause is reported once. */
 import { nearestName } from '@millrace/base'
 import type { Logger } from '@millrace/base'
 
@@ -21,7 +21,7 @@ class RecentCauses {
   }
 }
 
-/** Shared by all clients: a program that creates one for each request would otherwise repeat the same words without end. */
+/** Shared by all clients. Otherwise a program that creates a client per request would repeat the same warning forever. */
 const emitted = new RecentCauses()
 
 export class Warnings {
@@ -34,7 +34,7 @@ export class Warnings {
   }
 
   /**
-   * Does nothing for a cause that has been warned of.
+   * Does nothing if this cause has already been reported.
    * @param cause tells warnings apart, such as `schema:orders`; never shown
    * @param message must make sense without `fields`, which only a logger gets
    */
@@ -44,7 +44,7 @@ export class Warnings {
     else if (emitted.add(`${cause}\n${message}`)) process.emitWarning(message, { type: 'MillraceWarning' })
   }
 
-  /** The trouble is over: a logger hears of it again when it comes back. `process.emitWarning` does not. */
+  /** Marks the problem as solved, so that a logger is warned again if it returns. `process.emitWarning` is not. */
   clear(cause: string): void {
     if (this.#log !== null) this.#said.delete(cause)
   }

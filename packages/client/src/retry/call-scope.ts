@@ -1,9 +1,9 @@
-/** The limits of one call by the application: until when, and whether it was aborted. */
+/** The limits of one application call: its deadline and its abort signal. */
 import type { ClientEnv } from '@millrace/base'
 
 /** What every asynchronous call of the clients accepts. */
 export interface CallOptions {
-  /** For the whole call with its retries; default `apiTimeoutMs` of the client. */
+  /** Time limit for the whole call with its retries; default `apiTimeoutMs` of the client. */
   readonly timeoutMs?: number | undefined
   /** Aborting rejects the call with the signal's reason. What has been sent may still take effect. */
   readonly signal?: AbortSignal | undefined

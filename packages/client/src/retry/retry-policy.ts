@@ -1,6 +1,5 @@
 /**
- * Whether to try again, and when. Pure, so that every client takes the same decisions and a test can walk through
- * them without time.
+ * Decides whether and when to retry. Pure, so that all clients decide alike and tests need no clock.
  */
 import { ErrorCode } from '@millrace/protocol'
 import { BrokerError, ConnectionError, MillraceError } from '../errors.ts'
@@ -24,8 +23,7 @@ export type RetryDecision =
   | { readonly kind: 'timeout' }
 
 /**
- * Errors that cannot pass by waiting fail at once; the others are tried again until the next try would begin after
- * the deadline.
+ * Errors that are not retriable fail at once. Others are retried until the next try would start after the deadline.
  */
 export function decideRetry(backoff: BackoffOptions, failure: Failure): RetryDecision {
   if (!isRetriable(failure.error)) return { kind: 'fail' }
@@ -37,7 +35,7 @@ export function isRetriable(error: unknown): boolean {
   return error instanceof MillraceError && error.retriable
 }
 
-/** Whether a change that failed so may have been made: not by who is not the controller, or has none, or was not reached. */
+/** Whether a change may have been made despite this error. It was not after NOT_CONTROLLER, or if no connection opened. */
 export function mayBeDone(error: unknown): boolean {
   if (error instanceof ConnectionError) return error.wasOpen
   return !(error instanceof BrokerError && error.errorCode === ErrorCode.NOT_CONTROLLER)

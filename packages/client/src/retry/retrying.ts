@@ -14,14 +14,14 @@ export interface RetryContext {
   readonly env: Pick<ClientEnv, 'clock' | 'timers' | 'rng'>
   readonly events?: ClientEvents
   readonly backoff: BackoffOptions
-  /** How long it may take until there is an active controller. */
+  /** How long to retry while there is no active controller. */
   readonly noControllerTimeoutMs: number
 }
 
 /**
  * @param what for the message of a time-out, such as `create topics`
  * @param attempt gets a signal that aborts with the caller's, and at the deadline
- * @throws TimeoutError whose cause is the last failure, the caller's reason, or what the last attempt threw
+ * @throws TimeoutError with the last failure as its cause, the caller's reason, or what the last attempt threw
  */
 export async function retrying<T>(
   { env, events, backoff, noControllerTimeoutMs }: RetryContext,

@@ -1,6 +1,6 @@
 /**
- * One listener for all who wait for the same signal: an `AbortSignal` looks through its listeners for each that comes or
- * goes, and an application may pass the same signal to tens of thousands of calls at a time.
+ * Shares one listener among all callbacks for a signal. An `AbortSignal` scans its listeners on every add and remove,
+ * and an application may pass the same signal to tens of thousands of concurrent calls.
  */
 class AbortCallbacks {
   readonly #signal: AbortSignal
@@ -29,7 +29,7 @@ const callbacksOf = new WeakMap<AbortSignal, AbortCallbacks>()
 /**
  * @param signal has not aborted yet
  * @param callback is called when it does
- * @returns takes the callback back
+ * @returns a function that removes the callback
  */
 export function whenAborted(signal: AbortSignal, callback: () => void): () => void {
   let callbacks = callbacksOf.get(signal)

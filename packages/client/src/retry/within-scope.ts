@@ -1,4 +1,4 @@
-/** Runs something for as long as a call's limits allow. */
+/** Runs an operation within a call's deadline and abort signal. */
 import type { ClientEnv } from '@millrace/base'
 import { abortable } from './call-scope.ts'
 import type { CallScope } from './call-scope.ts'
@@ -20,7 +20,7 @@ export async function withinScope<T>(
   const limit = new AbortController()
   const stopWaiting = signal && whenAborted(signal, () => limit.abort(signal.reason))
   const leftMs = Math.max(0, scope.deadlineMs - env.clock.monoMs())
-  // Not before what came in time has been read, should this process have stood still.
+  // Abort at the end of the turn: if this process was stalled, answers that arrived in time are read first.
   const timer = env.timers.after(leftMs, () => env.timers.endOfTurn(() => limit.abort(deadlineError())))
   try {
     return await abortable(run(limit.signal), limit.signal)

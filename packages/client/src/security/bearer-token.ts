@@ -3,7 +3,7 @@ import type { BearerToken } from './sasl-options.ts'
 
 export const FIELD_END = '\x01'
 
-/** Drops the line end that a token from a file has. @throws TypeError that doesn't quote the token */
+/** Trims the token, which ends in a newline if read from a file. @throws TypeError that doesn't quote the token */
 export function checkedToken(given: string | BearerToken): BearerToken {
   const { token, extensions = {} }: BearerToken = typeof given === 'string' ? { token: given } : { ...given }
   if (typeof token !== 'string' || token.trim() === '')

@@ -11,7 +11,7 @@ import { scramName } from './scram.ts'
 /** What one login needs. */
 export interface Credential {
   readonly secret: SaslSecret
-  /** The password or token, to be removed from whatever a broker says. */
+  /** The password or token, which must be removed from the broker's error messages. */
   readonly hidden: string
   /** What to do when the broker refuses it. */
   advice(): string

@@ -74,7 +74,8 @@ async function authenticate({ link, endpoint, entropy, credential, limits }: Log
     await scram(secret, Buffer.from(entropy.bytes(NONCE_BYTES)).toString('hex'), exchange)
   } else {
     const answer = await exchange(secret.message)
-    // A refused token is answered with a status and no error code. The error follows the client's receipt (RFC 7628, 3.2.3).
+    // A broker refuses a token with a status and no error code. The error follows the client's acknowledgement (RFC
+    // 7628, 3.2.3).
     if (secret.mechanism === 'OAUTHBEARER' && /"status"\s*:/.test(answer)) {
       await exchange(FIELD_END)
       throw refusal(answer)
@@ -83,7 +84,10 @@ async function authenticate({ link, endpoint, entropy, credential, limits }: Log
   return lifetimeMs > 0 ? lifetimeMs : Infinity
 }
 
-/** Drops the whole text: a gap in a known sentence would give away a password such as "password". */
+/**
+ * Replaces the whole text if it contains the secret. Masking a word in a known sentence would reveal a password like
+ * "password".
+ */
 function withoutSecret(text: string, secret: string): string {
   return text.includes(secret) ? errorInfo(ErrorCode.SASL_AUTHENTICATION_FAILED).text : text
 }

@@ -1,4 +1,7 @@
-/** A port that wants a login hangs up on the first request, as a broker that restarts does. A second connection tells them apart. */
+/**
+ * A port that needs a login closes the connection on the first request, as does a restarting broker. A second
+ * connection tells them apart.
+ */
 import type { Endpoint } from '@millrace/base'
 import { ConnectionError as NetConnectionError } from '@millrace/net'
 import { formatEndpoint } from '../bootstrap.ts'
@@ -10,7 +13,7 @@ import { hungUp } from './wrong-port.ts'
 const PROBE_MS = 2000
 
 /**
- * @param failure what a client without a login got for its first request
+ * @param failure the error of the first request of a client without a login
  * @returns null when a missing login is not the reason
  */
 export async function missingLogin(
@@ -27,7 +30,7 @@ export async function missingLogin(
     const advice = `this port wants a login: add the option sasl. The broker offers ${offered}`
     return new AuthenticationError('SASL', `${formatEndpoint(endpoint)}: ${advice}`, failure)
   } catch (error) {
-    // The broker is gone, which the first failure says already.
+    // The broker is gone, and the first failure already reports that.
     if (error instanceof MillraceError) return null
     throw error
   }

@@ -31,7 +31,7 @@ export class Security {
   readonly #env: ClientEnv
   readonly #warnings: Warnings
   readonly #timeouts: Timeouts
-  /** Undefined without TLS, and where the application dials by itself. */
+  /** Undefined without TLS, or if the application has its own `dial`. */
   readonly #tls: TlsDialler | undefined
   readonly #hasOwnDial: boolean
   /** The secret of the newest login that succeeded. */
@@ -62,16 +62,16 @@ export class Security {
         : async (endpoint, how) => this.#openSession(await dial(endpoint, how), endpoint, credentials, how)
   }
 
-  /** Whether a broker has answered, whatever came of the login. */
+  /** Whether a broker has answered, even if the login then failed. */
   get hasBegunLogin(): boolean {
     return this.#hasBegunLogin
   }
 
-  /** The client's env: its pulses connect as the client does. */
+  /** The client's env, with heartbeat threads (pulses) that use the client's TLS and login. */
   securedEnv(): ClientEnv {
     const { pulse } = this.#env
     if (pulse === undefined || (!this.hasTls && !this.hasLogin)) return this.#env
-    // The other thread can't use the application's own dial, and must not send secrets around it.
+    // The heartbeat thread can't use the application's own dial, and must not bypass it with secrets.
     return { ...this.#env, pulse: this.#hasOwnDial ? undefined : () => this.#secured(pulse()) }
   }
 
@@ -108,7 +108,7 @@ export class Security {
     }
   }
 
-  /** A callback that has worked before is tried again: a short outage of the token's issuer must not end a consumer. */
+  /** If the token callback has worked before, its failure is retriable: a short outage of the issuer must not end a consumer. */
   async #nextCredential(credentials: Credentials, signal: AbortSignal | undefined): Promise<Credential> {
     try {
       return await credentials.next(signal)
@@ -118,7 +118,7 @@ export class Security {
     }
   }
 
-  /** The other thread can't ask this one while it is busy, so each beat hands over a renewed token or certificate. */
+  /** The heartbeat thread can't ask this thread while it is busy, so each beat passes on a renewed token or certificate. */
   #secured(pulse: Pulse): Pulse {
     let running: PulseTask | null = null
     const begin = (task: PulseTask): void => {

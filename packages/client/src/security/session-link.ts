@@ -1,6 +1,6 @@
 /**
- * A link whose login ends: it logs in again on the live connection (KIP-368). The first request in the last part of a session
- * starts that. An idle link needs no timer, because brokers accept a new login after the end, too.
+ * A link with an expiring login, which it renews on the live connection (KIP-368). The first request near the end of a
+ * session starts the renewal. An idle link needs no timer, because brokers also accept a renewal after expiry.
  *
  * Invariants: no request is sent between the messages of a login; requests that waited are sent in order, before any later one.
  */
@@ -99,8 +99,8 @@ export class SessionLink implements Link {
       for (const request of this.#held.splice(0)) request.send()
     } catch (error) {
       this.close()
-      // Callers retry, and the login of a new connection decides: brokers refuse some renewals whose credential is good, such as
-      // a token for another principal.
+      // Callers retry on a new connection, with a new login. Brokers refuse some renewals although the credential is
+      // valid, such as a token for another principal.
       const failure = new ConnectionError(`the login could not be renewed: ${messageOf(error)}`, error, false)
       for (const request of this.#held.splice(0)) request.fail(failure)
     }

@@ -1,6 +1,6 @@
 /**
- * Tells plaintext and TLS apart where a connection ended before anything was said: servers hang up on a client that speaks the other, which
- * looks like a server that restarts. Dials once more, the other way; nothing secret is sent.
+ * Detects a mix-up of TLS and plaintext ports. Servers close the connection on a client that speaks the wrong one,
+ * which looks like a restart. So this dials once more the other way, and sends nothing secret.
  */
 import type { ClientEnv, Endpoint } from '@millrace/base'
 import { connect, ConnectionError } from '@millrace/net'
@@ -54,7 +54,7 @@ function speaksTls({ net, timers }: ClientEnv, endpoint: Endpoint): Promise<bool
       onData() {},
       onClose(reason) {
         timers.cancel(timer)
-        // It speaks TLS, and wants a certificate at once.
+        // `untrusted` means that the server speaks TLS and demands a client certificate at once.
         resolve(reason === 'untrusted')
       },
     })

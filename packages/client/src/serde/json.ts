@@ -48,7 +48,7 @@ export function json(schema?: StandardSchema, options: JsonOptions = {}): Serde<
 
 class JsonValidation implements SerdeValidation<unknown> {
   readonly #schema: StandardSchema
-  /** A Standard Schema does not declare this: only its answers tell. `async` is final. */
+  /** Learned from the schema's results, because a Standard Schema does not declare it. `async` is final. */
   #timing: 'unknown' | 'sync' | 'async'
 
   constructor(schema: StandardSchema, options: JsonOptions) {
@@ -82,7 +82,7 @@ class JsonValidation implements SerdeValidation<unknown> {
   validateNow(value: unknown): unknown {
     const result = this.#validate(value)
     if (!('then' in result)) return outputOf(result)
-    // Nobody will look at this promise any more; its rejection must not end the process.
+    // Nothing awaits this promise, and its rejection must not end the process.
     result.catch(() => undefined)
     throw new TypeError(
       'the schema validates asynchronously, and this call cannot wait: give the topic json(schema, { async: true })',

@@ -25,7 +25,7 @@ export interface Serde<Out, In = Out> {
   readonly validation?: SerdeValidation<Out, In> | undefined
 }
 
-/** The steps of a serde apart, so that clients can wait for its validator. */
+/** A serde's steps as separate functions, so that clients can await its validator. */
 export interface SerdeValidation<Out, In = Out> {
   /** While this is true, consumers call `decode` for each record before they deliver it. */
   mayBeAsync(): boolean
@@ -38,8 +38,8 @@ export interface SerdeValidation<Out, In = Out> {
 }
 
 /**
- * Makes `validation` a property that a spread does not copy. Otherwise clients would pass over the functions of
- * `{ ...json(schema), encode, decode }`.
+ * Adds `validation` as a property that a spread does not copy. Otherwise clients would bypass the overriding functions
+ * in `{ ...json(schema), encode, decode }`.
  */
 export function withValidation<Out, In>(
   serde: Serde<Out, In>,
@@ -51,7 +51,7 @@ export function withValidation<Out, In>(
 /** What may be stored without a serde. Strings become UTF-8. */
 export type RawInput = string | Uint8Array | null
 
-/** Anything that can be stored, as bytes; the serde of topics that are given by name only. */
+/** Bytes, text or null, stored as they are. The serde of topics that are given by name only. */
 export function raw(): Serde<Buffer | null, RawInput> {
   return rawSerde
 }
@@ -82,7 +82,7 @@ export function uuid(): Serde<string> {
 }
 
 /**
- * Allows null beside what `inner` holds: tombstones of a compacted topic, optional keys.
+ * Adds null to the values of `inner`, for tombstones of a compacted topic and for optional keys.
  *
  * @example
  * ```ts
@@ -105,7 +105,7 @@ export function nullable<Out, In>(inner: Serde<Out, In>): Serde<Out | null, In |
   })
 }
 
-/** For serdes without a null of their own. */
+/** Rejects null, for serdes that have no null value. */
 export function requireBytes(stored: Buffer | null): Buffer {
   if (stored === null) throw new TypeError('it is null: wrap the serde in nullable(...) to accept nulls')
   return stored

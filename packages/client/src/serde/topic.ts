@@ -13,7 +13,7 @@ export interface Topic<Key, Value, KeyInput = Key, ValueInput = Value, Name exte
   readonly value: Serde<Value, ValueInput>
 }
 
-/** A topic whose keys and values are plain bytes: what a bare topic name stands for. */
+/** A topic with plain bytes as keys and values. A bare topic name stands for one. */
 export type RawTopic = Topic<Buffer | null, Buffer | null, RawInput, RawInput>
 
 export interface TopicSerdes<Key, Value, KeyInput, ValueInput> {
@@ -52,7 +52,7 @@ export function topic<
 const rawTopics = new TopicMap<RawTopic>()
 const RAW_TOPICS_MAX = 10_000
 
-/** The raw topic of a name; the same object for the same name, as long as there are not absurdly many. */
+/** The raw topic for a name. Returns the same object for the same name, up to `RAW_TOPICS_MAX` names. */
 export function rawTopic(name: string): RawTopic {
   const known = rawTopics.get(name)
   if (known !== undefined) return known

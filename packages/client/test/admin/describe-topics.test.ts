@@ -94,7 +94,7 @@ describe('describeTopics', () => {
     fake.createTopic('new')
     const topics = [{ errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, name: 'new', partitions: [] }]
     fake.intercept('DescribeTopicPartitions', (_request, broker) => (broker === 1 ? { topics } : undefined))
-    // Who is asked first is drawn.
+    // The first broker is chosen at random.
     for (let draw = 0; draw < 5; draw++) {
       const other = new Admin({ bootstrap: fake.bootstrap, env: fake.env })
       expect(await fake.until(other.describeTopics(['new']))).toMatchObject([{ name: 'new' }])

@@ -95,7 +95,7 @@ describe('admin calls on brokers that are too old for the usual request', () => 
     const altered = fake.until(
       admin.alterConfigs([{ type: 'broker', name: '', set: { 'log.retention.ms': '8' } }]),
     )
-    await expect(altered).rejects.toThrow(/does not tell ssl.key.password: set it, too/)
+    await expect(altered).rejects.toThrow(/hides the value of ssl.key.password: set that config too/)
     expect(fake.requests('AlterConfigs')).toEqual([])
   })
 

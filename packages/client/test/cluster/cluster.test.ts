@@ -253,7 +253,7 @@ describe('cluster', () => {
     fake.intercept('Metadata', (_request, broker) =>
       broker <= 3 ? { brokers: fake.brokers, topics } : undefined,
     )
-    // Who comes next is drawn.
+    // The next broker is chosen at random.
     for (let draw = 0; draw < 8; draw++) {
       const cluster = open(fake)
       const found = cluster.topic('flights', cluster.scope())
@@ -273,7 +273,7 @@ describe('cluster', () => {
     const unanswered = expect(lost).rejects.toMatchObject({ code: 'TIMEOUT' })
     await fake.advance(999)
     const seen = fake.seen.length
-    // It notices after a second, and asks who leads now.
+    // It notices after a second, and asks for the current leader.
     await fake.advance(10)
     await fake.until(cluster.refresh())
     const asked = fake.seen.slice(seen).filter(({ request: { api } }) => api === 'Metadata')

@@ -1,6 +1,6 @@
 /**
- * Turns what was fetched into batches for the application, in the order of arrival and in slices of time, and makes early
- * callers wait. Shared by the iterators of one reader: after a loop was left inside a batch, the next goes on there.
+ * Turns fetched data into batches for the application, in arrival order and in time slices per partition. Callers wait
+ * if nothing has arrived. All iterators of a reader share it: if a loop exits inside a batch, the next continues there.
  *
  * Invariants: `poll` never waits; the event loop runs every few milliseconds, however much has been fetched ahead.
  */
@@ -14,7 +14,7 @@ import { openBatch, openMessages } from './open-batch.ts'
 import type { OpenBatch, OpenOptions } from './open-batch.ts'
 import { needsValidation } from './validated-messages.ts'
 
-/** After this time, the partition that is being delivered lets the others go first, at the end of its batch. */
+/** After this time, the partition being delivered yields to the others, at the end of its current batch. */
 const SLICE_MS = 1000
 
 export interface DeliveryOptions<Key, Value> extends OpenOptions {
@@ -23,9 +23,9 @@ export interface DeliveryOptions<Key, Value> extends OpenOptions {
   readonly sourceOf: (cursor: PartitionCursor) => MessageSource<Key, Value>
   /** Memory became free. */
   readonly onDelivered: () => void
-  /** It is the turn of the other partitions, also of those that had no room to fetch. */
+  /** The other partitions get their turn, including those that had no room to fetch. */
   readonly onSliceEnd: () => void
-  /** Whether nothing will arrive any more. */
+  /** Whether nothing more will arrive. */
   readonly isFinished: () => boolean
   /** A wait is over, and messages are about to be delivered. */
   readonly onTurn: () => void
@@ -36,7 +36,7 @@ export class Delivery<Key, Value> {
   #current: OpenBatch<Key, Value> | null = null
   /** The batch that becomes current when its validators have answered. */
   #validating: OpenBatch<Key, Value> | null = null
-  /** What loops have left and is delivered again before anything else, by offset. It outlives a pause. */
+  /** Ranges that loops left unfinished, sorted by offset. They are redelivered before anything else, and survive a pause. */
   #repeats: OpenBatch<Key, Value>[] = []
   /** The batch that was being read when a repeat came in between. */
   #interrupted: OpenBatch<Key, Value> | null = null
@@ -52,7 +52,7 @@ export class Delivery<Key, Value> {
     this.#turn = new LoopTurn(options.env.clock)
   }
 
-  /** The batch that is being read, or the next one; null when there is none yet or it is time for a turn. */
+  /** The current batch, or the next one; null if there is none yet, or if the event loop needs a turn. */
   poll(): OpenBatch<Key, Value> | null {
     const current = this.#current
     if (current !== null && current.isWanted) return this.#turn.isOverAfterItem() ? null : current
@@ -86,14 +86,14 @@ export class Delivery<Key, Value> {
     this.wake()
   }
 
-  /** The first offsets of what is to be delivered again of a partition. */
+  /** The first offset of each range of a partition that awaits redelivery. */
   repeatsOf(cursor: PartitionCursor): number[] {
     return this.#repeats.flatMap((repeat) =>
       repeat.cursor === cursor && isDue(repeat) ? repeat.nextOffset : [],
     )
   }
 
-  /** Resolves when polling makes sense again; false: there will be nothing any more. */
+  /** Resolves when it is worth polling again; with false if nothing more will come. */
   async wait(): Promise<boolean> {
     const { env, queue, isFinished } = this.#options
     if (this.#turn.isOver()) {
@@ -118,12 +118,12 @@ export class Delivery<Key, Value> {
     this.wake()
   }
 
-  /** Whether somebody waits for a message that has not arrived. The time of validators is the application's. */
+  /** Whether a loop waits for a message that has not arrived. Time in validators counts as the application's time. */
   get isAwaited(): boolean {
     return this.#waiters.length > 0 && !this.#isValidating
   }
 
-  /** Something changed: those who wait look again. */
+  /** Wakes all waiting loops, so that they check again. */
   wake(): void {
     if (this.#waiters.length === 0) return
     const waiters = this.#waiters
@@ -185,7 +185,7 @@ export class Delivery<Key, Value> {
         continue
       }
       const batch = this.#nextOf(entry)
-      // Before the batch is read, because its memory is the application's from now on.
+      // Frees the chunk before the batch is read: the batch is a copy that belongs to the application.
       if (entry.at >= entry.end) {
         queue.shift()
         onDelivered()
@@ -205,7 +205,7 @@ export class Delivery<Key, Value> {
     this.#sliceEndMs = nowMs + SLICE_MS
   }
 
-  /** The next batch of a chunk that holds something for the reader. */
+  /** The chunk's next batch that has records for the reader. */
   #nextOf(chunk: FetchedChunk): OpenBatch<Key, Value> | null {
     const { cursor, records, aborted } = chunk
     const view = new RecordBatchView(records)
@@ -231,13 +231,13 @@ export class Delivery<Key, Value> {
       chunk.at += size
       if (batch === null) continue
       if (!batch.isControl) return batch
-      // Markers of transactions: for brokers, not for applications.
+      // Transaction markers are not delivered to applications.
       cursor.advanceTo(batch.endOffset, batch.leaderEpoch)
     }
     return null
   }
 
-  /** @returns null where none of these messages is for the reader @throws as `openAt` */
+  /** @returns null if none of these messages is for the reader @throws as `openAt` */
   #openMessagesAt(chunk: FetchedChunk): OpenBatch<Key, Value> | null {
     const opened = openMessages(chunk, this.#options.sourceOf(chunk.cursor), this.#options)
     if (opened instanceof Error) throw this.#failed(chunk, opened)
@@ -249,7 +249,7 @@ export class Delivery<Key, Value> {
     return null
   }
 
-  /** Whose header is damaged may belong to another producer: opening the batch says what is wrong. */
+  /** A damaged header may name the wrong producer, so such a batch is not skipped. Opening it reports the damage. */
   #isSound(records: Buffer, at: number): boolean {
     return checkBatch(records, at, records.length, this.#options.checkCrc) === null
   }
@@ -263,7 +263,7 @@ export class Delivery<Key, Value> {
 
   #failed(chunk: FetchedChunk, error: Error): Error {
     chunk.cursor.recover()
-    // This chunk, and what was fetched behind it: its memory is needed for fetching anew.
+    // Drops this chunk and the partition's later ones, because refetching needs their memory.
     this.#options.queue.prune()
     this.#options.onDelivered()
     return error

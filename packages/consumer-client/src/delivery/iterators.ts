@@ -1,6 +1,6 @@
 /**
- * `for await` over messages and over batches. What is there already is handed out without waiting: per message one
- * resolved promise, nothing else.
+ * `for await` over messages and over batches. Data that has already arrived is handed out without waiting, at the cost
+ * of one resolved promise per message.
  */
 import type { Message } from '../message.ts'
 import { MessageBatch } from '../message-batch.ts'
@@ -9,17 +9,17 @@ import type { Hand } from './messages-in-hand.ts'
 import type { OpenBatch } from './open-batch.ts'
 
 export interface IterationHooks {
-  /** Says what this loop works on. */
+  /** The message or batch that this loop is working on. */
   readonly hand: Hand
-  /** Called before each wait. What has to happen before the first item; null when it has. */
+  /** Called before each wait. Returns the setup that must finish before the first item, or null once it is done. */
   readonly prepare: () => Promise<void> | null
   /** Called with every request for more; throws to end iteration. */
   readonly onNext: () => void
-  /** The loop was left, or came to its end, or an error ended it. */
+  /** The loop exited early, ran to its end, or failed. */
   readonly onEnd: () => void
 }
 
-/** Takes the next item out of a batch, or null behind its last. */
+/** Takes the next item out of a batch; null after the last one. */
 type Take<Key, Value, Item> = (batch: OpenBatch<Key, Value>, delivery: Delivery<Key, Value>) => Item | null
 
 export function messageIterator<Key, Value>(
@@ -50,7 +50,7 @@ function takeBatch<Key, Value>(
   batch: OpenBatch<Key, Value>,
   delivery: Delivery<Key, Value>,
 ): MessageBatch<Key, Value> | null {
-  // Its messages may have been taken one by one, some or all.
+  // Some or all of its messages may already have been taken one by one.
   const taken = batch.nextOffset < batch.endOffset ? new MessageBatch(batch) : null
   delivery.finish(batch)
   return taken
@@ -118,14 +118,14 @@ class DeliveryIterator<Key, Value, Item> implements AsyncIterableIterator<Item> 
   }
 
   async #nextAfter(before: Promise<unknown> | null): Promise<IteratorResult<Item>> {
-    // Whoever asked before hears of its failure itself.
+    // The earlier call's failure goes to its own caller.
     if (before !== null) await before.catch(() => undefined)
     try {
       while (!this.#isDone) {
         const preparing = this.#hooks.prepare()
         if (preparing !== null) {
           await preparing
-          // The loop, or another one, may have been left in the meantime.
+          // This loop or another one may have exited in the meantime.
           continue
         }
         const item = this.#takeNow()

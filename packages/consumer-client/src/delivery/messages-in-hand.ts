@@ -1,6 +1,6 @@
 /**
- * What the application has been given and has not finished. A message or batch is in hand until the loop that got it asks for the
- * next one. What a loop leaves behind stays unfinished until it is delivered again, or a later loop goes on behind it.
+ * Tracks what the application has received and not finished. A message or batch is in hand until its loop asks for the
+ * next one. If the loop exits, it stays unfinished until it is redelivered or a later loop continues after it.
  */
 import type { Clock } from '@millrace/base'
 import type { TopicPartition } from '@millrace/client'
@@ -16,12 +16,12 @@ type AnyBatch = OpenBatch<unknown, unknown>
 export interface Hand {
   /** Null: the hand is empty. */
   batch: AnyBatch | null
-  /** The first offset that is not finished. A commit by hand moves it. */
+  /** The first unfinished offset. A manual commit advances it. */
   offset: number
   endOffset: number
   /** How often the loop has asked for more. */
   asked: number
-  /** The value of `asked` at the last look, and since when it has had that value. */
+  /** The value of `asked` at the last `busyMs` call, and the time when that value was first seen. */
   seen: number
   seenAtMs: number
 }
@@ -29,13 +29,13 @@ export interface Hand {
 export interface InHandOptions {
   readonly clock: Clock
   readonly unfinished: Unfinished
-  /** Whether what one of several loops leaves goes to another, also under `done`. */
+  /** Whether an exiting loop's message goes to another running loop, even with `unfinished: 'done'`. */
   readonly isShared: boolean
   /** Delivers this part of a batch again. */
   readonly repeat: (batch: AnyBatch, offset: number, endOffset: number) => void
-  /** The first offsets of what is to be delivered again. */
+  /** The first offset of each range that awaits redelivery. */
   readonly repeatsOf: (cursor: PartitionCursor) => number[]
-  /** A later loop goes on behind a message that was left. */
+  /** A later loop continues after an unfinished message. */
   readonly onPassed: (cursor: PartitionCursor, offset: number, wasLeftTwice: boolean) => void
   /** A message of a stopped partition is not in hand any more. */
   readonly onDrained: () => void
@@ -44,13 +44,13 @@ export interface InHandOptions {
 export class MessagesInHand {
   readonly #options: InHandOptions
   readonly #hands = new Set<Hand>()
-  /** The hands of loops that were left. */
+  /** The hands of loops that exited. */
   #left: Hand[] = []
   /** The offsets that have gone from one loop to another. */
   readonly #passedOn = new WeakMap<PartitionCursor, Set<number>>()
   readonly #leftTwice = new WeakSet<Hand>()
   #wasOpened = false
-  /** How often any loop has asked for more, and since when that number stands still. */
+  /** How often the loops have asked for more, and since when that count has not changed. */
   #asked = 0
   #seen = -1
   #seenAtMs = 0
@@ -59,12 +59,12 @@ export class MessagesInHand {
     this.#options = options
   }
 
-  /** Whether there was a loop, and is none any more. */
+  /** Whether there was a loop, and all loops have exited. */
   get isLeft(): boolean {
     return this.#hands.size === 0 && this.#wasOpened
   }
 
-  /** What the only loop holds; null where it holds nothing, or there are several. */
+  /** What the only loop holds; null if it holds nothing, or if there are several loops. */
   get only():
     | (TopicPartition & { readonly endOffset: number; readonly signal: AbortSignal | undefined })
     | null {
@@ -92,7 +92,7 @@ export class MessagesInHand {
     if (this.#left.length > 0) this.#goOn()
   }
 
-  /** The loop was left, perhaps by an error: an iterator can't tell. */
+  /** The loop exited, perhaps by an error: an iterator can't tell. */
   close(hand: Hand): void {
     if (!this.#hands.delete(hand) || hand.batch === null) return
     const { isShared, repeat, onDrained } = this.#options
@@ -111,7 +111,7 @@ export class MessagesInHand {
     return offsets
   }
 
-  /** The offset of the next message that a loop gets of a partition; −1: not known. */
+  /** The offset of the next message that a loop will get from a partition; −1 if unknown. */
   nextOffset(cursor: PartitionCursor): number {
     let next = Math.min(cursor.position, ...this.#options.repeatsOf(cursor))
     for (const hand of this.#left) {
@@ -122,9 +122,8 @@ export class MessagesInHand {
   }
 
   /**
-   * The application says that it has finished the message before `endOffset`. That speaks for the loop that had this message, and
-   * for no other.
-   * @param isCurrent false for a message from an earlier time in which the member had the partition
+   * The application confirms the message before `endOffset`. This affects only the loop that had that message.
+   * @param isCurrent false for a message from an earlier ownership of the partition
    */
   confirm(cursor: PartitionCursor, endOffset: number, isCurrent: boolean): void {
     const hands = [...this.#hands, ...this.#left]
@@ -135,7 +134,7 @@ export class MessagesInHand {
     }
   }
 
-  /** The application says that it has finished what it was given. With several loops nobody can tell which of them says so. */
+  /** The application confirms all that it was given. Does nothing with several loops, because the caller's loop is unknown. */
   confirmAll(): void {
     const [hand, other] = [...this.#hands, ...this.#left]
     if (hand === undefined || hand.batch === null || other !== undefined) return
@@ -153,7 +152,7 @@ export class MessagesInHand {
     return false
   }
 
-  /** How long no loop has asked for more, or one has held the same message. It is as exact as its calls are frequent. */
+  /** How long no loop has asked for more, or one loop has held the same message. Its precision is the interval between calls. */
   busyMs(isAwaited: boolean): number {
     const nowMs = this.#options.clock.monoMs()
     if (isAwaited || this.#asked !== this.#seen) {
@@ -176,7 +175,7 @@ export class MessagesInHand {
     if (batch.cursor.isStopped) this.#options.onDrained()
   }
 
-  /** The loop over a batch's messages was left, and the loop over the batches goes on. A group must not commit the rest. */
+  /** The inner loop over a batch's messages exited, and the loop over batches continues. A group must not commit the rest. */
   #onBatchLeft(batch: AnyBatch, { offset, endOffset }: Hand): void {
     const { isShared, unfinished, repeat, onPassed } = this.#options
     const { leftAtOffset } = batch
@@ -186,7 +185,7 @@ export class MessagesInHand {
     repeat(batch, from, endOffset)
   }
 
-  /** Under `done`, a message gets one more loop and no third: it would otherwise end them all, one after the other. */
+  /** With `done`, a message goes to a second loop but not to a third. Otherwise a bad message would end all loops in turn. */
   #isLeftTwice(hand: Hand): boolean {
     const { batch, offset } = hand
     if (this.#options.unfinished === 'again') return false
@@ -200,7 +199,7 @@ export class MessagesInHand {
     return false
   }
 
-  /** A later loop asks. This is decided as late as now, because a batch may be read after its loop was left. */
+  /** A later loop asks for more. The decision waits until now, because a batch may still be read after its loop exited. */
   #goOn(): void {
     for (const hand of this.#left.splice(0)) {
       const batch = hand.batch!
@@ -211,7 +210,7 @@ export class MessagesInHand {
     }
   }
 
-  /** Under `done`, only those messages of a batch come again that were never taken out of it. */
+  /** With `done`, only the messages that were never taken out of the batch are redelivered. */
   #repeatFrom({ batch, offset, endOffset }: Hand): number {
     if (this.#options.unfinished === 'again') return offset
     return Math.max(offset, Math.min(endOffset, batch!.nextOffset))

@@ -1,6 +1,6 @@
 /**
- * One batch on its way to the application: hands out its records as messages, without those before the reader's
- * position and those behind its end.
+ * One batch being delivered to the application. It hands out its records as messages, skipping those before the
+ * reader's position and those after its end.
  */
 import { asBuffer, assert } from '@millrace/base'
 import type { LeaderEpoch } from '@millrace/base'
@@ -31,7 +31,7 @@ export interface OpenOptions {
 interface StoredBatch {
   readonly bytes: Buffer
   readonly maxDecompressedBytes: number
-  /** As the broker stores it. */
+  /** The batch's size as the broker stores it. */
   readonly sizeInBytes: number
 }
 
@@ -42,12 +42,12 @@ export class OpenBatch<Key, Value> {
   readonly isControl: boolean
   /** First offset of interest: the reader's position when the batch was opened, if that lies inside. */
   readonly firstOffset: number
-  /** Behind the last offset of interest. */
+  /** The offset after the last one of interest. */
   readonly endOffset: number
   readonly leaderEpoch: LeaderEpoch
-  /** Behind the last message that was taken out of it. */
+  /** The offset after the last message that was taken out. */
   nextOffset: number
-  /** The message at which a loop over this batch was left; −1: none was. */
+  /** Offset of the message at which a loop over this batch exited; −1 if none did. */
   leftAtOffset = -1
   readonly #generation: number
   readonly #seekCount: number
@@ -102,7 +102,7 @@ export class OpenBatch<Key, Value> {
     return this.cursor.generation === this.#generation
   }
 
-  /** @returns null behind the last message @throws CorruptBatchError */
+  /** @returns null after the last message @throws CorruptBatchError */
   next(): Message<Key, Value> | null {
     if (this.#validated !== null) return this.#nextValidated(this.#validated)
     const record = this.#nextRecord()
@@ -143,7 +143,7 @@ export class OpenBatch<Key, Value> {
   }
 }
 
-/** Behind the batch at `chunk.at`, as far as its header can be believed. */
+/** The offset after the batch at `chunk.at`, as far as its header can be trusted. */
 function nextOffset({ records, at, cursor }: FetchedChunk): number {
   return Math.max(lastOffsetAt(records, at) + 1, cursor.position + 1)
 }
@@ -165,7 +165,7 @@ export function openBatch<Key, Value>(
   { checkCrc, decompressedBytesMax }: OpenOptions,
 ): OpenBatch<Key, Value> | CorruptBatchError | UnreadableBatchError {
   const { records: bytes, at } = chunk
-  // The application may keep messages for as long as it likes: they get memory of their own, and no more than their batch.
+  // Copies the batch, because the application may keep its messages. They then hold only their batch in memory.
   const batch = Buffer.from(bytes.subarray(at, at + (batchSizeAt(bytes, at) ?? bytes.length)))
   const records = readRecords(batch, { checkCrc, maxDecompressedBytes: decompressedBytesMax })
   if ('kind' in records) return failureOf(chunk, records)
@@ -173,7 +173,7 @@ export function openBatch<Key, Value>(
   return new OpenBatch(chunk.cursor, source, records, stored)
 }
 
-/** A batch of the messages at `chunk.at`, which are older than record batches, and where the next ones stand. */
+/** Converts the legacy messages at `chunk.at` into a batch, and returns it with the position after them. */
 export function openMessages<Key, Value>(
   chunk: FetchedChunk,
   source: MessageSource<Key, Value>,
@@ -197,7 +197,7 @@ function failureOf(
   { kind, message }: BatchError,
 ): CorruptBatchError | UnreadableBatchError {
   const { cursor } = chunk
-  // Good records all the same: whoever was told where to go on behind them would lose them.
+  // These records are intact, so the error names no offset to skip to: skipping would lose them.
   if (kind === 'unsupported-compression')
     return new UnreadableBatchError('UNSUPPORTED_COMPRESSION_TYPE', cursor, cursor.position, message)
   if (kind === 'unsupported-format')

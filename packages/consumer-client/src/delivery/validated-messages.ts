@@ -20,10 +20,10 @@ export class ValidatedMessages<Key, Value> {
   readonly #messages: Message<Key, Value>[] = []
   #readCount = 0
   #deliveredCount = 0
-  /** Why the record behind the last message could not be read. */
+  /** Why the record after the last message could not be read. */
   #failure: Error | null = null
 
-  /** Never rejects. @param nextRecord returns null behind the last record, or when the rest is not wanted any more */
+  /** Never rejects. @param nextRecord returns null after the last record, or when the rest is no longer wanted */
   async fill(source: MessageSource<Key, Value>, nextRecord: () => RecordView | null): Promise<void> {
     const workers: Promise<void>[] = []
     while (workers.length < CONCURRENT_MAX && workers.length === this.#readCount)
@@ -31,7 +31,7 @@ export class ValidatedMessages<Key, Value> {
     await Promise.all(workers)
   }
 
-  /** @returns null behind the last message @throws CorruptBatchError in the place of a broken record */
+  /** @returns null after the last message @throws CorruptBatchError in place of a broken record */
   next(): Message<Key, Value> | null {
     if (this.#deliveredCount < this.#messages.length) return this.#messages[this.#deliveredCount++]!
     if (this.#failure !== null) throw this.#failure
@@ -57,7 +57,7 @@ export class ValidatedMessages<Key, Value> {
   }
 }
 
-/** A serde for this one field, which repeats what the validator said. */
+/** Validates one field now, and returns a serde that replays the result. */
 async function settled<T>(serde: Serde<T, never>, stored: Uint8Array | null): Promise<Serde<T, never>> {
   if (serde.validation === undefined) return serde
   try {

@@ -1,6 +1,6 @@
 /**
- * Tells which batches of one answer belong to aborted transactions (KIP-98). Brokers name the producer of each, and the offset
- * of its first record; the transaction ends with the producer's next marker.
+ * Finds the batches of one answer that belong to aborted transactions (KIP-98). The broker lists each transaction's
+ * producer and first offset; the transaction ends at that producer's next marker.
  *
  * Must be asked about every batch of the answer, in order.
  */
@@ -12,16 +12,16 @@ export interface AbortedTransaction {
 }
 
 export class AbortedTransactions {
-  /** That begin further on; the next one is the last. */
+  /** Transactions that begin further on, in descending order. */
   readonly #ahead: AbortedTransaction[]
-  /** Producers whose transaction is under way. */
+  /** Producers with an aborted transaction open at the current offset. */
   readonly #open = new Set<number>()
 
   constructor(transactions: readonly AbortedTransaction[]) {
     this.#ahead = transactions.toSorted((one, other) => other.firstOffset - one.firstOffset)
   }
 
-  /** @returns whether the batch has records of an aborted transaction; its marker is none */
+  /** @returns whether the batch has records of an aborted transaction; false for markers */
   includes({ lastOffset, producerId, isControl, isTransactional }: RecordBatchView): boolean {
     while (this.#ahead.length > 0 && this.#ahead.at(-1)!.firstOffset <= lastOffset)
       this.#open.add(this.#ahead.pop()!.producerId)

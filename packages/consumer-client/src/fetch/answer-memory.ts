@@ -1,12 +1,12 @@
 /**
- * The memory under one answer, shared by the chunks that lie in it, and used again when none does any more. Left to the
- * garbage collector it costs a full collection for every few answers, and these let the heap grow.
+ * The memory of one answer, shared by the chunks in it and recycled when the last one is released. Leaving it to the
+ * garbage collector costs a full collection every few answers, and lets the heap grow.
  *
- * Invariant: whoever holds it gives it back once and reads nothing of it afterwards.
+ * Invariant: each holder releases it once, and does not read it afterwards.
  */
 export class AnswerMemory {
   #holders = 1
-  /** Gives it to whoever reads the next answer; null: it is an ordinary buffer. */
+  /** Returns the memory to the pool; null for an ordinary buffer. */
   #recycle: (() => void) | null = null
 
   /** @param recycle is called once */

@@ -1,6 +1,6 @@
 /**
- * Keeps `lag()` true. Fetches tell where a partition ends, but one that is paused, or far ahead of the application, is not fetched:
- * its leader is asked for the end every few seconds instead.
+ * Keeps `lag()` accurate. Fetches report where a partition ends, but a partition that is paused or far ahead of the
+ * application is not fetched. Its leader is asked for the end every few seconds instead.
  */
 import type { TimerId } from '@millrace/base'
 import { formatEndpoint, listOffsets } from '@millrace/client'
@@ -13,7 +13,7 @@ export interface EndWatchOptions {
   readonly cluster: Cluster
   readonly isolationLevel: IsolationLevel
   readonly cursors: () => Iterable<PartitionCursor>
-  /** Whether anybody may be interested. When not, the watch rests until the next `start`. */
+  /** Whether the lag may be needed. If not, the watch stops until the next `start`. */
   readonly isNeeded: () => boolean
 }
 
@@ -47,7 +47,7 @@ export class EndWatch {
     this.rest()
   }
 
-  /** Each leader is asked apart, so that one that is gone hides nothing of the others. */
+  /** Each leader is asked separately, so that a dead one does not hide the answers of the others. */
   #askLeaders(): void {
     const { cluster, cursors } = this.#options
     const nowMs = cluster.env.clock.monoMs()
@@ -74,7 +74,7 @@ export class EndWatch {
       const ends = await listOffsets(cluster, queries, scope, isolationLevel)
       for (const [index, cursor] of cursors.entries()) cursor.onReadableEnd(ends[index]!.offset, askedAtMs)
     } catch (error) {
-      // The lag of these partitions becomes null, which says that nobody has answered.
+      // The lag of these partitions becomes null, which shows that no broker has answered.
       cluster.env.log.debug({ error }, 'the ends of partitions could not be looked up')
     } finally {
       for (const cursor of cursors) this.#asked.delete(cursor)

@@ -28,7 +28,7 @@ export interface FetchTarget {
 
 /** The last version that knows topics by their names. */
 const BY_NAME_VERSION = 12
-/** The first one whose answer says where histories part. */
+/** The first version in which the answer has `divergingEpoch`. */
 const DIVERGING_EPOCH_VERSION = 12
 
 export interface VersionedFetch {
@@ -38,8 +38,8 @@ export interface VersionedFetch {
 }
 
 /**
- * @param maxBytes for the whole answer
- * @param versionMax that the broker speaks
+ * @param maxBytes the limit for the whole answer
+ * @param versionMax the highest version that the broker speaks
  */
 export function fetchRequest(
   targets: readonly FetchTarget[],
@@ -49,7 +49,7 @@ export function fetchRequest(
   versionMax: number,
 ): VersionedFetch {
   const byTopic = Map.groupBy(targets, ({ cursor }) => cursor.topic)
-  // Kafka 3.1 to 3.9 take ids, and have none, while their inter.broker.protocol.version is older than they are.
+  // Kafka 3.1 to 3.9 accept topic ids, but have none while their inter.broker.protocol.version is an old one.
   const haveIds = [...byTopic.keys()].every(
     (topic) => (metadata.topic(topic)?.topicId ?? ZERO_UUID) !== ZERO_UUID,
   )
@@ -77,13 +77,13 @@ export function fetchRequest(
   return { version, body }
 }
 
-/** Answers by topic and partition, whichever of name and id the version carries. */
+/** Looks up answers by topic and partition, whether the version identifies topics by name or by id. */
 export class FetchAnswers {
   readonly #answers = new Map<string, FetchedPartition>()
-  /** The one whose first batch is whole, however large. */
+  /** The first partition with records. Its first batch is always whole, however large. */
   readonly firstWithRecords: FetchedPartition | undefined
 
-  /** @param request knows the names of its topics, whatever has become of them in the metadata since */
+  /** @param request maps topic ids to names, even if the metadata has changed since */
   constructor(request: RequestInputOf<'Fetch'>, response: ResponseOf<'Fetch'>) {
     const names = new Map(request.topics.map(({ topic, topicId }) => [topicId, topic]))
     for (const { topic, topicId, partitions } of response.responses) {
@@ -102,11 +102,11 @@ function isSmallMessage(records: Buffer, at: number, size: number): boolean {
   return size >= OLD_MESSAGE_BYTES_MIN && isOldMessage(records, at)
 }
 
-/** How far the whole batches at the beginning of some bytes reach. */
+/** The extent of the whole batches at the start of a buffer. */
 export interface WholeBatches {
-  /** Behind the last whole batch. */
+  /** The byte position after the last whole batch. */
   readonly end: number
-  /** Behind the last record of it. */
+  /** The offset after its last record. */
   readonly nextOffset: number
   readonly lastEpoch: LeaderEpoch
 }
@@ -118,13 +118,13 @@ export function wholeBatches(records: Buffer): WholeBatches | null {
   let at = 0
   for (;;) {
     const size = batchSizeAt(records, at)
-    // Sizes that no batch can have are left for the checks before delivery, which say what is wrong.
+    // Stop at an impossible size. The checks before delivery report it.
     if (size === null || (size < RECORD_BATCH_HEADER_BYTES && !isSmallMessage(records, at, size))) break
     last = at
     at += size
   }
   if (at === 0) return null
-  // Old messages have their last offset in front, and know no epochs.
+  // A legacy message starts with its last offset, and has no epoch.
   if (isOldMessage(records, last))
     return { end: at, nextOffset: view.at(records, last).baseOffset + 1, lastEpoch: NO_LEADER_EPOCH }
   const { lastOffset, partitionLeaderEpoch } = view.at(records, last)

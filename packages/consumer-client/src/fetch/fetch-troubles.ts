@@ -1,4 +1,4 @@
-/** Makes a fetcher's waits and resets known: each is warned of once, and `status()` has it for as long as it lasts. */
+/** Reports a fetcher's waits and resets: each gets one warning, and shows in `status()` while it lasts. */
 import { messageOf } from '@millrace/base'
 import { BrokerError, partitionName } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
@@ -12,7 +12,7 @@ export class FetchTroubles {
   answeredAtMs: number | null = null
   lastReset: ReaderReset | null = null
   readonly #cluster: Cluster
-  /** Whether missing topics are another's to warn of. */
+  /** In a group, the member warns of missing topics. */
   readonly #isInGroup: boolean
 
   constructor(cluster: Cluster, isInGroup: boolean) {
@@ -20,7 +20,7 @@ export class FetchTroubles {
     this.#isInGroup = isInGroup
   }
 
-  /** The partition is tried again. */
+  /** Records a failure that will be retried. */
   onFailure(cursor: PartitionCursor, error: Error, nowMs: number): void {
     cursor.lastError = error
     if (nowMs - cursor.failingSinceMs < WARN_AFTER_MS) return

@@ -1,6 +1,6 @@
 /**
- * Keeps the prefetch queue filled: looks up where partitions start, fetches from each leader what there is room for,
- * and retries what fails. A follower that a leader has named takes its place here.
+ * Keeps the prefetch queue filled: looks up where partitions start, fetches from each leader as much as there is room
+ * for, and retries failures. If a leader names a preferred follower, that follower counts as the leader here.
  *
  * Owns: requests in flight, the memory reserved for their answers, one timer. Must not know: messages, serdes.
  * Invariant: queue and reserved memory together exceed `prefetchBytes` by at most one batch per request in flight.
@@ -35,7 +35,7 @@ export interface FetcherOptions {
   readonly cluster: Cluster
   readonly options: ResolvedConsumerOptions
   readonly queue: PrefetchQueue
-  /** Connections of its own, so that a parked fetch keeps nobody else waiting. */
+  /** The fetcher's own connection lane, so that a parked fetch delays no other request. */
   readonly lane: string
   /** All partitions of the reader, as of now. */
   readonly cursors: () => Iterable<PartitionCursor>
@@ -46,7 +46,7 @@ export interface FetcherOptions {
   readonly giveUpMs: number
   /** Whether a topic that was deleted is waited for. */
   readonly waitsForTopics: boolean
-  /** Hears that a topic was created again, and replaces its partitions; null: that is the fetcher's own concern. */
+  /** Called when a topic was recreated, to replace its partitions; null if the fetcher handles that itself. */
   readonly onOtherTopic: (() => void) | null
 }
 
@@ -59,24 +59,24 @@ interface LeaderGroup {
 }
 
 interface LeaderRequests {
-  /** Fetches will follow. */
+  /** Offset look-ups in flight. Fetches will follow them. */
   lookups: number
-  /** Fetches. */
+  /** Fetches in flight. */
   inFlight: number
-  /** When the last one was sent, in requests to all leaders. */
+  /** Sequence number of the last fetch, counted over all leaders. */
   lastTurn: number
-  /** Since when its answers have had no records. */
+  /** Since when the leader's answers have had no records. */
   quietSinceMs: number
 }
 
-/** Where answers may overtake each other, a parked fetch need not keep newly eligible partitions waiting. */
+/** On the native wire answers can overtake each other, so newly eligible partitions need not wait for a parked fetch. */
 const IN_FLIGHT_PER_LEADER = { native: 4, kafka: 1 } as const
 
 const NOBODY = { leader: NO_NODE, leaderEpoch: NO_LEADER_EPOCH }
 
-/** Between two questions whether a deleted topic is back. */
+/** Interval between checks whether a deleted topic is back. */
 const MISSING_MS = 1000
-/** A leader that has been cut off from the others goes on to answer, and never has anything new. */
+/** After this long without records, check the metadata: a leader that is cut off keeps answering, with nothing new. */
 const QUIET_MS = 5000
 
 const RESET_POSITION: Readonly<Record<Exclude<OffsetReset, 'error'>, Position>> = {
@@ -96,11 +96,11 @@ export class Fetcher {
   readonly #troubles: FetchTroubles
   readonly #starts: StartLookups
   readonly #stopping = new AbortController()
-  /** Those that have partitions to fetch now or soon, or requests in flight, by address. */
+  /** Leaders with partitions to fetch now or soon, or with requests in flight, by address. */
   readonly #leaders = new Map<string, LeaderRequests>()
   #reservedBytes = 0
   #turns = 0
-  /** When a leader was quiet for so long that the others were asked whether it leads. */
+  /** When a quiet leader last caused a metadata check. */
   #doubtedAtMs = -Infinity
   #isWanted = false
   #timer: TimerId | null = null
@@ -130,14 +130,14 @@ export class Fetcher {
     return this.#isWanted
   }
 
-  /** Somebody iterates: fetches as far ahead as memory allows. */
+  /** A loop is iterating: fetches as far ahead as memory allows. */
   resume(): void {
     if (this.#isWanted || this.#stopping.signal.aborted) return
     this.#isWanted = true
     this.pump()
   }
 
-  /** Nobody iterates: no new request is sent. */
+  /** No loop is iterating: sends no new requests. */
   rest(): void {
     this.#isWanted = false
     this.#maybeHangUp()
@@ -150,7 +150,7 @@ export class Fetcher {
     this.#cluster.closeLane(this.#lane)
   }
 
-  /** Looks up where seeks have gone, although nobody iterates: a group commits that. */
+  /** Resolves the targets of seeks even while no loop iterates, because a group commits them. */
   lookUpSeeks(): void {
     if (!this.#stopping.signal.aborted) this.#lookUpStarts(this.#env.clock.monoMs())
   }
@@ -165,7 +165,7 @@ export class Fetcher {
     this.#armTimer(nowMs)
   }
 
-  /** Where a backlog fills the queue, the last of its room goes to the partitions that have nothing in it. */
+  /** If a backlog fills the queue, gives the remaining room to the partitions that have nothing in it. */
   fetchStarved(): void {
     if (!this.#isWanted || this.#roomForAnswer() > 0) return
     const nowMs = this.#env.clock.monoMs()
@@ -182,7 +182,7 @@ export class Fetcher {
 
   /* ------------------------------------------------ where to start */
 
-  /** Together for the partitions of one leader; one that has none may wait for long, and must not keep others waiting. */
+  /** Batches the look-ups per leader. A leaderless partition goes alone, because its wait must not delay the others. */
   #lookUpStarts(nowMs: number): void {
     const open = [...this.#cursors()].filter((cursor) => cursor.needsStart(nowMs))
     const groups = Map.groupBy(open, (cursor) => {
@@ -200,7 +200,7 @@ export class Fetcher {
       requests.lookups--
     }
     this.#onArrival()
-    // A stop or a pause in between has made the answer useless.
+    // A stop or a pause in between may have invalidated the answer, so look up again.
     if (this.#policy.onOtherTopic !== null && cursors.some(({ seekCount }) => seekCount > 0))
       this.lookUpSeeks()
     this.pump()
@@ -211,7 +211,7 @@ export class Fetcher {
     if (isBeyondEnd) this.#onOutOfRange(cursor)
   }
 
-  /** The look-up has retried by itself, so only a reader that waits for longer tries again. */
+  /** The look-up has already retried, so only a reader with more patience tries again. */
   #onLookupFailed(cursor: PartitionCursor, error: Error, askedAtMs: number): void {
     const { giveUpMs, waitsForTopics } = this.#policy
     const isMissing = this.#cluster.metadata.isMissing(cursor.topic, cursor.partition)
@@ -249,7 +249,7 @@ export class Fetcher {
     for (const [key, { lookups, inFlight }] of this.#leaders) {
       if (lookups + inFlight === 0 && !groups.has(key)) this.#leaders.delete(key)
     }
-    // Where memory is short, the leader that was asked last has to wait.
+    // If memory is short, the leader that was asked most recently has to wait.
     return [...groups.values()].sort((one, other) => one.requests.lastTurn - other.requests.lastTurn)
   }
 
@@ -265,7 +265,7 @@ export class Fetcher {
     if (maxBytes === 0) return
     requests.inFlight++
     requests.lastTurn = ++this.#turns
-    // A broker fills an answer from the front: who has not begun one for longest begins it, so that none starves.
+    // A broker fills an answer in request order. Partitions take turns at being first, so that none starves.
     targets.sort((one, other) => one.cursor.lastTurn - other.cursor.lastTurn)
     targets[0]!.cursor.lastTurn = requests.lastTurn
     for (const { cursor } of targets) cursor.request = targets
@@ -279,22 +279,25 @@ export class Fetcher {
     })
   }
 
-  /** Who has read enough may never come back, nor close the reader: while it rests, it holds no connections. */
+  /** An idle reader holds no connections, because the application may neither iterate again nor close it. */
   #maybeHangUp(): void {
     if (!this.#isWanted && this.#reservedBytes === 0) this.#cluster.closeLane(this.#lane)
   }
 
-  /** Bytes that the next answer may have; 0: wait until more has been delivered, as small answers cost as much. */
+  /**
+   * Size limit for the next answer. 0 means wait until more is delivered, because a small answer costs as much as a
+   * large one.
+   */
   #roomForAnswer(): number {
     const { maxBytes, partitionMaxBytes, prefetchBytes } = this.#options
-    // A fetch that waits for records holds its share, and leaves one to each other leader, and one to what is being read.
+    // A parked fetch keeps its share. There is one share per leader, and one for the records being read.
     const share = Math.max(1, Math.floor(prefetchBytes / (this.#leaders.size + 1)))
     const largest = Math.min(maxBytes, share)
     const room = prefetchBytes - this.#queue.bytes - this.#reservedBytes
     return room < Math.min(partitionMaxBytes, largest) ? 0 : Math.min(largest, room)
   }
 
-  /** Never rejects: whatever happens is told to the cursors. */
+  /** Never rejects: failures are recorded in the cursors. */
   async #fetch({ endpoint, requests, targets, isStarved }: LeaderGroup, maxBytes: number): Promise<void> {
     const { metadata, options } = this.#cluster
     const { signal } = this.#stopping
@@ -343,11 +346,11 @@ export class Fetcher {
     this.#cluster.metadata.addBrokers(response.nodeEndpoints)
     this.#troubles.answeredAtMs = this.#env.clock.monoMs()
     for (const { cursor, generation } of targets) {
-      // After a seek or a pause, the answer is to a question that nobody asks any more.
+      // A seek or a pause has made this answer obsolete.
       if (cursor.generation !== generation) continue
       const answer = answers.of(cursor)
       if (response.errorCode !== ErrorCode.NONE) this.#onError(cursor, response.errorCode)
-      // Over its quota, a client gets no partitions, and nothing is wrong with them (KIP-219).
+      // A client over its quota gets an answer without partitions. That is not an error (KIP-219).
       else if (response.responses.length === 0 && response.throttleTimeMs > 0)
         cursor.retryAtMs = this.#env.clock.monoMs() + response.throttleTimeMs
       else if (answer === undefined) this.#onError(cursor, ErrorCode.UNKNOWN_SERVER_ERROR)
@@ -358,7 +361,7 @@ export class Fetcher {
     this.#onArrival()
   }
 
-  /** Nothing new may mean that another one leads by now, and that this one has not heard of it. */
+  /** A long quiet may mean that leadership has moved and the old leader does not know it. */
   #maybeDoubt(requests: LeaderRequests, { firstWithRecords }: FetchAnswers): void {
     const nowMs = this.#env.clock.monoMs()
     if (firstWithRecords !== undefined) requests.quietSinceMs = nowMs
@@ -383,7 +386,7 @@ export class Fetcher {
     if (records === null || records.length === 0) return cursor.askForEndAgain()
     const whole = wholeBatches(records)
     if (whole === null) {
-      // Partitions behind the first may get just a piece of a batch (KIP-74): their turn to be the first comes.
+      // Partitions after the first may get only part of a batch (KIP-74). They will get their turn at being first.
       if (!isFirst) return
       const reason = `the answer of ${records.length} bytes holds no whole batch`
       const { fetchOffset } = cursor
@@ -419,7 +422,7 @@ export class Fetcher {
     return true
   }
 
-  /** What a follower says against a position never reaches the application: the leader decides. */
+  /** Falls back to the leader. A follower's errors never reach the application: only the leader's count. */
   #leaveFollower(cursor: PartitionCursor, error: Error): void {
     const { topic, partition, readReplica } = cursor
     const nowMs = this.#env.clock.monoMs()
@@ -431,7 +434,7 @@ export class Fetcher {
     cursor.retryAtMs = nowMs + Math.max(1, this.#cluster.options.retryBackoffMs)
   }
 
-  /** Behind the last record that this reader may see. */
+  /** The offset after the last record that this reader may see. */
   #readableEnd({ highWatermark, lastStableOffset }: FetchedPartition): number {
     const isCommittedOnly = this.#options.isolationLevel === 'read_committed' && lastStableOffset >= 0
     return isCommittedOnly ? lastStableOffset : highWatermark
@@ -446,31 +449,31 @@ export class Fetcher {
     this.#onError(cursor, errorCode)
   }
 
-  /** The leader's log has another history than what was read: it was cut back to `endOffset` after a failure. */
+  /** The leader's log has diverged from what was read: it was truncated to `endOffset` after a failure. */
   #onParted(cursor: PartitionCursor, { epoch, endOffset }: FetchedPartition['divergingEpoch']): void {
     if (cursor.readReplica.isFollower) return this.#onError(cursor, ErrorCode.OFFSET_OUT_OF_RANGE)
     if (this.#options.offsetReset === 'error') return this.#onOutOfRange(cursor)
-    // What follows there is new, and all of it: a reset would miss it, or repeat what came before (KIP-320).
+    // Everything from `endOffset` on is new. A reset would skip it, or repeat earlier records (KIP-320).
     this.#troubles.onReset(
       cursor,
       Math.min(cursor.position, endOffset),
       `was cut back to offset ${endOffset} after a failure`,
     )
     cursor.goBackTo(endOffset, epoch)
-    // Its memory is needed for what replaces it.
+    // The refetch needs the memory of the dropped chunks.
     this.#queue.prune()
   }
 
   #onOutOfRange(cursor: PartitionCursor): void {
     const { offsetReset } = this.#options
-    // The beginning moved on between looking it up and fetching from it: that is nothing to report.
+    // The log's start moved between the look-up and the fetch. Look it up again instead of reporting an error.
     const again = cursor.symbolicStart
     if (again !== null) cursor.seek(again)
     else if (offsetReset !== 'error') this.#reset(cursor, offsetReset)
     else this.#report(cursor, new OffsetOutOfRangeError(cursor, cursor.fetchOffset))
   }
 
-  /** What was fetched may be all that is left of these records: the application gets it first. */
+  /** Queues the reset after the fetched records, because they may be the last copy and must be delivered first. */
   #reset(cursor: PartitionCursor, to: keyof typeof RESET_POSITION): void {
     this.#troubles.onReset(cursor, to, `has no offset ${cursor.fetchOffset} (any more)`)
     cursor.fail()
@@ -491,7 +494,7 @@ export class Fetcher {
     else this.#onFailed(cursor, error)
   }
 
-  /** Another leader is news for partitions that wait. */
+  /** Refreshes metadata and then fetches, because waiting partitions may have a new leader. */
   #refresh(topics: readonly string[] = []): void {
     void this.#cluster.refreshSoon(topics).then(() => this.pump())
   }
@@ -515,7 +518,7 @@ export class Fetcher {
     }
     const hasNoLeader = error instanceof BrokerError && error.errorCode === ErrorCode.LEADER_NOT_AVAILABLE
     if (hasNoLeader) this.#refresh([cursor.topic])
-    // An election may be over at any moment, and who asks for its outcome burdens no leader.
+    // No growing backoff: an election can end at any moment, and metadata requests put no load on a leader.
     const failures = hasNoLeader ? 1 : cursor.failures
     const delayMs = isGone ? MISSING_MS : backoffMs({ initialMs, maxMs }, failures, this.#env.rng.u32())
     cursor.retryAtMs = nowMs + Math.max(1, delayMs)
@@ -524,7 +527,10 @@ export class Fetcher {
     this.#cluster.events.publish('retry', { operation: fetchFrom(cursor), ...retry })
   }
 
-  /** One broker that has just started, or is cut off, may know less than the others: that passes. */
+  /**
+   * A topic counts as gone only after `unknownTopicTimeoutMs`, because a broker that just started or is cut off may not
+   * know it.
+   */
   #isGone(cursor: PartitionCursor, nowMs: number): boolean {
     const { metadata, options } = this.#cluster
     const isMissing = metadata.isMissing(cursor.topic, cursor.partition)
@@ -532,7 +538,7 @@ export class Fetcher {
     return nowMs - cursor.missingSinceMs >= options.unknownTopicTimeoutMs
   }
 
-  /** A topic of the same name may have replaced the one that was read: its offsets mean something else. */
+  /** Detects that the topic was recreated under the same name, which makes the cursor's offsets meaningless. */
   #isAnotherTopic(cursor: PartitionCursor): boolean {
     const topicId = this.#learnTopicId(cursor)
     if (topicId === null || topicId === cursor.topicId) return false
@@ -541,7 +547,7 @@ export class Fetcher {
       cursor.retryAtMs = this.#env.clock.monoMs() + MISSING_MS
       onOtherTopic()
     } else if (this.#policy.waitsForTopics && this.#options.offsetReset !== 'error') {
-      // All of its records are newer than the reader, also under `latest`.
+      // All its records are newer than the reader, so start at the beginning even with `latest`.
       this.#troubles.onReset(cursor, 'earliest', 'was deleted and created again')
       cursor.topicId = topicId
       cursor.seek('beginning')
@@ -554,7 +560,7 @@ export class Fetcher {
     return true
   }
 
-  /** A topic gets its id when its cluster is upgraded: that makes it no other. @returns the id that it has now */
+  /** A topic that gets its first id in a cluster upgrade is still the same topic. @returns its current id */
   #learnTopicId(cursor: PartitionCursor): Uuid | null {
     const topicId = this.#cluster.metadata.topic(cursor.topic)?.topicId ?? ZERO_UUID
     if (topicId === ZERO_UUID) return null
@@ -562,11 +568,11 @@ export class Fetcher {
     return topicId
   }
 
-  /** The application gets the error when it has got everything before. */
+  /** Queues the error, so that the application gets the records before it first. */
   #report(cursor: PartitionCursor, error: Error): void {
     this.#cluster.events.publish('fetch-error', { topic: cursor.topic, partition: cursor.partition, error })
     cursor.fail()
-    // Its start is looked up all the same, and again when it is resumed.
+    // A paused partition's start is looked up too. Its failure is not reported; resuming retries it.
     if (cursor.isPaused) return
     this.#queue.push({ kind: 'failure', cursor, generation: cursor.generation, error })
     this.#onArrival()

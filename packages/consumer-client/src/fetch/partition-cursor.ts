@@ -12,9 +12,9 @@ import type { Position } from '../consumer-options.ts'
 import { ReadReplica } from './read-replica.ts'
 
 const UNKNOWN = -1
-/** An end that was told longer ago gives no lag, */
+/** An end offset older than this gives no lag. */
 const END_AGE_MS_MAX = 6_000
-/** nor does one of a partition whose fetches have failed for longer than this. */
+/** A partition gives no lag once its fetches have failed for longer than this. */
 const FAILING_MS_MAX = 1_000
 const EPOCHS_MAX = 8
 
@@ -40,40 +40,40 @@ export class PartitionCursor {
   fetchOffset = UNKNOWN
   /** First offset that is not delivered any more; Infinity: read on for ever. */
   endOffset = Infinity
-  /** Behind the last record that may be read, as of the last fetch: high watermark or last stable offset. −1 until a broker told. */
+  /** The end of the readable records at the last fetch: high watermark or last stable offset. −1 until a broker reports it. */
   readableEnd = UNKNOWN
-  /** When that was true. */
+  /** When `readableEnd` was reported. */
   readableEndAtMs = -Infinity
-  /** Of the last batch that was fetched: the broker compares it with its own history (KIP-595). */
+  /** Leader epoch of the last fetched batch. The broker compares it with its own history (KIP-595). */
   lastFetchedEpoch: LeaderEpoch = NO_LEADER_EPOCH
-  /** Of the topic that the offsets belong to; null where brokers give no ids. */
+  /** Id of the topic that the offsets belong to; null if brokers give no ids. */
   topicId: Uuid | null = null
   /** The leader at the time of the last fetch. */
   leader: NodeId = NO_NODE
-  /** That leader's epoch; −1 where brokers don't tell. */
+  /** That leader's epoch; −1 if brokers don't report it. */
   leaderEpoch: LeaderEpoch = NO_LEADER_EPOCH
-  /** Whatever stands for the lookup or fetch that is under way; null: another may begin. */
+  /** A token for the look-up or fetch in flight; null if another may start. */
   request: object | null = null
-  /** Its start, or that of another partition of the same leader, was not found in time: it is looked up by itself. */
+  /** A shared look-up with this partition timed out, so its start is looked up separately. */
   isSlow = false
-  /** When it was the first of a request last, in requests of the reader. */
+  /** Sequence number of the last fetch in which this partition came first. */
   lastTurn = 0
   /** Failures in a row, since when, and when to try again; on the monotonic clock. */
   failures = 0
   failingSinceMs = 0
   retryAtMs = 0
   lastError: Error | null = null
-  /** Since when brokers say that there is no such partition; Infinity: they do not. */
+  /** Since when brokers have reported the partition as missing; Infinity if they don't. */
   missingSinceMs = Infinity
   #start: Position | null
   #askedUntil: Position | null
   #until: Position | null
-  /** By the application. */
+  /** Paused by the application. */
   #isPaused = false
-  /** By whoever deals out the partitions: the application cannot resume it. */
+  /** Stopped by the group. The application cannot resume it. */
   #isStopped = false
   #hasFailed = false
-  /** Of the record before `position`; −1 when nothing was delivered since the last seek. */
+  /** Leader epoch of the record before `position`; −1 if nothing was delivered since the last seek. */
   #deliveredEpoch: LeaderEpoch = NO_LEADER_EPOCH
 
   constructor(topic: string, partition: number, start: Position, until: Position | undefined) {
@@ -89,7 +89,7 @@ export class PartitionCursor {
     return this.position === UNKNOWN ? this.#start : null
   }
 
-  /** What has to be looked up before it is known where to stop. */
+  /** The stop position that still has to be looked up; null if there is none. */
   get until(): Position | null {
     return this.#until
   }
@@ -104,7 +104,7 @@ export class PartitionCursor {
     return this.#isPaused || this.#isStopped
   }
 
-  /** Nothing will be delivered any more, unless somebody seeks. */
+  /** Nothing more will be delivered, except after a seek. */
   get isFinished(): boolean {
     return this.#until === null && this.position !== UNKNOWN && this.position >= this.endOffset
   }
@@ -151,10 +151,10 @@ export class PartitionCursor {
     this.isSlow = false
   }
 
-  /** @returns whether that is less than was known: records have been lost since then */
+  /** @returns whether the new end is lower than the known one, which means that records were lost */
   onUntil(offset: number): boolean {
     const isLess = this.endOffset !== Infinity && offset < this.endOffset
-    // What came later is behind the end all the same.
+    // The end never rises: records appended since the first look-up stay beyond it.
     this.endOffset = Math.min(this.endOffset, offset)
     this.#until = null
     this.isSlow = false
@@ -162,8 +162,8 @@ export class PartitionCursor {
   }
 
   /**
-   * All there is was fetched, and the end is not reached: perhaps the log has lost what was there when the end was looked
-   * up. An end that was given as a number may be ahead of the log and is waited for.
+   * Looks up the end again if everything was fetched without reaching it: the log may have lost records since the first
+   * look-up. An end given as an offset may lie ahead of the log, so it is waited for instead.
    */
   askForEndAgain(): void {
     const until = this.#askedUntil
@@ -178,7 +178,7 @@ export class PartitionCursor {
     this.#start = null
   }
 
-  /** Everything below `offset` has been delivered or was nothing to deliver. @param epoch of the last record before it */
+  /** Everything below `offset` was delivered or skipped. @param epoch leader epoch of the last record before it */
   advanceTo(offset: number, epoch: LeaderEpoch): void {
     if (offset <= this.position) return
     if (epoch !== this.#deliveredEpoch) this.#beginEpoch(this.position + 1, epoch)
@@ -186,14 +186,14 @@ export class PartitionCursor {
     this.hasDelivered = true
   }
 
-  /** Starts at a committed offset. The leader compares the epoch with its history, and tells of a truncation (KIP-320). */
+  /** Starts at a committed offset. The leader compares the epoch with its history, and reports a truncation (KIP-320). */
   resumeAt(offset: number, epoch: LeaderEpoch): void {
     this.onStart(offset)
     this.#beginEpoch(offset, epoch)
     this.lastFetchedEpoch = epoch
   }
 
-  /** There is no end to stop at any more. */
+  /** Removes the stop position. */
   readOn(): void {
     this.#askedUntil = null
     this.#until = null
@@ -210,7 +210,7 @@ export class PartitionCursor {
     this.#restart(to)
   }
 
-  /** What was fetched or delivered from `offset` on is no part of the log any more. @param epoch of the last record before it */
+  /** The log was truncated at `offset`: forgets all from there on. @param epoch leader epoch of the last record before it */
   goBackTo(offset: number, epoch: LeaderEpoch): void {
     if (offset < this.position) this.seekCount++
     this.position = Math.min(this.position, offset)
@@ -219,14 +219,14 @@ export class PartitionCursor {
     this.#rewind()
   }
 
-  /** The position is outside the log: starts again from what it was asked to start from, if that was no number. */
+  /** The requested start, unless it is an offset or records were already fetched. Used again after OFFSET_OUT_OF_RANGE. */
   get symbolicStart(): Position | null {
     return this.#start !== null && !(typeof this.#start === 'object' && 'offset' in this.#start)
       ? this.#start
       : null
   }
 
-  /** Fetched records are dropped, so that they do not occupy memory that others wait for; resuming fetches them anew. */
+  /** Drops the fetched records, to free their memory for other partitions. Resuming fetches them again. */
   pause(): void {
     this.#rest(true, this.#isStopped)
   }
@@ -240,17 +240,17 @@ export class PartitionCursor {
     this.#rest(this.#isPaused, true)
   }
 
-  /** After `stop`. */
+  /** Undoes `stop`. */
   go(): void {
     this.#rest(this.#isPaused, false)
   }
 
-  /** Nothing is fetched until the error was reported, or the reset done: what had been fetched before comes first. */
+  /** Stops fetching until the error is reported or the reset is done. Records fetched earlier are delivered first. */
   fail(): void {
     this.#hasFailed = true
   }
 
-  /** The error was reported: whoever asks for more tries once more from the same position. */
+  /** The error was reported. The next request for a message retries from the same position. */
   recover(): void {
     this.failures = 0
     this.retryAtMs = 0
@@ -267,15 +267,16 @@ export class PartitionCursor {
     this.retryAtMs = 0
   }
 
-  /** This is the leader now: a fetch that has failed at another one has no reason to wait. */
+  /** Cancels the backoff if the leader has changed since the failed fetch. */
   onLeader(leader: NodeId, leaderEpoch: LeaderEpoch, nowMs: number): void {
-    // Look-ups are sent before this is called. Without its wait, one would have no timer and never be sent.
+    // Look-ups are sent before this is called. Cancelling a look-up's backoff would leave it without a timer, and never
+    // sent.
     if (this.start !== null || this.#until !== null) return
     if (leader !== this.leader || leaderEpoch !== this.leaderEpoch)
       this.retryAtMs = Math.min(this.retryAtMs, nowMs)
   }
 
-  /** It can be tried again: the time in which nobody did is none in which it failed. */
+  /** Called before a retry. Time in which no retry was attempted does not count as time spent failing. */
   onRetry(nowMs: number): void {
     if (this.failures === 0) return
     const restedMs = nowMs - this.retryAtMs
@@ -307,7 +308,7 @@ export class PartitionCursor {
 
   #rewind(): void {
     this.generation++
-    // An error that was not reported yet is dropped like the records before it: it comes again, if it lasts.
+    // An unreported error is dropped like the records before it. If its cause persists, it occurs again.
     this.#hasFailed = false
     this.fetchOffset = this.position
     // The log may have been cut back meanwhile, and have grown again.
@@ -316,7 +317,7 @@ export class PartitionCursor {
 
   #restart(start: Position): void {
     this.#start = start
-    // Its answer may take long, and is of no interest any more.
+    // The request in flight is obsolete and may take long, so don't wait for it.
     this.request = null
     const isOffset = typeof start === 'object' && 'offset' in start
     this.position = isOffset ? start.offset : UNKNOWN
@@ -329,7 +330,7 @@ export class PartitionCursor {
     this.#maybeAskForEnd()
   }
 
-  /** Behind the end as it was, the position may be outside the log: nobody else would find out. */
+  /** A position beyond the known end may be outside the log. Only a new look-up of the end can detect that. */
   #maybeAskForEnd(): void {
     if (this.#askedUntil === 'end' && this.position > this.endOffset) this.#until = this.#askedUntil
   }

@@ -14,16 +14,16 @@ export interface FetchedChunk {
   readonly kind: 'chunk'
   readonly cursor: PartitionCursor
   readonly generation: number
-  /** Whole batches from `at` to `end`: to be copied before the chunk leaves the queue. */
+  /** Whole batches from `at` to `end`. They must be copied before the chunk leaves the queue. */
   readonly records: Buffer
-  /** Under `records`; held by this chunk. */
+  /** The memory that backs `records`; this chunk holds it. */
   readonly memory: AnswerMemory
-  /** Where the next batch starts; moved by whoever delivers. */
+  /** Where the next batch starts. `Delivery` advances it. */
   at: number
   readonly end: number
-  /** What the chunk counts in the queue. */
+  /** The chunk's share of the queue's `bytes`. */
   readonly bytes: number
-  /** Whose records are not delivered; null: there are none. */
+  /** Aborted transactions, for skipping their records; null if there are none. */
   readonly aborted: AbortedTransactions | null
 }
 
@@ -46,7 +46,7 @@ interface FetchReset {
 type Entry = FetchedChunk | FetchFailure | FetchReset
 
 export class PrefetchQueue {
-  /** Undefined below `#head`: taken entries must not be kept, because a fast broker never lets the queue become empty. */
+  /** Slots below `#head` are cleared, because with a fast broker the queue never empties and would retain them. */
   #entries: (Entry | undefined)[] = []
   #head = 0
   #bytes = 0
@@ -76,7 +76,7 @@ export class PrefetchQueue {
     if (entry === undefined) return
     if (entry.kind === 'chunk') this.#drop(entry)
     this.#entries[this.#head++] = undefined
-    // Half of the places are free: moving the others costs each entry one step on average.
+    // Compact once half of the slots are free, which costs one move per entry on average.
     if (this.#head * 2 < this.#entries.length) return
     this.#entries.splice(0, this.#head)
     this.#head = 0
@@ -91,7 +91,7 @@ export class PrefetchQueue {
     this.#head = 0
   }
 
-  /** Drops what nobody wants any more, after seeks and pauses. */
+  /** Drops the entries that seeks and pauses have made obsolete. */
   prune(): void {
     this.#entries = this.#entries.filter((entry) => {
       if (entry === undefined) return false

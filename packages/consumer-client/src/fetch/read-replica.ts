@@ -31,7 +31,7 @@ export class ReadReplica {
     this.#expiresAtMs = expiresAtMs
   }
 
-  /** Gives up a follower that is no longer a good choice. @returns the follower for the next fetch; undefined: the leader */
+  /** Drops a follower that is no longer a good choice. @returns the follower for the next fetch; undefined for the leader */
   choose(
     { topic, partition }: TopicPartition,
     metadata: MetadataCache,

@@ -1,4 +1,4 @@
-/** Looks up where partitions start and stop, and tells their cursors. */
+/** Looks up where partitions start and stop, and updates their cursors. */
 import { PartialFailureError, partitionName, TimeoutError } from '@millrace/client'
 import type { CallScope, Cluster, IsolationLevel } from '@millrace/client'
 import type { PartitionCursor } from './partition-cursor.ts'
@@ -10,16 +10,16 @@ export interface StartLookupsOptions {
   /** How long a look-up may fail before the application gets the error; Infinity: for ever. */
   readonly giveUpMs: number
   readonly signal: AbortSignal
-  /** The cursor has its position. With `isBeyondEnd`, that lies behind the end that it was to read up to. */
+  /** The cursor has its position. With `isBeyondEnd`, that position is past the end that it should read up to. */
   readonly onFound: (cursor: PartitionCursor, isBeyondEnd: boolean) => void
-  /** A leader has answered for the partition, also where a seek has made the answer useless. */
+  /** A leader has answered for the partition, even if a seek has made the answer obsolete. */
   readonly onAnswered: (cursor: PartitionCursor) => void
   readonly onFailed: (cursor: PartitionCursor, error: Error, askedAtMs: number) => void
 }
 
-/** Longer than most elections take. */
+/** Time limit for a look-up of several partitions. Longer than most elections take. */
 const TOGETHER_MS = 3000
-/** An endless reader asks again after this, and can tell meanwhile that it is waiting. */
+/** Time limit per try for an endless reader's single look-up, so that it can report that it is waiting. */
 const ALONE_MS = 5000
 
 export class StartLookups {
@@ -33,7 +33,7 @@ export class StartLookups {
 
   /** Never rejects. @param cursors partitions of one leader */
   async resolve(cursors: readonly PartitionCursor[]): Promise<void> {
-    // What is asked about now: a seek may change the cursors before the answers are there.
+    // Snapshot the questions, because a seek may change the cursors before the answers arrive.
     const targets = cursors.map((cursor) => {
       const { generation, start, until } = cursor
       return { cursor, generation, start, until }
@@ -57,7 +57,7 @@ export class StartLookups {
         if (end !== undefined) this.#onEnd(cursor, end)
         if (cursor.generation === generation) {
           if (offset !== undefined) cursor.onStart(offset)
-          // Taken for finished, it would look as if everything had been read.
+          // A position beyond the end must be reported. Otherwise it would look as if everything had been read.
           this.#options.onFound(cursor, until === 'end' && end !== undefined && cursor.position > end)
         }
         this.#options.onAnswered(cursor)
@@ -77,7 +77,7 @@ export class StartLookups {
     }
   }
 
-  /** A leader that cannot tell the end of one partition yet knows it of others: those are then asked about apart. */
+  /** A shared look-up gets little time: one partition may hold up the others, which are then looked up separately. */
   #lookupScope(cursors: readonly PartitionCursor[]): CallScope {
     const { giveUpMs } = this.#options
     const isBrief = cursors.length > 1 || giveUpMs === Infinity
@@ -85,7 +85,7 @@ export class StartLookups {
     return this.#cluster.scope({ timeoutMs, signal: this.#options.signal })
   }
 
-  /** A leader tells its end only once it is sure of it (KIP-207), so that a lower one than before is no passing state. */
+  /** A leader reports its end only once it is sure (KIP-207), so a lower end than before means that records were lost. */
   #onEnd(cursor: PartitionCursor, endOffset: number): void {
     const { topic, partition, endOffset: known } = cursor
     if (!cursor.onUntil(endOffset)) return
@@ -99,7 +99,7 @@ export class StartLookups {
   }
 }
 
-/** Where several partitions were asked about, each has its own answer. @returns null: it is asked for again, without the others */
+/** Picks this partition's error out of a shared look-up. @returns null if it had none, so that it is looked up again */
 function failureOf(cursor: PartitionCursor, error: Error): Error | null {
   if (!(error instanceof PartialFailureError)) return error
   return error.failures.get(partitionName(cursor)) ?? null

@@ -1,4 +1,4 @@
-/** Turns positions that people name into offsets: ListOffsets where they are no numbers. */
+/** Turns positions into offsets, with ListOffsets for those that are not offsets already. */
 import { listOffsets } from '@millrace/client'
 import type { CallScope, Cluster, IsolationLevel, TopicPartition } from '@millrace/client'
 import type { Position } from '../consumer-options.ts'
@@ -15,7 +15,8 @@ export async function findPositions(
   isolationLevel: IsolationLevel,
 ): Promise<number[]> {
   const open = queries.flatMap(({ at, ...place }) => (isOffset(at) ? [] : [{ ...place, at }]))
-  // Where no record is as late as a time. Asked for first: a record that comes in between lies behind it, and is read.
+  // The end is the fallback for a time after the last record. Ask for it first, so that a record appended in between is
+  // read.
   const byTime = open.filter(({ at }) => typeof at === 'object')
   const ends = await listOffsets(
     cluster,

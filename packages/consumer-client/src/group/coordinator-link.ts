@@ -1,5 +1,5 @@
 /**
- * The way to the broker that coordinates a group: finds it, asks it, and finds the next one when it has gone.
+ * The link to a group's coordinator: finds it, sends it requests, and finds the next one when it is gone.
  *
  * Held requests have a connection of their own. Kafka answers the requests of a connection in order, so heartbeats and commits would
  * wait behind a JoinGroup until the rebalance is over.
@@ -14,7 +14,7 @@ export class CoordinatorLink {
   readonly #group: string
   readonly #lane: string
   readonly #closing = new AbortController()
-  /** Ends the held request, also one that is still looking for the coordinator. */
+  /** Aborts the held request, even one that is still looking for the coordinator. */
   #held = new AbortController()
   #endpoint: Endpoint | null = null
 
@@ -29,7 +29,7 @@ export class CoordinatorLink {
     return this.#endpoint
   }
 
-  /** One try. After one without an answer, the next looks for the coordinator again. */
+  /** Sends a request once. If it gets no answer, the next request looks for the coordinator again. */
   async request({ api, body, timeoutMs, isHeld }: MemberRequest): Promise<unknown> {
     const { signal } = isHeld ? this.#held : this.#closing
     const endpoint = (this.#endpoint ??= await findCoordinator(this.#cluster, this.#group, signal))

@@ -8,29 +8,29 @@ import type { Position, Unfinished } from '../consumer-options.ts'
 
 /** Options of a consumer that shares the work of a group. Only `group` is required. */
 export interface GroupOptions {
-  /** Name of the group (Kafka's `group.id`): its members share the partitions, and go on where the group has got to. */
+  /** Name of the group (Kafka's `group.id`). Its members share the partitions, and resume at its committed offsets. */
   readonly group?: string | undefined
   /**
-   * A name of this member that outlives its process (KIP-345): a restart within `sessionTimeoutMs` gets the same partitions
-   * back without a rebalance. No two members that run may have the same.
+   * A name for this member that outlives its process (KIP-345). After a restart within `sessionTimeoutMs` it gets the
+   * same partitions back without a rebalance. It must be unique among running members.
    */
   readonly groupInstanceId?: string | undefined
-  /** A member that was not heard of for so long has lost its partitions. Default 45,000. */
+  /** A member loses its partitions after this long without a heartbeat. Default 45,000. */
   readonly sessionTimeoutMs?: number | undefined
-  /** How often the group hears of this member, and this member of changes. Default 1,000. */
+  /** Interval between heartbeats, which also tell the member about rebalances. Default 1,000. */
   readonly heartbeatIntervalMs?: number | undefined
   /**
-   * How long the application may take for a message, or a batch, before its partitions go to others. Default 300,000. A
-   * process that computes without giving its event loop a turn stays in its group for as long, too.
+   * How long the application may take for a message, or a batch, before its partitions go to others. Default 300,000.
+   * The same limit applies to a process that blocks its event loop.
    */
   readonly maxPollIntervalMs?: number | undefined
   /**
-   * How partitions are dealt out, in the order of preference; all members need one in common. Default `cooperative-sticky`: a
-   * member reads the partitions that it keeps while others join and leave. In a group with other clients, name what these
-   * have: `range` and `roundrobin` are the defaults of many.
+   * Assignment strategies, in order of preference; all members need one in common. Default `cooperative-sticky`: a
+   * member goes on reading the partitions that it keeps while others join and leave. In a group with other clients,
+   * name their strategies: many default to `range` and `roundrobin`.
    */
   readonly assignors?: readonly AssignorName[] | undefined
-  /** How often the offsets of processed messages are committed, besides when a partition is given up. Default 5,000. */
+  /** Interval between commits of processed messages. Giving up a partition also commits. Default 5,000. */
   readonly commitIntervalMs?: number | undefined
   /** `false` makes `commit: 'manual'` the default of `subscribe`. Default true. */
   readonly autoCommit?: boolean | undefined
@@ -38,8 +38,8 @@ export interface GroupOptions {
 
 export interface SubscribeOptions {
   /**
-   * Where a partition starts for which the group has no offset. Default `beginning`, so that a new group skips
-   * nothing. With `end`, topics and partitions that appear while the member runs start at their beginning.
+   * Where a partition starts if the group has no offset for it. Default `beginning`, so that a new group skips nothing.
+   * With `end`, topics and partitions that appear while the member runs start at their beginning.
    */
   readonly from?: Position | undefined
   /**
@@ -50,20 +50,20 @@ export interface SubscribeOptions {
   /** `false` is another way to say `commit: 'manual'`. */
   readonly autoCommit?: boolean | undefined
   /**
-   * The message that a loop had when it was left, by `break` or by an error. `done`, the default: it counts as processed once a new
-   * loop on this reader goes on behind it. `again`: the new loop gets it again.
+   * What happens to a loop's current message when the loop exits by `break` or by an error. `done`, the default: it
+   * counts as processed once a new loop on this reader continues after it. `again`: the new loop gets it again.
    */
   readonly unfinished?: Unfinished | undefined
-  /** Aborting ends the loop after the message in hand; what was processed is committed, and the group knows at once. */
+  /** Aborting ends the loop after the current message, commits what was processed, and leaves the group at once. */
   readonly signal?: AbortSignal | undefined
-  /** These partitions are this member's from now on. */
+  /** Called when this member gets these partitions. */
   readonly onAssigned?: ((partitions: readonly TopicPartition[]) => void | Promise<void>) | undefined
   /**
-   * These partitions go to another member when this is done: their message in hand was processed, and nothing more of them is
-   * delivered. What was processed is committed afterwards.
+   * Called before these partitions go to another member. Their current messages are processed, and no more of them are
+   * delivered. The member commits after the callback has finished.
    */
   readonly onRevoked?: ((partitions: readonly TopicPartition[]) => void | Promise<void>) | undefined
-  /** These partitions may be another member's already, because this one was not heard of for too long. */
+  /** Called when these partitions may already belong to another member, because this one was silent for too long. */
   readonly onLost?: ((partitions: readonly TopicPartition[]) => void | Promise<void>) | undefined
 }
 

@@ -14,7 +14,7 @@ import { withCause } from './member-errors.ts'
 /** A message, or the last of a batch, to commit up to. */
 type Processed<Key, Value> = Message<Key, Value> | MessageBatch<Key, Value>
 
-/** The last message in hand may be that of the loop that waits for `close`. */
+/** `close` waits only this long for the current message, because its caller may be the loop that holds that message. */
 const CLOSE_WAIT_MS = 5_000
 
 interface GroupReaderOptions {
@@ -24,10 +24,10 @@ interface GroupReaderOptions {
 }
 
 /**
- * Iterate over it for messages, or over `batches()`; several loops share the work. A message counts as processed when its loop asks
- * for the next one. The message of a loop that is left, by `break` or an error, goes to another loop if there is one. Otherwise it
- * stays uncommitted, and `unfinished` says whether a later loop gets it again. The partitions stay this member's until it is closed,
- * or its consumer subscribes to the topic again.
+ * Iterate over it for messages, or over `batches()`; several loops share the work. A message counts as processed when
+ * its loop asks for the next one. If a loop exits by `break` or an error, its message goes to another loop if there is
+ * one. Otherwise it stays uncommitted, and `unfinished` says whether a later loop gets it again. The member keeps its
+ * partitions until it is closed, or until its consumer subscribes to the topic again.
  *
  * Joining happens with the first request for a message. Iteration ends when the reader is closed or its signal aborts.
  *
@@ -90,12 +90,13 @@ export class GroupReader<
   }
 
   /**
-   * Commits everything that was handed out so far, the message in hand included; or of one partition what lies before and with
-   * `upTo`. Resolves when the group has it. With several loops it never passes a message that another loop has not finished: it
-   * stores what lies below that, and the rest follows when that loop is done. Without `upTo`, a batch that is being read
-   * counts up to the last message that was taken out of it.
+   * Commits everything handed out so far, including the current message. With `upTo`, commits only that partition, up
+   * to and including that message or batch. Resolves when the group has stored the commit. With several loops, it never
+   * passes a message that another loop has not finished: the rest follows when that loop is done. Without `upTo`, a
+   * batch that is being read counts up to the last message taken out of it.
    *
-   * @throws MillraceError `PARTITION_LOST` when the partition is not this member's any more; any other error leaves it this member's
+   * @throws MillraceError `PARTITION_LOST` if this member no longer has the partition; after any other error it still
+   * has it
    */
   commit(upTo?: Processed<Key, Value>): Promise<void> {
     if (upTo === undefined) return this.#member.commit(null)
@@ -108,7 +109,7 @@ export class GroupReader<
     )
   }
 
-  /** Delivers nothing of these partitions until `resume`; all when left out. They stay this member's, and a pause outlives rebalances. */
+  /** Stops delivering these partitions (default: all) until `resume`. The member keeps them, and a pause outlives rebalances. */
   pause(partitions?: readonly TopicPartition[]): void {
     this.#reader.pause(partitions)
   }
@@ -117,7 +118,7 @@ export class GroupReader<
     this.#reader.resume(partitions)
   }
 
-  /** Goes on from another position; what was fetched ahead of the partition is dropped. A partition that is another's stays as it is. */
+  /** Continues from another position, and drops the partition's prefetched records. Ignored for another member's partition. */
   seek(partition: TopicPartition, to: Position): void {
     this.#member.report()
     this.#reader.seek(partition, to)
@@ -128,7 +129,7 @@ export class GroupReader<
     return this.#reader.position(partition)
   }
 
-  /** Messages between here and the end of this member's partitions, or of one; null unless brokers have told in the last seconds. */
+  /** Messages left in one or all of this member's partitions; null unless brokers reported the ends in the last few seconds. */
   lag(partition?: TopicPartition): number | null {
     const lag = this.#reader.lag(partition)
     if (this.#reader.partitions.length > 0) return lag
@@ -138,7 +139,7 @@ export class GroupReader<
       : null
   }
 
-  /** How the member is, for a health check. It asks no broker. */
+  /** The member's state, for a health check. Sends no request. */
   status(): GroupReaderStatus {
     const reading = this.#reader.status()
     const { isJoined, identity, answeredAtMs, committedAtMs, waits } = this.#member.status()
@@ -162,14 +163,14 @@ export class GroupReader<
   }
 
   /**
-   * Commits what was processed, and leaves the group, so that others go on at once. The message in hand has five seconds to be
-   * finished; to give it as long as it takes, abort the `signal` of `subscribe`. Inside a callback it begins the close and returns
-   * at once, because the close has to wait for that callback.
+   * Commits what was processed and leaves the group, so that other members take over at once. Waits up to five seconds
+   * for the current message; to wait without a limit, abort the `signal` of `subscribe` instead. Inside a callback it
+   * starts the close and returns at once, because the close has to wait for that callback.
    */
   close(): Promise<void> {
     const closing = this.#close(CLOSE_WAIT_MS)
     if (!this.#member.callback.isCaller) return closing
-    // What a callback throws ends the loop.
+    // The loop throws a callback's error.
     closing.catch(() => undefined)
     return Promise.resolve()
   }
@@ -178,7 +179,7 @@ export class GroupReader<
     return this.close()
   }
 
-  /** The loop comes back by itself: it may take its time over the message in hand. */
+  /** No time limit for the current message, because the loop is not waiting for this close. */
   readonly #onAbort = (): void => {
     // Its loop throws the error, and so does `close`.
     this.#close(Infinity).catch(() => undefined)

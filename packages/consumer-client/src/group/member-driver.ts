@@ -2,7 +2,8 @@
  * Connects a `Member` to the cluster, the reader and the application: it turns what happens into events, and carries effects out.
  * It decides nothing about the group.
  *
- * Invariant: the effects of one step are all carried out before the next event is handled, also when application code causes one.
+ * Invariant: all effects of one step are carried out before the next event is handled, even one caused by application
+ * code.
  */
 import type { TimerId } from '@millrace/base'
 import { backoffMs, ClosedError, isRetriable, MillraceError, partitionName } from '@millrace/client'
@@ -30,7 +31,7 @@ export interface MemberDriverOptions {
   readonly lane: string
 }
 
-/** What `commit` takes, with the signal of the ownership in which it was delivered, where that is known. */
+/** A position to commit. `signal` identifies the ownership under which the message was delivered, if known. */
 export interface CommitTarget extends TopicPartition {
   readonly endOffset: number
   readonly signal: AbortSignal | undefined
@@ -131,8 +132,9 @@ export class MemberDriver implements PartitionSource {
   /* ------------------------------------------------ for the application */
 
   /**
-   * A later subscription of the same consumer would wait for these partitions in vain, once the loop here was left.
-   * @returns whether to close: iterating again throws from now on
+   * Yields to a later subscription of the same consumer if the loop here has exited. Otherwise the later one would wait
+   * forever for these partitions.
+   * @returns whether the caller should close this member; if so, iterating again throws
    */
   giveWay(later: MemberDriver): boolean {
     const [mine, theirs] = [this.#options.subscription, later.#options.subscription]
@@ -156,7 +158,7 @@ export class MemberDriver implements PartitionSource {
 
   /** @param upTo null: everything that was handed out */
   async commit(upTo: CommitTarget | null): Promise<void> {
-    // A callback speaks of the partitions that the member has, not of a message that some loop is still working on.
+    // In a callback, `commit()` covers only the member's current partitions, not a message that a loop still works on.
     const stranded = upTo === null && !this.callback.isCaller ? this.#stranded() : null
     if (stranded === null) await this.#commit(upTo)
     else await Promise.all([this.#commit(stranded), this.#commit(null)])
@@ -188,7 +190,7 @@ export class MemberDriver implements PartitionSource {
     return this.#closed.promise
   }
 
-  /** What a `commit()` without a message is meant to store, although its partition has gone. */
+  /** The position that `commit()` without an argument should store, if its partition has already gone. */
   #stranded(): CommitTarget | null {
     if (this.#uncommitted !== null && this.#holdings.size === 0) return this.#uncommitted
     const held = this.#reader.inHand.only
@@ -204,7 +206,7 @@ export class MemberDriver implements PartitionSource {
 
   /* ------------------------------------------------ events */
 
-  /** For callers in the middle of the reader's own work. */
+  /** Defers an event that is raised in the middle of the reader's own work. */
   #tellSoon(event: MemberEvent): void {
     void Promise.resolve().then(() => this.#tell(event))
   }
@@ -329,7 +331,8 @@ export class MemberDriver implements PartitionSource {
   #start({ partition, topicId, at }: Effect<'start'>): void {
     const lost = new AbortController()
     const { from = 'beginning' } = this.#options.subscribe
-    // An offset or a time means the same in a new partition. Only its end would skip what came after the subscription.
+    // An offset or a time also applies to a new partition. `end` does not: it would skip records written since
+    // subscribing.
     const start = at === 'default' || (at === 'beginning' && from !== 'end') ? from : at
     if (start === 'end' && this.#options.subscription.commit === 'manual') this.#warnOfLooseEnd(partition)
     const cursor = this.#reader.add(partition, { start, topicId, lost: lost.signal })
@@ -391,7 +394,7 @@ export class MemberDriver implements PartitionSource {
   }
 }
 
-/** Nobody has to wait for the promise: the reader's loops hear of a failure themselves. */
+/** Marks the promise as handled, because the reader's loops report the failure themselves. */
 function quietly(resolvers: PromiseWithResolvers<void>): PromiseWithResolvers<void> {
   resolvers.promise.catch(() => undefined)
   return resolvers

@@ -1,4 +1,4 @@
-/** Heartbeats that don't depend on the application's event loop: another thread sends them while this one computes. */
+/** Heartbeats that don't depend on the application's event loop: another thread sends them while this one is busy. */
 import type { Endpoint, Pulse } from '@millrace/base'
 import type { Cluster } from '@millrace/client'
 import type { MemberIdentity } from '@millrace/member'
@@ -6,7 +6,7 @@ import { encodeKafkaRequest } from '@millrace/protocol'
 import type { CoordinatorLink } from './coordinator-link.ts'
 import type { ResolvedGroupOptions } from './group-options.ts'
 
-/** The first that every broker since Kafka 0.9 reads, and the first with a name for static members. */
+/** Version 0 works with every broker since Kafka 0.9. Version 3 is the first with an instance id for static members. */
 const HEARTBEAT_VERSION = { dynamic: 0, static: 3 }
 
 export class MemberPulse {
@@ -43,12 +43,12 @@ export class MemberPulse {
     const frame = Buffer.concat(
       encodeKafkaRequest('Heartbeat', version, { correlationId: 1, clientId }, body),
     )
-    // A coordinator that sees the main connection close waits little longer than one interval for a sign of life.
+    // Once the main connection closes, a coordinator waits little more than one interval for the next heartbeat.
     const intervalMs = heartbeatIntervalMs
     this.#pulse.begin({ endpoint, frame, intervalMs, lastsMs: maxPollIntervalMs })
   }
 
-  /** Until the next `onAlive`. */
+  /** Stops the other thread's heartbeats until the next `onAlive`. */
   end(): void {
     this.#endpoint = null
     this.#pulse?.end()

@@ -3,7 +3,7 @@ import { ZERO_UUID } from '@millrace/base'
 import type { Cluster } from '@millrace/client'
 import type { TopicState } from '@millrace/member'
 
-/** @param pattern says which other topics are wanted; null: none */
+/** @param pattern selects further topics; null for none */
 export async function lookUpTopics(
   cluster: Cluster,
   named: readonly string[],

@@ -77,7 +77,7 @@ export class GroupRig {
     return [...(this.#core.live?.get('billing')?.members.keys() ?? [])]
   }
 
-  /** Another broker takes over: whoever waits for an answer is sent away. */
+  /** Another broker takes over: pending requests are refused. */
   failOver(): void {
     this.#step({ kind: 'resign' })
     this.#core = this.#load()

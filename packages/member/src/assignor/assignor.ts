@@ -1,6 +1,6 @@
 /**
- * How the leader of a classic group deals the partitions out. Names and rules are those of Kafka's Java client, so that groups of
- * different clients agree: whichever member leads, all get what they expect.
+ * How the leader of a classic group assigns the partitions. Names and rules are those of Kafka's Java client, so that a
+ * group of mixed clients gets the same result whichever member leads.
  */
 
 /** Partition numbers by topic. */
@@ -12,9 +12,9 @@ export interface GroupMember {
   /** Null: the member is not static (KIP-345). */
   readonly groupInstanceId: string | null
   readonly topics: readonly string[]
-  /** What it had when it joined. */
+  /** The partitions that it had when it joined. */
   readonly ownedPartitions: PartitionsByTopic
-  /** Generation in which it got them; −1: none, or its client does not tell. */
+  /** The generation in which it got them; −1 if none, or if its client does not report it. */
   readonly generationId: number
 }
 
@@ -22,11 +22,11 @@ export interface Assignor {
   /** Name on the wire. */
   readonly name: string
   /**
-   * `eager`: members give up all partitions before they join again. `cooperative`: they keep them, and one that moves to another
-   * member rests for one more generation (KIP-429).
+   * `eager`: members give up all partitions before they rejoin. `cooperative`: they keep them, and a partition that
+   * moves to another member is unassigned for one generation (KIP-429).
    */
   readonly rebalance: 'eager' | 'cooperative'
-  /** @param partitionCounts of every subscribed topic that exists */
+  /** @param partitionCounts the size of every subscribed topic that exists */
   assign(
     members: readonly GroupMember[],
     partitionCounts: ReadonlyMap<string, number>,
@@ -48,7 +48,7 @@ export function compareText(one: string, other: string): number {
   return one < other ? -1 : one > other ? 1 : 0
 }
 
-/** Collects what each member gets; a member that gets nothing is there, too. */
+/** Collects each member's partitions. A member without partitions gets an empty entry. */
 export class AssignmentBuilder {
   readonly #byMember = new Map<string, Map<string, number[]>>()
 

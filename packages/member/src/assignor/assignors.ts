@@ -1,4 +1,4 @@
-/** The assignors that there are, by their names on the wire. */
+/** The available assignors, by their names on the wire. */
 import type { Assignor } from './assignor.ts'
 import { cooperativeStickyAssignor } from './cooperative-sticky.ts'
 import { rangeAssignor } from './range.ts'

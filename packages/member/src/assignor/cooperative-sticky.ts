@@ -1,6 +1,6 @@
 /**
- * `cooperative-sticky`: members keep what they have as far as that is even, and a partition that moves is given to nobody until
- * its owner has let go of it: the next generation, which follows at once, hands it on (KIP-429).
+ * `cooperative-sticky`: members keep their partitions as far as balance allows. A partition that moves stays unassigned
+ * until its owner has released it. The next generation follows at once and assigns it (KIP-429).
  */
 import { compareText, inAssignmentOrder } from './assignor.ts'
 import type { Assignor, GroupMember, PartitionsByTopic } from './assignor.ts'
@@ -18,7 +18,7 @@ export const cooperativeStickyAssignor: Assignor = {
         else unowned.push([topic, partition])
       })
     }
-    // Topics with few subscribers first, as long as these have room.
+    // Assign topics with few subscribers first, while those subscribers still have room.
     unowned.sort(([one], [other]) => shares.subscribers(one).length - shares.subscribers(other).length)
     for (const [topic, partition] of unowned) {
       const [receiver] = shares.leastLoaded(topic)
@@ -30,8 +30,8 @@ export const cooperativeStickyAssignor: Assignor = {
 }
 
 /**
- * Whose each partition is now, by topic and partition; null: nobody's. Where two members claim one, the newer generation counts;
- * of the same generation, neither can be believed.
+ * The current owner of each partition, by topic; null if it has none. If two members claim a partition, the newer
+ * generation wins. Two claims of the same generation cancel out.
  */
 function currentOwners(
   members: readonly GroupMember[],
@@ -64,10 +64,10 @@ function currentOwners(
   return owners
 }
 
-/** A pass moves partitions until nobody can give any more; gifts of others may make more possible. */
+/** A pass ends when no member can give a partition away. Its moves may enable further ones, so there are several passes. */
 const PASSES_MAX = 16
 
-/** Who gets what, while it is being decided. */
+/** The assignment while it is being built. */
 class Shares {
   readonly #members: readonly GroupMember[]
   readonly #subscribers = new Map<string, string[]>()
@@ -102,7 +102,7 @@ class Shares {
     this.#loads.set(memberId, this.#loads.get(memberId)! + 1)
   }
 
-  /** @returns nobody and Infinity where nobody subscribed */
+  /** @returns undefined and Infinity if the topic has no subscriber */
   leastLoaded(topic: string): readonly [memberId: string | undefined, load: number] {
     let least: string | undefined
     let leastLoad = Infinity
@@ -113,7 +113,7 @@ class Shares {
     return [least, leastLoad]
   }
 
-  /** Whoever has most gives first, one at a time, so that no more partitions move than must. */
+  /** The most loaded member gives first, one partition at a time, so that as few partitions as possible move. */
   balance(): void {
     for (let pass = 0; pass < PASSES_MAX; pass++) {
       const givers = new Set(this.#members.map(({ memberId }) => memberId))
@@ -127,7 +127,7 @@ class Shares {
     }
   }
 
-  /** What members may have at once: all but what others still hold. */
+  /** The assignment without the partitions that another member still holds. */
   withoutMoving(owners: ReadonlyMap<string, readonly (string | null)[]>): Map<string, PartitionsByTopic> {
     const free = new Map<string, PartitionsByTopic>()
     for (const [memberId, topics] of this.#partitions) {

@@ -1,6 +1,6 @@
 /**
- * `range`: of each topic, every subscriber gets neighbouring partitions, the first ones one more where they don't come out even.
- * Topics with as many partitions are dealt out alike, which is what joins of two topics by key need.
+ * `range`: every subscriber gets a contiguous range of each topic, and the first subscribers get the remainder. Topics
+ * of equal size are assigned alike, which joins by key need.
  */
 import { AssignmentBuilder, inAssignmentOrder } from './assignor.ts'
 import type { Assignor } from './assignor.ts'

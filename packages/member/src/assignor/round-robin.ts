@@ -1,4 +1,7 @@
-/** `roundrobin`: the partitions of all topics go round the members, past those that did not subscribe to the topic. */
+/**
+ * `roundrobin`: assigns the partitions of all topics to the members in turn, skipping members that don't subscribe to
+ * the topic.
+ */
 import { AssignmentBuilder, compareText, inAssignmentOrder } from './assignor.ts'
 import type { Assignor } from './assignor.ts'
 

@@ -2,8 +2,8 @@
  * The classic way into a group: JoinGroup, SyncGroup and heartbeats, with eager or cooperative rebalances (KIP-429).
  *
  * Owns: member id and generation. Must not know: offsets, callbacks, the states of partitions.
- * Invariants: the member joins only when it has let go of all that it must. A round that has begun is finished while the member
- * closes, so that its last commit has a generation and its followers get their assignments.
+ * Invariants: the member joins only after releasing all partitions that it must give up. A closing member finishes a
+ * round that has begun, so that its last commit has a generation and its followers get their assignments.
  */
 import { ErrorCode } from '@millrace/protocol'
 import type { ResponseOf } from '@millrace/protocol'
@@ -48,13 +48,13 @@ interface Leaving {
 const NO_ROUND: Round = { step: 'none' }
 const PROTOCOL_TYPE = 'consumer'
 const NO_GENERATION = -1
-/** Beyond the rebalance timeout, for the broker to finish the generation. */
+/** Extra time beyond the rebalance timeout, for the broker to finish the generation. */
 const JOIN_GRACE_MS = 5_000
-/** After this, a member that could not leave lets its session end by itself. */
+/** After this time, a member that could not leave lets its session expire. */
 const LEAVE_TIMEOUT_MS = 5_000
-/** How long a leaving member waits for the answer that tells it its id. */
+/** How long a leaving member waits for the answer that carries its id. */
 const LAST_ANSWER_MS = 2_000
-/** The leader starts the second round of a cooperative rebalance when no member has by then. */
+/** The leader starts the second round of a cooperative rebalance if no member has started it within this time. */
 const SECOND_ROUND_MS = 5_000
 
 const LOSING_ERRORS: ReadonlySet<number> = new Set([
@@ -82,7 +82,7 @@ export class ClassicProtocol implements JoinProtocol {
   #joinedTopics: readonly string[] = []
   /** The partition counts that the assignment was made for, as far as this member knows. */
   #dealtCounts: ReadonlyMap<string, number> = new Map()
-  /** A follower takes its counts from this look. */
+  /** The metadata look from which a follower takes `#dealtCounts`. */
   #countsLook: number | null = null
   #secondRoundAtMs = Infinity
   /** A coordinator has said that another member took this one's place, and no join has succeeded since. */
@@ -172,7 +172,7 @@ export class ClassicProtocol implements JoinProtocol {
     this.#outbox.notice({ name: 'rebalance' })
   }
 
-  /** Whether topics have come, gone or grown since the assignment, or resting partitions wait in vain for their round. */
+  /** Whether topics were added, deleted or resized since the assignment, or the second round is overdue. */
   #isOutdated(): boolean {
     const topics = this.#topics
     if (this.#countsLook !== null && this.#countsLook <= topics.answeredLook) {
@@ -210,7 +210,7 @@ export class ClassicProtocol implements JoinProtocol {
   #onJoined(joined: Joined): void {
     const { errorCode, memberId, generationId } = joined
     if (errorCode === ErrorCode.MEMBER_ID_REQUIRED) {
-      // The id keeps a join that is sent twice from making two members (KIP-394).
+      // With this id, a resent join does not create a second member (KIP-394).
       this.#memberId = memberId
       return
     }
@@ -249,7 +249,7 @@ export class ClassicProtocol implements JoinProtocol {
     this.#host.onFatal({ kind: 'bad-answer', message })
   }
 
-  /** A static leader has restarted, and the group keeps its assignment (KIP-814). Partitions may be newer than that. */
+  /** A static leader restarted, and the group keeps its assignment (KIP-814). Reads it to detect partitions added since. */
   #describe(joined: Joined, topics: readonly string[]): void {
     const completion = this.#inRound((response: ResponseOf<'DescribeGroups'>) => {
       const errorCode = response.groups[0]?.errorCode ?? ErrorCode.NONE
@@ -336,7 +336,7 @@ export class ClassicProtocol implements JoinProtocol {
 
   /* ------------------------------------------------ what the coordinator says */
 
-  /** While a round is under way, or since it has ended, answers to other requests say nothing about the membership. */
+  /** Whether an answer is about the current membership. It is not during a round, or if a round has ended since the request. */
   #isCurrent({ memberId, generationId }: MemberIdentity): boolean {
     const isSame = memberId === this.#memberId && generationId === this.#generationId
     return isSame && generationId !== NO_GENERATION && this.#round.step === 'none' && this.#leaving === null
@@ -361,7 +361,8 @@ export class ClassicProtocol implements JoinProtocol {
       this.#onLeft()
       return this.#host.onFatal(problem)
     }
-    // A coordinator that was replaced and has not noticed knows this member by an older id, so a second one must agree.
+    // A deposed coordinator may know this member by an older id and fence it wrongly. So a second answer must confirm
+    // it.
     this.#wasFenced = true
     outbox.emit({ kind: 'forget-coordinator', distrust: true })
   }
@@ -375,10 +376,11 @@ export class ClassicProtocol implements JoinProtocol {
     if (leaving.requestId !== null) return
     const memberId = this.#memberId
     const isInRound = this.#round.step !== 'none'
-    // Kafka would wait a whole session for an id that it has handed out. A static member keeps its place by finishing the round.
+    // Wait for the round's answer. Kafka would wait a whole session for an id that it handed out, and a static member
+    // must finish the round to keep its place.
     const needsAnswer = isInRound && (memberId === '' || groupInstanceId !== null)
     if (needsAnswer && !outbox.isDue(leaving.deadlineMs - LEAVE_TIMEOUT_MS + LAST_ANSWER_MS)) return
-    // A static member stays for its successor, unless the group would wait for it to join.
+    // A static member stays registered for its successor, unless the group would wait for it to join.
     const stays = groupInstanceId !== null && !this.#mustJoin
     if (stays || (memberId === '' && (groupInstanceId === null || !isInRound))) return this.#onLeft()
     if (!this.#retry.isDue) return
@@ -400,7 +402,7 @@ export class ClassicProtocol implements JoinProtocol {
     this.onExpired()
     const requestId = this.#leaving?.requestId ?? null
     if (requestId !== null) this.#outbox.cancel(requestId)
-    // A static member that comes back after a pause shows its id, so that it can't take a successor's place.
+    // A static member keeps its id, so that it is fenced instead of replacing a successor if it returns after a pause.
     if (this.#outbox.config.groupInstanceId === null) this.#memberId = ''
     this.#leaving = null
     this.rebalancingSinceMs = null

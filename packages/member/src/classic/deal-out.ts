@@ -1,4 +1,4 @@
-/** The leader's part of the classic protocol: what members tell it, and what it gives them. */
+/** The leader's part of the classic protocol: decodes the members' subscriptions, and encodes their assignments. */
 import {
   decodeConsumerAssignment,
   decodeConsumerSubscription,
@@ -12,12 +12,12 @@ import type { MemberConfig } from '../config.ts'
 import { fromList, toList, topicPartitions } from '../partitions-by-topic.ts'
 import type { TopicPartition } from '../partitions-by-topic.ts'
 
-/** Begins an assignment's user data where that lists new partitions: `mnew`. Other clients' assignors ignore it. */
+/** `mnew`: the prefix of an assignment's user data if that lists new partitions. Other clients' assignors ignore it. */
 const NEW_PARTITIONS_TAG = [0x6d, 0x6e, 0x65, 0x77]
 
 export interface Deal {
   readonly assignments: { memberId: string; assignment: Uint8Array }[]
-  /** Whether some partitions rest until their owners have let go, which takes another round (KIP-429). */
+  /** Whether some partitions stay unassigned until their owners release them, which takes another round (KIP-429). */
   readonly isPartial: boolean
 }
 
@@ -41,7 +41,7 @@ export function protocolsOf(
   }))
 }
 
-/** A member whose subscription can't be read gets nothing, and does not stop the others. */
+/** A member with an unreadable subscription gets nothing, and does not block the others. */
 export function membersOf(
   { members }: ResponseOf<'JoinGroup'>,
   onUnreadable: (memberId: string) => void,
@@ -54,13 +54,13 @@ export function membersOf(
   })
 }
 
-/** @returns null for bytes that are no assignment */
+/** @returns null if the bytes are not a valid assignment */
 export function assignedPartitions(assignment: Uint8Array): TopicPartition[] | null {
   const found = decoded(decodeConsumerAssignment, assignment)
   return found && topicPartitions(fromList(found.assignedPartitions))
 }
 
-/** The partitions of an assignment that its leader has seen appear. Leaders of other clients name none. */
+/** The assigned partitions that the leader marked as new. Leaders from other clients mark none. */
 export function newPartitions(assignment: Uint8Array): TopicPartition[] {
   const userData = decoded(decodeConsumerAssignment, assignment)?.userData
   if (!NEW_PARTITIONS_TAG.every((byte, at) => userData?.[at] === byte)) return []
@@ -69,7 +69,7 @@ export function newPartitions(assignment: Uint8Array): TopicPartition[] {
 
 /**
  * @param partitionCounts 0 for a topic that does not exist
- * @param isNew whether a partition has appeared while the leader was there: a member that came later can't know
+ * @param isNew whether a partition appeared while the leader was a member; a member that joined later can't know
  */
 export function dealOut(
   assignor: Assignor,
@@ -98,7 +98,7 @@ export function dealOut(
   return { assignments, isPartial: resting > 0 }
 }
 
-/** How many partitions of each topic some member has. */
+/** The number of assigned partitions per topic. */
 export function assignedCounts({ groups }: ResponseOf<'DescribeGroups'>): Map<string, number> {
   const counts = new Map<string, number>()
   for (const { memberAssignment } of groups.flatMap(({ members }) => members))

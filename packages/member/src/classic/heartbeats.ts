@@ -1,6 +1,6 @@
 /**
- * Keeps a member's session alive. Heartbeats go on during a rebalance, too: a cooperative member reads meanwhile, and must know for
- * how long it may.
+ * Keeps a member's session alive. Heartbeats continue during a rebalance, because a cooperative member keeps reading
+ * and must know that its session is valid.
  */
 import { ErrorCode } from '@millrace/protocol'
 import type { Problem } from '../effect.ts'
@@ -15,7 +15,7 @@ export interface HeartbeatListener {
   onFailure(problem: Problem, isRetriable: boolean): void
 }
 
-/** A busy broker gets this long, however short the session is. */
+/** The minimum heartbeat timeout, for busy brokers, however short the session is. */
 const TIMEOUT_MS_MIN = 3_000
 
 export class Heartbeats {
@@ -46,7 +46,7 @@ export class Heartbeats {
     const outbox = this.#outbox
     if (this.#isSending || identity.memberId === '' || !outbox.isDue(this.#atMs)) return
     const { group: groupId, requestTimeoutMs, sessionTimeoutMs } = outbox.config
-    // A coordinator that has fallen silent must be given up in time to reach its successor within the session.
+    // Time out early enough to reach a silent coordinator's successor within the session.
     const timeoutMs = Math.min(requestTimeoutMs, Math.max(TIMEOUT_MS_MIN, Math.ceil(sessionTimeoutMs / 3)))
     const sentAtMs = outbox.nowMs
     this.#isSending = true

@@ -1,6 +1,6 @@
 /**
- * Records that were accepted and are not acknowledged yet, in batches by partition, within a bound of memory. Decides
- * which batches may go; sending them is the sender's. Reads the clock once per batch and arms no timers.
+ * Holds accepted records until they are acknowledged, in batches by partition, within a memory limit. It decides which
+ * batches are ready; `Sender` sends them. Reads the clock once per batch and arms no timers.
  *
  * Invariants: records of a partition leave in the order of `append`; `bufferedBytes` is the sum over all batches
  * that are not done, before compression.
@@ -26,11 +26,11 @@ export interface AccumulatorOptions {
   readonly deliveryTimeoutMs: number
   readonly compression: CompressionType
   readonly onBatchDone?: BatchListener
-  /** A batch of the queue began or became complete, so that a sender must look at it. */
+  /** The queue started or completed a batch, so the sender must look at it. */
   readonly onChanged: (queue: PartitionQueue) => void
 }
 
-/** Varints, attributes and deltas around key and value, at most; headers are counted by themselves. */
+/** Upper bound for the varints, attributes and deltas around key and value. Headers are counted separately. */
 const RECORD_OVERHEAD_BYTES = 32
 
 export class Accumulator {
@@ -38,7 +38,7 @@ export class Accumulator {
   readonly #queues = new TopicMap<PartitionQueue[]>()
   /** Queues that hold batches. */
   readonly #active = new Set<PartitionQueue>()
-  /** Below `batchBytesMax` for topics whose brokers refused more. */
+  /** A limit below `batchBytesMax` for topics on which a broker refused a larger batch. */
   readonly #learnedBatchBytesMax = new Map<string, number>()
   #bufferedBytes = 0
 
@@ -90,7 +90,10 @@ export class Accumulator {
     return batch
   }
 
-  /** The queue's next batch goes on its way, and the queue behind the others: as long as it is busy, it never gets empty. */
+  /**
+   * Takes the queue's next batch for sending. The queue moves to the back, because a busy one never empties and would
+   * stay first.
+   */
   take(queue: PartitionQueue, identity: ProducerIdentity | null): ProducerBatch {
     this.#active.delete(queue)
     this.#active.add(queue)
@@ -110,8 +113,8 @@ export class Accumulator {
   }
 
   /**
-   * Replaces the batch in flight, which a broker found too large, by halves, and keeps later batches of the topic
-   * below what was refused.
+   * Splits an in-flight batch that a broker found too large into halves, and limits the topic's later batches to that
+   * size.
    */
   split(queue: PartitionQueue, batch: ProducerBatch): void {
     const { topic, partition, createdMs } = batch
@@ -131,8 +134,8 @@ export class Accumulator {
   }
 
   /**
-   * Drops all that is known of a topic which is gone.
-   * @returns whose numbers its partitions have used; null: it is still needed, for records wait
+   * Drops all state of a deleted topic.
+   * @returns the producer identities that its partitions used; null if records still wait, so nothing was dropped
    */
   forget(topic: string): ProducerIdentity[] | null {
     const queues = Object.values(this.#queues.get(topic) ?? [])
@@ -142,22 +145,22 @@ export class Accumulator {
     return queues.map(({ sequence }) => sequence.identity)
   }
 
-  /** Resolves when all batches that are there now are done with. */
+  /** Resolves when all current batches are delivered or have failed. */
   async whenDone(): Promise<void> {
     await Promise.all([...this.#active].flatMap((queue) => queue.batches).map((batch) => batch.whenDone()))
   }
 
-  /** Takes out batches whose time is over. */
+  /** Removes and returns the expired batches. */
   takeExpired(nowMs: number): ProducerBatch[] {
     return this.#takeFrom((queue) => queue.takeExpired(nowMs))
   }
 
-  /** Takes out everything. */
+  /** Removes and returns all batches. */
   takeAll(): ProducerBatch[] {
     return this.#takeFrom((queue) => queue.takeAll())
   }
 
-  /** About how many bytes of memory a record takes; cheap, and never far below the truth for text in Latin letters. */
+  /** Estimates a record's memory. Cheap, and never much too low for text in Latin letters. */
   static estimateBytes(
     key: RecordData,
     value: RecordData,
@@ -202,7 +205,10 @@ export class Accumulator {
     })
   }
 
-  /** A batch will probably be as large as the last. Such guesses may take half of `bufferBytes`; a full batch is more than a guess. */
+  /**
+   * Guesses that a batch will be as large as the last one. Guesses may take half of `bufferBytes`, unless the last
+   * batch just filled up.
+   */
   #expectedBytes({ open, lastTakenBytes }: PartitionQueue): number {
     if (open !== null) return open.sizeInBytes
     const { batchBytesMax, bufferBytes } = this.#options
@@ -223,13 +229,13 @@ export class Accumulator {
   }
 }
 
-/** The parts take the place of a batch that is not stored: together they are numbered as it was (as Kafka's client does). */
+/** The parts replace a batch that was not stored, so together they take over its sequence numbers (as in Kafka's client). */
 function giveSequences({ sequence }: ProducerBatch, parts: readonly ProducerBatch[]): void {
   if (sequence === null) return
   let { baseSequence } = sequence
   for (const part of parts) {
     part.sequence = { ...sequence, baseSequence }
-    // Later batches must not overtake them: they count as sent.
+    // They count as sent, so that later batches don't overtake them.
     part.attempts = 1
     baseSequence = addToSequence(baseSequence, part.recordCount)
   }

@@ -1,10 +1,9 @@
 /**
- * The batches of one partition in the order in which they must be stored: some on their way, some closed, the last one
- * still open. Pure: times are arguments.
+ * The batches of one partition, in the order in which they must be stored: in flight, then closed, then one open. Pure:
+ * times are arguments.
  *
- * Invariants: batches are sent for the first time in order; one that failed goes again only as the first of all, and
- * nothing new is sent while one waits to go again. Without idempotence one batch is in flight at a time: that is what
- * keeps the order then.
+ * Invariants: batches are first sent in order. A failed batch is resent only once it is first in the queue, and nothing
+ * new is sent while it waits. Without idempotence, only one batch is in flight at a time, which keeps the order.
  */
 import { assert } from '@millrace/base'
 import { PartitionSequence } from '../idempotence/partition-sequence.ts'
@@ -16,8 +15,8 @@ export interface QueueLimits {
   /** An open batch of this size does not wait for more. */
   readonly batchBytes: number
   /**
-   * Batches on their way at the same time, and sent from the first that is not done with on: a leader remembers only the
-   * last five (Kafka's number), and would not know an older one again. More than one needs idempotence.
+   * Maximum number of sent batches, counted from the oldest unfinished one. A leader remembers only the last five
+   * (Kafka's number), and would not recognize the retry of an older one. More than one needs idempotence.
    */
   readonly partitionInFlightMax: number
 }
@@ -29,9 +28,9 @@ export class PartitionQueue {
   readonly topic: string
   readonly partition: number
   readonly sequence = new PartitionSequence()
-  /** Since when brokers say that there is no such partition; Infinity: they do not. */
+  /** Since when brokers have reported the partition as missing; Infinity if they don't. */
   missingSinceMs = Infinity
-  /** Size of the batch that went on its way last. */
+  /** Size of the batch that was sent last. */
   lastTakenBytes = 0
   readonly #limits: QueueLimits
   readonly #batches: ProducerBatch[] = []
@@ -40,9 +39,9 @@ export class PartitionQueue {
   #sentCount = 0
   /** Whether the last of `#batches` may take more records. */
   #isOpen = false
-  /** Not before this, after a failed try. */
+  /** After a failed try, the earliest time for the next. */
   #retryAtMs = 0
-  /** Of the leader that batches go to now. */
+  /** Epoch of the leader that batches go to now. */
   #leaderEpoch = UNKNOWN_LEADER_EPOCH
 
   constructor(topic: string, partition: number, limits: QueueLimits) {
@@ -64,7 +63,7 @@ export class PartitionQueue {
     return this.#isOpen ? this.#batches[this.#batches.length - 1]! : null
   }
 
-  /** The batch that `take` would give, whatever the time; null: none may be sent now. */
+  /** The batch that `take` would return, ignoring linger and backoff; null if none may be sent now. */
   get next(): ProducerBatch | null {
     const index = this.#nextIndex()
     return index === NONE ? null : this.#batches[index]!
@@ -80,7 +79,7 @@ export class PartitionQueue {
     return this.#inFlight.has(batch)
   }
 
-  /** Batches go to this leader from now on: what has failed at another one has no reason to wait. */
+  /** Notes the current leader. A new leader cancels the backoff from a failure at the old one. */
   onLeaderEpoch(leaderEpoch: number): void {
     if (leaderEpoch === this.#leaderEpoch) return
     this.#leaderEpoch = leaderEpoch
@@ -94,10 +93,10 @@ export class PartitionQueue {
   }
 
   /**
-   * When the next batch may be sent; Infinity while none may. Behind others that are on their way, a batch grows until it
-   * is full: fewer and larger requests are worth more than an early one.
+   * When the next batch may be sent; Infinity while none may. While earlier batches are in flight, a batch grows until
+   * it is full, because fewer and larger requests are worth more than an early one.
    *
-   * @param isUrgent nobody may linger: a flush waits, or memory is full
+   * @param isUrgent skips lingering, because a flush waits or memory is full
    */
   readyAtMs(isUrgent: boolean): number {
     const index = this.#nextIndex()
@@ -118,8 +117,8 @@ export class PartitionQueue {
   }
 
   /**
-   * The next batch goes on its way.
-   * @param identity whose sequences the batches get; null: none, the producer is not idempotent
+   * Takes the next batch for sending.
+   * @param identity the producer identity for sequence numbers; null without idempotence
    */
   take(identity: ProducerIdentity | null): ProducerBatch {
     const index = this.#nextIndex()
@@ -136,13 +135,16 @@ export class PartitionQueue {
     return batch
   }
 
-  /** A batch in flight is done with: delivered or failed for good. */
+  /** An in-flight batch was delivered, or has failed for good. */
   onDone(batch: ProducerBatch): void {
     this.#inFlight.delete(batch)
     this.#batches.splice(this.#batches.indexOf(batch), 1)
   }
 
-  /** A batch in flight goes out again, before all later ones. @param atMs not before, unless another leader is known */
+  /**
+   * Schedules an in-flight batch for resending, before all later ones. @param atMs the earliest time, unless the leader
+   * changed
+   */
   onRetry(batch: ProducerBatch, atMs: number): void {
     this.#inFlight.delete(batch)
     if (batch.leaderEpoch === this.#leaderEpoch) this.#retryAtMs = atMs
@@ -162,7 +164,7 @@ export class PartitionQueue {
     if (expired.length === 0) return expired
     if (expired.at(-1) === this.#batches.at(-1)) this.#isOpen = false
     this.#batches.splice(0, this.#batches.length, ...this.#batches.filter((batch) => !isExpired(batch)))
-    // One that was sent leaves a gap, or may have been stored: nobody can tell.
+    // A batch that was sent either leaves a gap or was stored, and we can't tell which.
     if (expired.some((batch) => batch.sequence !== null)) this.sequence.onGap()
     return expired
   }
@@ -190,7 +192,7 @@ export class PartitionQueue {
   #prepare(batch: ProducerBatch, identity: ProducerIdentity): void {
     if (batch.sequence !== null && !(this.sequence.hasGap && !batch.isUncertain)) return
     if (this.sequence.hasGap) {
-      // Nothing behind it is stored, because it is not: all begin anew.
+      // This batch is not stored, so no later one is either. All get new sequence numbers.
       for (const later of this.#batches) later.sequence = null
     }
     batch.sequence = this.sequence.assign(batch.recordCount, identity)

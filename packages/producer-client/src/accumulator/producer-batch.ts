@@ -1,6 +1,6 @@
 /**
- * One batch of one partition, from its first record until all its sinks have been told. Owns the encoded records and
- * who waits for them; knows nothing of time beyond the two instants it was given.
+ * One batch of one partition, from its first record until all its sinks are notified. Owns the encoded records and
+ * their sinks. It has no clock, only the two times that it was given.
  *
  * Invariant: each record's sink is called exactly once.
  */
@@ -25,7 +25,7 @@ export interface ProducerBatchOptions {
   readonly onDone?: BatchListener | undefined
 }
 
-/** Hears that a batch was stored or has failed for good. */
+/** Called when a batch was stored or has failed for good. */
 export type BatchListener = (batch: ProducerBatch, outcome: Delivered | { readonly error: Error }) => void
 
 export class ProducerBatch {
@@ -35,15 +35,15 @@ export class ProducerBatch {
   readonly deadlineMs: number
   /** Tries so far. */
   attempts = 0
-  /** Which of the partition's batches it was when it was first sent, from 1 on; 0: not sent yet. */
+  /** Its number among the partition's batches when it was first sent, from 1; 0 if not sent yet. */
   turn = 0
   /** Why the last try failed. */
   lastError: Error | null = null
-  /** Of the leader that it was sent to last. */
+  /** Epoch of the leader that it was last sent to. */
   leaderEpoch = -1
-  /** When it was sent last, all batches before it were done with. */
+  /** Whether all earlier batches were finished when it was last sent. */
   wasFirst = false
-  /** A try ended without a word on whether the batch was stored. */
+  /** A try ended without showing whether the batch was stored. */
   isUncertain = false
   readonly #compression: CompressionType
   readonly #onDone: BatchListener | undefined
@@ -85,7 +85,7 @@ export class ProducerBatch {
     return this.#sequence
   }
 
-  /** Another one than before is for a batch that is known not to be stored: its bytes are no connection's any more. */
+  /** Change the sequence only if the batch is known not to be stored, because only then no connection still uses its bytes. */
   set sequence(sequence: BatchSequence | null) {
     this.#sequence = sequence
     if (sequence === null || this.#encoded === null) return
@@ -104,7 +104,7 @@ export class ProducerBatch {
     return this.#builder.tryAppend(timestamp, key, value, headers)
   }
 
-  /** The sink that hears of the last record; null before `setSink`. */
+  /** The sink of the last record; null before `setSink`. */
   get sink(): DeliverySink | null {
     return this.#sink
   }
@@ -139,11 +139,11 @@ export class ProducerBatch {
   deliver(delivered: Delivered): void {
     this.#finish((sink, start, count) => sink.onDelivered(delivered, start, count))
     this.#onDone?.(this, delivered)
-    // Acknowledged bytes have left this process: nobody reads the buffer any more. After a failure, a connection might.
+    // Only an acknowledged batch's buffer can be reused. After a failure, a connection might still read it.
     if (delivered.baseOffset >= 0) this.#builder.release()
   }
 
-  /** @param errorOf the error of one record; all have the same when it is a plain error */
+  /** @param errorOf one error for all records, or a function that gives each record's error */
   fail(errorOf: Error | ((index: number) => Error)): void {
     this.#onDone?.(this, { error: typeof errorOf === 'function' ? errorOf(0) : errorOf })
     if (typeof errorOf !== 'function') {
@@ -155,7 +155,7 @@ export class ProducerBatch {
     })
   }
 
-  /** Its records live on in `parts`: nobody is told, and it is done when they are. */
+  /** Hands its records over to `parts` without notifying any sink. `whenDone` callers then wait for the parts. */
   supersede(parts: readonly ProducerBatch[]): void {
     const finished = this.#finished
     this.#finished = null
@@ -164,7 +164,7 @@ export class ProducerBatch {
       void Promise.all(parts.map((part) => part.whenDone())).then(() => finished.resolve())
   }
 
-  /** Resolves when the sinks have been told, whatever it was. */
+  /** Resolves when the sinks have been notified, whatever the outcome. */
   whenDone(): Promise<void> {
     if (this.#isDone) return Promise.resolve()
     this.#finished ??= Promise.withResolvers<void>()

@@ -1,5 +1,6 @@
 /**
- * All records of one `sendMany`: counts what is stored, merges neighbours into ranges, remembers the first failure.
+ * Tracks all records of one `sendMany`: counts those stored, merges adjacent ones into ranges, and keeps the first
+ * failure.
  *
  * Invariant: `accepted` = records that were handed over; each of them ends as delivered or failed.
  */
@@ -15,7 +16,7 @@ export class SendManyError extends MillraceError {
   readonly stored: SendManyResult
   readonly failedCount: number
 
-  /** @param cause of the first failure */
+  /** @param cause the first failure */
   constructor(stored: SendManyResult, failedCount: number, cause: Error) {
     const code = cause instanceof MillraceError ? cause.code : 'SEND_MANY'
     const retriable = cause instanceof MillraceError && cause.retriable
@@ -69,7 +70,7 @@ export class BulkDelivery implements DeliverySink {
     this.#maybeSettle()
   }
 
-  /** Something ends the call before its input does: the first failure, or what came from outside. */
+  /** Ends the call before its input ends, after the first failure, an abort or a close. */
   stop(error: Error): void {
     this.#error ??= error
     this.#stopping.abort(error)

@@ -1,9 +1,10 @@
 /**
- * The promises of `send` calls whose records are neighbours in one batch, or of one whose record waits in line. They all derive from
- * one promise with one handler, which takes a third of the memory that promises with functions of their own do.
+ * The promises of `send` calls with adjacent records in one batch, or of one call with a record waiting in line. They
+ * all derive from one promise and share one handler, which takes a third of the memory of independent promises.
  *
- * Invariants: reactions run in the order of `add`, so the n-th call of the handler belongs to the n-th record. Every promise settles
- * one microtask after its sink was told, so those of a partition resolve in the order of their offsets.
+ * Invariants: reactions run in the order of `add`, so the n-th call of the handler belongs to the n-th record. Every
+ * promise settles one microtask after its sink was notified, so those of a partition resolve in the order of their
+ * offsets.
  */
 import type { Offset, TimestampMs } from '@millrace/base'
 import type { Delivered, DeliverySink } from '../accumulator/delivery-sink.ts'
@@ -17,7 +18,7 @@ export class SendRun implements DeliverySink {
   readonly #timestamps: number[]
   #delivered: Delivered | null = null
   #firstIndex = 0
-  /** One for each record, where the run was not stored as a whole. */
+  /** One outcome per record, if the run was not stored as a whole. */
   #outcomes: Outcome[] | null = null
   #toldCount = 0
   readonly #nextResult = (): RecordResult | Promise<RecordResult> => {
@@ -55,7 +56,7 @@ export class SendRun implements DeliverySink {
     for (let left = count; left > 0; left--) this.#addOutcome(fail)
   }
 
-  /** The parts of a batch may end in any order, so each record gets a promise of its own, which the run's promise for it follows. */
+  /** The parts of a split batch can finish in any order, so each record's promise now follows a promise of its own. */
   onSplit(): DeliverySink {
     const timestamp = this.#timestamps[this.#outcomes?.length ?? 0]!
     const { promise, resolve, reject } = Promise.withResolvers<RecordResult>()
@@ -71,7 +72,7 @@ export class SendRun implements DeliverySink {
   }
 }
 
-/** @param index of the record in its batch */
+/** @param index the record's index in its batch */
 function recordResult(
   { topic, partition, baseOffset, logAppendTime }: Delivered,
   index: number,

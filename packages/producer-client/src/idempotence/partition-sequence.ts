@@ -1,9 +1,10 @@
 /**
- * Where the sequence of one partition stands, and when it must begin anew in a higher epoch (KIP-360). Every partition
- * goes through epochs of its own: the brokers compare them by partition, and nobody else has the producer id.
+ * The sequence numbers of one partition, which restart in a higher epoch after a gap (KIP-360). Each partition has its
+ * own epochs. That is safe because brokers compare epochs per partition, and no other producer has this id.
  *
  * Must not know: batches' content, requests, time.
- * Invariant: sequences are given in the order in which batches are first sent; after a gap, none until the epoch is new.
+ * Invariant: sequences are assigned in the order in which batches are first sent. After a gap, a new epoch starts
+ * first.
  */
 import { addToSequence } from '@millrace/record'
 import type { BatchSequence } from './batch-sequence.ts'
@@ -18,25 +19,25 @@ export class PartitionSequence {
   #hasGap = true
   #isProven = false
 
-  /** A batch that had a sequence will not be stored, as far as known: what follows needs a new epoch. */
+  /** A numbered batch is presumed never to be stored, so the following batches need a new epoch. */
   get hasGap(): boolean {
     return this.#hasGap
   }
 
   /**
-   * The leader has stored something of this epoch. Before that a second batch must not be in flight: a leader that knows
-   * nothing of a producer may take any sequence for its first (Kafka's does).
+   * Whether the leader has stored a batch of this epoch. Until then only one batch may be in flight, because a leader
+   * may accept any sequence as the first from an unknown producer (Kafka's does).
    */
   get isProven(): boolean {
     return this.#isProven
   }
 
-  /** Of the batches that were numbered last. */
+  /** The identity of the batches that were numbered last. */
   get identity(): ProducerIdentity {
     return this.#identity
   }
 
-  /** Whether the next epoch needs another id than this one. */
+  /** Whether this producer id has run out of epochs, and the partition needs a new epoch. */
   needsOther({ producerId }: ProducerIdentity): boolean {
     return (
       this.#hasGap && this.#identity.producerId === producerId && this.#identity.producerEpoch === EPOCH_MAX
@@ -54,8 +55,8 @@ export class PartitionSequence {
   }
 
   /**
-   * For the next batch that has none. After a gap nothing of the partition may be in flight.
-   * @param identity what the cluster gave the producer last
+   * Numbers the next batch. After a gap, no batch of the partition may be in flight.
+   * @param identity the producer's latest identity from the cluster
    */
   assign(recordCount: number, identity: ProducerIdentity): BatchSequence {
     if (this.#hasGap) this.#beginEpoch(identity)

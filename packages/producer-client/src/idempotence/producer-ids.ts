@@ -1,6 +1,6 @@
 /**
- * The producer id that the cluster gave this producer (KIP-98): asked for at first need, and anew when it is used up or
- * somebody else has it.
+ * The producer id that the cluster gave this producer (KIP-98). It is requested on first use, and again when its epochs
+ * run out or another producer takes it over.
  *
  * Owns: the id in use, the one request that asks for another. Must not know: partitions, batches, sequences.
  */
@@ -10,20 +10,20 @@ import { ErrorCode } from '@millrace/protocol'
 
 export interface ProducerIdentity {
   readonly producerId: number
-  /** The first that may be used; partitions go on from there by themselves (KIP-360). */
+  /** The first epoch that may be used. Each partition raises it on its own (KIP-360). */
   readonly producerEpoch: number
 }
 
 export interface ProducerIdsOptions {
   readonly cluster: Cluster
-  /** There is an identity. */
+  /** An identity has arrived. */
   readonly onReady: () => void
-  /** There will never be one. */
+  /** The cluster will never give an identity. */
   readonly onFatal: (error: Error) => void
 }
 
 export const EPOCH_MAX = 2 ** 15 - 1
-/** Only transactions have a time; Kafka's clients send the largest. */
+/** Only transactions use this timeout; Kafka's clients send the maximum. */
 const NO_TRANSACTION_TIMEOUT_MS = 2 ** 31 - 1
 
 export class ProducerIds {
@@ -37,25 +37,25 @@ export class ProducerIds {
     this.#options = options
   }
 
-  /** Null until the cluster has given one: it is asked then, if it is not already. */
+  /** The current identity. If there is none, returns null and requests one, unless a request is already in flight. */
   current(): ProducerIdentity | null {
     if (this.#current === null) this.#ask()
     return this.#current
   }
 
-  /** Why there is none yet. */
+  /** Why there is no identity yet. */
   get lastError(): Error | null {
     return this.#lastError
   }
 
-  /** Whoever needs an id from now on gets another one. */
+  /** Gives up this id, so that the next `current` requests a new one. */
   abandon(producerId: number): void {
     if (this.#current?.producerId === producerId) this.#current = null
   }
 
   /**
-   * A partition that has used this identity is forgotten. Should it come back, its leader may remember: whoever begins from
-   * now on begins above it, or records would be taken for those of before and dropped.
+   * Called when a partition that used this identity is forgotten. If the partition comes back, its leader may remember
+   * the epoch and drop new records as duplicates. So partitions start at a higher epoch from now on.
    */
   retire({ producerId, producerEpoch }: ProducerIdentity): void {
     const current = this.#current
@@ -83,7 +83,7 @@ export class ProducerIds {
       .finally(() => (this.#isAsking = false))
   }
 
-  /** Rejects with what waiting can't cure. The time is limited by that of the batches that wait for it. */
+  /** Rejects only with an error that is not retriable. The waiting batches have their own deadlines. */
   async #askUntilGiven(): Promise<ProducerIdentity> {
     const { cluster } = this.#options
     const { retryBackoffMs: initialMs, retryBackoffMaxMs: maxMs } = cluster.options
@@ -115,10 +115,10 @@ export class ProducerIds {
   }
 }
 
-/** As Kafka's client, which fails too: going on without idempotence could store records twice unnoticed. */
+/** Fail, as Kafka's client does: continuing without idempotence could silently store records twice. */
 function withAdvice(error: Error): Error {
   if (!(error instanceof MillraceError) || error.code !== 'UNSUPPORTED_VERSION') return error
-  const advice = 'enableIdempotence: false does without, and may store records twice'
+  const advice = 'enableIdempotence: false works without them, but may store records twice'
   return new MillraceError(
     error.code,
     `the brokers give no producer ids: ${error.message}. ${advice}`,

@@ -23,7 +23,7 @@ export function murmur2(bytes: Uint8Array): number {
 }
 
 /**
- * The same hash of a text's UTF-8 bytes without making them, when all of it is ASCII.
+ * The same hash of an ASCII text, without encoding it to bytes first.
  *
  * @returns null for any other text
  */

@@ -10,7 +10,7 @@ import { murmur2, murmur2Ascii } from './murmur2.ts'
 
 export type EncodedField = string | Uint8Array | null
 
-/** What a function of the application gets to choose by. */
+/** The input of an application's partition function. */
 export interface PartitionRequest {
   readonly topic: string
   /** As stored; a string stands for its UTF-8 bytes. */
@@ -24,9 +24,9 @@ export interface PartitionRequest {
 export type PartitionFunction = (request: PartitionRequest) => number
 
 /**
- * `default`: murmur2 of the key; without a key one partition until it got a batch's worth of bytes, then another
- * (KIP-794). `round-robin`: one after the other, whatever the key. Where there is a choice, partitions without a leader are
- * passed over.
+ * `default`: murmur2 of the key. Records without a key stay on one partition for a batch's worth of bytes, then move to
+ * another (KIP-794). `round-robin`: one partition after the other, whatever the key. Both skip partitions without a
+ * leader if they have a choice.
  */
 export type PartitionerOption = 'default' | 'round-robin' | PartitionFunction
 
@@ -38,7 +38,7 @@ export interface Partitioner {
 
 interface Dependencies {
   readonly rng: Rng
-  /** How much a partition gets before records without key move on. */
+  /** How many bytes a partition gets before records without a key move to another. */
   readonly stickyBytes: number
   /** Whether a record for this partition can be sent now, as far as is known. */
   readonly hasLeader: (partition: number) => boolean
@@ -54,7 +54,7 @@ export function createPartitioner(
   return new FunctionPartitioner(option, topic)
 }
 
-/** The next that has a leader, `partition` itself first; `partition` when none has. */
+/** The first partition with a leader, searching from `partition`; `partition` itself if none has one. */
 function withLeader(
   partition: number,
   partitionCount: number,
@@ -93,7 +93,7 @@ class DefaultPartitioner implements Partitioner {
     if (partition === this.#stickyPartition) this.#bytesSince += bytes
   }
 
-  /** Never to the same again, so that two partitions share the load evenly even in short runs. */
+  /** Always picks a different partition, so that two partitions share the load evenly even in short runs. */
   #moveOn(partitionCount: number): void {
     this.#bytesSince = 0
     const before = this.#stickyPartition

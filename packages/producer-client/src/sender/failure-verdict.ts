@@ -1,11 +1,11 @@
 /**
- * What a failed try means for a batch with a sequence: whether it may be stored, is sent again as it is, or begins anew in
- * a higher epoch (KIP-98, KIP-360). Pure.
+ * Decides what a failed try means for a batch with a sequence: whether it may have been stored, and whether it is
+ * resent as it is or renumbered in a higher epoch (KIP-98, KIP-360). Pure.
  */
 import { BrokerError } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
 
-/** Answers that a leader gives before it appends; any other may have come after. */
+/** Errors that a leader returns before it appends. After any other error, the batch may have been stored. */
 const SURELY_NOT_STORED: ReadonlySet<number> = new Set([
   ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
   ErrorCode.UNKNOWN_PRODUCER_ID,
@@ -23,7 +23,7 @@ const SURELY_NOT_STORED: ReadonlySet<number> = new Set([
   ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
 ])
 
-/** Somebody else has the producer id: another one is needed. */
+/** Errors that mean that another producer has the id, so a new id is needed. */
 const IDENTITY_LOST: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_PRODUCER_EPOCH,
   ErrorCode.PRODUCER_FENCED,
@@ -32,13 +32,13 @@ const IDENTITY_LOST: ReadonlySet<number> = new Set([
 
 export interface SequencedFailure {
   readonly error: Error
-  /** When it was sent, everything before it was done with: later is too late, its answer may be old. */
+  /** Whether all earlier batches were finished when it was sent. The state now is no guide: the answer may be old. */
   readonly wasFirst: boolean
   /** An earlier try may have stored it. */
   readonly isUncertain: boolean
 }
 
-/** `usual`: as for a batch without a sequence: by whether the error can pass. */
+/** `usual`: retry if the error is retriable. `again`: resend as it is. `anew`: renumber in a higher epoch. */
 export type SequencedVerdict = 'usual' | 'again' | 'anew' | 'fail'
 
 export function mayBeStored(error: Error): boolean {
@@ -57,10 +57,11 @@ export function judgeSequenced({ error, wasFirst, isUncertain }: SequencedFailur
   if (!(error instanceof BrokerError)) return 'usual'
   const isUnknown = error.errorCode === ErrorCode.UNKNOWN_PRODUCER_ID
   if (!isOutOfOrder(error) && !isUnknown) return 'usual'
-  // The one before it was not stored yet: its turn comes.
+  // An earlier batch was not stored yet, so retry after it.
   if (!wasFirst) return 'again'
-  // Nothing of this producer is left there, so no earlier try is either.
+  // The leader has nothing from this producer, so it has no earlier try either.
   if (isUnknown) return 'anew'
-  // The batch before it failed, or the log has lost its end. A new epoch would double a batch that an earlier try has stored.
+  // The batch before it failed, or the log has lost its end. A new epoch would duplicate a batch that an earlier try
+  // has stored.
   return isUncertain ? 'fail' : 'anew'
 }

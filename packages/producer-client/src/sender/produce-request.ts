@@ -19,7 +19,7 @@ export type PartitionAnswer = ResponseOf<'Produce'>['responses'][number]['partit
 
 const ACKS_ON_THE_WIRE = { 0: 0, 1: 1, all: -1 } as const
 
-/** @param topicIdOf null where the brokers give no ids */
+/** @param topicIdOf returns undefined if the brokers give no ids */
 export function produceRequest(
   batches: readonly InFlightBatch[],
   acks: Acks,
@@ -38,11 +38,11 @@ export function produceRequest(
   }
 }
 
-/** Answers by topic and partition, whichever of name and id the version carries. */
+/** Looks up answers by topic and partition, whether the version identifies topics by name or by id. */
 export class ProduceAnswers {
   readonly #answers = new Map<string, PartitionAnswer>()
 
-  /** @param request knows the names of its topics, whatever has become of them in the metadata since */
+  /** @param request maps topic ids to names, even if the metadata has changed since */
   constructor(request: RequestInputOf<'Produce'>, response: ResponseOf<'Produce'>) {
     const names = new Map(request.topicData.map(({ name, topicId }) => [topicId, name]))
     for (const { name, topicId, partitionResponses } of response.responses) {
@@ -61,10 +61,11 @@ export type BatchVerdict =
   | { readonly kind: 'split' }
   | { readonly kind: 'failed' }
 
-/** What an answer means for a batch; whether a failed one is tried again is another question. */
+/** What an answer means for a batch. The sender decides whether to retry a failed one. */
 export function judgeAnswer(batch: ProducerBatch, answer: PartitionAnswer): BatchVerdict {
   const { topic, partition, recordCount } = batch
-  // Stored earlier, so long ago that the broker does not know where: Kafka's clients take it for success.
+  // DUPLICATE_SEQUENCE_NUMBER means stored so long ago that the broker lacks the offset. Kafka's clients count it as
+  // success.
   const isStored =
     answer.errorCode === ErrorCode.NONE || answer.errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER
   if (isStored) {
@@ -81,7 +82,7 @@ export function unacknowledged({ topic, partition }: ProducerBatch): Delivered {
   return { topic, partition, baseOffset: NO_OFFSET, logAppendTime: NO_TIMESTAMP }
 }
 
-/** Where a broker said that it is no longer the leader, and who is (KIP-951). */
+/** The new leader, if the answering broker no longer leads and named its successor (KIP-951). */
 export function leaderHint(batch: ProducerBatch, { currentLeader }: PartitionAnswer): LeaderHint | null {
   const { leaderId, leaderEpoch } = currentLeader
   if (leaderId < 0) return null

@@ -8,8 +8,8 @@ const WIRE_BYTES_MAX = 1_040_000
 const BATCH_OVERHEAD_BYTES = 64
 
 /**
- * A request to a leader that has no other one takes no more batches beyond this. The rest follows in a second request at once, so the
- * leader works on that while the application reacts to the first answer. With a single request they would take turns.
+ * Size limit of a request to an idle leader. The rest follows at once in a second request, so the leader works on that
+ * while the application reacts to the first answer. With a single request, they would wait for each other.
  */
 const FIRST_REQUEST_BYTES = 128 * 1024
 

@@ -1,9 +1,9 @@
 /**
- * Takes ready batches out of the accumulator and gets them stored: one request per leader with a batch of each of its
- * partitions, several requests in flight, failed batches again before the later ones of their partition.
+ * Takes ready batches out of the accumulator and sends them: one request per leader, with one batch per partition, and
+ * several requests in flight. A failed batch is resent before the later ones of its partition.
  *
- * Owns: when to look (one timer, one end-of-turn call), requests in flight. Must not know: how records are encoded,
- * who waits for them.
+ * Owns: when to look for work (one timer, one end-of-turn call), requests in flight. Must not know: how records are
+ * encoded, which calls wait for them.
  */
 import type { ClientEnv, Endpoint, TimerId } from '@millrace/base'
 import {
@@ -45,7 +45,7 @@ export interface SenderOptions {
     ResolvedProducerOptions,
     'acks' | 'batchBytesMax' | 'deliveryTimeoutMs' | 'enableIdempotence' | 'inFlightMax' | 'requestBytesMax'
   >
-  /** Called when batches are done with and memory is free. */
+  /** Called when batches have finished and freed memory. */
   readonly onProgress: () => void
   /** Whether batches may not linger now. */
   readonly isUrgent: () => boolean
@@ -58,18 +58,18 @@ interface LeaderGroup {
   readonly endpoint: Endpoint
   /** Queues that need not wait any more. */
   readonly ready: PartitionQueue[]
-  /** Queues that could wait, but may as well come along. */
+  /** Queues that could wait, but may join a request that is sent anyway. */
   readonly willing: PartitionQueue[]
 }
 
-/** How a try ended that did not succeed. */
+/** Details of a failed try. */
 interface Failure {
   /** Bytes of it may have reached the broker. */
   readonly hasLeft: boolean
   readonly answer?: PartitionAnswer
 }
 
-/** Apart from metadata, which on Kafka's wire would wait behind a slow produce. */
+/** A separate lane, because on Kafka's wire metadata requests would wait behind a slow produce. */
 const LANE = 'produce'
 
 export class Sender {
@@ -84,7 +84,7 @@ export class Sender {
   readonly #inFlight = new Map<string, number>()
   /** Leaders that throttle this producer, and until when (KIP-219): batches grow meanwhile, and may still expire. */
   readonly #mutedUntilMs = new Map<string, number>()
-  /** With `acks: 0`, what batches went over last: a broker that refuses one says so by closing it. */
+  /** With `acks: 0`, the link last used for each leader. A broker signals a refused batch by closing it. */
   readonly #unansweredLinks = new Map<string, Link>()
   #willDrain = false
   #timer: TimerId | null = null
@@ -152,7 +152,7 @@ export class Sender {
     const nowMs = this.#env.clock.monoMs()
     this.#expire(nowMs)
     this.#cluster.refreshIfStale()
-    // One for the whole turn: a partition that has used it up abandons it, and the others would go without.
+    // Read once per pass: a partition that runs out of epochs abandons the identity, but the others can still use it.
     const identity = this.#producerIds?.current() ?? null
     for (const group of this.#groups(nowMs, identity).values()) this.#sendGroup(group, identity)
   }
@@ -199,7 +199,7 @@ export class Sender {
     return groups
   }
 
-  /** The cluster is asked for one; batches wait for it until their time is over. */
+  /** Whether the queue must wait for a producer id. Its batches wait until they expire. */
   #lacksIdentity(queue: PartitionQueue, identity: ProducerIdentity | null): boolean {
     if (this.#producerIds === null) return false
     if (identity === null) return true
@@ -209,11 +209,11 @@ export class Sender {
     return true
   }
 
-  /** Waits for a leader, unless the partition has been gone for so long that its topic was deleted. */
+  /** Waits for a leader. If the partition has been missing for too long, its topic was deleted, and the batch fails. */
   #onNoLeader(queue: PartitionQueue, nowMs: number): void {
     const { metadata, options } = this.#cluster
     const isMissing = metadata.isMissing(queue.topic, queue.partition)
-    // One broker that has just started, or is cut off, may know less than the others.
+    // A single broker that just started or is cut off may not know the topic, so wait before believing it.
     queue.missingSinceMs = isMissing ? Math.min(queue.missingSinceMs, nowMs) : Infinity
     if (nowMs - queue.missingSinceMs >= options.unknownTopicTimeoutMs) {
       const batch = queue.take(null)
@@ -227,7 +227,10 @@ export class Sender {
     this.#refresh([queue.topic])
   }
 
-  /** Another leader is news for batches that wait. @param topics may be created anew, for something waits for them */
+  /**
+   * Refreshes metadata, because waiting batches may have a new leader. @param topics have waiting batches, and may be
+   * recreated
+   */
   #refresh(topics: readonly string[] = []): void {
     void this.#cluster.refreshSoon(topics).then(() => this.wake())
   }
@@ -244,7 +247,7 @@ export class Sender {
       const take = (queue: PartitionQueue): boolean => {
         if (!room.tryAdd(queue.next!)) return false
         taken.push({ queue, batch: this.#accumulator.take(queue, identity) })
-        // A request has one batch of a partition: the next goes with the next.
+        // A request holds one batch per partition, so the queue's next batch goes in the next request.
         if (queue.readyAtMs(false) <= nowMs) again.push(queue)
         return true
       }
@@ -262,7 +265,7 @@ export class Sender {
     }
   }
 
-  /** While it is, the sender wakes for its end, or for the first batch whose time is over. */
+  /** Whether the leader throttles us. If so, arms the timer for the throttle's end or the first batch's expiry. */
   #isMuted(leader: string, ready: readonly PartitionQueue[], nowMs: number): boolean {
     const untilMs = this.#mutedUntilMs.get(leader)
     if (untilMs === undefined) return false
@@ -274,10 +277,10 @@ export class Sender {
     return true
   }
 
-  /** Never rejects: whatever happens is told to the batches. */
+  /** Never rejects: failures are passed to the batches. */
   async #send(endpoint: Endpoint, sent: readonly InFlightBatch[]): Promise<void> {
     const { acks, deliveryTimeoutMs } = this.#options
-    // Who gives records little time must not wait longer for one answer.
+    // One request must not take longer than the whole delivery may.
     const timeoutMs = Math.min(this.#cluster.options.requestTimeoutMs, deliveryTimeoutMs)
     let hasLeft = false
     try {
@@ -309,15 +312,15 @@ export class Sender {
   }
 
   /**
-   * Looks the leader up before more is sent to one that may lead no longer.
-   * @throws ConnectionError when that is done, so that batches go to whoever leads now
+   * With `acks: 0`, refreshes metadata if the broker closed the last connection, because it may no longer lead.
+   * @throws ConnectionError after such a refresh, so that the batches are retried at the current leader
    */
   async #requireUnrefused(endpoint: Endpoint): Promise<void> {
     const key = formatEndpoint(endpoint)
     const link = this.#unansweredLinks.get(key)
     if (link?.isOpen !== false) return
     await this.#cluster.refresh()
-    // Whoever waited for the same may have sent something since.
+    // Another request that waited for the same refresh may have opened a new link since.
     if (this.#unansweredLinks.get(key) === link) this.#unansweredLinks.delete(key)
     throw new ConnectionError(`${key} closed the connection, perhaps because it refused a record (acks: 0)`)
   }
@@ -379,7 +382,7 @@ export class Sender {
         this.#cluster.events.publish('retry', retry)
         return queue.onRetry(batch, retryAtMs)
       }
-      // Its sequence is not used by another batch: what comes behind it begins anew.
+      // No other batch reuses its sequence, so the following batches start a new epoch.
       if (batch.sequence !== null) queue.sequence.onGap()
       if (isTriedAgain) this.#accumulator.fail(queue, batch, expiredError(batch, nowMs))
       else this.#accumulator.fail(queue, batch, recordErrors(batch, error, failure.answer))
@@ -398,7 +401,7 @@ export class Sender {
         const cause = `lost:${topic}-${partition}`
         const message = `the leader of ${topic}-${partition} has lost acknowledged records: going on in a new epoch`
         this.#cluster.warnings.warn(cause, message, { topic, partition })
-        // A logger hears of each loss.
+        // Clear it at once, so that a logger is warned of every loss.
         this.#cluster.warnings.clear(cause)
       }
       batch.isUncertain = false
