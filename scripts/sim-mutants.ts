@@ -1,20 +1,19 @@
 /**
- * Puts known bugs back, one at a time, and looks how soon the simulator finds each: writes docs/mutants.md.
+ * Puts known bugs back, one at a time, and prints a table of the runs that find them. Exit code 1: a bug was missed.
  *
- *   pnpm sim:mutants [--seeds 2000] [--counted 40] [--only ID] [--workers 2]
- *   pnpm sim:mutants --sample          for CI: a few that the first seeds must find, nothing is written
+ *   pnpm sim:mutants [--seeds 2000] [--counted 40] [--only ID,ID] [--workers 2]
+ *   pnpm sim:mutants --quick           tries each bug's `foundBy` run first, and searches on only if that passes
+ *   pnpm sim:mutants --sample          a few bugs that the first seeds must find; part of the check
  *
- * `--counted`: of how many seeds the share is counted that find a bug.
+ * A run finds a bug if it fails with the bug and passes without it. Without `--quick`, the first `--counted` seeds all run,
+ * and the table shows how many of them find the bug. The bugs are in test/sim/mutants; mutant.ts explains the kinds of runs.
  */
-import { writeFileSync } from 'node:fs'
 import type { Mutant } from '../test/sim/mutants/mutant.ts'
 import { catalogue } from '../test/sim/mutants/catalogue.ts'
 import { scriptArguments } from '../test/rig/script-arguments.ts'
 import { countOf, usageError } from './sim/arguments.ts'
-import { type Finding, hunt, huntAll, huntSample } from './sim/hunt.ts'
+import { type Finding, hunt, huntAll, huntQuickly, huntSample } from './sim/hunt.ts'
 import { mutantTable } from './sim/mutant-table.ts'
-
-const TABLE = new URL('../docs/mutants.md', import.meta.url).pathname
 
 const { values } = scriptArguments(import.meta.filename, {
   options: {
@@ -22,6 +21,7 @@ const { values } = scriptArguments(import.meta.filename, {
     counted: { type: 'string', default: '40' },
     only: { type: 'string' },
     workers: { type: 'string', default: '2' },
+    quick: { type: 'boolean', default: false },
     sample: { type: 'boolean', default: false },
   },
 })
@@ -35,27 +35,30 @@ async function main(): Promise<boolean> {
     counted: countOf('--counted', values.counted),
     seeds: countOf('--seeds', values.seeds),
   }
-  const startedMs = performance.now()
-  const findings = await huntAll(chosen(), (mutant) => hunt(mutant, limits), tell, workers)
-  const missed = findings.filter(({ by }) => by === null)
-  if (values.only === undefined) {
-    const command = `pnpm sim:mutants --seeds ${limits.seeds} --counted ${limits.counted}`
-    const date = new Date().toISOString().slice(0, 'YYYY-MM-DD'.length)
-    const seconds = (performance.now() - startedMs) / 1000
-    writeFileSync(TABLE, mutantTable(findings, { ...limits, command, date, seconds }))
+  const huntOne = values.quick ? huntQuickly : hunt
+  const findings = await huntAll(chosen(), (mutant) => huntOne(mutant, limits), printProgress, workers)
+  console.log(`\n${mutantTable(findings, values.quick ? null : limits.counted)}\n`)
+  for (const { mutant, found } of values.quick ? findings : []) {
+    if (found !== null && found.run !== mutant.foundBy)
+      console.log(`${mutant.id}: ${mutant.foundBy} no longer finds it. Write foundBy: '${found.run}'`)
   }
+  const missed = findings.filter(({ found }) => found === null)
   console.log(`${findings.length} bugs put back, ${missed.length} missed`)
   return missed.length === 0
 }
 
 function chosen(): readonly Mutant[] {
   if (values.only === undefined) return catalogue
-  const only = catalogue.filter(({ id }) => id === values.only)
-  if (only.length === 0) usageError(`--only ${values.only}: there is no such mutant`)
-  return only
+  return values.only
+    .split(',')
+    .map(
+      (id) =>
+        catalogue.find((mutant) => mutant.id === id) ?? usageError(`--only ${id}: there is no such mutant`),
+    )
 }
 
-function tell({ mutant, by, name, count, seeds }: Finding): void {
-  const verdict = by === null ? `MISSED in ${seeds} runs` : `${name} (${by})`
-  console.log(`${mutant.id}: ${verdict}, ${count} of the first seeds`)
+function printProgress({ mutant, found, runs }: Finding): void {
+  console.log(
+    `${mutant.id}: ${found === null ? `MISSED in ${runs} runs` : `${found.run} (${found.invariant})`}`,
+  )
 }

@@ -37,6 +37,8 @@ export interface WorkerRange {
   readonly stop?: AbortSignal
   /** What runs; `seeds` when not given. */
   readonly kind?: RunKind
+  /** Runs only the scripted scenarios with this name; '' runs none. Default: all. */
+  readonly scenario?: string
   /** Environment on top of this process's. */
   readonly variables?: Readonly<Record<string, string>>
 }
@@ -49,6 +51,7 @@ export function runWorker(range: WorkerRange, onLine: (line: SeedLine) => void):
   const args = ['--conditions=source', WORKER, '--kind', kind, '--from', String(from), '--step', String(step)]
   if (to !== undefined) args.push('--to', String(to))
   if (seconds !== undefined) args.push('--seconds', String(seconds))
+  if (range.scenario !== undefined) args.push('--scenario', range.scenario)
   if (stopAtFirst) args.push('--stop-at-first')
   const child = spawn(process.execPath, args, {
     stdio: ['ignore', 'pipe', 'inherit'],

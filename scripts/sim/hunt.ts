@@ -1,32 +1,29 @@
-/** Looks for bugs that were put back: in whole clusters by seed, in scenarios, and in a pure core alone. */
-import type { Mutant } from '../../test/sim/mutants/mutant.ts'
+/** Searches for planted bugs: in whole clusters by seed, in scenarios, and in a pure core alone. */
+import type { Mutant, RunName } from '../../test/sim/mutants/mutant.ts'
 import { catalogue, consumerMutants } from '../../test/sim/mutants/catalogue.ts'
 import { runWorker, type RunKind, type SeedLine, type WorkerRange } from './batch.ts'
-import { CORES } from './core-run.ts'
+import { type CoreName, CORES } from './core-run.ts'
 
 export interface Finding {
   readonly mutant: Mutant
-  readonly kind: RunKind
-  /** What broke; null: nothing did. */
-  readonly by: string | null
-  /** `seed 7`, `core seed 7`, `rude seed 7`, `scenario NAME`. */
-  readonly name: string
-  /** How many runs it took with seeds; null: a scenario, or nothing, found it. */
-  readonly seed: number | null
-  /** Of the seeds that are counted. */
+  /** The first run that failed, and the invariant that it broke; null if the bug was missed. */
+  readonly found: { readonly run: RunName; readonly invariant: string } | null
+  /** How many of the counted seeds found the bug. */
   readonly count: number
-  /** Seeds and scenarios that were run. */
-  readonly seeds: number
+  /** How many seeds and scenarios were run. */
+  readonly runs: number
 }
 
 export interface HuntLimits {
-  /** Of so many seeds, those that find it are counted. */
+  /** The first so many seeds all run, to count how many find the bug. */
   readonly counted: number
-  /** So many at most. */
+  /** The last seed to try. */
   readonly seeds: number
 }
 
-/** Found by the first seeds, so that a miss tells at once that the simulator has gone blind. */
+type Runs = Partial<WorkerRange> & { readonly kind: RunKind }
+
+/** The first seeds find these bugs, so a miss shows quickly that the simulator has gone blind. */
 const SAMPLE: readonly (readonly [id: string, kind: RunKind])[] = [
   ['vote-file-not-synced', 'seeds'],
   ['flush-told-early', 'seeds'],
@@ -44,47 +41,73 @@ const SAMPLE: readonly (readonly [id: string, kind: RunKind])[] = [
 ]
 const SAMPLE_SEEDS = 20
 
-export async function hunt(mutant: Mutant, { counted, seeds }: HuntLimits): Promise<Finding> {
-  const run = (range: Partial<WorkerRange>) => runWith(mutant, range)
-  const core = CORES.find((name) => mutant.edits.every(({ file }) => file.startsWith(`packages/${name}/`)))
-  const kind = consumerMutants.includes(mutant) ? 'rude' : 'seeds'
-  const first = await run({ kind, to: counted, stopAtFirst: false })
-  const count = first.filter(isFailing).length
-  const hunts: readonly (() => Promise<Finding>)[] = [
-    async () => findingOf(mutant, kind, first),
-    ...(core === undefined
-      ? []
-      : [async () => findingOf(mutant, core, await run({ kind: core, to: seeds }))]),
-    ...(kind === 'rude' ? [] : [async () => findingOf(mutant, 'scripted', await run({ kind: 'scripted' }))]),
-    async () =>
-      findingOf(mutant, kind, counted < seeds ? await run({ kind, from: counted + 1, to: seeds }) : []),
-  ]
-  let tried = 0
-  for (const next of hunts) {
-    const finding = await next()
-    tried += finding.seeds
-    if (finding.by === null) continue
-    await requireInnocence(finding)
-    return { ...finding, count, seeds: tried }
+/** Counts how many of the first seeds find the bug, and searches on if none does. */
+export function hunt(mutant: Mutant, { counted, seeds }: HuntLimits): Promise<Finding> {
+  const kind = seedKindOf(mutant)
+  return search(mutant, [
+    { kind, to: counted, stopAtFirst: false },
+    ...otherRuns(mutant, seeds),
+    ...(counted < seeds ? [{ kind, from: counted + 1, to: seeds }] : []),
+  ])
+}
+
+/** Tries the run that is known to find the bug, and searches on only if it passes. */
+export function huntQuickly(mutant: Mutant, { counted, seeds }: HuntLimits): Promise<Finding> {
+  const kind = seedKindOf(mutant)
+  // A change of the code usually only moves the bug to a nearby seed.
+  const nearby = /^(rude )?seed/.test(mutant.foundBy) ? Math.min(counted, seeds) : 0
+  return search(mutant, [
+    runsOf(mutant, mutant.foundBy),
+    ...(nearby > 0 ? [{ kind, to: nearby }] : []),
+    ...otherRuns(mutant, seeds),
+    ...(nearby < seeds ? [{ kind, from: nearby + 1, to: seeds }] : []),
+  ])
+}
+
+/** The core that contains all of the bug's edits, if there is one. */
+export function coreOf({ edits }: Mutant): CoreName | undefined {
+  return CORES.find((name) => edits.every(({ file }) => file.startsWith(`packages/${name}/`)))
+}
+
+function seedKindOf(mutant: Mutant): RunKind {
+  return consumerMutants.includes(mutant) ? 'rude' : 'seeds'
+}
+
+/** The bug's core alone, then the scripted clusters. */
+function otherRuns(mutant: Mutant, seeds: number): Runs[] {
+  const core = coreOf(mutant)
+  const runs: Runs[] = core === undefined ? [] : [{ kind: core, to: seeds }]
+  return seedKindOf(mutant) === 'rude' ? runs : [...runs, { kind: 'scripted' }]
+}
+
+async function search(mutant: Mutant, stages: readonly Runs[]): Promise<Finding> {
+  let runs = 0
+  for (const stage of stages) {
+    const lines = await runWith(mutant, stage)
+    runs += lines.length
+    const found = firstFailure(stage.kind, lines)
+    if (found === null) continue
+    await requirePassWithoutBug(mutant, found.run)
+    return { mutant, found, count: stage.stopAtFirst === false ? lines.filter(isFailing).length : 0, runs }
   }
-  return { ...findingOf(mutant, 'seeds', []), count, seeds: tried }
+  return { mutant, found: null, count: 0, runs }
 }
 
-/** Runs without any bug, by name: many bugs are found by the same few. */
-const asTheyAre = new Map<string, Promise<SeedLine[]>>()
+/** Runs without any bug. They are cached, because the same few find many bugs. */
+const cleanRuns = new Map<string, Promise<SeedLine[]>>()
 
-/** What fails without the bug, too, tells nothing of it. @throws Error when the run that found it does */
-async function requireInnocence({ mutant, kind, name, seed }: Finding): Promise<void> {
-  const range = seed === null ? { to: 0, stopAtFirst: false } : { from: seed, to: seed }
-  const key = `${kind} ${seed ?? 'scenarios'}`
-  const run = asTheyAre.get(key) ?? runWith(null, { kind, ...range })
-  asTheyAre.set(key, run)
-  const same = (await run).find((line) => isFailing(line) && nameOf(kind, line) === name)
-  if (same === undefined) return
-  throw new Error(`${name}, which found ${mutant.id}, fails without it: ${same.violation!.message}`)
+/** A run that also fails without the bug proves nothing. @throws Error if it does */
+async function requirePassWithoutBug(mutant: Mutant, name: RunName): Promise<void> {
+  const runs = runsOf(mutant, name)
+  const key = `${runs.kind} ${name}`
+  const run = cleanRuns.get(key) ?? runWith(null, runs)
+  cleanRuns.set(key, run)
+  const failed = (await run).find(isFailing)
+  if (failed === undefined) return
+  throw new Error(`${name}, which found ${mutant.id}, fails without it: ${failed.violation!.message}`)
 }
 
-/** @param onFinding told of each, in the order in which they end. @param workers so many at once */
+/** @param onFinding called as each hunt ends. @param workers how many hunts run at once */
 export async function huntAll(
   mutants: readonly Mutant[],
   huntOne: (mutant: Mutant) => Promise<Finding>,
@@ -104,47 +127,56 @@ export async function huntAll(
   return findings
 }
 
-/** @returns whether all of the sample were found; prints a line */
+/** Prints one line. @returns whether every bug of the sample was found */
 export async function huntSample(workers: number): Promise<boolean> {
   const kinds = new Map(SAMPLE)
   const mutants = catalogue.filter(({ id }) => kinds.has(id))
   if (mutants.length !== kinds.size) throw new Error('the sample names a mutant that does not exist')
   const huntOne = async (mutant: Mutant): Promise<Finding> => {
     const kind = kinds.get(mutant.id)!
-    return findingOf(mutant, kind, await runWith(mutant, { kind, to: SAMPLE_SEEDS }))
+    const lines = await runWith(mutant, { kind, to: SAMPLE_SEEDS })
+    return { mutant, found: firstFailure(kind, lines), count: 0, runs: lines.length }
   }
   const findings = await huntAll(mutants, huntOne, () => {}, workers)
-  const missed = findings.filter(({ by }) => by === null).map(({ mutant }) => mutant.id)
+  const missed = findings.filter(({ found }) => found === null).map(({ mutant }) => mutant.id)
   const verdict = missed.length === 0 ? 'all found' : `missed ${missed.join(', ')}`
   console.log(`mutants: ${findings.length} bugs put back, ${verdict}`)
   return missed.length === 0
 }
 
-/** @param mutant null: the sources as they are */
+/** @param mutant null runs the sources unchanged */
 async function runWith(mutant: Mutant | null, range: Partial<WorkerRange>): Promise<SeedLine[]> {
   const lines: SeedLine[] = []
   const variables = { SIM_MUTANT: mutant?.id ?? '' }
   const code = await runWorker({ from: 1, step: 1, stopAtFirst: true, ...range, variables }, (line) => {
     lines.push(line)
   })
-  // A bug may take the process with it: that is a way to be found, too.
+  // A planted bug may crash the worker. The lines that it printed until then still count.
   if (code !== 0 && (lines.length === 0 || mutant === null))
     throw new Error(`the worker with ${mutant?.id ?? 'no bug'} ended with code ${code}`)
   return lines
 }
 
-function findingOf(mutant: Mutant, kind: RunKind, lines: readonly SeedLine[]): Finding {
-  const found = lines.find(isFailing)
-  const by = found?.violation?.invariant ?? null
-  const seed = found === undefined || found.seed === 0 ? null : found.seed
-  const name = found === undefined ? '' : nameOf(kind, found)
-  return { mutant, kind, by, name, seed, count: 0, seeds: lines.length }
+function firstFailure(kind: RunKind, lines: readonly SeedLine[]): Finding['found'] {
+  const line = lines.find(isFailing)
+  return line === undefined ? null : { run: nameOf(kind, line), invariant: line.violation!.invariant }
 }
 
-function nameOf(kind: RunKind, { seed, name }: SeedLine): string {
-  if (seed === 0) return `scenario ${name ?? ''}`
+function nameOf(kind: RunKind, { seed, name }: SeedLine): RunName {
   if (kind === 'rude') return `rude seed ${seed}`
-  return kind === 'seeds' ? `seed ${seed}` : `core seed ${seed}`
+  const prefix = kind === 'seeds' || kind === 'scripted' ? '' : 'core '
+  return name === undefined ? `${prefix}seed ${seed}` : `${prefix}scenario ${name}`
+}
+
+/** The inverse of `nameOf`. */
+function runsOf(mutant: Mutant, name: RunName): Runs {
+  const [, prefix, type, id] = /^(?:(core|rude) )?(seed|scenario) (.*)$/.exec(name)!
+  const clusterKind = type === 'seed' ? 'seeds' : 'scripted'
+  const kind = prefix === 'core' ? coreOf(mutant) : prefix === 'rude' ? prefix : clusterKind
+  if (kind === undefined) throw new Error(`${mutant.id} names ${name}, but its edits are not all in one core`)
+  return type === 'seed'
+    ? { kind, from: Number(id), to: Number(id), scenario: '' }
+    : { kind, to: 0, scenario: id! }
 }
 
 function isFailing({ violation }: SeedLine): boolean {

@@ -11,7 +11,7 @@ interface RudeRange {
   readonly seconds?: number
 }
 
-/** For the check: seeds that have found a fault, and those that find the planted bugs of docs/mutants.md. */
+/** For the check: seeds that have found a fault, and those that find the consumer's planted bugs. */
 export const KNOWN_RUDE_SEEDS: readonly number[] = [1, 3, 8, 10, 19, 24, 67, 421]
 
 export function* seedsOf({ from, to = Infinity, seconds = Infinity }: RudeRange): Generator<number> {

@@ -18,6 +18,7 @@ const { values } = parseArgs({
     step: { type: 'string', default: '1' },
     to: { type: 'string', default: 'Infinity' },
     seconds: { type: 'string', default: 'Infinity' },
+    scenario: { type: 'string' },
     'stop-at-first': { type: 'boolean', default: false },
   },
 })
@@ -47,6 +48,10 @@ if (installed !== null && installed.missing().length > 0) {
 function tell(line: SeedLine): boolean {
   process.stdout.write(`${JSON.stringify(line)}\n`)
   return line.violation === null || !values['stop-at-first']
+}
+
+function isChosen(scenario: string): boolean {
+  return values.scenario === undefined || values.scenario === scenario
 }
 
 function* seeds(): Generator<number> {
@@ -113,7 +118,7 @@ async function runRegressions(): Promise<void> {
 async function runScenarios(): Promise<void> {
   const { runScripted } = await import('../../test/sim/scripted/scripted-cluster.ts')
   const { scriptedScenarios } = await import('../../test/sim/scripted/scenarios.ts')
-  for (const scenario of scriptedScenarios) {
+  for (const scenario of scriptedScenarios.filter(({ id }) => isChosen(id))) {
     const message = await runScripted(scenario).then(
       () => null,
       (error: unknown) => String(error),
@@ -128,8 +133,10 @@ async function runCore(name: CoreName): Promise<void> {
   const core = await loadCore(name)
   const runAll = (paths: readonly string[]): boolean =>
     paths.every((path) => {
-      const violation = asViolation(runCoreScenario(core, path))
-      return tell({ ...NOTHING, name: basename(path, '.txt'), violation })
+      const name = basename(path, '.txt')
+      return (
+        !isChosen(name) || tell({ ...NOTHING, name, violation: asViolation(runCoreScenario(core, path)) })
+      )
     })
   if (!runAll(coreScenarios(core.promised))) return
   for (const seed of seeds())

@@ -1,4 +1,8 @@
-/** All bugs that the simulator must find. */
+/**
+ * All planted bugs. The simulator must find each; `pnpm sim:mutants` checks that.
+ * Most are bugs that other systems have had (docs/traps.md). Some need a scripted scenario, because random faults would take too
+ * long to produce the right order of events.
+ */
 import type { Mutant } from './mutant.ts'
 import { clusterMutants } from './cluster-mutants.ts'
 import { consumerMutants } from './consumer-mutants.ts'

@@ -5,6 +5,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: 'sessions-on-wall-clock',
     trap: 37,
+    foundBy: 'scenario wall-clock-jumps',
     title: 'Sessions of brokers are kept by the wall clock',
     edits: [
       {
@@ -18,6 +19,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: 'session-of-unstored-registration',
     trap: 34,
+    foundBy: 'scenario full-controller',
     title: 'A registration that could not be stored begins a session of a process that nobody knows',
     edits: [
       {
@@ -30,6 +32,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: 'fenced-broker-leads',
     trap: 21,
+    foundBy: 'seed 1',
     title: 'A broker that is fenced keeps its leaderships',
     edits: [
       {
@@ -42,6 +45,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: 'answer-before-commit',
     trap: 10,
+    foundBy: 'seed 1',
     title: 'A change of the metadata is answered before it is committed (barrier: metadata commit)',
     edits: [
       {
@@ -55,6 +59,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: 'reader-keeps-its-history',
     trap: 16,
+    foundBy: 'scenario reader-of-another-history',
     title:
       'A reader does not say of which epoch its last record was, and goes on where the log has another history',
     edits: [
@@ -68,6 +73,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: 'metadata-goes-back',
     trap: 16,
+    foundBy: 'scenario zombie-leader',
     title:
       'A client believes an older leader epoch than it knows, and a leader that was replaced names itself',
     edits: [
@@ -86,6 +92,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: 'lossy-replica-trusted',
     trap: 22,
+    foundBy: 'scenario last-replica-standing',
     title: 'The last replica in sync is trusted although the crash may have taken its tail',
     edits: [
       {
@@ -98,6 +105,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: 'unclean-by-default',
     trap: 24,
+    foundBy: 'seed 2',
     title: 'A replica is elected that may lack what was acknowledged, although nobody has allowed it',
     edits: [
       {
@@ -110,6 +118,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: 'unclean-election-silent',
     trap: 24,
+    foundBy: 'scenario unclean-election-told',
     title: 'An unclean election is neither logged nor counted',
     edits: [
       {
@@ -122,6 +131,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: 'reassignment-keeps-epoch',
     trap: 28,
+    foundBy: 'scenario reassigned-and-back',
     title: 'The leader epoch stays when a replica is taken away',
     edits: [
       {
@@ -134,6 +144,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: 'reassigned-without-the-rest',
     trap: 0,
+    foundBy: 'scenario reassigned-while-one-is-down',
     title: 'A reassignment is over, and old copies go, when the replicas that it adds are in sync',
     edits: [
       {

@@ -5,6 +5,7 @@ export const consumerMutants: readonly Mutant[] = [
   {
     id: 'commit-passes-unfinished',
     trap: 0,
+    foundBy: 'rude seed 1',
     title: 'C1: A commit passes a message that a loop has not finished',
     edits: [
       {
@@ -17,6 +18,7 @@ export const consumerMutants: readonly Mutant[] = [
   {
     id: 'handover-without-commit',
     trap: 0,
+    foundBy: 'rude seed 1',
     title: 'C2: A partition is handed over without a last commit',
     edits: [
       {
@@ -29,6 +31,7 @@ export const consumerMutants: readonly Mutant[] = [
   {
     id: 'commit-resolves-unsent',
     trap: 0,
+    foundBy: 'rude seed 3',
     title: 'C3: A commit resolves before the group has stored it',
     edits: [
       {
@@ -41,6 +44,7 @@ export const consumerMutants: readonly Mutant[] = [
   {
     id: 'cut-off-member-delivers',
     trap: 0,
+    foundBy: 'rude seed 67',
     title: 'C4: A member that is not answered for a whole session goes on delivering',
     edits: [
       {
@@ -53,6 +57,7 @@ export const consumerMutants: readonly Mutant[] = [
   {
     id: 'new-partitions-unowned',
     trap: 0,
+    foundBy: 'rude seed 3',
     title: 'C5: Partitions that are added get no owner until a member comes or goes',
     edits: [
       {
@@ -65,6 +70,7 @@ export const consumerMutants: readonly Mutant[] = [
   {
     id: 'close-awaits-own-callback',
     trap: 0,
+    foundBy: 'rude seed 1',
     title: 'C6: A `close()` inside a callback waits for that callback',
     edits: [
       {
@@ -77,6 +83,7 @@ export const consumerMutants: readonly Mutant[] = [
   {
     id: 'outage-ends-reader',
     trap: 0,
+    foundBy: 'rude seed 10',
     title: 'C7: A minute without a broker ends an endless reader',
     edits: [
       {
@@ -89,6 +96,7 @@ export const consumerMutants: readonly Mutant[] = [
   {
     id: 'impossible-topic-awaited',
     trap: 0,
+    foundBy: 'rude seed 8',
     title: 'C8: A subscription waits for a topic with a name that no topic can have',
     edits: [
       {
@@ -101,6 +109,7 @@ export const consumerMutants: readonly Mutant[] = [
   {
     id: 'paused-lag-stands-still',
     trap: 0,
+    foundBy: 'rude seed 1',
     title: 'C9: The lag of a paused partition stays what it was before the pause',
     edits: [
       {

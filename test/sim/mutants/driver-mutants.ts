@@ -8,6 +8,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'flush-put-off',
     trap: 0,
+    foundBy: 'scenario flushed-within-interval',
     title: 'With flush.policy=interval each record puts off the flush of those before it',
     edits: [
       {
@@ -20,6 +21,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'messages-overtake-votes',
     trap: 1,
+    foundBy: 'seed 2',
     title: 'Messages do not wait for the vote that they tell of (barrier: epoch and vote)',
     edits: [
       {
@@ -32,6 +34,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'flush-told-early',
     trap: 3,
+    foundBy: 'seed 1',
     title: 'A flush is told when it begins (barrier: log synced → fetch offset, own count)',
     edits: [
       {
@@ -45,6 +48,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'snapshot-not-synced',
     trap: 9,
+    foundBy: 'seed 3',
     title: 'A snapshot takes the place of the log before its bytes are on disk (barrier: snapshot file)',
     edits: [
       {
@@ -58,6 +62,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'snapshot-name-not-synced',
     trap: 9,
+    foundBy: 'scenario power-cut-after-snapshot',
     title: 'A snapshot takes the place of the log before its name is on disk (barrier: snapshot directory)',
     edits: [
       {
@@ -71,6 +76,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'snapshot-claims-less',
     trap: 10,
+    foundBy: 'seed 3',
     title: 'A snapshot says that it ends one record before it does',
     edits: [
       {
@@ -83,6 +89,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'image-misses-records',
     trap: 12,
+    foundBy: 'seed 1',
     title: 'Followers apply the first records of a batch only',
     edits: [
       {
@@ -95,6 +102,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'names-not-synced',
     trap: 30,
+    foundBy: 'seed 2',
     title: 'The directory entry of a new segment is not synced (barrier: directory entry)',
     edits: [
       {
@@ -107,6 +115,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'rename-not-synced',
     trap: 30,
+    foundBy: 'seed 1',
     title: 'The rename of a replaced file is not synced',
     edits: [
       {
@@ -119,6 +128,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'vote-file-not-synced',
     trap: 1,
+    foundBy: 'seed 1',
     title: 'The bytes of a replaced file are not synced before its rename',
     edits: [
       {
@@ -131,6 +141,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'torn-tail-kept',
     trap: 31,
+    foundBy: 'scenario power-cut-in-append',
     title: 'A tail is kept after a crash whatever its checksum says',
     edits: [
       {
@@ -143,6 +154,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'topic-id-unchecked',
     trap: 32,
+    foundBy: 'scenario damaged-topic-id',
     title: 'The topic id of a folder is believed, whatever its checksum says',
     edits: [
       {
@@ -155,6 +167,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'damage-read-as-end',
     trap: 32,
+    foundBy: 'scenario damaged-voter',
     title: 'Damage below the recovery point is read as the end of the log',
     edits: [
       {
@@ -177,6 +190,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'sync-error-ignored',
     trap: 33,
+    foundBy: 'scenario power-cut-after-failed-sync',
     title: 'A failed sync counts as done',
     edits: [
       {
@@ -189,6 +203,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'failed-sync-forgotten',
     trap: 33,
+    foundBy: 'scenario power-cut-after-failed-sync',
     title: 'What a failed sync left to be seen is taken for stored by the next process',
     edits: [
       {
@@ -206,6 +221,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'appends-after-failure',
     trap: 29,
+    foundBy: 'scenario leader-disk-fails',
     title: 'A log takes appends after its disk has failed',
     edits: [
       {
@@ -218,6 +234,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'same-offset-twice',
     trap: 29,
+    foundBy: 'scenario full-disk',
     title:
       'A batch stays in the log whose index entry could not be written, and the next one gets its offset',
     edits: [
@@ -242,6 +259,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'half-a-batch-stays',
     trap: 34,
+    foundBy: 'scenario full-disk',
     title: 'What a full disk took of a batch stays in the log',
     edits: [
       {
@@ -254,6 +272,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'full-disk-kills',
     trap: 34,
+    foundBy: 'scenario full-disk',
     title: 'A full disk ends the process',
     edits: [
       {
@@ -266,6 +285,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'segments-dropped-first',
     trap: 35,
+    foundBy: 'scenario power-cut-in-install',
     title: 'Segments of a log that a snapshot replaces are dropped before its new start is on disk',
     edits: [
       {
@@ -284,6 +304,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'log-start-not-saved',
     trap: 36,
+    foundBy: 'scenario power-cut-after-failed-sync',
     title:
       'Segments go, and readers are told so, before the new log start is on disk (barrier: log-start checkpoint)',
     edits: [
@@ -297,6 +318,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'clean-mark-stays',
     trap: 31,
+    foundBy: 'scenario power-cut-in-append',
     title: 'The mark of a clean stop is still there after the first write (barrier: clean-shutdown mark)',
     edits: [
       {

@@ -7,6 +7,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'commit-answered-at-append',
     trap: 0,
+    foundBy: 'scenario commit-outlives-coordinator',
     title: 'A commit is acknowledged before the other replicas have it',
     edits: [
       {
@@ -19,6 +20,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'groups-served-unloaded',
     trap: 55,
+    foundBy: 'seed 2',
     title: 'A new coordinator serves groups before it has read what they committed',
     edits: [
       {
@@ -31,6 +33,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'deletion-brings-group-back',
     trap: 52,
+    foundBy: 'core seed 1',
     title: 'A deletion that compaction left without the commit that it deletes makes an empty group',
     edits: [
       {
@@ -44,6 +47,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'deletion-needs-its-group',
     trap: 0,
+    foundBy: 'core seed 2',
     title: 'A coordinator can not load a log in which compaction left a deletion without what it deletes',
     edits: [
       {
@@ -56,6 +60,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'member-timers-lost',
     trap: 0,
+    foundBy: 'seed 5',
     title: 'A coordinator forgets the members that are to be given up when it sets another deadline',
     edits: [
       {
@@ -68,6 +73,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'member-replaced-before-write',
     trap: 52,
+    foundBy: 'core seed 26',
     title: 'A static member takes the place of its former self although the log has refused it',
     edits: [
       {
@@ -81,6 +87,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'assignment-of-another-generation',
     trap: 53,
+    foundBy: 'core seed 14',
     title: 'A member that is late gets the assignment of the next generation for its own',
     edits: [
       {
@@ -93,6 +100,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'offsets-expire-in-use',
     trap: 51,
+    foundBy: 'core seed 86',
     title: 'Committed offsets expire whatever their group does, by the wall clock alone',
     edits: [
       {
@@ -105,6 +113,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'unused-member-ids-stay',
     trap: 0,
+    foundBy: 'core seed 5',
     title: 'Member ids that were given out and never used are kept, and waited for',
     edits: [
       {

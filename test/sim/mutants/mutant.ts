@@ -1,24 +1,38 @@
 /**
- * A bug put back on purpose: a change of one place in the sources, or of several where more than one check stands in its
- * way. Production code contains nothing of it; a simulator that does not find it is not good enough.
+ * A planted bug: a text patch of one place in the sources, or of several if more than one check would stop the bug.
+ * It is applied while modules load, so production code contains none of it.
  */
+
+/**
+ * One run of the simulator.
+ *
+ * - `seed`: a whole cluster with random faults.
+ * - `rude seed`: applications that misuse the consumer.
+ * - `core seed`: the random test of the one core that the bug patches: `raft`, `replication` or `coordinator`.
+ * - `scenario`: a whole cluster, scripted in `test/sim/scripted`.
+ * - `core scenario`: a core, scripted in `test/sim/core` or `test/scenario`.
+ */
+export type RunName = `${'' | 'rude ' | 'core '}seed ${number}` | `${'' | 'core '}scenario ${string}`
+
 interface Edit {
   /** Path from the root of the repository. */
   readonly file: string
-  /** Occurs exactly once in the file, the other edits of the mutant made or not. */
+  /** Must occur exactly once in the file, both before and after the mutant's other edits. */
   readonly find: string
   readonly replace: string
 }
 
 export interface Mutant {
   readonly id: string
-  /** Row of `docs/traps.md` that it brings back; 0: none of them. */
+  /** Row of `docs/traps.md` that describes the bug; 0 if none does. */
   readonly trap: number
+  /** A run that fails with the bug and passes without it. `pnpm sim:mutants --quick` tries it first. */
+  readonly foundBy: RunName
   readonly title: string
   readonly edits: readonly Edit[]
 }
 
-/** @returns the source of the file with the mutant's edits of it. @throws Error when a place is not there, or not alone */
+/** @returns the source of the file with the mutant's edits applied. @throws Error unless each edit matches exactly once */
 export function mutate({ id, edits }: Mutant, file: string, source: string): string {
   return edits
     .filter((edit) => edit.file === file)

@@ -9,6 +9,7 @@ export const producerMutants: readonly Mutant[] = [
   {
     id: 'last-batch-known',
     trap: 42,
+    foundBy: 'scenario answers-lost',
     title: 'Only the last batch of a producer is known again, an earlier one is out of order',
     edits: [
       {
@@ -21,6 +22,7 @@ export const producerMutants: readonly Mutant[] = [
   {
     id: 'producers-not-replicated',
     trap: 42,
+    foundBy: 'seed 2',
     title: 'A follower does not take down whose batches it stores',
     edits: [
       {
@@ -34,12 +36,14 @@ export const producerMutants: readonly Mutant[] = [
   {
     id: 'duplicate-without-offset',
     trap: 43,
+    foundBy: 'seed 3',
     title: 'A batch that was stored already is answered without its offset',
     edits: [{ file: PARTITION, find: 'append.baseOffset = baseOffset\n', replace: '' }],
   },
   {
     id: 'duplicate-has-last-offset',
     trap: 43,
+    foundBy: 'seed 3',
     title: 'A batch that was stored already is answered with the offset of its last record',
     edits: [
       {
@@ -52,6 +56,7 @@ export const producerMutants: readonly Mutant[] = [
   {
     id: 'producers-dropped-with-segments',
     trap: 43,
+    foundBy: 'scenario stored-and-dropped',
     title: 'Producers are forgotten with the segments that retention drops',
     edits: [
       {
@@ -65,6 +70,7 @@ export const producerMutants: readonly Mutant[] = [
   {
     id: 'active-producer-expires',
     trap: 44,
+    foundBy: 'scenario producer-of-days',
     title: 'A producer is forgotten a day after its first batch, however active it is',
     edits: [
       {
@@ -78,6 +84,7 @@ export const producerMutants: readonly Mutant[] = [
   {
     id: 'new-epoch-goes-on',
     trap: 44,
+    foundBy: 'scenario power-cut-after-failed-sync',
     title: 'A producer that was forgotten begins its new epoch at another sequence than 0',
     edits: [
       {
@@ -90,6 +97,7 @@ export const producerMutants: readonly Mutant[] = [
   {
     id: 'sequence-does-not-wrap',
     trap: 44,
+    foundBy: 'seed 2',
     title: 'A leader refuses the sequence 0 that follows the largest one (which is 31 here, to be reached)',
     edits: [
       {
@@ -107,6 +115,7 @@ export const producerMutants: readonly Mutant[] = [
   {
     id: 'producers-not-cut',
     trap: 45,
+    foundBy: 'scenario truncated-producer',
     title: 'What a log knows of producers is not cut back with it',
     edits: [
       {
@@ -119,6 +128,7 @@ export const producerMutants: readonly Mutant[] = [
   {
     id: 'producers-on-wall-clock',
     trap: 44,
+    foundBy: 'seed 2',
     title: 'How long a producer has been idle is told by the wall clock',
     edits: [
       {
@@ -136,6 +146,7 @@ export const producerMutants: readonly Mutant[] = [
   {
     id: 'wrap-forgotten',
     trap: 44,
+    foundBy: 'scenario sequence-wraps',
     title: 'Sequences go on behind 2^31 − 1',
     edits: [
       {
@@ -148,6 +159,7 @@ export const producerMutants: readonly Mutant[] = [
   {
     id: 'producer-snapshot-not-synced',
     trap: 45,
+    foundBy: 'scenario power-cut-after-producer-snapshot',
     title: 'A snapshot of the producers counts although its bytes were not synced',
     edits: [
       {
@@ -160,6 +172,7 @@ export const producerMutants: readonly Mutant[] = [
   {
     id: 'after-append-is-failure',
     trap: 23,
+    foundBy: 'scenario not-enough-after-append',
     title: 'A client takes "not enough replicas after append" for a failure',
     edits: [
       {
@@ -172,6 +185,7 @@ export const producerMutants: readonly Mutant[] = [
   {
     id: 'producer-ids-before-commit',
     trap: 0,
+    foundBy: 'scenario producer-ids-once',
     title: 'Producer ids are given away before it is committed that they are (barrier: producer-id block)',
     edits: [
       {

@@ -7,6 +7,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'vote-told-before-durable',
     trap: 1,
+    foundBy: 'seed 2',
     title: 'A vote is told before it is on disk',
     edits: [
       {
@@ -19,6 +20,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'second-vote',
     trap: 1,
+    foundBy: 'core seed 11',
     title: 'A second candidate of an epoch gets a vote, too',
     edits: [
       {
@@ -31,6 +33,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'refusals-counted',
     trap: 2,
+    foundBy: 'core seed 7',
     title: 'Answers to a vote request are counted, whatever they say',
     edits: [
       {
@@ -43,6 +46,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'votes-counted-twice',
     trap: 2,
+    foundBy: 'core seed 221',
     title: 'A vote that arrives twice counts twice',
     edits: [
       {
@@ -70,6 +74,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'half-is-a-majority',
     trap: 2,
+    foundBy: 'seed 2',
     title: 'Half of the voters are taken for a majority',
     edits: [
       {
@@ -82,6 +87,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'stale-flush',
     trap: 3,
+    foundBy: 'seed 73',
     title:
       'A flush of the log before its truncation counts for the log after it, and fetches do not wait for the disk',
     edits: [
@@ -105,6 +111,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'commits-older-epoch',
     trap: 4,
+    foundBy: 'core scenario figure-8',
     title: 'The high watermark moves on records of an older epoch',
     edits: [
       {
@@ -117,6 +124,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'isolated-leader-stays',
     trap: 5,
+    foundBy: 'core scenario check-quorum-one-way',
     title: 'A leader that has lost its majority goes on leading',
     edits: [
       {
@@ -129,6 +137,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'no-pre-vote',
     trap: 6,
+    foundBy: 'core scenario check-quorum-one-way',
     title: 'A voter that was cut off raises the epoch at once',
     edits: [
       {
@@ -141,6 +150,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'truncates-too-far',
     trap: 7,
+    foundBy: 'core seed 9',
     title: 'A follower cuts its log to where its own high watermark was',
     edits: [
       {
@@ -153,6 +163,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'genesis-by-majority',
     trap: 8,
+    foundBy: 'core seed 19',
     title: 'The first election needs a majority only, whose disks nobody knows',
     edits: [
       {
@@ -165,6 +176,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'wiped-voter-votes',
     trap: 8,
+    foundBy: 'core scenario wiped-voter-joins',
     title: 'A voter whose disk was replaced votes under its old id',
     edits: [
       {
@@ -182,6 +194,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'empty-log-forgets-epoch',
     trap: 9,
+    foundBy: 'core seed 241',
     title: 'The last epoch of a log that a snapshot emptied is taken for 0',
     edits: [
       {
@@ -194,6 +207,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'older-than-log-diverges',
     trap: 9,
+    foundBy: 'core scenario committed-before-log-start',
     title:
       'A voter that comes from before the log’s start is told to cut its log, where that start’s epoch is unknown',
     edits: [
@@ -207,6 +221,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'change-before-epoch-commit',
     trap: 11,
+    foundBy: 'core scenario change-of-an-old-leader',
     title: 'Voters change before the leader has committed in its epoch',
     edits: [
       {
@@ -219,6 +234,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'two-changes-at-once',
     trap: 11,
+    foundBy: 'core seed 84',
     title: 'Voters change while an earlier change is not committed',
     edits: [
       {
@@ -231,6 +247,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'observer-is-faithful',
     trap: 13,
+    foundBy: 'core scenario observer-finds-leader',
     title: 'An observer never gives up its leader',
     edits: [
       {
@@ -244,6 +261,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'log-not-compared',
     trap: 4,
+    foundBy: 'core seed 3',
     title: 'A candidate whose log is behind gets votes',
     edits: [
       {
@@ -256,6 +274,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'leader-commits-alone',
     trap: 4,
+    foundBy: 'seed 2',
     title: 'The furthest voter is enough to commit',
     edits: [
       {

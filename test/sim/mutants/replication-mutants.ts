@@ -10,6 +10,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'acknowledged-before-flush',
     trap: 0,
+    foundBy: 'core seed 1',
     title: 'A replica counts what it has written, not what it has synced, under flush.policy=commit',
     edits: [
       {
@@ -22,6 +23,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'follower-acknowledges-early',
     trap: 0,
+    foundBy: 'core seed 1',
     title: 'A follower acknowledges what it has not synced, under flush.policy=commit',
     edits: [
       {
@@ -34,6 +36,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'truncates-to-high-watermark',
     trap: 14,
+    foundBy: 'seed 1',
     title: 'A new follower cuts its log to its own high watermark',
     edits: [
       {
@@ -47,6 +50,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'divergence-not-compared',
     trap: 15,
+    foundBy: 'core seed 4',
     title: 'A leader sends records to a follower whose log has parted from its own',
     edits: [
       {
@@ -59,6 +63,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'fetch-epoch-not-compared',
     trap: 16,
+    foundBy: 'core scenario failed-disk',
     title: 'A leader counts what a follower of another leader epoch fetches',
     edits: [
       {
@@ -71,6 +76,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'epoch-start-not-synced',
     trap: 17,
+    foundBy: 'core scenario damaged-replica-refuses',
     title: 'Records are acknowledged before the start of their epoch is on disk (barrier: epoch start entry)',
     edits: [
       {
@@ -83,6 +89,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'high-watermark-with-truncation',
     trap: 18,
+    foundBy: 'core seed 4',
     title: 'A follower raises its high watermark by the answer that has it cut its log',
     edits: [
       {
@@ -101,6 +108,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'restart-keeps-high-watermark',
     trap: 18,
+    foundBy: 'core seed 1',
     title: 'The high watermark stays where it was when a log begins anew further on',
     edits: [
       {
@@ -113,6 +121,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'confirmed-isr-only',
     trap: 19,
+    foundBy: 'core seed 9',
     title: 'The high watermark does not wait for a replica that is being taken into the ISR',
     edits: [
       {
@@ -125,6 +134,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'joins-behind',
     trap: 20,
+    foundBy: 'core seed 1',
     title: 'A replica is taken into the ISR before it has what is committed',
     edits: [
       {
@@ -137,6 +147,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'incomplete-log-leads',
     trap: 22,
+    foundBy: 'core seed 146',
     title: 'A replica leads although its log ends before what it knows to be committed',
     edits: [
       {
@@ -149,6 +160,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'commits-below-min-isr',
     trap: 23,
+    foundBy: 'core seed 4',
     title: 'The high watermark moves while fewer than min.insync.replicas are in sync',
     edits: [
       {
@@ -161,6 +173,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'lost-proposal-waited-for',
     trap: 25,
+    foundBy: 'core seed 12',
     title: 'A leader goes on waiting for the answer to a change of its ISR that was lost',
     edits: [
       {
@@ -173,6 +186,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'old-partition-epoch',
     trap: 25,
+    foundBy: 'seed 5',
     title:
       'A leader learns of the change of its ISR by the answer only, and keeps the old partition epoch without it',
     edits: [
@@ -182,6 +196,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'isr-shrinks-before-answer',
     trap: 26,
+    foundBy: 'core seed 1',
     title: 'A leader that was paused takes followers out of its ISR by itself, and acknowledges without them',
     edits: [
       {
@@ -195,6 +210,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'acknowledges-on-leaving',
     trap: 27,
+    foundBy: 'core seed 2',
     title: 'Appends that wait when a leader loses its leadership are answered as if they were committed',
     edits: [
       {
@@ -208,6 +224,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'follower-state-survives',
     trap: 28,
+    foundBy: 'core seed 38',
     title: 'A leader knows a replica that was taken away and given back by what it had before',
     edits: [
       {
@@ -236,6 +253,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'stale-high-watermark-forgives',
     trap: 22,
+    foundBy: 'core scenario damaged-and-shard-restarted',
     title:
       'A damaged replica believes that it lacks nothing when it has what a leader knows whose shard was restarted',
     edits: [
@@ -249,6 +267,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'later-proposal-forgotten',
     trap: 25,
+    foundBy: 'core scenario damaged-and-shard-restarted',
     title:
       'A shard that takes over a leader waits for whom the one before proposed in the partition epoch that it knows',
     edits: [

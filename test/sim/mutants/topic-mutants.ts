@@ -7,6 +7,7 @@ export const topicMutants: readonly Mutant[] = [
   {
     id: 'gap-of-compaction-not-continued',
     trap: 0,
+    foundBy: 'scenario deleted-key-stays-deleted',
     title: 'A replica whose log ends where its leader has compacted records away never gets on',
     edits: [
       {
@@ -19,6 +20,7 @@ export const topicMutants: readonly Mutant[] = [
   {
     id: 'tombstones-go-without-replicas',
     trap: 38,
+    foundBy: 'scenario deleted-key-stays-deleted',
     title: 'A tombstone goes although a replica that is away has yet to get it',
     edits: [
       {
@@ -31,6 +33,7 @@ export const topicMutants: readonly Mutant[] = [
   {
     id: 'half-copy-goes-on',
     trap: 38,
+    foundBy: 'scenario half-copied-replica-begins-anew',
     title: 'A half copied replica goes on with a leader that has dropped tombstones of what it copied',
     edits: [
       {
@@ -43,6 +46,7 @@ export const topicMutants: readonly Mutant[] = [
   {
     id: 'smaller-isr-by-old-minimum',
     trap: 23,
+    foundBy: 'scenario minimum-raised-unheard',
     title: 'A leader commits with a smaller ISR by a min.insync.replicas that was raised since',
     edits: [
       {
@@ -55,6 +59,7 @@ export const topicMutants: readonly Mutant[] = [
   {
     id: 'records-of-nobody',
     trap: 0,
+    foundBy: 'scenario topic-made-again-after-power-cut',
     title:
       'Records that a power cut left without a word on their topic are those of the topic that has the name now',
     edits: [
@@ -73,6 +78,7 @@ export const topicMutants: readonly Mutant[] = [
   {
     id: 'lost-topic-id-forgets-records',
     trap: 32,
+    foundBy: 'scenario file-empty',
     title:
       'A folder whose partition.metadata is lost after it was durable counts as one that a power cut left',
     edits: [
@@ -86,6 +92,7 @@ export const topicMutants: readonly Mutant[] = [
   {
     id: 'empty-disk-leads',
     trap: 22,
+    foundBy: 'scenario last-in-sync-replaced',
     title: 'The last of the ISR is elected although its disk was replaced, and another replica has records',
     edits: [
       {
@@ -98,6 +105,7 @@ export const topicMutants: readonly Mutant[] = [
   {
     id: 'shard-forgets-proposal',
     trap: 25,
+    foundBy: 'core scenario expansion-of-a-dead-shard',
     title: 'A shard that takes over a leader does not wait for whom the one before proposed',
     edits: [
       {
@@ -110,6 +118,7 @@ export const topicMutants: readonly Mutant[] = [
   {
     id: 'deleted-records-come-back',
     trap: 36,
+    foundBy: 'scenario deleted-records-stay-deleted',
     title: 'DeleteRecords is answered before the other replicas in sync have followed',
     edits: [
       {
@@ -122,6 +131,7 @@ export const topicMutants: readonly Mutant[] = [
   {
     id: 'begins-within-batch',
     trap: 0,
+    foundBy: 'scenario new-replica-after-deletion',
     title: 'A replica that begins anew where the log starts within a batch takes that batch for an overlap',
     edits: [
       {
@@ -134,6 +144,7 @@ export const topicMutants: readonly Mutant[] = [
   {
     id: 'parts-where-deleted',
     trap: 0,
+    foundBy: 'scenario parted-where-deleted',
     title: 'A former leader refuses a batch across its end, although all that it has was deleted',
     edits: [
       {
@@ -146,6 +157,7 @@ export const topicMutants: readonly Mutant[] = [
   {
     id: 'deleted-topic-has-high-watermark',
     trap: 0,
+    foundBy: 'scenario topic-made-again',
     title: 'A topic that is made again begins with the high watermark of the deleted one of its name',
     edits: [
       {
@@ -158,6 +170,7 @@ export const topicMutants: readonly Mutant[] = [
   {
     id: 'rolls-while-cut',
     trap: 35,
+    foundBy: 'scenario rolled-while-cut',
     title: 'A log starts a segment under the name of one that was cut, and is about to be unlinked',
     edits: [
       {
@@ -170,6 +183,7 @@ export const topicMutants: readonly Mutant[] = [
   {
     id: 'producers-need-a-snapshot',
     trap: 45,
+    foundBy: 'scenario no-space-for-producers',
     title: 'A log that was closed cleanly, and had no space for a snapshot, has forgotten its producers',
     edits: [
       {
@@ -182,6 +196,7 @@ export const topicMutants: readonly Mutant[] = [
   {
     id: 'followers-keep-segments',
     trap: 0,
+    foundBy: 'seed 7',
     title: 'Followers never unlink the segments that their leader dropped',
     edits: [
       {
@@ -194,6 +209,7 @@ export const topicMutants: readonly Mutant[] = [
   {
     id: 'expires-early',
     trap: 0,
+    foundBy: 'seed 3',
     title: 'Records expire in half of `retention.ms`',
     edits: [
       {
@@ -206,6 +222,7 @@ export const topicMutants: readonly Mutant[] = [
   {
     id: 'log-start-told-early',
     trap: 36,
+    foundBy: 'scenario deleted-records-after-power-cut',
     title: 'A follower tells of a log start that is not on disk yet, and DeleteRecords is answered',
     edits: [
       {
@@ -218,6 +235,7 @@ export const topicMutants: readonly Mutant[] = [
   {
     id: 'unopened-replica-leads',
     trap: 34,
+    foundBy: 'scenario unopened-log',
     title:
       'A replica whose log a full disk kept from being opened goes on leading the others, who have everything',
     edits: [
@@ -231,6 +249,7 @@ export const topicMutants: readonly Mutant[] = [
   {
     id: 'full-broker-leads',
     trap: 34,
+    foundBy: 'scenario full-broker',
     title: 'A leader with a full disk goes on leading replicas that have room',
     edits: [
       {
@@ -243,6 +262,7 @@ export const topicMutants: readonly Mutant[] = [
   {
     id: 'full-follower-awaited',
     trap: 34,
+    foundBy: 'scenario full-broker',
     title: 'Writes wait for a follower with a full disk until its lag time is over',
     edits: [
       {
@@ -255,6 +275,7 @@ export const topicMutants: readonly Mutant[] = [
   {
     id: 'reserve-unused',
     trap: 34,
+    foundBy: 'scenario start-on-full-disk',
     title: 'A node with a full disk can’t start, so nothing can be deleted',
     edits: [
       {
@@ -267,6 +288,7 @@ export const topicMutants: readonly Mutant[] = [
   {
     id: 'folder-stays-when-full',
     trap: 34,
+    foundBy: 'scenario deleted-on-full-disk',
     title: 'A topic that is deleted while the disk is full keeps its space and its name',
     edits: [
       {
