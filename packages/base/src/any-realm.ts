@@ -1,6 +1,6 @@
 /**
- * What a value is, wherever it was made. Test environments (jsdom, Jest) run code with globals of another realm, where
- * `instanceof Uint8Array` is false for a `Buffer`, and `instanceof Error` for what Node throws.
+ * Type checks that work across realms. Test environments (jsdom, Jest) run code with the globals of another realm.
+ * There, `instanceof Uint8Array` is false for a `Buffer`, and `instanceof Error` is false for Node's own errors.
  */
 
 export function isBytes(value: unknown): value is Uint8Array {

@@ -10,7 +10,7 @@ export function assert(condition: boolean, message: string): asserts condition {
   if (!condition) throw new AssertionError(message)
 }
 
-/** The branch that the compiler proves impossible, for values that came from outside its sight. */
+/** Marks a branch that the compiler proves impossible. It throws if a value that was not type-checked gets there. */
 export function unreachable(value: never): never {
   throw new AssertionError(`unreachable: ${JSON.stringify(value)}`)
 }

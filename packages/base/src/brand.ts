@@ -4,7 +4,7 @@
  */
 import { assert } from './assert.ts'
 
-/** Its key is a string, so that the type is the same in each copy of these declarations that an application has. */
+/** The key is a string, not a symbol, so that the type is the same in every copy of this package in an application. */
 export type Brand<T, Name extends string> = T & { readonly '~brand': Name }
 
 /** Position of a record in a partition: 0 … 2^53 − 1. −1 stands for "none" where Kafka's protocol says so. */

@@ -1,10 +1,10 @@
 /**
- * Recycled memory for frames, batches and read buffers: a fresh buffer of 64 KiB or more costs several times what
- * filling it does.
+ * Recycled memory for frames, batches and read buffers. Allocating 64 KiB or more costs several times as much as
+ * filling it.
  *
- * Owns: what is pooled now, at most `maxPooledBytes`. Must not know: who uses a buffer. Buffers come in power-of-two
- * sizes from `MIN_POOLED_BYTES` up and own their memory, so that they can be posted and transferred.
- * Invariant: whoever takes a buffer gives it back at most once and does not touch it afterwards.
+ * Owns: the free buffers, at most `maxPooledBytes`. Must not know: what a buffer is used for. Buffers come in
+ * power-of-two sizes from `MIN_POOLED_BYTES` up and own their memory, so that they can be posted and transferred.
+ * Invariant: the caller gives a buffer back at most once and does not touch it afterwards.
  */
 import { assert } from './assert.ts'
 
@@ -26,7 +26,7 @@ export class BufferPool {
     this.#maxPooledBytes = options.maxPooledBytes
   }
 
-  /** Bytes that wait in the pool. */
+  /** Total size of the free buffers. */
   get pooledBytes(): number {
     return this.#pooledBytes
   }
@@ -41,7 +41,7 @@ export class BufferPool {
     return buffer
   }
 
-  /** Only for buffers from `take`, whole. */
+  /** `buffer` must be a whole buffer from `take`, not a slice. */
   give(buffer: Buffer): void {
     const exponent = sizeClass(buffer.length)
     assert(

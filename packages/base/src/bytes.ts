@@ -4,7 +4,9 @@
  */
 const TWO_32 = 2 ** 32
 
-/** Signed 64-bit integer; loses precision beyond ±2^53, which callers that take it from a peer must check. */
+/**
+ * Reads a signed 64-bit integer. It loses precision beyond ±2^53, so callers must check values that come from a peer.
+ */
 export function readInt64(bytes: Buffer, position: number): number {
   return bytes.readInt32BE(position) * TWO_32 + bytes.readUInt32BE(position + 4)
 }

@@ -1,19 +1,19 @@
 /**
- * CRC-32C (Castagnoli, reflected polynomial 0x82f63b78), the checksum of record batches. Not CRC-32: `zlib.crc32`
- * computes another polynomial.
+ * CRC-32C (Castagnoli, reflected polynomial 0x82f63b78), the checksum of record batches. It is not the CRC-32 of
+ * `zlib.crc32`, which uses another polynomial.
  *
- * Small inputs go through a table in JavaScript (slicing by 8), large ones through the processor's own instructions, for
- * which a call into native code is needed. Where there is none, the table does everything.
+ * Small inputs use a table in JavaScript (slicing by 8). Large ones use the CPU's CRC instructions through a native
+ * addon, or the table if no addon is available.
  */
 import { loadNativeCrc32c, type NativeCrc32c } from './native-crc32c.ts'
 
 const POLYNOMIAL = 0x82f63b78
-/** No native code is worth its call below: it is not even looked for. */
+/** Below this size a native call is never worth its cost, so the addon is not even loaded. */
 const NATIVE_MIN_BYTES = 48
 
 /** Eight tables of 256, in one array; signed so that no entry becomes a double. Built on first use. */
 let tables: Int32Array | undefined
-/** undefined: not looked for yet, so that importing this module stays free. */
+/** Undefined until first use, so that importing this module loads nothing. */
 let native: NativeCrc32c | null | undefined
 
 /** @returns the checksum of `bytes[start, end)`, unsigned */
@@ -25,7 +25,7 @@ export function crc32c(bytes: Uint8Array, start = 0, end = bytes.length): number
   return crc32cByTable(bytes, start, end)
 }
 
-/** The same without native code. */
+/** Like `crc32c`, but never uses native code. */
 export function crc32cByTable(bytes: Uint8Array, start = 0, end = bytes.length): number {
   const t = (tables ??= buildTables())
   let crc = -1
@@ -61,7 +61,7 @@ function buildTables(): Int32Array {
   return built
 }
 
-/** Which code computes the checksums of large inputs here, for people. */
+/** Names the implementation that checksums large inputs, for display. */
 export function crc32cSource(): string {
   if (native === undefined) native = loadNativeCrc32c()
   return native?.source ?? 'JavaScript'

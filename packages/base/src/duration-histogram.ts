@@ -1,11 +1,11 @@
 /**
- * How long things took: counts by logarithmic buckets, four for each doubling, from a microsecond to half an hour. Adding costs a
- * few nanoseconds. Pure.
+ * A histogram of durations from a microsecond to half an hour, in logarithmic buckets, four for each doubling. Adding a
+ * duration costs a few nanoseconds. Pure.
  */
 
-/** Cloneable. */
+/** A histogram as plain data that can be posted to another thread. */
 export interface DurationCounts {
-  /** By bucket. */
+  /** Number of durations in each bucket. */
   readonly counts: Float64Array
   readonly sumMs: number
 }
@@ -28,7 +28,7 @@ export class DurationHistogram implements DurationCounts {
     this.sumMs += sumMs
   }
 
-  /** What came since `earlier`, a state that this histogram had before. */
+  /** The durations added since `earlier`, which is a previous state of this histogram. */
   since(earlier: DurationCounts): DurationHistogram {
     const later = new DurationHistogram()
     for (let bucket = 0; bucket < BUCKETS; bucket++)
@@ -43,7 +43,7 @@ export class DurationHistogram implements DurationCounts {
 
   /**
    * @param share from 0 to 1
-   * @returns milliseconds, an eighth too much or too little at most; NaN without any durations
+   * @returns milliseconds, accurate to an eighth; NaN if the histogram is empty
    */
   quantile(share: number): number {
     const { count } = this

@@ -1,10 +1,10 @@
 /**
- * The world as a parameter. Brokers, controllers and clients reach clock, timers, randomness, network, disk and
- * threads only through an `Env`. `@millrace/base/node` has the real one; the simulator passes a seeded one and runs
+ * The outside world as a parameter. Brokers, controllers and clients reach clock, timers, randomness, network, disk and
+ * threads only through an `Env`. `@millrace/base/node` has the real one. The simulator passes a seeded one and runs
  * whole clusters on one thread in virtual time.
  *
- * Rules for every implementation: callbacks never run inside the call that registered them; views handed to a
- * callback (`onData`) are valid only until it returns, unless said otherwise.
+ * Rules for every implementation: a callback never runs inside the call that registered it. A view passed to a callback
+ * (`onData`) is valid only until the callback returns, unless documented otherwise.
  */
 import type { Brand } from './brand.ts'
 import { isOfKind, KIND } from './kind.ts'
@@ -23,32 +23,32 @@ export interface Env {
 
 /** Clients need no disk, no job pools and no process control. */
 export interface ClientEnv extends Pick<Env, 'clock' | 'timers' | 'rng' | 'entropy' | 'net' | 'log'> {
-  /** Left out where nothing can run beside the event loop, as in virtual time. */
+  /** Undefined if nothing can run beside the event loop, as in the simulator. */
   readonly pulse?: (() => Pulse) | undefined
 }
 
-/** Signs of life for a thread that is too busy to send them itself. */
+/** Sends heartbeats from another thread while this thread is too busy to send them. */
 export interface Pulse {
-  /** Replaces the task before. */
+  /** Starts `task`, replacing the previous one. */
   begin(task: PulseTask): void
-  /** This thread is not busy. */
+  /** Signals that this thread is still responsive. */
   beat(): void
   end(): void
 }
 
 export interface PulseTask {
   readonly endpoint: Endpoint
-  /** Sent as it is, every `intervalMs`, once there was no beat for two intervals. */
+  /** The request to send every `intervalMs`, once `beat` has not been called for two intervals. */
   readonly frame: Uint8Array
   readonly intervalMs: number
-  /** A thread that is busy for longer counts as stuck. */
+  /** If the thread is busy for longer than this, it counts as stuck and the heartbeats stop. */
   readonly lastsMs: number
-  /** TLS of the connection, as `TlsDialler.options` gives it. */
+  /** TLS options for the connection, as returned by `TlsDialler.options`. */
   readonly tls?: TlsOptions | undefined
   readonly login?: SaslSecret | undefined
 }
 
-/** What a login needs: Kafka's name of the mechanism, with its only message or with what SCRAM computes its messages from. */
+/** SASL credentials: Kafka's name of the mechanism, with either its single message or the inputs for SCRAM. */
 export type SaslSecret = { readonly mechanism: string } & ({ readonly message: string } | ScramSecret)
 
 export interface ScramSecret {
@@ -60,11 +60,11 @@ export interface ScramSecret {
 
 export interface Clock {
   /**
-   * Milliseconds, never going back, from an arbitrary start that all threads of a process share: the only time for timers,
-   * sessions and deadlines.
+   * Monotonic milliseconds since an arbitrary start that all threads of a process share. Timers, sessions and deadlines
+   * use only this clock.
    */
   monoMs(): number
-  /** Milliseconds since 1970 UTC, may jump: only for record timestamps, retention and what people read. */
+  /** Milliseconds since 1970 UTC. It may jump, so use it only for record timestamps, retention and display. */
   wallMs(): number
 }
 
@@ -84,11 +84,11 @@ export interface Rng {
   u32(): number
   /** 0 … limit − 1 */
   below(limit: number): number
-  /** An independent stream, so that draws here do not shift draws there. */
+  /** Returns an independent stream: drawing from one does not change the numbers of the other. */
   fork(label: string): Rng
 }
 
-/** Bytes nobody can guess: ids, nonces. Seeded in the simulator. */
+/** Unpredictable bytes for ids and nonces. The simulator seeds them. */
 export interface Entropy {
   bytes(length: number): Uint8Array<ArrayBuffer>
 }
@@ -103,7 +103,7 @@ export interface Logger {
 }
 
 export interface Host {
-  /** Stops the process because going on would be wrong; logs `reason`. */
+  /** Logs `reason` and stops the process. Use it when continuing would be wrong. */
   halt(reason: string): never
 }
 
@@ -116,15 +116,16 @@ export interface Endpoint {
 
 export interface Net {
   /**
-   * Accepts TCP connections. `onReady` gets the bound endpoint (port 0 chooses one), `onError` what prevented it:
-   * exactly one of the two is called, once.
+   * Accepts TCP connections. Exactly one handler is called, once: `onReady` with the bound endpoint (port 0 picks a
+   * free port), or `onError` with the reason for the failure.
    */
   listen(options: ListenOptions, handlers: ListenHandlers): Closer
   /** Opens a connection; the outcome arrives as `onOpen` or `onClose`. */
   dial(endpoint: Endpoint, events: ConnEvents): Conn
   /**
-   * Dials with TLS: `onOpen` runs once the server has proved who it is. Left out where there is no TLS, as in virtual time.
-   * @throws TlsOptionsError when an option can't be used, such as a file that is not there
+   * Dials with TLS: `onOpen` runs once the server has proved its identity. Undefined in an environment without TLS,
+   * such as the simulator.
+   * @throws TlsOptionsError when an option can't be used, such as a missing file
    */
   withTls?(options: TlsOptions): TlsDialler
 }
@@ -139,23 +140,26 @@ export interface TlsDialler extends Dialler {
 /** PEM text, the path of a file with PEM or DER in it, or the bytes of such a file. */
 export type TlsMaterial = string | Uint8Array
 
-/** Names and meaning as for `tls.connect` of Node, except that texts may be paths of files. Files are read again for new connections. */
+/**
+ * The options have the same names and meanings as in Node's `tls.connect`, except that a string may also be a file
+ * path. Files are read again for each new connection.
+ */
 export interface TlsOptions {
   /** Certificates of the authorities that may vouch for the server. Default: those that Node trusts. */
   readonly ca?: TlsMaterial | readonly TlsMaterial[] | undefined
-  /** The client's own certificate, and those between it and its authority, where the server asks for one. */
+  /** The client's certificate and its intermediate certificates, for servers that ask for one. */
   readonly cert?: TlsMaterial | undefined
   /** Private key of `cert`. */
   readonly key?: TlsMaterial | undefined
   /** Certificate and key in one PKCS#12 file, instead of `cert` and `key`. */
   readonly pfx?: TlsMaterial | undefined
-  /** Opens `key` or `pfx`. */
+  /** Passphrase that decrypts `key` or `pfx`. */
   readonly passphrase?: string | undefined
   /** The name that the servers' certificates must have. Default: the host that is dialled. */
   readonly servername?: string | undefined
-  /** `false` accepts a certificate for any name, if a trusted authority gave it out. Default `true`. */
+  /** `false` accepts a certificate for any name, if a trusted authority issued it. Default `true`. */
   readonly checkHostname?: boolean | undefined
-  /** `false` accepts any certificate, and so anybody who pretends to be the server: for tests only. Default `true`. */
+  /** `false` accepts any certificate, so anyone can impersonate the server. Use it only in tests. Default `true`. */
   readonly rejectUnauthorized?: boolean | undefined
   /** Default: Node's, `TLSv1.2`. */
   readonly minVersion?: 'TLSv1.2' | 'TLSv1.3' | undefined
@@ -179,7 +183,7 @@ export const TLS_OPTION_NAMES: readonly string[] = Object.keys({
   ciphers: true,
 } satisfies Record<keyof TlsOptions, true>)
 
-/** A TLS option can't be used. The message names it, and never has a key or a passphrase in it. */
+/** A TLS option can't be used. The message names the option and never contains a key or a passphrase. */
 export class TlsOptionsError extends Error {
   static readonly [KIND] = 'TlsOptionsError'
   override readonly name = 'TlsOptionsError'
@@ -189,15 +193,15 @@ export class TlsOptionsError extends Error {
   }
 }
 
-/** A host name means all its addresses. */
+/** If `host` is a name, the listener binds all of its addresses. */
 export interface ListenOptions extends Endpoint {
-  /** Several threads may listen on the same port (Linux). Where unsupported, `onError` says so. */
+  /** Lets several threads listen on the same port (Linux). On other platforms `onError` is called. */
   readonly reusePort?: boolean
-  /** With `reusePort`: fails where anybody listens already, as without it. Threads that listen later join this one. */
+  /** With `reusePort`: marks the first listener, which fails if the port is already in use. Later threads join it. */
   readonly isFirst?: boolean
   /**
-   * Takes the port, and refuses connections as if nobody had it: `onReady` tells that nobody else listens there. Others may begin
-   * to listen all the same, except on a port that the system chose (Linux).
+   * Binds the port without listening, so connections are refused. `onReady` then means that no other socket listens
+   * there. Another process can still start listening later, unless the system chose the port (Linux).
    */
   readonly bindOnly?: boolean
 }
@@ -205,7 +209,7 @@ export interface ListenOptions extends Endpoint {
 export interface ListenHandlers {
   onReady(bound: Endpoint): void
   onError(error: NetError): void
-  /** Called for each connection; returns the events it will get from then on. */
+  /** Called for each new connection. Returns the handlers for that connection's events. */
   onConnection(conn: Conn): ConnEvents
 }
 
@@ -214,16 +218,16 @@ export interface Closer {
   close(done?: () => void): void
 }
 
-/** Ordered bytes both ways, as TCP has them; no order between connections. */
+/** An ordered byte stream in both directions, like TCP. There is no ordering between connections. */
 export interface Conn {
   readonly local: Endpoint
   readonly remote: Endpoint
   /** Bytes accepted by `write` and not yet taken by the operating system. */
   readonly pendingBytes: number
   /**
-   * Sends the chunks in order, as one system call where possible. `onWritten` runs once the chunks may be reused:
-   * after they left, or after the connection closed.
-   * @returns false when the peer reads too slowly: stop until `onDrain`
+   * Sends the chunks in order, in one system call if possible. `onWritten` runs once the chunks may be reused: after
+   * they were sent, or after the connection closed.
+   * @returns false if the peer reads too slowly; stop writing until `onDrain`
    */
   write(chunks: readonly Uint8Array[], onWritten?: () => void): boolean
   /** Stops reading, so that the peer feels backpressure. */
@@ -241,23 +245,25 @@ export interface ConnEvents {
   onOpen?(): void
   onData(chunk: Buffer): void
   /**
-   * Where the next bytes should go, for a reader that waits for the rest of a large frame; undefined: the
-   * connection's own receive buffer. What was filled is handed to `onData` as a view of this memory.
+   * Returns the memory for the next read, so that the rest of a large frame is received in place. Undefined selects the
+   * connection's own receive buffer. `onData` gets a view of the part that was filled.
    */
   receiveBuffer?(): Buffer | undefined
-  /** True: the next read may bring up to `RECEIVE_AHEAD_BYTES`, in memory of the connection. `receiveBuffer` is not asked then. */
+  /**
+   * If true, the next read takes up to `RECEIVE_AHEAD_BYTES` into the connection's memory and skips `receiveBuffer`.
+   */
   receivesAhead?(): boolean
   onDrain?(): void
   /**
-   * Called exactly once, whatever happened; nothing follows it.
-   * @param detail says for people what is wrong, where more is known than the reason
+   * Called exactly once, as the last event of every connection.
+   * @param detail a readable explanation, if more is known than the reason
    */
   onClose(reason: CloseReason, detail?: string): void
 }
 
 /**
- * `local`: this side called `end` or `destroy`. `untrusted`: one side doesn't accept the other's certificate or way of TLS, so
- * that dialling again doesn't help.
+ * `local`: this side called `end` or `destroy`. `untrusted`: one side rejects the other's certificate or TLS settings,
+ * so dialling again doesn't help.
  */
 export type CloseReason = 'local' | 'eof' | 'reset' | 'refused' | 'unreachable' | 'timeout' | 'untrusted'
 
@@ -266,7 +272,7 @@ export class NetError extends Error {
   override readonly name = 'NetError'
   /** errno name, such as EADDRINUSE */
   readonly code: string
-  /** Where it was tried to listen, when that is known. */
+  /** The endpoint on which listening failed, if known. */
   readonly endpoint: Endpoint | null
   constructor(code: string, message: string, endpoint: Endpoint | null = null) {
     super(message)
@@ -283,13 +289,15 @@ export class NetError extends Error {
 
 export type FileId = Brand<number, 'FileId'>
 
-/** `read`: must exist. `write`: read and write, must exist. `create`: read and write, made when missing. */
+/**
+ * `read`: the file must exist. `write`: read and write; it must exist. `create`: read and write; created if missing.
+ */
 export type OpenMode = 'read' | 'write' | 'create'
 
 /**
- * Like the operating system: calls act at once on what other calls see; only durability is asynchronous. Content is
- * durable after `sync` of the file, names (create, rename, unlink) after `syncDir` of their directory. Failures throw
- * a `DiskError`; reads and writes may be short.
+ * Behaves like the operating system: the effect of a call is visible at once, and only durability is asynchronous.
+ * Content is durable after `sync` of the file. Names (create, rename, unlink) are durable after `syncDir` of their
+ * directory. Failures throw a `DiskError`. Reads and writes may be short.
  */
 export interface Disk {
   open(path: string, mode: OpenMode): FileId
@@ -302,13 +310,13 @@ export interface Disk {
   /** @returns bytes written, in order over the chunks; may be short */
   pwritev(file: FileId, chunks: readonly Uint8Array[], position: number): number
   truncate(file: FileId, bytes: number): void
-  /** `done` gets null, or why the content must be taken for lost: never retry a failed sync. */
+  /** `done` gets null on success. After an error the content must be treated as lost: never retry a failed sync. */
   sync(file: FileId, done: (error: DiskError | null) => void): void
   syncDir(path: string, done: (error: DiskError | null) => void): void
   rename(from: string, to: string): void
   unlink(path: string): void
   exists(path: string): boolean
-  /** With all parents; no error when it exists. */
+  /** Creates the directory and its parents. Does nothing if it exists. */
   mkdir(path: string): void
   /** Removes an empty directory. */
   rmdir(path: string): void
@@ -349,10 +357,12 @@ export interface JobRunner {
   run<Input, Output>(job: Job<Input, Output>, input: Input): Promise<Output>
 }
 
-/** A pure function by the name of its module, so that any thread can find it. Input and output are structured-cloned. */
+/**
+ * A pure function and the URL of its module, so that any thread can load it. Input and output are structured-cloned.
+ */
 export interface Job<Input, Output> {
   readonly pool: 'codec' | 'maintenance'
-  /** `file:` URL of a module whose default export is the function. */
+  /** `file:` URL of a module that has the function as its default export. */
   readonly module: string
   readonly run: (input: Input) => Output
 }

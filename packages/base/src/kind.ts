@@ -1,10 +1,10 @@
 /**
- * `instanceof` between two copies of a class. An application can have two: it installs two of our packages that contain the
- * same code, or loads one package by `import` here and by `require` there. An error from one copy is then an instance of
- * the other copy's class, too.
+ * Makes `instanceof` work between two copies of a class. An application has two copies if it installs two of our
+ * packages that bundle the same code, or loads one package with both `import` and `require`. An error from one copy
+ * then also counts as an instance of the other copy's class.
  */
 
-/** Name of a class, the same in each copy. Subclasses that declare none behave as any class does. */
+/** Key of a class's name, which is the same in each copy. A subclass without its own `KIND` gets plain `instanceof`. */
 export const KIND: unique symbol = Symbol.for('millrace.kind')
 
 interface Constructor extends Function {

@@ -1,6 +1,6 @@
 /**
- * Gives each node of a cluster on one machine its own port, out of one setting for all of them. Port 0 and ranges find a free port
- * by themselves and stay as they are; so does text that is no listener, which the node then reports.
+ * Gives each node of a cluster on one machine its own port, from one setting shared by all of them. Port 0 and port
+ * ranges find a free port by themselves and stay unchanged. So does an invalid listener, which the node then reports.
  *
  * @param listeners `HOST:PORT,…`
  * @param place 0 for the node that gets PORT, 1 for the node that gets the next port, and so on

@@ -1,8 +1,8 @@
 const settled = Promise.resolve()
 
 /**
- * Runs `task` before anything else that waits for its turn, as the platform's function of this name. Fake timers replace
- * that one, and then a disk would never finish; promises they leave alone, whenever they are installed.
+ * Like the global `queueMicrotask`, but built on a promise. Fake timers replace the global function, and disk callbacks
+ * would then never run. They leave promises alone.
  */
 export function queueMicrotask(task: () => void): void {
   void settled.then(task)

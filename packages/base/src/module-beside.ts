@@ -1,13 +1,13 @@
 /**
- * Where the modules are that other threads start with, `*.job.ts` and `*.worker.ts`. Their URL can't be the `import.meta.url`
- * of what they hold: bundled, that is the address of a chunk with much else in it. A bundle keeps each of them under its
- * name in one folder with all chunks, so that it lies beside the code that asks, whatever chunk that has come to.
+ * Locates the entry modules of other threads, `*.job.ts` and `*.worker.ts`. Such a module can't use the
+ * `import.meta.url` of its code, because in a bundle that points to a shared chunk. A bundle keeps each entry module
+ * under its own name in the same folder as all chunks, so it is always next to the calling code.
  */
 
 /**
- * @param name without its ending, which is `.ts` for sources and `.js` for all that is built
+ * @param name file name without the extension, which is `.ts` for sources and `.js` for built code
  * @param from `import.meta.url` of a module in the same source folder; undefined in an application that was bundled to
- *   CommonJS, which has no such modules
+ * CommonJS, which has no such modules
  * @returns `file:` URL
  */
 export function moduleBeside(name: string, from: string | undefined): string {

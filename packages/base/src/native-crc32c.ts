@@ -1,10 +1,10 @@
-/** Where CRC-32C comes from that JavaScript need not compute: our own addon, else an optional dependency, else nowhere. */
+/** Loads a native CRC-32C: our own addon if possible, otherwise an optional dependency, otherwise none. */
 import { loadNativeModule } from './native-module.ts'
 
 export interface NativeCrc32c {
-  /** For people: `millrace --version --verbose` shows it. */
+  /** Name of the implementation, shown by `millrace --version --verbose`. */
   readonly source: string
-  /** Below, a call costs more than it saves. */
+  /** Below this size a native call costs more than it saves. */
   readonly minBytes: number
   /** @returns the checksum of `bytes[start, end)`, unsigned */
   compute(bytes: Uint8Array, start: number, end: number): number
@@ -15,19 +15,19 @@ interface OtherAddon {
   crc32c(bytes: Uint8Array): number
 }
 
-/** Beside the modules of a bundle, and beside the folder of sources and of single compiled modules. */
+/** Locations of the addon: next to a bundle's modules, or next to the folder of sources or compiled modules. */
 const ADDON_FOLDERS = ['./', '../native/']
 
 export function loadNativeCrc32c(): NativeCrc32c | null {
   return ownAddon() ?? optionalDependency()
 }
 
-/** `native/crc32c.c`, built for Linux on two kinds of processors. */
+/** Loads `native/crc32c.c`, which is built for Linux on x64 and arm64. */
 function ownAddon(): NativeCrc32c | null {
   const file = `crc32c-${process.platform}-${process.arch}.node`
   for (const folder of ADDON_FOLDERS) {
     const compute = loaded<AddonFunction | undefined>(folder + file)
-    // A processor without the instructions gets no function.
+    // The addon exports no function if the CPU lacks the CRC instructions.
     if (typeof compute === 'function') return { source: file, minBytes: 48, compute }
   }
   return null
@@ -42,7 +42,7 @@ function optionalDependency(): NativeCrc32c | null {
   return { source, minBytes: 256, compute }
 }
 
-/** @returns undefined where it was left out at installation, or has no binary for this platform */
+/** @returns undefined if the module is not installed or has no binary for this platform */
 function loaded<Addon>(name: string): Addon | undefined {
   try {
     return loadNativeModule(name, import.meta.url) as Addon

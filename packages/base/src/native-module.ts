@@ -1,9 +1,9 @@
 /**
- * Loads optional dependencies with native parts. Their loaders ask for a diagnostic report to learn which C library this
- * is (where there is no `ldd`, as in small images), and a report looks up the name of every peer of every socket: where
- * DNS does not answer, that stood a whole broker still for twenty seconds.
+ * Loads optional dependencies that contain native code. Without `ldd`, as in small images, their loaders request a
+ * diagnostic report to identify the C library. A report looks up the host name of every socket's peer, which blocks a
+ * broker for twenty seconds if DNS does not answer.
  */
-/** With what its types lack. */
+/** Node's types lack `excludeNetwork`. */
 type Report = typeof process.report & { excludeNetwork: boolean }
 
 /**
@@ -15,7 +15,7 @@ export function loadNativeModule(name: string, from: string | undefined): unknow
   const { excludeNetwork } = report
   report.excludeNetwork = true
   try {
-    // Not imported: webpack would look at the call, not understand it, and warn in every application.
+    // Not an import: webpack would fail to analyse the `createRequire` call and warn in every application.
     const { createRequire } = process.getBuiltinModule('node:module')
     return createRequire(from ?? process.argv[1] ?? process.execPath)(name) as unknown
   } finally {
@@ -23,7 +23,7 @@ export function loadNativeModule(name: string, from: string | undefined): unknow
   }
 }
 
-/** For good: where somebody else loads them, and the process is ours. */
+/** Turns those look-ups off permanently. Use it if other code loads the modules and the process is ours. */
 export function keepReportsOffNetwork(): void {
   ;(process.report as Report).excludeNetwork = true
 }

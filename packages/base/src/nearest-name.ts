@@ -1,6 +1,8 @@
-/** The known name that somebody who mistyped one probably meant. */
+/** Suggests the known name that is closest to a mistyped one. */
 
-/** @returns the nearest candidate whose distance is at most a third of the name's length; null when none is */
+/**
+ * @returns the nearest candidate, if its edit distance is at most a third of the name's length (or 2); otherwise null
+ */
 export function nearestName(name: string, candidates: Iterable<string>): string | null {
   let nearest: string | null = null
   let nearestDistance = Math.max(2, Math.floor(name.length / 3)) + 1

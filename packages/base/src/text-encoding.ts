@@ -1,22 +1,22 @@
 /**
- * Text files as people save them: UTF-8 with or without a byte order mark, and UTF-16, which PowerShell and Excel write.
- * Anything else is refused with its line rather than guessed: every byte is a letter in Windows-1252.
+ * Decodes text files: UTF-8 with or without a byte order mark, and UTF-16, which PowerShell and Excel write. Any other
+ * encoding is refused with a line number. Guessing is unsafe, because any bytes are valid Windows-1252.
  */
 import { isUtf8 } from 'node:buffer'
 
 export type TextEncoding = 'utf-8' | 'utf-16le' | 'utf-16be' | 'utf-32'
 
 const UTF8_MARK = [0xef, 0xbb, 0xbf] as const
-/** How much of the text before a wrong byte a message quotes. */
+/** Number of characters before an invalid byte that a message quotes. */
 const QUOTED_CHARACTERS = 20
 
 export const SAVE_AS_UTF8 =
   'Save it as UTF-8: editors offer that under "Save as", and `iconv -f WINDOWS-1252 -t UTF-8 FILE` prints it so.'
 
-/** A text that can't be read as meant. The message goes on from the name of the file, such as "is not UTF-8". */
+/** A text can't be decoded. The message is meant to follow the file's name, such as "is not UTF-8". */
 export class TextEncodingError extends Error {
   override readonly name = 'TextEncodingError'
-  /** From 1. */
+  /** Line number, starting at 1. */
   readonly line: number
 
   constructor(line: number, message: string) {
@@ -25,13 +25,13 @@ export class TextEncodingError extends Error {
   }
 }
 
-/** @param head the first four bytes, or all where there are fewer */
+/** @param head the first four bytes, or the whole text if it is shorter */
 export function textEncodingOf(head: Uint8Array): TextEncoding {
   const [a, b, c, d] = head
   if (a === 0xff && b === 0xfe) return c === 0 && d === 0 ? 'utf-32' : 'utf-16le'
   if (a === 0xfe && b === 0xff) return 'utf-16be'
   if (a === 0 && b === 0 && c === 0xfe && d === 0xff) return 'utf-32'
-  // Without a mark: two letters of ASCII, each with a zero byte beside it.
+  // Without a byte order mark, detect UTF-16 by two ASCII characters that each have a zero byte beside them.
   if (isLetter(a) && b === 0 && isLetter(c) && d === 0) return 'utf-16le'
   if (a === 0 && isLetter(b) && c === 0 && isLetter(d)) return 'utf-16be'
   return 'utf-8'
@@ -43,7 +43,7 @@ function isLetter(byte: number | undefined): boolean {
   )
 }
 
-/** The bytes behind a UTF-8 byte order mark, which is no part of the text. */
+/** Strips a leading UTF-8 byte order mark. */
 export function withoutUtf8Mark<Bytes extends Uint8Array>(bytes: Bytes): Bytes {
   return UTF8_MARK.every((byte, at) => bytes[at] === byte)
     ? (bytes.subarray(UTF8_MARK.length) as Bytes)
@@ -65,7 +65,7 @@ export function decodeText(bytes: Uint8Array): string {
   throw new TextEncodingError(lineAt(text, at), `is UTF-16 with half a character${behind(text.slice(0, at))}`)
 }
 
-/** What is wrong with bytes that `isUtf8` refuses. */
+/** Builds the error for bytes that `isUtf8` rejects. */
 export function notUtf8(bytes: Uint8Array): TextEncodingError {
   const text = new TextDecoder().decode(bytes)
   const at = text.indexOf('\ufffd')
@@ -81,7 +81,7 @@ function lineAt(text: string, at: number): number {
   return text.slice(0, at).split(/\r\n?|\n/).length
 }
 
-/** Where in the line. */
+/** Describes a position in a line by quoting the text before it. */
 function behind(before: string): string {
   const line = before.slice(Math.max(before.lastIndexOf('\n'), before.lastIndexOf('\r')) + 1)
   return line === '' ? ' at its beginning' : ` behind ${JSON.stringify(line.slice(-QUOTED_CHARACTERS))}`

@@ -5,7 +5,7 @@
 export class TopicMap<Value> {
   readonly #values = new Map<string, Value>()
   #lastName = ''
-  /** What `#values` has for `#lastName`. */
+  /** The cached value for `#lastName`. */
   #lastValue: Value | undefined
 
   get size(): number {

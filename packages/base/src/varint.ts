@@ -11,7 +11,7 @@ export function varintSize(value: number): number {
   return (highestBit * 9 + 73) >> 6
 }
 
-/** @returns the position behind the last byte written */
+/** @returns the position after the last byte written */
 export function writeVarint(bytes: Uint8Array, value: number, position: number): number {
   const zigzag = (value << 1) ^ (value >> 31)
   if (zigzag >>> 7 === 0) {
@@ -46,10 +46,10 @@ export function varlongSize(value: number): number {
   return size
 }
 
-/** @returns the position behind the last byte written */
+/** @returns the position after the last byte written */
 export function writeVarlong(bytes: Uint8Array, value: number, position: number): number {
   if (value === (value | 0)) return writeVarint(bytes, value, position)
-  // Sign and magnitude apart: twice a safe integer would no longer be exact.
+  // Handle sign and magnitude separately, because doubling a safe integer can lose precision.
   const magnitude = value < 0 ? -value - 1 : value
   let septet = ((magnitude % 64) << 1) | (value < 0 ? 1 : 0)
   let rest = Math.floor(magnitude / 64)
@@ -64,8 +64,8 @@ export function writeVarlong(bytes: Uint8Array, value: number, position: number)
 }
 
 /**
- * Reads varints one after another. Invariant: `position` never passes `end`, and no byte outside is read. A varint
- * that is cut off, too long or out of range sets `failed`, which stays; the value returned with it means nothing.
+ * Reads varints one after another. Invariant: `position` never passes `end`, and no byte outside is read. A varint that
+ * is cut off, too long or out of range sets `failed` permanently, and the returned value is meaningless.
  */
 export class VarintReader {
   readonly bytes: Uint8Array

@@ -1,7 +1,7 @@
 /**
- * The one place that knows how to take a port without listening there: whoever dials it is refused, as if nobody had it. Node
- * binds and listens in one step, except by a function that it does not document; should a Node version hide that, the port is
- * listened on for a moment.
+ * Binds a port without listening on it, so that connections to it are refused. Node's public API binds and listens in
+ * one step, so this module uses an undocumented function. If a Node version removes that function, the fallback listens
+ * on the port for a moment.
  */
 import net, { type AddressInfo } from 'node:net'
 import { getSystemErrorName } from 'node:util'
@@ -20,7 +20,10 @@ export interface BoundPort {
 
 const { _createServerHandle: nodeCreateHandle } = net as unknown as { _createServerHandle?: CreateHandle }
 
-/** @param port 0 lets the system choose one, which on Linux nobody else gets before `release`; @throws Error with an errno name as its code */
+/**
+ * @param port 0 lets the system choose a port; on Linux it stays reserved until `release`
+ * @throws Error with an errno name as its code
+ */
 export async function bindPort(
   address: string,
   port: number,
@@ -30,10 +33,10 @@ export async function bindPort(
   // Not `isIPv6`: its pattern takes 5 ms to compile.
   const handle = createHandle(address, port, address.includes(':') ? 6 : 4)
   if (typeof handle === 'number') throw errnoError(handle)
-  // Only here a port that somebody listens on shows.
+  // A port that is in use is reported only by this call.
   const bound: Partial<AddressInfo> = {}
   const errno = handle.getsockname(bound)
-  // Elsewhere nobody can listen on a port that is bound already, not even this process.
+  // On other platforms a bound port blocks every listener, even one of this process.
   const mayHold = errno === 0 && process.platform === 'linux'
   if (!mayHold) handle.close()
   if (errno !== 0) throw errnoError(errno)

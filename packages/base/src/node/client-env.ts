@@ -1,6 +1,6 @@
 /**
- * The real world for clients. Its own module, so that importing a client loads no file system, no thread pool and
- * nothing else that a client does not use.
+ * The real `Env` for clients. It is a separate module so that importing a client does not load the file system, the
+ * thread pools or other server code.
  */
 import type { ClientEnv, Logger } from '../env.ts'
 import { nodeClock } from './clock.ts'
@@ -11,8 +11,8 @@ import { nodeEntropy, nodeRng } from './random.ts'
 import { nodeTimers } from './timers.ts'
 
 /**
- * While the testkit simulates, `globalThis` has a function under this key that returns the world of the calling code. It is a
- * global because an application's clients and the testkit each have their own copy of this module.
+ * During a testkit simulation, `globalThis` has a function under this key that returns the caller's simulated `Env`. It
+ * is a global because an application's clients and the testkit each have their own copy of this module.
  */
 export const SIMULATED_ENV: unique symbol = Symbol.for('millrace.simulatedEnv')
 

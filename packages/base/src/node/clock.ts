@@ -1,12 +1,12 @@
 import { performance } from 'node:perf_hooks'
 import type { Clock } from '../env.ts'
 
-/** Held from when this module loads, for the same reason as the timers. */
+/** Captured when this module loads, so that fake timers in tests can't replace it. */
 const now = performance.now.bind(performance)
 
 /** The clocks of this machine. */
 export const nodeClock: Clock = {
   monoMs: () => now(),
-  // A test that sets the date wants its records to have it.
+  // Not captured: a test that fakes the date expects its records to carry that date.
   wallMs: () => Date.now(),
 }

@@ -10,15 +10,17 @@ import { queueMicrotask } from '../microtask.ts'
 import { isNoTls, tlsTrouble } from './tls-trouble.ts'
 import { unsentBytes } from './unsent-bytes.ts'
 
-/** Smaller chunks of a large write become one with their neighbours: cheaper than an entry of a `writev` each. */
+/** In a large write, adjacent chunks below this size are merged. Copying them is cheaper than a `writev` entry each. */
 const MERGE_CHUNK_BYTES = 2048
-/** Up to this the chunks of a write are copied into one, which spares Node's way to a `writev`. */
+/** A write up to this size is copied into one buffer, which avoids the overhead of Node's `writev` path. */
 const MERGE_BYTES_MAX = 16 * 1024
 
-/** Of this thread: where such a write is put together. Given away to a socket that could not send it at once. */
+/**
+ * This thread's buffer for merging small writes. A socket that can't send it at once keeps it, and a new one is made.
+ */
 let scratch: Buffer | null = null
 
-/** Shared by the connections of this thread that receive ahead, as their small buffer is. Made for the first. */
+/** The read buffer shared by this thread's connections that receive ahead. Allocated on first use. */
 let aheadBuffer: Buffer | null = null
 
 const NO_ENDPOINT: Endpoint = { host: '', port: 0 }
@@ -37,7 +39,7 @@ export class NodeConn implements Conn {
   #open: boolean
   #paused = false
 
-  /** @param dialled where to, or null for an accepted connection */
+  /** @param dialled the remote endpoint, or null for an accepted connection */
   constructor(receiveBuffer: Buffer, dialled: Endpoint | null) {
     this.#ownBuffer = receiveBuffer
     this.#remote = dialled
@@ -49,7 +51,7 @@ export class NodeConn implements Conn {
     }
   }
 
-  /** @param openEvent tells that a dialled connection can be used */
+  /** @param openEvent the socket event that signals that a dialled connection is ready */
   attach(socket: Socket, openEvent: 'connect' | 'secureConnect' = 'connect'): void {
     this.#socket = socket
     socket.on(openEvent, () => {
@@ -102,7 +104,7 @@ export class NodeConn implements Conn {
     this.#socket.resume()
   }
 
-  /** Begins to read, for an accepted connection whose events are set; unless they paused it already. */
+  /** Starts reading from an accepted connection once `events` is set, unless the owner has already paused it. */
   start(): void {
     if (!this.#paused) this.#socket.resume()
   }
@@ -131,7 +133,7 @@ export class NodeConn implements Conn {
     scratch ??= Buffer.allocUnsafeSlow(MERGE_BYTES_MAX)
     join(chunks, 0, chunks.length, scratch)
     const ready = this.#socket.write(scratch.subarray(0, bytes), onWritten)
-    // What the operating system has not taken yet, or all while it connects, stays the socket's until it has.
+    // The socket still refers to the buffer until the operating system has taken all bytes, also while it connects.
     if (this.#socket.writableLength > 0) scratch = null
     return ready
   }

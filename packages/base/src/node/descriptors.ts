@@ -1,11 +1,11 @@
 /**
- * Descriptors of open files, within a budget. A process may open only so many files, clients' connections among them, and a
- * broker has several for each of thousands of partitions: so a file keeps its descriptor only while it is used now and then,
- * and gets another by its path when it is used again.
+ * Keeps file descriptors within a budget. A process may open only a limited number of files and sockets, and a broker
+ * has several files for each of thousands of partitions. So an idle file loses its descriptor, and is reopened by its
+ * path on the next use.
  *
- * Owns: the descriptors. Must not know: what is read and written, errors in words.
- * Invariants: a file that was renamed is found by its new path; one that lost its name keeps its descriptor, as nothing else
- * leads to it; so does one that is being synced. Where the system refuses a descriptor, others are given up for it first.
+ * Owns: the descriptors. Must not know: what is read and written, error messages.
+ * Invariants: a renamed file is reopened by its new path. An unlinked file keeps its descriptor because it can't be
+ * reopened, and so does a file that is being synced. If the system is out of descriptors, others are closed first.
  */
 import fs from 'node:fs'
 import { dirname } from 'node:path'
@@ -14,15 +14,15 @@ import type { FileRemoval } from './file-removal.ts'
 /** To be used through `Descriptors` only. */
 export class OpenFile {
   path: string
-  /** For opening it again. */
+  /** Flags for reopening the file. */
   readonly flags: number
   descriptor: number | null = null
-  /** How often it is passed over when descriptors are scarce. */
+  /** How many more times eviction skips this file. */
   chances = 0
-  /** Why it can't do without the descriptor that it has: syncs under way, and the loss of its name. */
+  /** Number of reasons to keep the descriptor open: one for each running sync, and one if the file was unlinked. */
   holds = 0
   hasName = true
-  /** What the system said when a descriptor was given up: the next sync has to tell. */
+  /** The error from closing an evicted descriptor. The next sync reports it. */
   closeError: unknown = null
 
   constructor(path: string, flags: number) {
@@ -32,20 +32,20 @@ export class OpenFile {
 }
 
 const USED = 1
-/** Errors of writing back are told to whoever has the file open then: better it is the one who wrote. */
+/** A written file stays open longer, because the kernel reports write-back errors only to open descriptors. */
 const WRITTEN = 2
 const LEAST = 16
 
 export class Descriptors {
   #max: number
-  /** A queue: the search for a descriptor to give up moves each file that it passes to the end. */
+  /** The eviction queue. The search for a descriptor to evict moves each file that it passes to the end. */
   readonly #held = new Set<OpenFile>()
   /** The front of that queue; a new iterator would first have to skip all deleted entries. */
   #hand: Iterator<OpenFile, undefined> | null = null
-  /** All that are open, by their folders. */
+  /** All open files, by folder. */
   readonly #folders = new Map<string, Set<OpenFile>>()
 
-  /** @param max how many files keep one at once */
+  /** @param max how many files may hold a descriptor at once */
   constructor(max: number) {
     this.#max = Math.max(LEAST, max)
   }
@@ -54,7 +54,10 @@ export class Descriptors {
     return this.#held.size
   }
 
-  /** @param flags for the first time; later it has to be there. @throws as `openSync` */
+  /**
+   * @param flags for the first open; reopening never creates the file
+   * @throws as `openSync`
+   */
   open(path: string, flags: number): OpenFile {
     const file = new OpenFile(path, flags & ~fs.constants.O_CREAT)
     this.#acquire(file, flags)
@@ -62,27 +65,34 @@ export class Descriptors {
     return file
   }
 
-  /** @returns its descriptor, good until the next call of any method. @throws as `openSync` */
+  /**
+   * @returns the file's descriptor, valid until the next call of any method
+   * @throws as `openSync`
+   */
   use(file: OpenFile, isWritten = false): number {
     if (isWritten) file.chances = WRITTEN
     else if (file.chances === 0) file.chances = USED
     return file.descriptor ?? this.#acquire(file, file.flags)
   }
 
-  /** Nobody uses it any more. @param removal closes a file that has lost its name. @throws as `closeSync` */
+  /**
+   * Closes the file for good.
+   * @param removal closes the file if it was unlinked
+   * @throws as `closeSync`
+   */
   close(file: OpenFile, removal?: FileRemoval): void {
     this.#leave(file)
     const { descriptor } = file
     if (descriptor === null) return
     this.#held.delete(file)
-    // An iterator that rests keeps every old table of its set alive, with the closed files in them.
+    // An idle iterator keeps all old tables of its set alive, and with them the closed files.
     this.#hand = null
     file.descriptor = null
     if (file.hasName || removal === undefined) fs.closeSync(descriptor)
     else removal.close(descriptor)
   }
 
-  /** To be called before the name is taken away, or given to another file. @throws as `openSync` */
+  /** Call this before `path` is unlinked or replaced by a rename. @throws as `openSync` */
   beforeUnlink(path: string): void {
     for (const file of this.#folders.get(dirname(path)) ?? []) {
       if (file.path !== path) continue
@@ -93,7 +103,7 @@ export class Descriptors {
     }
   }
 
-  /** A file, or a folder with the files in it. */
+  /** Updates the paths after a file or a folder was renamed. */
   onRenamed(from: string, to: string): void {
     if (from === to) return
     for (const file of this.#folders.get(dirname(from)) ?? []) if (file.path === from) this.#move(file, to)
@@ -127,20 +137,22 @@ export class Descriptors {
     return descriptor
   }
 
-  /** Tries again with fewer descriptors where the system has none left. @throws what `open` throws */
+  /** Calls `open`. If the system is out of descriptors, evicts some and retries once. @throws what `open` throws */
   withRoom<T>(open: () => T): T {
     try {
       return open()
     } catch (error) {
       if (!isOutOfDescriptors(error) || this.#held.size === 0) throw error
-      // Others need more of them than was thought.
+      // The rest of the process needs more descriptors than the budget assumed.
       this.#max = Math.max(LEAST, this.#held.size >> 1)
       this.#giveUp(this.#held.size - this.#max + 1)
       return open()
     }
   }
 
-  /** Those that were used longest ago, about: each use is good for a round or two. */
+  /**
+   * Evicts roughly the least recently used descriptors (the clock algorithm): a use protects a file for a round or two.
+   */
   #giveUp(count: number): void {
     let left = count
     for (let looks = (WRITTEN + 1) * this.#held.size; left > 0 && looks > 0; looks--) {
@@ -172,7 +184,7 @@ export class Descriptors {
   }
 }
 
-/** Of this process, or of the whole system. */
+/** Whether this process or the whole system has run out of descriptors. */
 export function isOutOfDescriptors(error: unknown): boolean {
   const { code } = (error ?? {}) as NodeJS.ErrnoException
   return code === 'EMFILE' || code === 'ENFILE'

@@ -1,11 +1,11 @@
 /**
  * The operating system's files behind the `Disk` interface.
  *
- * Owns: the mapping from file ids to open files, and files whose closing waits for a sync. Must not know: what the bytes mean,
- * placement.
+ * Owns: the map from file ids to open files, and the files that will be closed after a running sync. Must not know:
+ * what the bytes mean, placement.
  * Invariants: reads and writes are synchronous (under a microsecond for small ones, ten times cheaper than through the
- * thread pool); only syncs run on the thread pool, and what large files leave behind (`file-removal.ts`). A file with a sync
- * in flight is closed after that sync. A sync that finds no descriptor free has failed nothing: it waits for one.
+ * thread pool). Only syncs and the freeing of large deleted files (`file-removal.ts`) run on the thread pool. A file
+ * with a sync in flight is closed after that sync. A sync that gets no descriptor waits for one instead of failing.
  */
 import fs from 'node:fs'
 import { isError } from '../any-realm.ts'
@@ -26,11 +26,11 @@ const OPEN_FLAGS: Record<OpenMode, number> = {
   create: fs.constants.O_RDWR | fs.constants.O_CREAT,
 }
 const DIRECTORY = fs.constants.O_RDONLY | fs.constants.O_DIRECTORY
-/** More than the thread pool does at a time. */
+/** This is more than the thread pool runs at a time, so the pool stays busy. */
 const SYNCS_AT_ONCE = 16
-/** Until a descriptor is asked for again. */
+/** Pause before retrying when no descriptor is free. */
 const SCARCE_PAUSE_MS = 20
-/** Of what a process may open, for files; the rest is for connections. */
+/** The share of the process's descriptor limit that files may use. The rest is for connections. */
 const SHARE_OF_FILES = 0.5
 
 interface OpenState {
@@ -40,14 +40,14 @@ interface OpenState {
 }
 
 export interface NodeDiskOptions {
-  /** Threads of this process that keep files open, this one among them: each has its share. Default 1. */
+  /** Number of threads in this process that keep files open, including this one. They split the budget. Default 1. */
   readonly threads?: number
 }
 
-/** All disks of a thread share its descriptors: several nodes may run in it. */
+/** All disks of a thread share one descriptor budget, because several nodes may run in one thread. */
 let shared: Descriptors | null = null
 
-/** @returns a disk of its own table of open files: one per thread is enough */
+/** @returns a disk with its own table of open files; one per thread is enough */
 export function nodeDisk({ threads = 1 }: NodeDiskOptions = {}): Disk {
   shared ??= new Descriptors(Math.floor((openFilesMax() * SHARE_OF_FILES) / threads))
   return new NodeDisk(shared)
@@ -58,7 +58,7 @@ class NodeDisk implements Disk {
   readonly #open = new Map<FileId, OpenState>()
   readonly #removal = new FileRemoval()
   readonly #turns = new SyncTurns(SYNCS_AT_ONCE)
-  /** Of directories, begun later: whoever asks meanwhile is served by the same one. */
+  /** Directory syncs that are queued and have not started. Later calls for the same directory join them. */
   readonly #directorySyncs = new Map<string, SyncDone[]>()
   #nextId = 1
 
@@ -152,7 +152,7 @@ class NodeDisk implements Disk {
     const waiters = [done]
     this.#directorySyncs.set(path, waiters)
     this.#turns.enter((end) => {
-      // Whoever asks from here on may mean another folder of that name, and gets the next one.
+      // A later call may refer to a new folder with the same name, so it needs its own sync.
       this.#directorySyncs.delete(path)
       this.#openDirectory(path, (openError, descriptor) => {
         const finish: SyncDone = (error) => {
@@ -220,7 +220,10 @@ class NodeDisk implements Disk {
     })
   }
 
-  /** The owner let go of the file while a sync ran: nobody is left to hear of an error in closing it. */
+  /**
+   * Closes a file that its owner closed during a sync. An I/O error is ignored, because there is no caller to report
+   * to.
+   */
   #closeLate(id: FileId, file: OpenFile): void {
     this.#open.delete(id)
     try {
@@ -250,7 +253,7 @@ function attempt<T>(path: string, operation: string, call: () => T): T {
   }
 }
 
-/** Anything that is not an errno (a wrong argument, say) is a bug of ours and passes unchanged. */
+/** Converts an errno error. Any other error, such as a wrong argument, is our own bug and is rethrown unchanged. */
 function diskError(error: unknown, path: string, operation: string): DiskError {
   if (isError(error) && 'code' in error && 'errno' in error && typeof error.code === 'string') {
     return new DiskError(error.code, path, operation)

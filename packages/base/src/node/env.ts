@@ -1,4 +1,4 @@
-/** The real world for servers. */
+/** The real `Env` for servers. */
 import type { Env, Logger } from '../env.ts'
 import { nodeClock } from './clock.ts'
 import { nodeDisk, type NodeDiskOptions } from './disk.ts'

@@ -1,15 +1,15 @@
 /**
- * Takes names of files away without waiting for their bytes. Giving those back takes a hundred milliseconds and more for a large
- * file that is in memory, and the system does it where the file is closed last: on the thread pool, one after another, because
- * syncs wait there, too.
+ * Deletes files without waiting for their space to be freed. Freeing a large cached file takes 100 ms or more, and the
+ * kernel does it in the last `close`. So that `close` runs on the thread pool, one file at a time, because syncs need
+ * the pool too.
  *
- * Owns: descriptors of large files that have no name any more.
+ * Owns: the descriptors of large unlinked files.
  */
 import fs from 'node:fs'
 
-/** Smaller ones are given back sooner than the thread pool is asked. */
+/** Freeing a smaller file is faster than a round trip to the thread pool. */
 const LARGE_BYTES = 1024 * 1024
-/** Descriptors are scarce in places; beyond so many the caller waits. */
+/** Limits the descriptors held for unlinked files. Beyond it, files are freed synchronously. */
 const NAMELESS_MAX = 1000
 
 export class FileRemoval {
@@ -25,7 +25,7 @@ export class FileRemoval {
     }
   }
 
-  /** Closes a file that lost its name while it was open: this may be its last descriptor. @throws as `closeSync` */
+  /** Closes a file that was unlinked while open. This may be its last descriptor. @throws as `closeSync` */
   close(descriptor: number): void {
     if (this.#nameless.length < NAMELESS_MAX && fs.fstatSync(descriptor).size >= LARGE_BYTES)
       this.#closeLater(descriptor)
@@ -39,7 +39,7 @@ export class FileRemoval {
   #closeNext(): void {
     const [descriptor] = this.#nameless
     if (descriptor === undefined) return
-    // Nobody is left to hear of an error in closing it.
+    // An error is ignored, because there is no caller to report to.
     fs.close(descriptor, () => {
       this.#nameless.shift()
       this.#closeNext()
@@ -47,7 +47,7 @@ export class FileRemoval {
   }
 }
 
-/** @returns null for anything else, and where it can't be opened: that keeps no name from being taken away */
+/** @returns a descriptor if `path` is a large file that can be opened; otherwise null, and the unlink goes ahead */
 function openLarge(path: string): number | null {
   try {
     const facts = fs.lstatSync(path, { throwIfNoEntry: false })

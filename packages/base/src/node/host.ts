@@ -8,7 +8,7 @@ const EXIT_CODE = 70
 export function nodeHost(log: Logger): Host {
   return {
     halt(reason) {
-      // Who wants no log, as in a test, has to learn all the same why the process is gone.
+      // Print the reason for the exit even if logging is off, as in tests.
       const heard = log === silentLog ? stderrLog() : log
       heard.error({ reason }, 'halting')
       process.exit(EXIT_CODE)

@@ -1,9 +1,12 @@
 import type { JobRunner } from '../env.ts'
 
-/** Runs jobs on this thread, one turn later: for small machines and embedded brokers. Blocks the loop meanwhile. */
+/**
+ * Runs jobs on this thread, asynchronously, and blocks the event loop meanwhile. For small machines and embedded
+ * brokers.
+ */
 export const inlineJobs: JobRunner = {
   async run(job, input) {
-    // The runners of other threads never call back within `run`; neither does this one.
+    // Like a thread pool, never run the job before `run` has returned.
     await Promise.resolve()
     return job.run(input)
   },

@@ -1,8 +1,9 @@
 /**
- * Listens at an endpoint: on every address that a host name stands for, as clients try them in an order of their own.
+ * Listens on an endpoint. For a host name it listens on every address of that name, because clients try them in any
+ * order.
  *
  * Owns: the listening sockets of one `listen`. Must not know: what is done with a connection.
- * Invariants: all addresses have the same port; either all that the machine has are listened on, or none.
+ * Invariants: all addresses use the same port. It listens on all of the addresses that this machine has, or on none.
  */
 import { lookup } from 'node:dns/promises'
 import { createServer, isIP, type AddressInfo, type Server, type ServerOpts, type Socket } from 'node:net'
@@ -17,12 +18,12 @@ import {
 import { bindPort } from './bound-port.ts'
 import { withPortLock } from './port-lock.ts'
 
-/** What is open at one address. */
+/** The socket at one address. */
 interface Opened extends Endpoint {
   close(): Promise<void>
 }
 
-/** How often the system may choose a port that is taken at another address of the same name. */
+/** With port 0, how often to try again if the chosen port is taken at another address of the same name. */
 const PORT_CHOICES_MAX = 20
 
 /** A name may stand for addresses that this machine lacks, such as `::1` where IPv6 is off. */
@@ -32,7 +33,7 @@ export interface Accepting {
   readonly socketOptions: ServerOpts
   /** Gets each accepted socket. */
   accept(socket: Socket): void
-  /** Failed `accept` calls, which concern nobody yet, go here. */
+  /** Receives failed `accept` calls, which have no connection to report to. */
   readonly log: Logger
 }
 
@@ -54,15 +55,16 @@ export function listen(
   return {
     close(done) {
       isClosed = true
-      // One that could not listen has nothing to close.
+      // If listening failed, there is nothing to close.
       void opening.then(closeAll, () => {}).then(done)
     },
   }
 }
 
 /**
- * Looks first whether all addresses are free: else connections would be accepted at one of them, and lost when another turns out
- * to be taken. Those that join a shared port can't look; the first of them does, undisturbed by other processes.
+ * First checks that all addresses are free. Otherwise connections could be accepted at one address, and lost when
+ * another address turns out to be taken. With a shared port only the first listener can check, and it holds a lock
+ * against other processes meanwhile.
  */
 function openShared(options: ListenOptions, accepting: Accepting): Promise<readonly Opened[]> {
   const { host, port, reusePort = false, isFirst = false, bindOnly = false } = options
@@ -88,7 +90,7 @@ async function openAll(options: ListenOptions, accepting: Accepting): Promise<re
         if (next !== null) opened.push(next)
       }
       if (opened.length > 0) return opened
-      throw Object.assign(new Error('no address of this name is ours'), { code: 'EADDRNOTAVAIL' })
+      throw Object.assign(new Error('this machine has no address of that name'), { code: 'EADDRNOTAVAIL' })
     } catch (error) {
       await closeAll(opened)
       const isUnlucky = options.port === 0 && opened.length > 0 && choice < PORT_CHOICES_MAX

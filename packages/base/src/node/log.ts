@@ -1,5 +1,6 @@
 /**
- * The logs that need no dependency: none at all, and plain lines on standard error. A server passes a better one.
+ * Two loggers without dependencies: a silent one, and one that writes plain lines to standard error. A server passes
+ * its own.
  */
 import { isError } from '../any-realm.ts'
 import type { Logger } from '../env.ts'

@@ -15,8 +15,8 @@ import { tlsConnector } from './tls.ts'
 /** Large enough for a few dozen small requests per read, small enough to stay in the second-level cache. */
 const RECEIVE_BUFFER_BYTES = 64 * 1024
 /**
- * The kernel asks a quiet peer after this time. Linux waits for two hours by itself: firewalls and load balancers forget
- * connections within minutes, and what is sent then gets no answer, not even a refusal.
+ * Idle time before the kernel sends TCP keep-alive probes. Linux's default is two hours, but firewalls and load
+ * balancers drop idle connections within minutes, and later packets then get no answer, not even a reset.
  */
 const KEEP_ALIVE_DELAY_MS = 30_000
 const SOCKET_OPTIONS = {
@@ -25,7 +25,7 @@ const SOCKET_OPTIONS = {
   keepAliveInitialDelay: KEEP_ALIVE_DELAY_MS,
 } as const
 
-/** One per thread. Failed `accept` calls, which concern nobody yet, go to `log`. */
+/** Create one per thread. Failed `accept` calls are reported to `log`. */
 export function nodeNet({ log = silentLog }: { log?: Logger | undefined } = {}): Net {
   const receiveBuffer = Buffer.allocUnsafeSlow(RECEIVE_BUFFER_BYTES)
 

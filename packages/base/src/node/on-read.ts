@@ -1,7 +1,7 @@
 /**
- * The one place that knows how to make an accepted socket read into our memory. `net.connect` takes `onread`, but
- * `net.createServer` does not; so the handle of the paused socket is moved into a new one that has it. `_handle` is
- * not documented: should a Node version hide it, `'data'` events (slower, own memory) serve instead.
+ * Makes an accepted socket read into our own memory. `net.connect` takes `onread`, but `net.createServer` does not, so
+ * the handle of the paused socket is moved into a new socket that has the option. `_handle` is undocumented. If a Node
+ * version removes it, the fallback uses `'data'` events, which are slower and allocate memory.
  */
 import { Socket, type OnReadOpts } from 'node:net'
 

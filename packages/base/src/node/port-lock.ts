@@ -1,21 +1,21 @@
 /**
- * Lets one process of this machine at a time look whether a port is free and begin to listen there. Where threads share a port,
- * the kernel lets every process of the same user share it, too: without this, two that begin at the same moment both find it
- * free, and clients are dealt out between them.
+ * A machine-wide lock for checking that a port is free and starting to listen on it. `SO_REUSEPORT` lets our threads
+ * share a port, but also any other process of the same user. Without the lock, two processes that start together would
+ * both find the port free, and the kernel would split the clients between them.
  *
- * The lock is a name among Linux's abstract sockets. They belong to the same network namespace as the port, and the kernel
- * forgets them with the process, however that ends.
+ * The lock is a Linux abstract socket. It belongs to the same network namespace as the port, and the kernel releases it
+ * when the process ends for any reason.
  */
 import { createServer, type Server } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
 
 const RETRY_MS = 2
-/** Whoever has it needs some milliseconds. One that is stopped in the middle of them keeps nobody waiting for ever. */
+/** The lock is normally held for milliseconds. This limit keeps a suspended holder from blocking others forever. */
 const WAIT_MS_MAX = 10_000
 
-/** @returns what `work` does; rejects with the lock's EADDRINUSE when another process does not get done */
+/** @returns the result of `work`; rejects with EADDRINUSE if another process holds the lock for too long */
 export async function withPortLock<T>(port: number, work: () => Promise<T>): Promise<T> {
-  // Elsewhere threads can't share a port: `work` finds that out.
+  // On other platforms threads can't share a port, and `work` reports that.
   if (process.platform !== 'linux') return await work()
   const lock = await acquire(`\0millrace-listen-${port}`)
   try {

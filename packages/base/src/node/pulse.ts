@@ -1,6 +1,6 @@
 /**
- * Signs of life from another thread: a process that computes for a minute without giving its event loop a turn can't say itself
- * that it is alive. One thread serves the whole process, begins with the first pulse, and doesn't keep the process running.
+ * Sends heartbeats from another thread, because a process that blocks its event loop for a minute can't send them
+ * itself. One thread serves the whole process. It starts with the first pulse and doesn't keep the process running.
  */
 import { Worker } from 'node:worker_threads'
 import type { Pulse, PulseTask } from '../env.ts'
@@ -17,7 +17,7 @@ function post(message: { id: number; task: PulseTask | null; beats: Int32Array }
       resourceLimits: { maxOldGenerationSizeMb: 16, maxYoungGenerationSizeMb: 2 },
     })
     started.on('error', () => {
-      // Without it, members are what they were before there was one: alive while their event loop turns.
+      // Without the thread, members still send heartbeats as long as their event loop runs.
       if (thread === started) thread = null
     })
     started.unref()

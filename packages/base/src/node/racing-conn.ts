@@ -1,12 +1,12 @@
 /**
- * A connection to a name with several addresses. Node gives each address 250 ms and then drops it for the next, so that it never
- * reaches a server that is farther away where the last address doesn't work. Here a dropped address is dialled again without that
- * limit, beside the others, and the first connection that opens wins (after RFC 8305).
+ * A connection to a host name with several addresses. Node gives each address 250 ms and then moves on to the next, so
+ * it never reaches a distant server if the last address doesn't work. This class dials a dropped address again without
+ * that limit, in parallel with the others. The first connection that opens wins (based on RFC 8305).
  */
 import { isIP, type Socket, type TcpNetConnectOpts } from 'node:net'
 import type { CloseReason, Conn, ConnEvents, Endpoint } from '../env.ts'
 
-/** Socket options that lead a name to one of its addresses; empty where Node chooses. */
+/** Socket options that pin a host name to one of its addresses; empty to let Node choose. */
 export type AddressChoice = Pick<TcpNetConnectOpts, 'lookup' | 'autoSelectFamily'>
 type Open = (events: ConnEvents, choice: AddressChoice) => { readonly conn: Conn; readonly socket: Socket }
 
@@ -14,7 +14,7 @@ export class RacingConn implements Conn {
   readonly #open: Open
   readonly #events: ConnEvents
   readonly #racers = new Set<Conn>()
-  /** The winner; Node's own dial until there is one. */
+  /** The winner, or Node's own attempt while the race is open. */
   #conn: Conn
   /** Calls that wait for the winner; null once the race is over. */
   #early: ((winner: Conn) => void)[] | null = []
@@ -84,7 +84,7 @@ export class RacingConn implements Conn {
       choice,
     )
     this.#racers.add(conn)
-    // TCP decides the race, so that what goes wrong with TLS afterwards is told at once.
+    // The TCP connect decides the race, so that a later TLS error is reported at once.
     socket.once('connect', () => this.#decide(conn))
     socket.on('connectionAttemptTimeout', (address: string) => {
       if (this.#early === null) return
@@ -103,7 +103,7 @@ export class RacingConn implements Conn {
     if (conn === this.#conn) this.#events.onClose(reason, detail)
   }
 
-  /** The first call counts. */
+  /** Ends the race. Later calls do nothing. */
   #decide(winner: Conn): void {
     const early = this.#early
     if (early === null) return

@@ -1,7 +1,7 @@
 import type { Entropy, Rng } from '../env.ts'
 import { seededRng } from '../seeded-rng.ts'
 
-// Web Crypto's global instead of `node:crypto`: it is loaded when it is used, not when this module is imported.
+// This uses the Web Crypto global instead of `node:crypto`, because the global is loaded only on first use.
 
 /** Bytes from the operating system's generator. */
 export const nodeEntropy: Entropy = {
@@ -10,7 +10,7 @@ export const nodeEntropy: Entropy = {
   },
 }
 
-/** A stream of its own for each caller, seeded from the operating system. */
+/** Returns a new stream, seeded from the operating system. */
 export function nodeRng(): Rng {
   return seededRng(crypto.getRandomValues(new Uint32Array(1))[0]!)
 }

@@ -1,16 +1,16 @@
 /**
- * Signals that ask this process to end: Ctrl-C, SIGTERM, and SIGHUP, which comes when its terminal is closed.
+ * Signals that ask this process to stop: Ctrl-C, SIGTERM, and SIGHUP, which arrives when its terminal is closed.
  *
- * Where nobody is at the other end of its streams SIGHUP is passed over. `nohup` has it ignored, so that what it starts outlives
- * the terminal; Node takes that back at its start, and would be ended. What tells of `nohup` then is that all streams are files.
- * With a pipe, somebody else has started it, who ends with the terminal as well.
+ * SIGHUP is ignored if no standard stream is a terminal or a pipe, because that indicates `nohup`. `nohup` sets SIGHUP
+ * to be ignored, but Node resets that at start and would be killed. A pipe means that another process started this one,
+ * and that process ends with the terminal too.
  */
 import { fstatSync } from 'node:fs'
 import { isatty } from 'node:tty'
 
 export type StopSignal = 'SIGINT' | 'SIGTERM' | 'SIGHUP'
 
-/** As a shell names the end of a process by each signal. */
+/** The exit codes that a shell reports for a process killed by each signal. */
 export const STOP_EXIT_CODES: Readonly<Record<StopSignal, number>> = {
   SIGINT: 130,
   SIGTERM: 143,
@@ -19,11 +19,11 @@ export const STOP_EXIT_CODES: Readonly<Record<StopSignal, number>> = {
 
 export function onStopSignal(listener: (signal: StopSignal) => void): void {
   process.on('SIGINT', listener).on('SIGTERM', listener)
-  // Asked now: a closed terminal is none any more.
+  // Check now, because `isatty` is false once the terminal is closed.
   const hasCompany = [0, 1, 2].some(isShared)
   let isClosed = false
   process.on('SIGHUP', () => {
-    // The shell and the system may both tell of it: the second one is nobody who is impatient.
+    // Both the shell and the kernel may send SIGHUP. The second one must not count as a request to stop at once.
     if (!hasCompany || isClosed) return
     isClosed = true
     listener('SIGHUP')

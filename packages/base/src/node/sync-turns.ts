@@ -1,6 +1,6 @@
 /**
- * Syncs in turns: the thread pool does a few at a time, and one that waits there has its file open. With thousands of logs that is
- * more files than a process may have.
+ * Limits the number of syncs in flight. The thread pool runs only a few at a time, and each sync queued there keeps its
+ * file open. With thousands of logs, that would exceed the process's limit of open files.
  */
 export class SyncTurns {
   readonly #waiting: (() => void)[] = []
@@ -11,7 +11,7 @@ export class SyncTurns {
     this.#max = max
   }
 
-  /** @param start calls `end` once it needs no place any more */
+  /** @param start runs when a slot is free, and calls `end` to release the slot */
   enter(start: (end: () => void) => void): void {
     const run = (): void => {
       this.#running++

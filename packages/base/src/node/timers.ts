@@ -5,8 +5,8 @@ import type { TimerId, Timers } from '../env.ts'
 const DELAY_MS_MAX = 2 ** 31 - 1
 
 /**
- * Held from when this module loads: tests with fake timers replace those of `globalThis` and `node:timers` later, and a
- * client whose timers stand still sends nothing and never fails.
+ * Captured when this module loads. Fake timers in tests later replace the functions of `globalThis` and `node:timers`,
+ * and a client with frozen timers would neither send nor fail.
  */
 const real = { clearTimeout, setImmediate, setTimeout }
 

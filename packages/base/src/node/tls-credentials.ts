@@ -1,6 +1,6 @@
 /**
- * What a client shows and trusts, made from its options. Certificates live for days: files are read again for each connection, so
- * that renewed ones are used without a restart.
+ * A client's own certificate and its trusted authorities, built from its options. Certificates may expire within days,
+ * so the files are read again for each connection and a renewal needs no restart.
  */
 import type { SecureContext, SecureContextOptions } from 'node:tls'
 import { isDeepStrictEqual } from 'node:util'
@@ -26,19 +26,19 @@ export class TlsCredentials {
     this.#context = this.#made(this.#material)
   }
 
-  /** For the next connection. */
+  /** Returns the context for the next connection. */
   context(): SecureContext {
     this.#reload()
     return this.#context
   }
 
-  /** The same for another thread, which can't share a context. */
+  /** Returns the credentials as plain data for another thread, which can't share a context. */
   options(): TlsOptions {
     this.#reload()
     return this.#material
   }
 
-  /** While files are being replaced, their old contents stay in use. */
+  /** Reads the files again. If they are unusable, as during a replacement, the old contents stay in use. */
   #reload(): void {
     try {
       const material = materialOf(this.#options)
@@ -70,7 +70,7 @@ function materialOf({ ca, cert, key, pfx, ...settings }: TlsOptions): Material {
   const authorities = ca === undefined ? undefined : isList(ca) ? ca : [ca]
   if ((cert === undefined) !== (key === undefined)) {
     const [given, missing] = cert === undefined ? ['key', 'cert'] : ['cert', 'key']
-    throw new TlsOptionsError(`tls.${given} needs tls.${missing}: a client shows both or none`)
+    throw new TlsOptionsError(`tls.${given} needs tls.${missing}: give both or neither`)
   }
   const material = {
     ca: authorities?.map((one) => certificate('ca', one)),
@@ -91,30 +91,30 @@ function certificate(option: 'ca' | 'cert', material: TlsMaterial): string {
   const pem = pemOf(option, bytes)
   if (pem?.includes('BEGIN CERTIFICATE') === true || pem?.includes('BEGIN TRUSTED CERTIFICATE') === true)
     return pem
-  if (pem !== null) throw new TlsOptionsError(`tls.${option} has no certificate, but something else`)
+  if (pem !== null) throw new TlsOptionsError(`tls.${option} has no certificate in its PEM text`)
   const { X509Certificate } = process.getBuiltinModule('node:crypto')
   try {
     return new X509Certificate(bytes).toString()
   } catch {
-    // Neither form: the message says so in our words.
-    const hint = "Kafka's tools have theirs in JKS files; `keytool -exportcert -rfc` makes PEM of them"
-    throw new TlsOptionsError(`tls.${option} is no certificate in PEM or DER. ${hint}`)
+    // Neither PEM nor DER. Our own message is more helpful than OpenSSL's.
+    const hint = "Kafka's tools keep certificates in JKS files; `keytool -exportcert -rfc` converts them to PEM"
+    throw new TlsOptionsError(`tls.${option} is not a certificate in PEM or DER. ${hint}`)
   }
 }
 
-/** Encrypted ones are opened by OpenSSL, with the passphrase. */
+/** An encrypted key is returned as it is. OpenSSL decrypts it with the passphrase. */
 function privateKey(material: TlsMaterial): string | Buffer {
   const bytes = readMaterial('key', material)
   const pem = pemOf('key', bytes)
   if (pem?.includes('PRIVATE KEY-----') === true) return pem
-  if (pem !== null) throw new TlsOptionsError('tls.key has no private key, but something else')
+  if (pem !== null) throw new TlsOptionsError('tls.key has no private key in its PEM text')
   const { createPrivateKey } = process.getBuiltinModule('node:crypto')
   try {
     const key = createPrivateKey({ key: Buffer.from(bytes), format: 'der', type: 'pkcs8' })
     return key.export({ format: 'pem', type: 'pkcs8' })
   } catch {
-    // Neither form, as above.
-    throw new TlsOptionsError('tls.key is no private key in PEM or DER')
+    // Neither PEM nor DER.
+    throw new TlsOptionsError('tls.key is not a private key in PEM or DER')
   }
 }
 
@@ -130,6 +130,6 @@ function explained({ code = '', message }: NodeJS.ErrnoException, { key, passphr
     return 'tls.key is not the key of tls.cert'
   if (code === 'ERR_CRYPTO_UNSUPPORTED_OPERATION' && option === 'pfx')
     return 'tls.pfx has an old cipher: `openssl pkcs12 -legacy -in FILE -out client.pem` makes a file for tls.cert and tls.key'
-  // OpenSSL names what it can't read, and quotes nothing of it.
+  // OpenSSL's message is safe to show: it names what it can't read and never quotes it.
   return `the tls options can't be used: ${message}`
 }

@@ -1,13 +1,15 @@
-/** Certificates and keys as people have them: in files or in variables, PEM or DER, with whatever editors and shells did to them. */
+/**
+ * Reads certificates and keys from files or variables, as PEM or DER, and repairs what editors and shells did to them.
+ */
 import { readFileSync } from 'node:fs'
 import { TlsOptionsError, type TlsMaterial } from '../env.ts'
 import { decodeText, TextEncodingError } from '../text-encoding.ts'
 
 const PEM_BEGIN = '-----BEGIN '
-/** Where no file has such a name, it is a pasted key: it must not stand in a message. */
+/** A value that looks like this and is not a file name is a pasted key, which must not appear in a message. */
 const ENCODED = /^[A-Za-z0-9+/=\s]{40,}$/
 
-/** The bytes of a file, or of what was given instead. @throws TlsOptionsError naming the option */
+/** Returns the bytes of the file, or of the inline value. @throws TlsOptionsError naming the option */
 export function readMaterial(option: string, material: TlsMaterial): Uint8Array {
   if (typeof material !== 'string') return material
   if (material.includes(PEM_BEGIN)) return Buffer.from(material)
@@ -31,7 +33,7 @@ const READ_ERRORS = new Map([
   ['EISDIR', 'is a folder'],
 ])
 
-/** @returns PEM as OpenSSL takes it, or null for other bytes, such as DER */
+/** @returns PEM in the form that OpenSSL accepts, or null for other bytes, such as DER */
 export function pemOf(option: string, bytes: Uint8Array): string | null {
   let text
   try {
@@ -41,7 +43,7 @@ export function pemOf(option: string, bytes: Uint8Array): string | null {
     throw error
   }
   if (!text.includes(PEM_BEGIN)) return null
-  // Variables in .env files and YAML often have `\n` for the ends of lines, or spaces.
+  // Values in .env files and YAML often have a literal `\n` or spaces in place of line breaks.
   const lines = text.replaceAll(String.raw`\r`, '').replaceAll(String.raw`\n`, '\n')
   const blocks = lines.replaceAll(
     /-----BEGIN ([A-Z0-9 ]+)-----([^\n]+?)-----END \1-----/g,

@@ -1,4 +1,4 @@
-/** What is wrong when two sides don't agree on TLS, and what to do about it. Pure. */
+/** Explains TLS failures and how to fix them. Pure. */
 
 interface TlsError extends Error {
   readonly code?: string | undefined
@@ -22,17 +22,20 @@ const OF_CERTIFICATE: ReadonlyMap<string, string> = new Map([
   ['CERT_HAS_EXPIRED', "its certificate has expired: renew it on the server, or set this machine's clock"],
   ['CERT_NOT_YET_VALID', "its certificate isn't valid yet: set this machine's clock, or the server's"],
   ['CERT_REVOKED', 'its certificate has been revoked: renew it on the server'],
-  ['INVALID_PURPOSE', 'its certificate is not one for servers: renew it on the server'],
+  ['INVALID_PURPOSE', 'its certificate is not valid for servers: renew it on the server'],
 ])
 
-/** Alerts by which a server says that it doesn't take this client. The text is a part of Node's code for them. */
+/** Matches Node's error codes for the alerts that a server sends when it rejects the client. */
 const OF_CLIENT =
   /ALERT_(BAD_CERTIFICATE|CERTIFICATE_(REQUIRED|UNKNOWN|EXPIRED|REVOKED)|UNSUPPORTED_CERTIFICATE|UNKNOWN_CA|ACCESS_DENIED|HANDSHAKE_FAILURE|NO_CERTIFICATE)/
 
-/** Bytes were changed on their way. */
+/** The bytes were corrupted in transit. */
 const DAMAGED = /BAD_RECORD_MAC|DECRYPTION_FAILED/
 
-/** @param isOpen the handshake is over @returns null for an error that a new connection may not have */
+/**
+ * @param isOpen whether the handshake is complete
+ * @returns null for an error that may not recur on a new connection
+ */
 export function tlsTrouble(error: TlsError, isOpen: boolean): string | null {
   const { code = '', message } = error
   const ofCertificate = OF_CERTIFICATE.get(code)

@@ -1,6 +1,4 @@
-/**
- * Dials with TLS. Node's TLS is loaded with the first client that wants it: the others would pay for it at their start.
- */
+/** Dials with TLS. `node:tls` is loaded on first use, so that clients without TLS start faster. */
 import type { TcpNetConnectOpts } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import type { Endpoint, TlsOptions } from '../env.ts'
@@ -23,7 +21,7 @@ export function tlsConnector(options: TlsOptions): TlsConnector {
       ...socketOptions,
       secureContext: credentials.context(),
       rejectUnauthorized,
-      // The certificate is checked against every name, also one that must not be sent.
+      // The certificate is always checked against the name, even if the name is not valid for SNI and is not sent.
       ...(SERVER_NAME.test(name) && { servername: name }),
       checkServerIdentity: (_host, certificate) =>
         options.checkHostname === false ? undefined : tls.checkServerIdentity(name, certificate),

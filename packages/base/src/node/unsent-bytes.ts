@@ -1,7 +1,7 @@
 /**
- * The one place that knows how much of a socket's output the kernel has not taken yet. `writableLength` counts a chunk whole until
- * all of it has left, so that a client who reads 50 MB over a slow line looks like one who reads nothing. What tells more is not
- * documented; should a Node version hide it, `writableLength` has to do.
+ * Measures how much of a socket's output the kernel has not taken yet. `writableLength` counts a whole chunk until all
+ * of it has left, so a client that reads 50 MB over a slow line would look stalled. The exact count comes from
+ * undocumented fields. If a Node version removes them, the fallback is `writableLength`.
  */
 import type { Socket } from 'node:net'
 

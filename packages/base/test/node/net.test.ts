@@ -95,7 +95,7 @@ function pattern(bytes: number): Buffer {
   return buffer
 }
 
-/** Of both ends of all connections to a port: when the kernel will look whether the other end is there (`proc(5)`). */
+/** The keep-alive timers of both ends of all connections to a port (`proc(5)`). */
 async function keepAliveDelaysSec(port: number): Promise<number[]> {
   const KEEP_ALIVE_TIMER = '02'
   const TICKS_PER_SECOND = 100

@@ -1,4 +1,4 @@
-/** A server whose queue of connections is full looks far away: the kernel drops the first packet, and its copy comes a second later. */
+/** A server with a full accept queue looks far away: the kernel drops the first packet, and the retry comes a second later. */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import dns from 'node:dns'
 import { once } from 'node:events'
@@ -15,7 +15,7 @@ server.listen({ host: '127.0.0.1', port: 0, backlog: 1 }, () => {
   Atomics.wait(workerData, 0, 0)
 })`
 
-/** Dials a name whose first address is slow and whose second one refuses. Resolves when Node has dropped the first. */
+/** Dials a name with a slow first address and a second one that refuses. Resolves when Node has dropped the first. */
 async function dialSlowServer() {
   const gate = new Int32Array(new SharedArrayBuffer(4))
   const server = new Worker(ECHO_SERVER, { eval: true, execArgv: [], workerData: gate })
