@@ -97,7 +97,8 @@ function certificate(option: 'ca' | 'cert', material: TlsMaterial): string {
     return new X509Certificate(bytes).toString()
   } catch {
     // Neither PEM nor DER. Our own message is more helpful than OpenSSL's.
-    const hint = "Kafka's tools keep certificates in JKS files; `keytool -exportcert -rfc` converts them to PEM"
+    const hint =
+      "Kafka's tools keep certificates in JKS files; `keytool -exportcert -rfc` converts them to PEM"
     throw new TlsOptionsError(`tls.${option} is not a certificate in PEM or DER. ${hint}`)
   }
 }

@@ -1,4 +1,6 @@
-/** The passes of a compaction as jobs of the maintenance pool: paths and offsets in, what was found or written out. */
+/**
+ * Runs the passes of a compaction as jobs of the maintenance pool. A job takes paths and offsets and returns a report.
+ */
 import { type Clock, type Disk, type Job, moduleBeside } from '@millrace/base'
 import { nodeClock, nodeDisk } from '@millrace/base/node'
 import { AbandonedCleaningError } from './cleaning-error.ts'
@@ -15,7 +17,7 @@ export interface CleaningJob {
 }
 
 /**
- * One pass in slices. After each it yields how many milliseconds the caller must rest to keep to the rate.
+ * Runs one pass in slices. After each slice it yields the milliseconds that the caller must wait to keep to the rate.
  * @throws DiskError, DamagedSourceError, AbandonedCleaningError
  */
 export function* cleaningSteps(
@@ -26,7 +28,7 @@ export function* cleaningSteps(
   const steps = task.kind === 'map-keys' ? mapKeys(disk, task) : copyRecords(disk, task)
   try {
     for (;;) {
-      if (map.isAbandoned) throw new AbandonedCleaningError('the log is in use no more')
+      if (map.isAbandoned) throw new AbandonedCleaningError('the log is no longer in use')
       const startedMs = clock.monoMs()
       const step = steps.next()
       if (step.done === true) return step.value

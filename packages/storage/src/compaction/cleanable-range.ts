@@ -1,4 +1,4 @@
-/** How much of a log can be cleaned, and whether it is time to: sizes, offsets and times in, a range out. */
+/** Decides how much of a log can be cleaned, and whether cleaning is due. Pure. */
 import type { Offset, TimestampMs } from '@millrace/base'
 import type { LogConfig } from '../log/log-config.ts'
 
@@ -6,7 +6,7 @@ export interface DatedSegment {
   readonly baseOffset: Offset
   readonly endOffset: Offset
   readonly sizeBytes: number
-  /** −1 without any. */
+  /** −1 if the segment has no timestamps. */
   readonly maxTimestamp: TimestampMs
   /** Largest timestamp of its first batch. @throws DiskError */
   firstTimestamp(): TimestampMs
@@ -17,24 +17,24 @@ export interface DatedSegment {
 export interface CleaningLimits {
   readonly config: LogConfig
   readonly nowWallMs: number
-  /** What is above may be cut off again, or belongs to a transaction that is open. */
+  /** Records from this offset on may still be truncated, or belong to an open transaction. */
   readonly stableEndOffset: Offset
   /** Everything below was cleaned before. */
   readonly cleanedEndOffset: Offset
 }
 
 export interface CleanableRange {
-  /** Segments from the log's start on that can be cleaned; those that were cleaned before are among them. */
+  /** Number of segments, from the log's start, that can be cleaned. It includes those that were cleaned before. */
   readonly segments: number
-  /** Share of what was written since the last cleaning. */
+  /** The share of the range's bytes that was written since the last cleaning. */
   readonly dirtyRatio: number
-  /** By `min.cleanable.dirty.ratio`, or because `max.compaction.lag.ms` has passed. */
+  /** True if the ratio exceeds `min.cleanable.dirty.ratio`, or `max.compaction.lag.ms` has passed. */
   readonly isDue: boolean
 }
 
 const NOTHING: CleanableRange = { segments: 0, dirtyRatio: 0, isDue: false }
 
-/** Never the last segment, which is written to. */
+/** The range never includes the active segment. */
 export function cleanableRange(segments: readonly DatedSegment[], limits: CleaningLimits): CleanableRange {
   const { config, nowWallMs, stableEndOffset, cleanedEndOffset } = limits
   if (!config.cleanupPolicy.includes('compact')) return NOTHING

@@ -1,6 +1,8 @@
-/** Why a compaction ended early. The log is as it was, or some of its segments are cleaned already: the next run goes on. */
+/** Errors that end a compaction early. Some segments may already be cleaned, and the next run continues from there. */
 
-/** What is damaged is not copied: another replica may have it whole, and its checksum would be right afterwards. */
+/**
+ * Damaged data is not copied, because the copy would get a valid checksum. Another replica may still have it intact.
+ */
 export class DamagedSourceError extends Error {
   override readonly name = 'DamagedSourceError'
   constructor(reason: string) {
@@ -8,7 +10,7 @@ export class DamagedSourceError extends Error {
   }
 }
 
-/** The log is closed or gone, was cut, or has lost segments that were to be cleaned. */
+/** The log was closed, removed or truncated, or it lost segments that were to be cleaned. */
 export class AbandonedCleaningError extends Error {
   override readonly name = 'AbandonedCleaningError'
 }

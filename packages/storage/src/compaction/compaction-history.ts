@@ -1,21 +1,21 @@
 /**
- * What a log remembers of its compactions, in a file beside its segments: when the last one ended, when the next tombstone may
- * go, and up to where deletions are missing.
+ * A log's compaction state, kept in a file beside its segments: when the last compaction ended, when the next tombstone
+ * may be dropped, and up to which offset tombstones were dropped.
  *
  * Must not know: when the file is written (`Flusher`), how a log is compacted or replicated.
- * Invariants: every tombstone that is missing lies below `droppedTombstonesEnd`, and the log has no value that a tombstone below it
- * deletes. In a log that ends below, that is true of what it has so far.
+ * Invariants: every dropped tombstone lies below `droppedTombstonesEnd`, and the log has no value that a tombstone
+ * below that offset deletes. If the log ends below that offset, this holds for the records that it has so far.
  */
 import { NO_TIMESTAMP } from '@millrace/base'
 import type { Offset, TimestampMs } from '@millrace/base'
 import { formatCheckpoint, parseCheckpoint, parseCount } from '../files/checkpoint-file.ts'
 
-/** Plain data, for a recovery in another thread to hand over. */
+/** Plain data, so that a recovery in another thread can return it. */
 export interface CompactionRecord {
-  /** `NO_TIMESTAMP`: never. */
+  /** When the last compaction ended; `NO_TIMESTAMP` if there was none. */
   readonly compactedAt: TimestampMs
   readonly droppedTombstonesEnd: Offset
-  /** When the first tombstone of the cleaned part may go; `NO_TIMESTAMP`: it has none. */
+  /** When the first tombstone of the cleaned part may be dropped; `NO_TIMESTAMP` if it has none. */
   readonly nextHorizon: TimestampMs
 }
 
@@ -61,7 +61,7 @@ export class CompactionHistory {
     return this.#record.nextHorizon
   }
 
-  /** Rises with every change; 0: what was read from the file. */
+  /** Rises with every change. Version 0 is the state that was read from the file. */
   get version(): number {
     return this.#version
   }
@@ -78,33 +78,33 @@ export class CompactionHistory {
     this.#change({ compactedAt, nextHorizon })
   }
 
-  /** To be durable before they are gone. */
+  /** This must be durable before the tombstones are removed. */
   dropsTombstonesBelow(endOffset: Offset): void {
     if (endOffset > this.droppedTombstonesEnd) this.#change({ droppedTombstonesEnd: endOffset })
   }
 
-  /** The log was emptied, to begin anew. */
+  /** The log was emptied to start over. */
   onRestarted(): void {
     this.#change(NEVER_COMPACTED)
   }
 
-  /** What is appended from here on may have values that tombstones delete which are yet to come. */
+  /** Lowers the offset to the log's end, because a leader appends new values and their tombstones are still to come. */
   onLeading(logEndOffset: Offset): void {
     if (this.droppedTombstonesEnd > logEndOffset) this.#change({ droppedTombstonesEnd: logEndOffset })
   }
 
   /**
-   * Asked before a log goes on with records of a leader that lacks tombstones below `leadersEnd`.
+   * Call this before appending records from a leader that has dropped its tombstones below `leadersEnd`.
    *
-   * While a log ends below that, it may have a value whose tombstone it will never get: it has copied the value from a leader that
-   * was compacted less far. Then it has to begin anew.
-   * @returns whether the log may go on
+   * A log that ends below that offset may have copied a value from an earlier, less compacted leader. It would never
+   * get that value's tombstone, so it has to start over.
+   * @returns whether the log may continue
    */
   mayFollow(leadersEnd: Offset, log: { readonly isEmpty: boolean; readonly endOffset: Offset }): boolean {
     const own = this.droppedTombstonesEnd
     const isBehind = log.endOffset < leadersEnd
     if (!log.isEmpty && isBehind && own < leadersEnd) return false
-    // A log that was copied from a leader without the tombstones up to `own` lacks none behind its end so far.
+    // `own` may come from an earlier leader and lie past our end. No tombstone past our end is missing yet.
     if (log.isEmpty || isBehind) this.#change({ droppedTombstonesEnd: leadersEnd })
     else if (own > log.endOffset) this.#change({ droppedTombstonesEnd: log.endOffset })
     return true

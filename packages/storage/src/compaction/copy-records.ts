@@ -1,9 +1,9 @@
 /**
- * Second pass of a compaction: what is left of some neighbouring segments, as one segment beside them (`.cleaned`).
+ * Second pass of a compaction: copies the surviving records of adjacent segments into one new `.cleaned` segment.
  *
- * Must not know: the open log, when the files take their places.
- * Invariants: the offsets of the new segment are those of the old ones, without a gap: where whole batches go, an empty one
- * says so, for every leader epoch its own. So a cleaned log is read, recovered and replicated like any other.
+ * Must not know: the open log, when the files are swapped in.
+ * Invariants: the new segment covers the same offsets as the old ones, without gaps. Removed batches are replaced by an
+ * empty batch, one for each leader epoch. So a cleaned log is read, recovered and replicated like any other.
  */
 import { BufferPool } from '@millrace/base'
 import type { Disk, LeaderEpoch, Offset, TimestampMs } from '@millrace/base'
@@ -20,19 +20,21 @@ import { TransactionOutcomes } from './transaction-ends.ts'
 export interface CopyRecordsTask {
   readonly kind: 'copy-records'
   readonly directory: string
-  /** Neighbours, whose remains fit into one segment. */
+  /** Adjacent segments that fit into one segment after cleaning. */
   readonly segments: readonly SourceSegment[]
   /** Memory of the filled `KeyMap`. */
   readonly memory: SharedArrayBuffer
   readonly mapped: MappedKeys
-  /** What is below was cleaned before: no aborted record is left there. */
+  /** Records below this offset were cleaned before, so none of them is aborted. */
   readonly cleanedEndOffset: Offset
-  /** Last offset of each known producer's last batch: its header stays, for the next batch to be compared with. */
+  /**
+   * Last offset of each known producer's last batch. That batch keeps its header, to validate the producer's next one.
+   */
   readonly lastOffsets: ReadonlySet<Offset>
   readonly nowWallMs: number
   /** `delete.retention.ms` */
   readonly deleteRetentionMs: number
-  /** Tombstones from here on stay, however old: a replica may not have them. */
+  /** Tombstones from this offset on are kept at any age, because a replica may not have them yet. */
   readonly tombstonesEndOffset: Offset
   /**
    * The last committed record stays, even as an old tombstone or without a key. Readers learn from it that they have reached the
@@ -44,13 +46,18 @@ export interface CopyRecordsTask {
 
 export interface CopiedRecords {
   readonly segment: SegmentState
-  /** False: the old segment is as good as the new one. */
+  /** False if nothing changed, so the old segment can stay. */
   readonly isChanged: boolean
-  /** When the first of the tombstones that are left may go, the last committed record aside; null: there is none. */
+  /**
+   * When the first remaining tombstone may be dropped, not counting the last committed record; null if there is none.
+   */
   readonly nextHorizonMs: number | null
-  /** When the last committed record may go once another follows it; null: it is no tombstone of these segments. */
+  /**
+   * When the last committed record may be dropped once another follows it; null unless it is a tombstone in these
+   * segments.
+   */
   readonly lastRecordHorizonMs: number | null
-  /** Tombstones that were left out lie below; 0: there were none. */
+  /** All dropped tombstones lie below this offset; 0 if none was dropped. */
   readonly droppedTombstonesEnd: Offset
 }
 
@@ -81,10 +88,10 @@ class RecordCopy {
   readonly #segment: Segment
   readonly #buffer = Buffer.allocUnsafe(BUFFER_BYTES)
   #buffered = 0
-  /** To the file. */
+  /** Bytes written to the file so far. */
   #writtenBytes = 0
   readonly #view = new RecordBatchView(this.#buffer)
-  /** Leader epoch of the batches that went since the last one that stayed, or of that one. */
+  /** Leader epoch of the latest source batch, kept or dropped. */
   #epoch: LeaderEpoch | null = null
   #isChanged: boolean
   #nextHorizonMs: number | null = null
@@ -178,12 +185,12 @@ class RecordCopy {
   }
 
   #drop({ baseOffset, partitionLeaderEpoch }: RecordBatchView): void {
-    // What went before belongs to another epoch, which has to begin and end where it did.
+    // The batches dropped so far belong to another epoch. Close their gap, so that epoch boundaries don't move.
     if (this.#epoch !== partitionLeaderEpoch) this.#fillTo(baseOffset, partitionLeaderEpoch)
     this.#epoch = partitionLeaderEpoch
   }
 
-  /** @param epoch where nothing was before */
+  /** Fills the gap up to `offset` with an empty batch. @param epoch is used if there was no earlier batch */
   #fillTo(offset: Offset, epoch: LeaderEpoch): void {
     const from = this.#segment.endOffset
     if (offset <= from) return
@@ -213,7 +220,7 @@ class RecordCopy {
     this.#buffered = 0
   }
 
-  /** Behind what is in the file. */
+  /** Appends to the end of the file. */
   #append(bytes: Buffer): void {
     const segment = this.#segment
     writeFully(this.#disk, segment.file, segment.logPath, bytes, this.#writtenBytes)

@@ -1,9 +1,12 @@
 /**
- * A hash of 128 bits with a secret seed: two of HalfSipHash-1-3 with 64 bits each. Whoever chooses keys can't make two of them
- * collide, which would have one delete the other's record.
+ * A 128-bit hash with a secret seed: two HalfSipHash-1-3 hashes of 64 bits each. The secret keeps a client from
+ * choosing keys that collide, which would let one key delete the other's record.
  */
 
-/** @param seed four words. @param into gets four words, all zero for no key */
+/**
+ * @param seed four words
+ * @param into receives the hash as four words
+ */
 export function hashKey(
   bytes: Buffer,
   start: number,
@@ -29,7 +32,7 @@ function halfSipHash(
   let v2 = 0x6c796765 ^ key0
   let v3 = 0x74656462 ^ key1
   const words = length >>> 2
-  // Each word takes one round, the last one holds the length; four more rounds end it, the second half of the result three.
+  // One round for each word; the last word holds the length. Then three rounds for each half of the result.
   for (let step = 0; step < words + 8; step++) {
     let word = 0
     if (step <= words) {

@@ -1,20 +1,21 @@
 /**
- * The last offset of each key, for as many keys as fit into a fixed piece of memory that threads share.
+ * The last offset of each key, for as many keys as fit into a fixed block of shared memory.
  *
- * Owns: 24 bytes for each slot, a hash of 128 bits and an offset; a bit for each new offset; the seed; the sign to give up.
+ * Owns: 24 bytes for each slot (a 128-bit hash and an offset), a bit for each new offset, the seed, and the abandoned
+ * flag.
  * Must not know: records, files. Invariant: a key's offset never falls.
  */
 import type { Offset } from '@millrace/base'
 import { hashKey } from './key-hash.ts'
 
-/** Four of the hash, two of the offset: side by side, because a look into so large a memory takes longer than all the rest. */
+/** Four words of hash and two of offset. They lie side by side, because a cache miss costs more than all other work. */
 const SLOT_WORDS = 6
 const SLOT_BYTES = SLOT_WORDS * 4
 const HEADER_WORDS = 16
 const SEED_WORDS = 4
-/** Share of the memory that the bits of replaced records may take. */
+/** The largest share of the memory that the bits for replaced records may take. */
 const BITS_SHARE_MAX = 1 / 32
-/** Share of the slots that may be used: beyond it, looking for a free one takes long. */
+/** The largest share of slots in use. Beyond it, finding a free slot is slow. */
 const LOAD_MAX = 0.8
 const SLOTS_MIN = 16
 const WORD = 2 ** 32
@@ -29,9 +30,12 @@ export class KeyMap {
   readonly memory: SharedArrayBuffer
   readonly #header: Int32Array
   readonly #seed: Int32Array
-  /** A slot's last two words hold its offset plus one, the lower first; 0 in both: the slot is free. */
+  /** A slot's last two words hold its offset plus one, low word first. Both are 0 in a free slot. */
   readonly #words: Int32Array
-  /** A bit for each offset from `#firstOffset` on: a later record has its key. It saves the second pass a hash and a cache miss. */
+  /**
+   * One bit for each offset from `#firstOffset` on, set if a later record has the same key. It saves the second pass a
+   * hash and a cache miss.
+   */
   readonly #replaced: Uint8Array
   readonly #firstOffset: number
   readonly #slots: number
@@ -52,8 +56,8 @@ export class KeyMap {
   }
 
   /**
-   * Makes a map for the records from `firstOffset` to `endOffset`, as far as memory allows. They are put by rising offset.
-   * @param seed 16 bytes that nobody can guess
+   * Makes a map for the records from `firstOffset` to `endOffset`, as far as memory allows. Put them in offset order.
+   * @param seed 16 unpredictable bytes
    */
   static create(firstOffset: Offset, endOffset: Offset, bytesMax: number, seed: Uint8Array): KeyMap {
     const offsets = Math.max(0, endOffset - firstOffset)
@@ -67,13 +71,13 @@ export class KeyMap {
     return new KeyMap(memory)
   }
 
-  /** Nobody wants the result any more: the pass that uses the map stops soon. */
+  /** Tells the pass that uses this map to stop soon. */
   abandon(): void {
     Atomics.store(this.#header, ABANDONED, 1)
     Atomics.notify(this.#header, ABANDONED)
   }
 
-  /** Blocks this thread for so long, or until the map is abandoned. */
+  /** Blocks this thread for `ms`, or until the map is abandoned. */
   rest(ms: number): void {
     Atomics.wait(this.#header, ABANDONED, 0, ms)
   }
@@ -101,7 +105,7 @@ export class KeyMap {
     return true
   }
 
-  /** Whether a later record with the key of the one at `offset` was put. */
+  /** Whether the map has a later offset for the key of the record at `offset`. */
   isReplaced(bytes: Buffer, start: number, length: number, offset: number): boolean {
     const bit = this.#bitOf(offset)
     if (bit >= 0) return (this.#replaced[bit >>> 3]! & (1 << (bit & 7))) !== 0
@@ -114,7 +118,7 @@ export class KeyMap {
     return bit < this.#replaced.length * 8 ? bit : -1
   }
 
-  /** @returns where the key's slot begins, or the free one that it would get */
+  /** @returns the index of the key's slot, or of the free slot that it would get */
   #find(bytes: Buffer, start: number, length: number): number {
     const hash = this.#hash
     hashKey(bytes, start, length, this.#seed, hash)

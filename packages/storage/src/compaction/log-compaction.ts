@@ -1,10 +1,10 @@
 /**
- * Compaction of one open log: the last record of each key stays, with its offset (`cleanup.policy=compact`).
+ * Compaction of one open log (`cleanup.policy=compact`): the last record of each key stays, with its offset.
  *
- * Owns: how far the log is cleaned, the run under way. Must not know: when it is this log's turn, where the passes run
+ * Owns: how far the log is cleaned, the current run. Must not know: when it is this log's turn, where the passes run
  * (`CleaningRun.work`), leadership.
- * Invariants: segments are replaced one group after another, by rising offset, so that no tombstone goes before what it deletes;
- * while files change places, nothing else takes segments out of the log.
+ * Invariants: groups of segments are replaced in offset order, so a tombstone is never dropped before the values that
+ * it deletes. During a swap, nothing else removes segments from the log.
  */
 import { DiskError, NO_TIMESTAMP, timestampMs } from '@millrace/base'
 import type { Offset } from '@millrace/base'
@@ -23,14 +23,17 @@ import { removeCleaned, swapSegments, syncCleaned } from './segment-swap.ts'
 export interface CleaningLimits {
   readonly nowWallMs: number
   readonly highWatermark: Offset
-  /** Every replica has what is below: tombstones from here on stay, or a replica that lacks them would keep what they delete. */
+  /**
+   * Every replica has the records below this offset. Later tombstones stay, or a replica that lacks them would keep the
+   * deleted values.
+   */
   readonly replicatedEndOffset: Offset
 }
 
 export interface CleaningRun extends CleaningLimits {
-  /** 16 bytes that nobody can guess. */
+  /** 16 unpredictable bytes for the key hash. */
   readonly seed: Uint8Array
-  /** Limit of the memory for keys (`log.cleaner.dedupe.buffer.size`); where they don't fit, the rest is for the next run. */
+  /** Memory limit of the key map (`log.cleaner.dedupe.buffer.size`). Keys that don't fit are left for the next run. */
   readonly keyMapBytesMax: number
   /** Runs one pass, here or in another thread. */
   work(task: CleaningTask): Promise<MappedKeys | CopiedRecords>
@@ -55,7 +58,7 @@ export class LogCompaction {
   readonly #parts: LogParts
   readonly #isAbandoned: () => boolean
   #cleanedEndOffset: Offset
-  /** End of the segments that the run under way, or the last one, has chosen. */
+  /** End offset of the segments chosen by the current or the last run. */
   #chosenEndOffset = 0 as Offset
   #wasKeyMapFull = false
   /**
@@ -63,7 +66,7 @@ export class LogCompaction {
    * other tombstones makes a run due.
    */
   #keptTail: { readonly endOffset: Offset; readonly otherHorizonMs: number } | null = null
-  /** Key map of the run under way. */
+  /** Key map of the current run. */
   #map: KeyMap | null = null
   #isSwapping = false
   #waiting: (() => void)[] = []
@@ -74,7 +77,7 @@ export class LogCompaction {
     this.#isAbandoned = isAbandoned
   }
 
-  /** What is below was cleaned. */
+  /** Records below this offset have been cleaned. */
   get cleanedEndOffset(): Offset {
     return this.#cleanedEndOffset
   }
@@ -85,17 +88,17 @@ export class LogCompaction {
     return dirty.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
   }
 
-  /** The last run ended where its key map was full. The rest is due, however little it is. */
+  /** The last run stopped because its key map was full. The rest is then due, however small it is. */
   get wasKeyMapFull(): boolean {
     return this.#wasKeyMapFull && this.#parts.log.logStartOffset < this.#chosenEndOffset
   }
 
-  /** Files change places: no segment may leave the log. */
+  /** Segment files are being swapped, so no segment may be removed. */
   get isSwapping(): boolean {
     return this.#isSwapping
   }
 
-  /** Runs `next` at once, or when segments may leave the log again. */
+  /** Runs `next` at once, or after the current swap. */
   afterSwap(next: () => void): void {
     if (this.#isSwapping) this.#waiting.push(next)
     else next()
@@ -104,12 +107,12 @@ export class LogCompaction {
   onTruncated(endOffset: Offset): void {
     if (endOffset < this.#cleanedEndOffset) this.#cleanedEndOffset = endOffset
     if (endOffset >= this.#chosenEndOffset) return
-    // The key map may name records that are gone, and would have their keys' older records dropped.
+    // The key map may refer to truncated records, and would then drop the older records of their keys.
     this.abandon()
     this.#wasKeyMapFull = false
   }
 
-  /** The run under way ends soon. */
+  /** Stops the current run soon. */
   abandon(): void {
     this.#map?.abandon()
   }
@@ -133,9 +136,10 @@ export class LogCompaction {
   }
 
   /**
-   * Cleans what can be cleaned now, whether it is due or not.
-   * @returns null when there is nothing
-   * @throws DiskError, DamagedSourceError; AbandonedCleaningError when the log was cut, shortened or closed meanwhile
+   * Cleans all that can be cleaned now, even if cleaning is not due.
+   * @returns null if there is nothing to clean
+   * @throws DiskError, DamagedSourceError; AbandonedCleaningError if the log was truncated, shortened or closed
+   * meanwhile
    */
   async clean(run: CleaningRun): Promise<CleaningReport | null> {
     const range = this.range(run)
@@ -219,7 +223,7 @@ export class LogCompaction {
     try {
       return (await copying) as CopiedRecords
     } catch (error) {
-      // Perhaps for want of space.
+      // The disk may be full, so free the space.
       this.#discardCopy()
       throw error
     }
@@ -233,7 +237,7 @@ export class LogCompaction {
     try {
       return await run.work(task)
     } catch (error) {
-      // A file that retention or a truncation took from under the pass is no fault of the disk.
+      // If retention or a truncation removed a file during the pass, report that instead of a disk error.
       this.#requireSame(sources)
       throw error
     }
@@ -254,7 +258,7 @@ export class LogCompaction {
       this.#discardCopy()
       throw error
     }
-    // Readers need them until the new one has its name.
+    // Readers use the old segments until the new one has its final name.
     for (const segment of group) segment.keepOpen()
     this.#isSwapping = true
     try {
@@ -282,7 +286,7 @@ export class LogCompaction {
     }
   }
 
-  /** With what the log remembers of its compactions. @throws DiskError, AbandonedCleaningError */
+  /** Flushes the log, including its compaction history. @throws DiskError, AbandonedCleaningError */
   async #flush(): Promise<void> {
     const { flusher, options } = this.#parts
     try {
@@ -295,11 +299,11 @@ export class LogCompaction {
 
   #discardCopy(): void {
     const { options, isClosed } = this.#parts
-    // The folder of a closed log may be another's by now.
+    // The folder of a closed log may belong to another log by now.
     if (!isClosed()) removeCleaned(options.disk, options.directory)
   }
 
-  /** Retention and truncations go on while records are copied. */
+  /** Throws if the log has changed. Retention and truncation keep running while records are copied. */
   #requireSame(group: readonly Segment[]): void {
     const { segments, flusher, isSound, options } = this.#parts
     const closed = new Set(segments.all.slice(0, -1))
@@ -322,7 +326,7 @@ function sourceOf({ baseOffset, writtenEndOffset, writtenBytes }: Segment): Clea
   return { baseOffset, endOffset: writtenEndOffset, sizeBytes: writtenBytes }
 }
 
-/** Neighbours that fit into one segment, even if nothing is removed. */
+/** Groups adjacent segments so that each group fits into one segment, even if no record is removed. */
 function groupsOf(segments: readonly Segment[], { segmentBytes }: LogConfig): Segment[][] {
   const groups: Segment[][] = []
   let bytes = 0

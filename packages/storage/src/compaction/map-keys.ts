@@ -1,4 +1,6 @@
-/** First pass of a compaction: where the last record of each key is, in what was written since the last one. */
+/**
+ * First pass of a compaction: finds the last offset of each key among the records written since the last compaction.
+ */
 import { BufferPool, type Disk, type Offset } from '@millrace/base'
 import { openRecords } from '@millrace/record'
 import { DamagedSourceError } from './cleaning-error.ts'
@@ -9,9 +11,9 @@ import { findTransactionEnds, type TransactionEnd, TransactionOutcomes } from '.
 export interface MapKeysTask {
   readonly kind: 'map-keys'
   readonly directory: string
-  /** Rising; those with something new. */
+  /** The segments with uncleaned records, in order. */
   readonly segments: readonly SourceSegment[]
-  /** Those in which transactions of `segments` may have ended: up to the log's end. */
+  /** The remaining segments up to the log's end. They may hold markers for transactions in `segments`. */
   readonly later: readonly SourceSegment[]
   /** Records below were cleaned before. */
   readonly from: Offset
@@ -20,9 +22,9 @@ export interface MapKeysTask {
 }
 
 export interface MappedKeys {
-  /** Records from here on are not in the map: it was full, or this is where the segments end. */
+  /** Records from this offset on are not in the map, because it was full or the segments end here. */
   readonly endOffset: Offset
-  /** Null: there was no transaction. */
+  /** The transaction markers; null if there was no transaction. */
   readonly transactions: readonly TransactionEnd[] | null
 }
 

@@ -1,11 +1,11 @@
-/** Reads closed segments batch by batch, with their checksums, in slices. It yields the size of each, and the caller may pause. */
+/** Reads closed segments batch by batch and verifies checksums. It yields after each slice, so the caller can pause. */
 import type { BufferPool, Disk, Offset } from '@millrace/base'
 import type { RecordBatchView } from '@millrace/record'
 import { FileSuffix, segmentFileName } from '../files/file-name.ts'
 import { scanBatches } from '../segment/batch-scan.ts'
 import { DamagedSourceError } from './cleaning-error.ts'
 
-/** What is known of a closed segment: its bytes do not change. */
+/** A closed segment. Its bytes do not change. */
 export interface SourceSegment {
   readonly baseOffset: Offset
   readonly endOffset: Offset
@@ -19,12 +19,15 @@ export interface SegmentSource {
   readonly segment: SourceSegment
 }
 
-/** Between two pauses. */
+/** Bytes read between two pauses. */
 const SLICE_BYTES = 4 * 2 ** 20
 const PAUSE = 'pause'
 const STOP = 'stop'
 
-/** @param visit the view is valid during the call; it returns true to go no further. @throws DiskError, DamagedSourceError */
+/**
+ * @param visit gets a view that is valid only during the call, and returns true to stop
+ * @throws DiskError, DamagedSourceError
+ */
 export function* eachBatch(
   { disk, pool, directory, segment }: SegmentSource,
   visit: (batch: RecordBatchView) => boolean | void,
@@ -39,7 +42,7 @@ export function* eachBatch(
       const { end, problem } = scanBatches(scan, (batch) => {
         if (left <= 0) return PAUSE
         const { baseOffset, lastOffset } = batch
-        // These are not under the checksum.
+        // The checksum does not cover the base offset.
         if (baseOffset < expected || lastOffset >= segment.endOffset)
           return `offset ${baseOffset} is out of order`
         expected = lastOffset + 1

@@ -1,15 +1,15 @@
 /**
- * Puts a compacted segment in the place of those that it was made from, so that a crash at any step leaves the old ones or the new
- * one (`recovery/leftover-file.ts` ends what was begun).
+ * Replaces segments with their compacted copy, so that a crash at any step leaves the old ones or the new one.
+ * `recovery/leftover-file.ts` finishes an interrupted swap.
  *
- * | step | a crash before the next |
+ * | step | after a crash at this point |
  * |---|---|
  * | `.cleaned` files are on disk | they are deleted |
  * | renamed to `.swap`; the folder synced | the old segments stay, or are replaced at the next start |
  * | the old files unlinked, and still open for readers; the folder synced | they are replaced at the next start |
- * | `.swap` loses its suffix, and readers go over; the folder synced | nothing is left to do |
+ * | `.swap` loses its suffix, and readers switch to it; the folder synced | nothing is left to do |
  *
- * Must not know: what is in the files; who else may change the log, which `LogCompaction` prevents.
+ * Must not know: what is in the files. `LogCompaction` keeps other code from changing the log meanwhile.
  */
 import type { Disk, Offset } from '@millrace/base'
 import { settled } from '../files/disk-step.ts'
@@ -20,11 +20,11 @@ import { AbandonedCleaningError } from './cleaning-error.ts'
 export interface SegmentSwapOptions {
   readonly disk: Disk
   readonly directory: string
-  /** Base offsets of those that go, rising. The new segment has the name of the first. */
+  /** Base offsets of the old segments, in order. The new segment takes the name of the first. */
   readonly replaced: readonly Offset[]
-  /** Files that are about to lose their names. */
+  /** Called just before these files are unlinked. */
   onRemoved(paths: readonly string[]): void
-  /** The new segment has its name. */
+  /** Called once the new segment has its final name. */
   onReplaced(): void
   /** The log is gone: no file may be touched any more. */
   isAbandoned(): boolean
@@ -32,7 +32,7 @@ export interface SegmentSwapOptions {
 
 const SUFFIXES = [FileSuffix.offsetIndex, FileSuffix.timeIndex, FileSuffix.log]
 
-/** @throws DiskError: the folder is then for the next start to put in order; AbandonedCleaningError */
+/** @throws DiskError, after which the next start repairs the folder; AbandonedCleaningError */
 export async function swapSegments(options: SegmentSwapOptions): Promise<void> {
   const { disk, directory, replaced, isAbandoned } = options
   const [base] = replaced as [Offset]
@@ -60,7 +60,7 @@ export async function swapSegments(options: SegmentSwapOptions): Promise<void> {
   }
 }
 
-/** Makes the bytes of a compacted segment durable, before it gets its name. @throws DiskError */
+/** Makes the bytes of a compacted segment durable before it is renamed. @throws DiskError */
 export async function syncCleaned(disk: Disk, directory: string, base: Offset): Promise<void> {
   for (const path of pathsOf(directory, base).map((each) => each + FileSuffix.cleaned)) {
     if (!disk.exists(path)) continue
@@ -74,8 +74,9 @@ export async function syncCleaned(disk: Disk, directory: string, base: Offset): 
 }
 
 /**
- * What was copied is not wanted, or a compaction was given up. If it stayed, a start after a crash would take it for a part of the
- * next compaction, which would seem incomplete, and drop what that has put in the place of old segments. @throws DiskError
+ * Deletes the `.cleaned` files of an unwanted or abandoned copy. If they stayed, recovery after a crash would take the
+ * next compaction for incomplete, and would drop its `.swap` files although the old segments are gone.
+ * @throws DiskError
  */
 export function removeCleaned(disk: Disk, directory: string): void {
   for (const { name } of disk.list(directory))

@@ -1,6 +1,6 @@
 /**
- * How the transactions of a log ended, from their markers: compaction must not let a record that was aborted take the place of
- * one that was committed.
+ * Finds from their markers how a log's transactions ended. Compaction must not let an aborted record replace a
+ * committed one.
  */
 import type { BufferPool, Disk, Offset } from '@millrace/base'
 import { parseEndTxnMarker, readRecords, type RecordBatchView } from '@millrace/record'
@@ -9,7 +9,7 @@ import { eachBatch, type SourceSegment } from './segment-source.ts'
 /** Plain data, to be handed from one job to the next. */
 export interface TransactionEnd {
   readonly producerId: number
-  /** Of the marker: it ends what the producer wrote before. */
+  /** Offset of the marker, which ends the producer's earlier records. */
   readonly offset: Offset
   readonly isAborted: boolean
 }
@@ -56,7 +56,7 @@ export class TransactionOutcomes {
     }
   }
 
-  /** @param batch of a transaction */
+  /** @param batch a transactional batch */
   of({ producerId, lastOffset }: RecordBatchView): 'aborted' | 'committed' | 'open' {
     const ends = this.#ends.get(producerId) ?? []
     let low = 0

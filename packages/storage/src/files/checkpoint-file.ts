@@ -9,7 +9,7 @@ export function formatCheckpoint(entries: readonly (readonly (string | number)[]
   return Buffer.from(`${lines.join('\n')}\n`)
 }
 
-/** @returns the fields of every entry, or null when the file is not what it should be: cut, damaged, of another version */
+/** @returns the fields of every entry, or null if the file is truncated, damaged or of another version */
 export function parseCheckpoint(bytes: Buffer, fieldCount: number): string[][] | null {
   const text = bytes.toString('utf8')
   const lines = text.split('\n')
@@ -18,7 +18,7 @@ export function parseCheckpoint(bytes: Buffer, fieldCount: number): string[][] |
   return entries.every((fields) => fields.length === fieldCount) ? entries : null
 }
 
-/** @returns a number as checkpoints have them: 0 … 2^53 − 1; null for anything else */
+/** @returns a whole number from 0 to 2^53 − 1, or null for any other text */
 export function parseCount(text: string): number | null {
   if (!/^\d{1,16}$/.test(text)) return null
   const value = Number(text)

@@ -1,4 +1,4 @@
-/** A small file that a node needs can't be read, or is gone: going on without it could lose data. */
+/** A small file that a node needs is unreadable or missing. Continuing without it could lose data. */
 export class DamagedFileError extends Error {
   override readonly name = 'DamagedFileError'
   readonly path: string

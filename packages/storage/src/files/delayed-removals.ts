@@ -1,8 +1,8 @@
 /**
- * Files or folders that leave the disk some time later, each on its own: one that is kept for longer, or can't be removed,
- * holds up no other.
+ * Removes files or folders after a delay. Each removal is independent: one that is due later, or fails, does not hold
+ * up the others.
  *
- * Must not know: what they are, and how they are removed.
+ * Must not know: what the paths are, and how they are removed.
  */
 import type { DiskError } from '@millrace/base'
 import { diskErrorOf } from './disk-step.ts'
@@ -16,17 +16,17 @@ export class DelayedRemovals {
   readonly #remove: (path: string) => void
   #waiting: DelayedRemoval[] = []
 
-  /** @param remove of something that somebody else may have removed */
+  /** @param remove must tolerate a path that is already gone */
   constructor(remove: (path: string) => void) {
     this.#remove = remove
   }
 
-  /** @param dueMs of the monotonic clock */
+  /** @param dueMs a time on the monotonic clock */
   add(path: string, dueMs: number): void {
     this.#waiting.push({ path, dueMs })
   }
 
-  /** @throws DiskError, the first, once all that are due were tried; what is left is tried again by the next call */
+  /** Tries all removals that are due. The next call retries those that failed. @throws the first DiskError */
   runDue(nowMs: number): void {
     let failure: DiskError | null = null
     const left: DelayedRemoval[] = []

@@ -1,15 +1,18 @@
-/** What a chain of disk calls is made of: each link may throw at once or fail later, and `done` hears of both. */
+/**
+ * Building blocks for chains of disk calls. A step may throw at once or fail later, and `done` gets the error either
+ * way.
+ */
 import { DiskError, queueMicrotask } from '@millrace/base'
 
 export type DiskDone = (error: DiskError | null) => void
 
-/** Runs a link that calls back later; when it throws instead, `done` hears of it later too. */
+/** Runs a step that calls back later. If it throws a DiskError instead, `done` gets that error asynchronously. */
 export function step(done: DiskDone, run: () => void): void {
   const error = diskErrorOf(run)
   if (error !== null) queueMicrotask(() => done(error))
 }
 
-/** @returns what the disk refused, or null. Anything else is a bug and passes */
+/** @returns the DiskError that `run` throws, or null. Any other error is a bug and is rethrown */
 export function diskErrorOf(run: () => void): DiskError | null {
   try {
     run()
@@ -20,7 +23,7 @@ export function diskErrorOf(run: () => void): DiskError | null {
   }
 }
 
-/** A link as a promise. It rejects with what the disk refused. */
+/** Runs a step as a promise that rejects with the step's DiskError. */
 export function settled(run: (done: DiskDone) => void): Promise<void> {
   return new Promise((resolve, reject) => {
     const thrown = diskErrorOf(() => run((error) => (error === null ? resolve() : reject(error))))
@@ -28,7 +31,7 @@ export function settled(run: (done: DiskDone) => void): Promise<void> {
   })
 }
 
-/** For steps of an opening: whoever gets their error could not close what was opened before. */
+/** Runs `step`, and closes `opened` if it throws, because the caller would have no handle to close. */
 export function orClose<T>(opened: { close(): void }, step: () => T): T {
   try {
     return step()

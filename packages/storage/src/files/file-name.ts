@@ -12,15 +12,17 @@ export const FileSuffix = {
   cleaned: '.cleaned',
   /** Finished output of a compaction, on its way to replace segments. */
   swap: '.swap',
-  /** On its way back to the name without this, so that the name is written to disk once more (`renewal.ts`). */
+  /**
+   * A temporary name. The file is renamed back at once, so that its real name is written to disk again (`renewal.ts`).
+   */
   renamed: '.renamed',
 } as const
 
 export const LEADER_EPOCH_CHECKPOINT = 'leader-epoch-checkpoint'
 export const PARTITION_METADATA = 'partition.metadata'
-/** What a log remembers of its compactions (`compaction-history.ts`). Kafka has none. */
+/** A log's compaction state (`compaction-history.ts`). Kafka has no such file. */
 export const COMPACTION_CHECKPOINT = 'compaction-checkpoint'
-/** Left in a folder, the data folder or that of a log, when a sync in it failed (`failed-sync.ts`). Kafka has none. */
+/** Marks the data folder or a log's folder after a sync in it failed (`failed-sync.ts`). Kafka has no such file. */
 export const SYNC_FAILED_MARK = 'sync-failed'
 
 const SEGMENT_FILE = /^(\d{20})(\.[a-z]+)((?:\.[a-z]+)*)$/
@@ -50,7 +52,7 @@ export function parseSegmentFileName(name: string): SegmentFileName | null {
   return { baseOffset: baseOffset as Offset, suffix: match[2]!, stage: match[3]! }
 }
 
-/** Whether a file of this name lies in folders of partitions, and hardly anywhere else. */
+/** Whether this file name is typical of a partition's folder. */
 export function isPartitionFile(name: string): boolean {
   return (
     name === PARTITION_METADATA || name === LEADER_EPOCH_CHECKPOINT || parseSegmentFileName(name) !== null
@@ -73,11 +75,11 @@ export function parsePartitionFolderName(name: string): TopicPartition | null {
 }
 
 /**
- * Where the folder of a partition goes that is one no more: `<topic>-<partition>.<unique>-delete` beside it, or `-stray`.
- * The name is cut where it would become too long.
+ * The new path for the folder of a removed partition: `<topic>-<partition>.<unique>-delete` or `…-stray`, in the same
+ * parent. A name that would be too long is shortened.
  *
- * @param isTaken whether something has this path: a replica that left, came back and left again was there before, or
- * another partition of a topic whose name is cut
+ * @param isTaken whether a path exists. That happens if a replica is removed a second time, or if two shortened names
+ * are equal
  */
 export function retiredFolderPath(
   path: string,
@@ -94,7 +96,7 @@ export function retiredFolderPath(
   }
 }
 
-/** `/` for what lies there; `.` for a name without a folder. */
+/** The parent folder of `path`: `/` for an entry of the root, and `.` for a bare name. */
 export function parentOf(path: string): string {
   const split = path.lastIndexOf('/')
   return split > 0 ? path.slice(0, split) : split === 0 ? '/' : '.'

@@ -1,6 +1,6 @@
 /**
- * Where each leader epoch of a log starts (KIP-101, KIP-279): what leader and follower compare to find the point where
- * their logs part.
+ * The start offset of each leader epoch of a log (KIP-101, KIP-279). Leader and follower compare these to find where
+ * their logs diverge.
  *
  * Owns: the entries, as `leader-epoch-checkpoint` has them. Must not know: files, batches.
  * Invariants: epochs and start offsets rise strictly from entry to entry; no start offset is above the log's end.
@@ -15,9 +15,9 @@ export interface EpochEntry {
 }
 
 export interface EpochEndOffset {
-  /** The asked epoch, or the greatest one below it that the log has; −1: the log can't say. */
+  /** The requested epoch, or the greatest one below it that the log has; −1 if unknown. */
   readonly leaderEpoch: LeaderEpoch
-  /** First offset that does not belong to it; −1: the log can't say. */
+  /** First offset after that epoch; −1 if unknown. */
   readonly endOffset: Offset
 }
 
@@ -25,7 +25,7 @@ const UNKNOWN: EpochEndOffset = { leaderEpoch: NO_LEADER_EPOCH, endOffset: NO_OF
 
 export class LeaderEpochCache {
   #entries: EpochEntry[]
-  /** Rises with every change, so that whoever saves the entries knows what was saved. */
+  /** Rises with every change, so that the flusher can tell which state it saved. */
   #version = 0
 
   constructor(entries: readonly EpochEntry[] = []) {
@@ -61,12 +61,12 @@ export class LeaderEpochCache {
     return this.#version
   }
 
-  /** −1 before the first. */
+  /** The latest epoch; −1 if there is none. */
   get latest(): LeaderEpoch {
     return this.#entries.at(-1)?.epoch ?? NO_LEADER_EPOCH
   }
 
-  /** `epoch` starts at the log's end: entries that contradict it never had a record that counts. */
+  /** Starts `epoch` at the log's end. Entries at or past that offset have no records and are dropped. */
   assign(epoch: LeaderEpoch, startOffset: Offset): void {
     if (epoch <= this.latest) return
     while (this.#entries.length > 0 && this.#entries.at(-1)!.startOffset >= startOffset) this.#entries.pop()
@@ -92,8 +92,9 @@ export class LeaderEpochCache {
   }
 
   /**
-   * The answer to OffsetForLeaderEpoch. An epoch above the latest is unknown; between two known ones the lower answers
-   * with where the higher starts; below all of them it ends where the first starts.
+   * The answer to OffsetForLeaderEpoch. An epoch above the latest is unknown. For an epoch between two known ones, the
+   * answer is the lower epoch and the start offset of the higher. An epoch below all known ones ends where the first
+   * starts.
    */
   endOffsetFor(epoch: LeaderEpoch, logEndOffset: Offset): EpochEndOffset {
     if (epoch < 0 || epoch > this.latest) return UNKNOWN

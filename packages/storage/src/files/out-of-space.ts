@@ -3,8 +3,8 @@ import type { DiskError } from '@millrace/base'
 const CODES: readonly string[] = ['ENOSPC', 'EDQUOT', 'EFBIG']
 
 /**
- * No space, no quota, too large a file, or too many open ones: it fails now and may succeed later; what is stored is sound, and
- * the disk too.
+ * Whether the error is a lack of space, quota or descriptors, or a file size limit. A retry may succeed, and neither
+ * the stored data nor the disk is damaged.
  */
 export function isOutOfSpace(error: DiskError): boolean {
   return CODES.includes(error.code) || isOutOfFiles(error)

@@ -1,7 +1,7 @@
 /**
- * `partition.metadata`: which topic a partition's folder belongs to, in Kafka's format, and a line of our own behind it, which
- * Kafka does not read: the checksum of what it does. An id with a flipped bit is the id of no topic, and the folder of an
- * unknown topic is set aside: the replica would begin anew, in sync as far as anybody knows, without what it had.
+ * `partition.metadata` records the topic id of a partition's folder. It has Kafka's format plus a checksum line that
+ * Kafka does not read. Without the checksum, a flipped bit would give an unknown topic id and the folder would be set
+ * aside. The replica would then start empty while it still counts as in sync.
  */
 import { crc32c, parseUuid } from '@millrace/base'
 import type { Disk, Uuid } from '@millrace/base'
@@ -9,7 +9,7 @@ import { DamagedFileError } from './damaged-file.ts'
 import { FileSuffix, parseSegmentFileName, PARTITION_METADATA } from './file-name.ts'
 import { readFile, writeFully } from './transfer.ts'
 
-/** Kafka's folders, and those that are older than the checksum, end before it. */
+/** Files written by Kafka or by older releases have no checksum line. */
 const FORMAT = /^(version: 0\ntopic_id: ([A-Za-z0-9_-]{22})\n?)(?:crc32c: ([0-9a-f]{8})\n)?$/
 
 /** A folder that holds the data of another topic of the same name. */
@@ -22,7 +22,7 @@ export class TopicIdMismatchError extends Error {
   }
 }
 
-/** @returns null when the file is missing or not what it should be, as after a crash before the first flush */
+/** @returns null if the file is missing or invalid, as after a crash before the first flush */
 export function readPartitionMetadata(disk: Disk, directory: string): Uuid | null {
   const bytes = readFile(disk, `${directory}/${PARTITION_METADATA}`)
   const match = bytes === null ? null : FORMAT.exec(bytes.toString('latin1'))
@@ -32,8 +32,9 @@ export function readPartitionMetadata(disk: Disk, directory: string): Uuid | nul
 }
 
 /**
- * Records that nobody can tell the topic of. A folder says whose it is before anything in it was flushed: without that word
- * a power cut came first, and the topic that has this name now may be another. A damaged word is one.
+ * Whether the folder has records but no `partition.metadata`. That file is written before the first flush, so a power
+ * cut must have come first, and the records may belong to an earlier topic of the same name. A damaged file counts as
+ * present, unless it is all zeros.
  */
 export function hasUnclaimedRecords(disk: Disk, directory: string): boolean {
   const word = readFile(disk, `${directory}/${PARTITION_METADATA}`)
@@ -45,8 +46,8 @@ export function hasUnclaimedRecords(disk: Disk, directory: string): boolean {
 }
 
 /**
- * For a folder whose records were flushed: they are of `topicId`, unless the topic was deleted and made again since. Only a
- * person can tell. @throws DamagedFileError, DiskError
+ * Throws if a folder with flushed records has no `partition.metadata`. The records belong to `topicId` unless the topic
+ * was deleted and recreated since, and only a person can tell. @throws DamagedFileError, DiskError
  */
 export function requireClaimedRecords(disk: Disk, directory: string, topicId: Uuid): void {
   if (readPartitionMetadata(disk, directory) !== null || !hasUnclaimedRecords(disk, directory)) return
@@ -67,8 +68,9 @@ function sizeOf(disk: Disk, path: string): number {
 }
 
 /**
- * The folder says whose it is; one without a word is new, or was cut off before its first flush.
- * @returns the file's path when it was written, to be synced; null: it was there. @throws DiskError, TopicIdMismatchError
+ * Checks the folder's topic id, or writes it if the folder is new or crashed before its first flush.
+ * @returns the file's path if it was written and needs a sync; null if it existed
+ * @throws DiskError, TopicIdMismatchError
  */
 export function claimFolder(disk: Disk, directory: string, topicId: Uuid): string | null {
   const found = readPartitionMetadata(disk, directory)
@@ -76,7 +78,7 @@ export function claimFolder(disk: Disk, directory: string, topicId: Uuid): strin
   return found === null ? writePartitionMetadata(disk, directory, topicId) : null
 }
 
-/** Not synced: the flush after the log's first records does that. @returns the file's path. @throws DiskError */
+/** Does not sync: the flush after the log's first records does that. @returns the file's path. @throws DiskError */
 export function writePartitionMetadata(disk: Disk, directory: string, topicId: Uuid): string {
   const path = `${directory}/${PARTITION_METADATA}`
   const content = `version: 0\ntopic_id: ${topicId}\n`

@@ -1,4 +1,4 @@
-/** Whole reads and writes over a `Disk` whose calls may be short. */
+/** Complete reads and writes on top of a `Disk`, where single calls may be short. */
 import { DiskError } from '@millrace/base'
 import type { Disk, FileId } from '@millrace/base'
 

@@ -1,12 +1,13 @@
 /**
- * The mark that a failed sync leaves in its folder (`sync-failed`), for whoever comes after it.
+ * The `sync-failed` mark, which a failed sync leaves in its folder for the next process.
  *
- * The kernel takes pages and names whose sync failed for clean: everybody still sees them, every later sync of them
- * succeeds, and a power cut takes them away. Whoever saw the failure can refuse to go on; the next process has only the
- * mark to know it by, and begins by writing everything in doubt again (`renewal.ts`).
- * The mark need not be durable: the power cut that takes it away takes with it what was seen and not stored.
- * Invariants: the mark grows with each failure, by a line with the names of files whose removal may not be stored; names
- * that changed before a failure are never told durable after it.
+ * After a failed sync the kernel treats the affected pages and names as clean. They stay visible and later syncs
+ * succeed, but a power cut loses them. The process that saw the failure can stop. The next process learns of it only
+ * from the mark, and first rewrites everything in doubt (`renewal.ts`). The mark need not be durable, because a power
+ * cut that loses the mark also loses the data that only looked stored.
+ *
+ * Invariants: each failure appends a line with the names of files that may not be durably removed. A name that changed
+ * before a failure is never reported as durable after it.
  */
 import { DiskError } from '@millrace/base'
 import type { Disk } from '@millrace/base'
@@ -16,7 +17,7 @@ import { SYNC_FAILED_MARK } from '../files/file-name.ts'
 import { readFile, writeFully } from '../files/transfer.ts'
 
 /**
- * Rises with each sync of the folder, or of a file in it, that fails, until everything in it was written again.
+ * A number that rises with each failed sync of the folder or of a file in it, until the folder has been rewritten.
  * @throws DiskError
  */
 export function failedSyncs(disk: Disk, directory: string): number {
@@ -24,7 +25,7 @@ export function failedSyncs(disk: Disk, directory: string): number {
   if (!disk.exists(path)) return 0
   const file = disk.open(path, 'read')
   try {
-    // One that was cut off before its first byte counts all the same.
+    // An empty mark, left by an interrupted write, still counts.
     return Math.max(1, disk.size(file))
   } finally {
     disk.close(file)
@@ -32,9 +33,9 @@ export function failedSyncs(disk: Disk, directory: string): number {
 }
 
 /**
- * Best effort, as the disk is not well.
- * @param removed names that were there, and may still be on disk
- * @returns why there is no mark
+ * Appends to the mark. This is best effort, because the disk is failing.
+ * @param removed names of deleted files that may still be on disk
+ * @returns the error if the mark could not be written
  */
 export function leaveSyncFailedMark(
   disk: Disk,
@@ -52,23 +53,24 @@ export function leaveSyncFailedMark(
   })
 }
 
-/** Names that the mark tells of. @throws DiskError */
+/** The file names listed in the mark. @throws DiskError */
 export function removedBeforeFailure(disk: Disk, directory: string): string[] {
   const content = readFile(disk, `${directory}/${SYNC_FAILED_MARK}`)
   return content === null ? [] : content.toString('latin1').split(/\s+/)
 }
 
-/** Everything in the folder was written again. @throws DiskError */
+/** Call this after everything in the folder was rewritten. @throws DiskError */
 export function removeSyncFailedMark(disk: Disk, directory: string): void {
   const path = `${directory}/${SYNC_FAILED_MARK}`
   if (disk.exists(path)) disk.unlink(path)
 }
 
 /**
- * Makes names in a folder durable.
- * @param known `failedSyncs` from before the first of the names in question changed
- * @param done gets an error, too, when another sync of the folder has failed since: it may have been for these names
- * @param obstacle why the folder of that name is another one by now; null: it is not
+ * Makes the names in a folder durable.
+ * @param known the value of `failedSyncs` from before the first of these names changed
+ * @param done also gets an error if another sync of the folder has failed since, because it may have covered these
+ * names
+ * @param obstacle returns an error if the path now refers to another folder, otherwise null
  */
 export function syncDirectory(
   disk: Disk,

@@ -1,12 +1,13 @@
 /**
- * Group flush of one log: one round of syncs in flight, everybody who asked meanwhile is served by the next.
+ * Group flush of one log. One round of syncs is in flight at a time, and the next round serves all requests made
+ * meanwhile.
  *
- * Owns: the recovery point, what is not durable yet (segments, small checkpoints, names in directories), who waits.
- * Must not know: batches, why something must be durable.
- * Invariants: the recovery point never passes what a successful round found written at its start; a round that began
- * before a truncation moves nothing (its syncs may be of bytes that are gone); after a failed sync no other is tried,
- * because the kernel forgets which pages failed, and the next process finds a mark of it (`failed-sync.ts`). A full disk
- * is no such failure: what a small file says stays as it was, and the next who asks has it tried again.
+ * Owns: the recovery point, the waiting requests, and all that is not durable yet (segments, small checkpoints, names
+ * in directories). Must not know: batches, why something must be durable.
+ * Invariants: the recovery point never passes what was written when a successful round started. A round that began
+ * before a truncation does not move it, because the synced bytes may be gone. After a failed sync no other is tried,
+ * because the kernel forgets which pages failed; the next process finds a mark (`failed-sync.ts`). A full disk is not
+ * such a failure: the checkpoint keeps its old content, and the next request retries it.
  */
 import { queueMicrotask } from '@millrace/base'
 import type { Disk, DiskError, Offset } from '@millrace/base'
@@ -27,57 +28,58 @@ export interface FlusherOptions {
   readonly epochs: LeaderEpochCache
   readonly compactions: CompactionHistory
   readonly recoveryPoint: Offset
-  /** The file of the epochs' checkpoint has what `epochs` begins with. */
+  /** The leader epoch checkpoint on disk matches the initial content of `epochs`. */
   readonly epochsSaved: boolean
   /** End of what was written to the active segment. */
   writtenEndOffset(): Offset
   active(): Segment
-  /** A sync failed: called once, before the waiters hear of it. */
+  /** Called once when a sync fails, before the waiters are notified. */
   onFailure(error: DiskError): void
 }
 
 /** Pending index entries at which an active segment's indexes are written, so that recovery need not read it all. */
 const INDEX_ENTRIES_PENDING_MAX = 512
-/** No version of the epochs. */
+/** Stands for "never saved" as a version of the epochs. */
 const NEVER = -1
 
 /** A round that has ended. */
 interface FlushRound {
   readonly waiters: DiskDone[]
   readonly failure: DiskError | null
-  /** Why a checkpoint was not written, which can be tried again. */
+  /** The error of a checkpoint write that can be retried. */
   readonly noSpace: DiskError | null
-  /** When it began. */
+  /** The generation in which the round began. */
   readonly generation: number
 }
 
 export class Flusher {
   readonly #options: FlusherOptions
-  /** Of the checkpoints that a round replaces. */
+  /** Temporary files of the checkpoints that a round replaces. */
   readonly #temporaryPaths: readonly string[]
   readonly #dirtySegments = new Set<Segment>()
   readonly #dirtyFiles = new Set<string>()
   readonly #dirtyDirectories = new Set<string>()
-  /** Of the log's folder, since names in it were synced. */
+  /** Names removed from the log's folder since its last sync. */
   readonly #removedNames = new Set<string>()
   #savedEpochsVersion: number
   #savedCompactionsVersion = 0
   /**
-   * Nothing was ever in the log, as far as this process knows. Its epochs are saved with its first bytes: before that no
-   * earlier epoch can take their place, and a start of thousands of empty logs need not write them all.
+   * True while the log has never had records, as far as this process knows. Its epochs are then saved only with its
+   * first bytes. Until then no earlier epoch can take their place, and a start with thousands of empty logs writes
+   * nothing.
    */
   #isUntouched = true
   #hasFlushed = false
   #recoveryPoint: Offset
-  /** Rises with every truncation and at the end. */
+  /** Rises with every truncation. */
   #generation = 0
   #running = false
   #waiting: DiskDone[] = []
   #failure: DiskError | null = null
   #isAbandoned = false
-  /** Writes of others that must be durable before any flush counts. */
+  /** Number of running `hold` calls: other writes that must be durable before the next round. */
   #holds = 0
-  /** Those of them that found no space. */
+  /** Holds that ran out of space and wait for a retry. */
   #stalledHolds: (() => void)[] = []
 
   constructor(options: FlusherOptions) {
@@ -93,7 +95,7 @@ export class Flusher {
     return this.#recoveryPoint
   }
 
-  /** What was marked before the first flush is durable. */
+  /** Whether a flush has succeeded, so that everything marked before it is durable. */
   get hasFlushed(): boolean {
     return this.#hasFlushed
   }
@@ -110,7 +112,7 @@ export class Flusher {
     this.#dirtySegments.delete(segment)
   }
 
-  /** The log's folder has lost names. */
+  /** Records that these files were removed from the log's folder. */
   markRemoved(paths: readonly string[]): void {
     if (paths.length === 0) return
     for (const path of paths) this.#removedNames.add(path.slice(this.#options.directory.length + 1))
@@ -122,24 +124,24 @@ export class Flusher {
     return this.#removedNames
   }
 
-  /** A small file written without a sync. */
+  /** Marks a small file that was written without a sync. */
   markFile(path: string): void {
     this.#dirtyFiles.add(path)
   }
 
-  /** It is gone. */
+  /** Unmarks a file that was deleted. */
   forgetFile(path: string): void {
     this.#dirtyFiles.delete(path)
   }
 
-  /** Names in it changed. */
+  /** Marks a directory in which names changed. */
   markDirectory(path: string): void {
     this.#dirtyDirectories.add(path)
   }
 
   /**
-   * `done` runs later, when everything written before this call is durable, or can't be. For want of space that is no
-   * failure: whoever asks again has it tried again.
+   * `done` runs later, when everything written before this call is durable or has failed. A lack of space does not fail
+   * the log: the next request tries again.
    */
   request(done: DiskDone): void {
     const failure = this.#failure
@@ -149,7 +151,7 @@ export class Flusher {
     this.#maybeStartRound()
   }
 
-  /** The log was cut at `endOffset`: what a running round syncs may be bytes that are gone. */
+  /** The log was truncated to `endOffset`. A running round may be syncing bytes that are gone. */
   onTruncated(endOffset: Offset): void {
     this.#generation++
     this.#isUntouched = false
@@ -164,8 +166,8 @@ export class Flusher {
   }
 
   /**
-   * No round starts until `run` calls back; what it changed before that is part of the next. It runs anew after it found
-   * no space.
+   * Blocks new rounds until `run` calls back, so the next round includes its changes. If `run` finds no space, the next
+   * request runs it again.
    */
   hold(run: (done: DiskDone) => void): void {
     this.#holds++
@@ -192,7 +194,7 @@ export class Flusher {
     for (const resume of stalled) resume()
   }
 
-  /** No flush succeeds any more; those who wait hear it when the running round ends. */
+  /** Fails all flushes from now on. Waiters get the error when the running round ends. */
   fail(error: DiskError): void {
     if (this.#failure !== null) return
     this.#failure = error
@@ -200,14 +202,14 @@ export class Flusher {
     this.#refuse()
   }
 
-  /** For changes of files that nobody waits for: an error makes the log fail. Of a log that is gone nothing is changed. */
+  /** Runs a file change that has no waiter, and fails the log on an error. Does nothing if the log was abandoned. */
   orFail(change: () => void): void {
     if (this.#isAbandoned) return
     const error = diskErrorOf(change)
     if (error !== null) this.fail(error)
   }
 
-  /** The same for a log that is gone: its disk did not fail. */
+  /** Like `fail`, but for a removed log. It does not report a disk failure. */
   cancel(reason: DiskError): void {
     this.#isAbandoned = true
     this.#failure ??= reason
@@ -256,14 +258,14 @@ export class Flusher {
   }
 
   /**
-   * An old checkpoint is in its place, and the next one begins from nothing: no page of it that failed counts. Where a file
-   * could not even be opened, no sync was tried, and it is in the next round.
+   * Whether the next round can retry after this error. If a checkpoint's temporary file found no space, the old
+   * checkpoint is still there and the retry starts from scratch. If a file could not be opened, no sync was tried.
    */
   #isRepeatable(error: DiskError): boolean {
     return isOutOfFiles(error) || (isOutOfSpace(error) && this.#temporaryPaths.includes(error.path))
   }
 
-  /** @param mark puts it into the next round */
+  /** Wraps a step so that it is retried if descriptors run out. @param mark adds the step to the next round */
   #orNextRound(mark: () => void, start: (done: DiskDone) => void): (done: DiskDone) => void {
     return (done) => {
       const onEnd: DiskDone = (error) => {
@@ -274,7 +276,7 @@ export class Flusher {
     }
   }
 
-  /** What must be synced now, each as a call that starts it and hears of the outcome later; at least one. */
+  /** The syncs of this round, at least one. Each is a function that starts the sync and calls back later. */
   #steps(epochsVersion: number): ((done: DiskDone) => void)[] {
     const { disk, directory, epochs, compactions } = this.#options
     const steps: ((done: DiskDone) => void)[] = []
@@ -283,7 +285,7 @@ export class Flusher {
       const mark = (): void => this.markFile(path)
       steps.push(this.#orNextRound(mark, (done) => syncPath(disk, path, done)))
     }
-    // The folder of a log that is gone may be the next one's by the time that something in it is synced.
+    // If this log is removed, its folder name may belong to a new log by the time a sync ends.
     const obstacle = (): DiskError | null => (this.#isAbandoned ? this.#failure : null)
     for (const path of this.#dirtyDirectories) {
       const isOwn = path === directory
@@ -305,12 +307,12 @@ export class Flusher {
     this.#dirtySegments.clear()
     this.#dirtyFiles.clear()
     this.#dirtyDirectories.clear()
-    // Nothing to do is still done later, never inside the call that asked.
+    // Even with nothing to sync, the callback must run later and not inside the request.
     if (steps.length === 0) steps.push((done) => disk.sync(this.#options.active().file, done))
     return steps
   }
 
-  /** The indexes of a closed segment are believed after an unclean stop: they become durable with it. */
+  /** Recovery trusts the indexes of a closed segment, so they are synced together with it. */
   #addSegmentSteps(segment: Segment, steps: ((done: DiskDone) => void)[]): void {
     const mark = (): void => this.markSegment(segment)
     const { offsetIndex, timeIndex } = segment
@@ -327,7 +329,7 @@ export class Flusher {
 
   #writeIndexes(segment: Segment, steps: ((done: DiskDone) => void)[]): void {
     const error = diskErrorOf(() => segment.writeIndexes())
-    // Without space the entries stay in memory until there is some: they are only a help for recovery.
+    // Without space the entries stay in memory for now. They only speed up recovery.
     if (error !== null && !isOutOfSpace(error)) steps.push((done) => queueMicrotask(() => done(error)))
   }
 

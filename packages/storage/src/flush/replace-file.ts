@@ -8,9 +8,9 @@ import { writeFully } from '../files/transfer.ts'
 export const TEMPORARY_SUFFIX = '.tmp'
 
 /**
- * Writes beside the file, syncs, renames over it, syncs the directory; `done` runs later, when the new content is durable.
- * At most one replacement of a path at a time.
- * @param obstacle why the folder of that name is another one by now, in which nothing may be replaced; null: it is not
+ * Writes a temporary file, syncs it, renames it over the file and syncs the directory. `done` runs later, when the new
+ * content is durable. Only one replacement of a path may run at a time.
+ * @param obstacle returns an error if the path now refers to another folder, which must not be touched; otherwise null
  */
 export function replaceFile(
   disk: Disk,

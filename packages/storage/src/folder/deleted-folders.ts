@@ -1,4 +1,4 @@
-/** Partition folders on their way off the disk: renamed when the partition was removed, emptied some time later. */
+/** Deletes the folders of removed partitions. They are renamed at once and deleted after a delay. */
 import type { Disk } from '@millrace/base'
 import { DelayedRemovals } from '../files/delayed-removals.ts'
 import { diskErrorOf } from '../files/disk-step.ts'
@@ -11,12 +11,12 @@ export class DeletedFolders {
   constructor(disk: Disk) {
     this.#disk = disk
     this.#waiting = new DelayedRemovals((path) => {
-      // Where space is short people look for it, too.
+      // An operator may have deleted it already to free space.
       if (disk.exists(path)) removeFolder(disk, path)
     })
   }
 
-  /** Finishes what an earlier process began, as far as it can: the next `purge` says what is left. @throws DiskError */
+  /** Deletes the folders that an earlier process left. The next `purge` reports any that fail. @throws DiskError */
   removeLeftovers(directory: string): void {
     for (const { name, kind } of this.#disk.list(directory)) {
       if (kind === 'directory' && isDeletedFolderName(name)) this.add(`${directory}/${name}`, -Infinity)
@@ -35,8 +35,8 @@ export class DeletedFolders {
 }
 
 /**
- * Empties the files of a log that nobody uses any more, while its folder can't be renamed: what has to be written down before
- * needs room, and there may be none but this. @throws DiskError
+ * Empties the segment files of a removed log before its folder can be renamed. The checkpoints must be written first,
+ * and on a full disk this may be the only space for them. @throws DiskError
  */
 export function discardRecords(disk: Disk, directory: string): void {
   for (const { name } of disk.list(directory)) {

@@ -1,12 +1,12 @@
 /**
- * The data folder of a process: whose it is, how it was left, which partitions lie in it, and the checkpoints that tell
- * durable data from torn tails.
+ * The data folder of a node: its identity, whether it was shut down cleanly, its partitions, and the checkpoints that
+ * separate durable data from torn tails.
  *
- * Owns: `meta.properties`, the clean mark, the checkpoints, the names of partition folders, and the logs
- * it opened. Must not know: what is in a log, leadership. Logs that other threads open get `LogCheckpoints` that forward
- * to `setOffsets` and `checkpoint` here: there is one of these per folder.
- * Invariants: the clean mark is gone, durably, before anything is written, and back only after everything was flushed;
- * a partition is in no checkpoint any more before its folder loses its name, so that a later one of that name starts
+ * Owns: `meta.properties`, the clean mark, the checkpoints, the names of partition folders, and the logs it opened.
+ * Must not know: what is in a log, leadership. There is one instance per folder, so logs opened by other threads get
+ * `LogCheckpoints` that forward to `setOffsets` and `checkpoint` here.
+ * Invariants: the clean mark is durably removed before anything is written, and is restored only after everything was
+ * flushed. A partition leaves all checkpoints before its folder is renamed, so a later partition of that name starts
  * fresh.
  */
 import { assert, queueMicrotask } from '@millrace/base'
@@ -37,20 +37,20 @@ import { TopicIds } from './topic-ids.ts'
 export interface LogDirectoryOptions {
   readonly disk: Disk
   readonly clock: Clock
-  /** Made when missing. */
+  /** Created if missing. */
   readonly path: string
   readonly log: Logger
   /**
-   * Names in the folder can't be made durable any more, not by this process: no partition, no checkpoint. Whoever has the
-   * folder must end; the next process writes again what is in doubt (`failed-sync.ts`).
+   * This process can no longer make names in the folder durable, for partitions or for checkpoints. The node must stop.
+   * The next process rewrites what is in doubt (`failed-sync.ts`).
    */
   readonly onFailed: (reason: string) => void
 }
 
 export interface PartitionFolder extends TopicPartition {
-  /** From `partition.metadata`, or as the data folder remembers it; null when neither can tell. */
+  /** The id from `partition.metadata`, or else from `topic-id-checkpoint`; null if neither has one. */
   readonly topicId: Uuid | null
-  /** There are records in it, and nothing ever said of which topic (`partition-metadata.ts`). */
+  /** The folder has records, but their topic id was never recorded (`partition-metadata.ts`). */
   readonly isUnclaimed: boolean
 }
 
@@ -61,16 +61,16 @@ export interface OpenLogOptions extends TopicPartition {
   readonly recovery?: RecoveryReport
 }
 
-/** What checkpoints say about a partition; what is left out stays as it is. */
+/** A partition's checkpointed values. An omitted field stays unchanged. */
 export interface PartitionOffsets {
   readonly recoveryPoint?: Offset
   readonly logStartOffset?: Offset
   readonly highWatermark?: Offset
-  /** Up to where a damaged replica lacks committed records; null: it lacks none. */
+  /** The offset up to which a damaged replica lacks committed records; null if it lacks none. */
   readonly owedEndOffset?: Offset | null
-  /** What is below was compacted. */
+  /** Records below this offset have been compacted. */
   readonly cleanedEndOffset?: Offset
-  /** Of the topic that the folder belongs to, once its `partition.metadata` is durable. */
+  /** The folder's topic id, once its `partition.metadata` is durable. */
   readonly topicId?: Uuid
 }
 
@@ -94,7 +94,7 @@ export class LogDirectory implements LogCheckpoints {
   readonly #topicIds: TopicIds
   readonly #deletedFolders: DeletedFolders
   readonly #logs = new Map<Log, TopicPartition>()
-  /** Folders that were in use since this start: the clean mark says nothing about them any more. */
+  /** Folders used since this start. The clean mark no longer applies to them. */
   readonly #usedFolders = new Set<string>()
   readonly #removing = new Set<string>()
   readonly #wasClean: boolean
@@ -120,7 +120,7 @@ export class LogDirectory implements LogCheckpoints {
 
   /**
    * Reads the folder and removes the clean mark.
-   * @param done runs later; nothing is written to the folder before. Gets a DiskError or DamagedFileError
+   * @param done runs later, with a DiskError or DamagedFileError on failure; don't write to the folder before that
    */
   static open(options: LogDirectoryOptions, done: Opened): void {
     const { disk, path } = options
@@ -145,9 +145,9 @@ export class LogDirectory implements LogCheckpoints {
   }
 
   /**
-   * A sync of this folder had failed (`failed-sync.ts`): which names in it are on disk is not known, nor whether the clean
-   * mark is gone from there. A stop in between leaves the mark of that, so that it is done again.
-   * @param done runs later; the folder is to be synced then
+   * Rewrites the folder after a failed sync (`failed-sync.ts`). It is unknown which names are on disk, and whether the
+   * clean mark is gone. The `sync-failed` mark is removed last, so an interrupted renewal runs again.
+   * @param done runs later; the caller must then sync the folder
    */
   #renew(done: DiskDone): void {
     const { path } = this
@@ -184,7 +184,7 @@ export class LogDirectory implements LogCheckpoints {
     return this.#metaProperties
   }
 
-  /** Writes down whose folder this is. */
+  /** Writes the node's identity to `meta.properties` and its copy. */
   format(properties: MetaProperties, done: DiskDone): void {
     this.#metaProperties = properties
     const [copy, original] = IDENTITY_FILES as [string, string]
@@ -195,8 +195,9 @@ export class LogDirectory implements LogCheckpoints {
   }
 
   /**
-   * Partitions that have a folder, the metadata log aside.
-   * @param isIncluded by the folder's name: those that another thread uses may vanish while they are read. @throws DiskError
+   * Lists the partitions that have a folder, except the metadata log.
+   * @param isIncluded filters by folder name, because a folder that another thread uses may vanish while it is read
+   * @throws DiskError
    */
   partitions(isIncluded: (folder: string) => boolean = () => true): PartitionFolder[] {
     const found: PartitionFolder[] = []
@@ -206,7 +207,7 @@ export class LogDirectory implements LogCheckpoints {
       const folder = `${this.path}/${name}`
       const ownWord = readPartitionMetadata(this.#disk, folder)
       const wasFlushed = this.#wasFlushed(parsed)
-      // From the next start on, a folder that is not remembered counts as never flushed.
+      // From the next start on, a folder that is not in `topic-id-checkpoint` counts as never flushed.
       if (ownWord !== null && wasFlushed) this.#topicIds.set(parsed, ownWord)
       const topicId = ownWord ?? this.#restoreTopicId(parsed)
       const isUnclaimed = topicId === null && !wasFlushed && hasUnclaimedRecords(this.#disk, folder)
@@ -215,7 +216,10 @@ export class LogDirectory implements LogCheckpoints {
     return found
   }
 
-  /** Its own word was lost after it had been durable, so that no power cut can have taken it. */
+  /**
+   * Rewrites a lost `partition.metadata` from `topic-id-checkpoint`. The file had been durable, so no power cut took
+   * it.
+   */
   #restoreTopicId(partition: TopicPartition): Uuid | null {
     const topicId = this.#topicIds.get(partition)
     if (topicId === null) return null
@@ -224,7 +228,7 @@ export class LogDirectory implements LogCheckpoints {
     return topicId
   }
 
-  /** As far as a data folder can tell that does not remember topics yet. */
+  /** Guesses whether the partition was ever flushed, for a data folder that has no `topic-id-checkpoint` yet. */
   #wasFlushed(partition: TopicPartition): boolean {
     return !this.#topicIds.isKnown && (this.#wasClean || (this.#recoveryPoints.get(partition) ?? 0) > 0)
   }
@@ -242,7 +246,7 @@ export class LogDirectory implements LogCheckpoints {
     }
   }
 
-  /** Opens the partition's log, made when it has none. @throws DiskError; TopicIdMismatchError */
+  /** Opens the partition's log, creating it if needed. @throws DiskError; TopicIdMismatchError */
   openLog(options: OpenLogOptions): Log {
     const { topic, partition, topicId, config, recovery } = options
     const { directory, recoveryPoint, cleanShutdown, logStartOffset } = this.recoveryInput(options, config)
@@ -271,17 +275,17 @@ export class LogDirectory implements LogCheckpoints {
     return this.#logs.keys()
   }
 
-  /** As last checkpointed or set; 0 for a new partition. */
+  /** The high watermark as last checkpointed or set; 0 for a new partition. */
   highWatermark(topic: string, partition: number): Offset {
     return this.#highWatermarks.get({ topic, partition }) ?? (0 as Offset)
   }
 
-  /** Null: the replica lacks nothing. */
+  /** @returns null if the replica lacks no committed records */
   owedEndOffset(topic: string, partition: number): Offset | null {
     return this.#owedEndOffsets.get({ topic, partition }) ?? null
   }
 
-  /** 0: it was never compacted. */
+  /** @returns 0 if the partition was never compacted */
   cleanedEndOffset(topic: string, partition: number): Offset {
     return this.#cleanedEndOffsets.get({ topic, partition }) ?? (0 as Offset)
   }
@@ -293,7 +297,7 @@ export class LogDirectory implements LogCheckpoints {
   /** Remembers what a log in another thread reports; durable after the next `checkpoint`. */
   setOffsets(partition: TopicPartition, offsets: PartitionOffsets): void {
     const { recoveryPoint, logStartOffset, highWatermark, owedEndOffset, topicId } = offsets
-    // The clean mark must not be believed for a folder that somebody writes to.
+    // The clean mark does not apply to a folder that is being written to.
     this.#usedFolders.add(this.#folderOf(partition))
     if (recoveryPoint !== undefined) this.#recoveryPoints.set(partition, recoveryPoint)
     if (logStartOffset !== undefined) this.#logStartOffsets.set(partition, logStartOffset)
@@ -321,7 +325,7 @@ export class LogDirectory implements LogCheckpoints {
       this.#recoveryPoints.set(partition, log.recoveryPoint)
       this.#setCleaned(partition, log.cleanedEndOffset)
     }
-    // What takes the place of compacted records was not compacted.
+    // Also save the cleaned offset, because the records that replace truncated ones are not compacted.
     const files = [this.#recoveryPoints, this.#cleanedEndOffsets].filter(({ isInUse }) => isInUse)
     runAll(
       files.map((file) => (saved: DiskDone) => file.save(saved)),
@@ -357,7 +361,7 @@ export class LogDirectory implements LogCheckpoints {
     })
   }
 
-  /** The disk failed a log, here or in another thread: its own matter, unless it is this folder's names that failed. */
+  /** Reports a disk error of a log in any thread. It fails the data folder only if the folder's own sync failed. */
   onLogFailed({ path, message }: Pick<DiskError, 'path' | 'message'>): void {
     if (path === this.path) this.#options.onFailed(message)
   }
@@ -418,13 +422,15 @@ export class LogDirectory implements LogCheckpoints {
     )
   }
 
-  /** Most logs are never compacted, and a folder without such a log has no file for it. */
+  /** Most logs are never compacted. The checkpoint file is created only when the first one is. */
   #setCleaned(partition: TopicPartition, offset: Offset): void {
     if (offset > 0 || this.#cleanedEndOffsets.get(partition) !== undefined)
       this.#cleanedEndOffsets.set(partition, offset)
   }
 
-  /** What failed in a file that is to take the place of another can be tried again: the old one is still there. */
+  /**
+   * Reports errors to `onLogFailed`. An error in a temporary file is not fatal, because the old file is still there.
+   */
   #watched(done: DiskDone): DiskDone {
     return (error) => {
       if (error !== null) this.onLogFailed(error)
@@ -437,7 +443,9 @@ export class LogDirectory implements LogCheckpoints {
   }
 }
 
-/** @returns the folders above it where names may not be durable: its parent, and the parents of those just made */
+/**
+ * Creates the folder. @returns the folders that need a sync: its parent, and the parents of all folders just created
+ */
 function makeFolder(disk: Disk, path: string): string[] {
   const unsynced: string[] = []
   for (let folder = path; ;) {
@@ -450,7 +458,7 @@ function makeFolder(disk: Disk, path: string): string[] {
   return unsynced
 }
 
-/** Starts all; `done` gets the first error when the last is through. Each calls back later, also when there is none. */
+/** Starts all steps. When the last has ended, `done` gets the first error. It always runs later, even with no steps. */
 function runAll(starts: readonly ((done: DiskDone) => void)[], done: DiskDone): void {
   if (starts.length === 0) return queueMicrotask(() => done(null))
   let outstanding = starts.length

@@ -1,6 +1,6 @@
 /**
- * `meta.properties`: to which cluster and node a data folder belongs, in Kafka's format. Nothing else in the folder tells all of
- * it, and without it nobody can serve the records there: so there is a copy of it, which Kafka does not read.
+ * `meta.properties` records the cluster and the node that a data folder belongs to, in Kafka's format. The folder can't
+ * be served without it and it can't be reconstructed, so we keep a copy, which Kafka does not read.
  */
 import { parseUuid } from '@millrace/base'
 import type { Disk, NodeId, Uuid } from '@millrace/base'
@@ -10,9 +10,9 @@ import { readFile } from '../files/transfer.ts'
 
 const META_PROPERTIES = 'meta.properties'
 const COPY = 'meta.properties.copy'
-/** The original last: while there is none, the folder is new. */
+/** In write order. The original comes last, because a folder without it counts as new. */
 export const IDENTITY_FILES: readonly string[] = [COPY, META_PROPERTIES]
-/** A node makes it after it has written down who it is. */
+/** A node creates this folder after it has written its identity. */
 const METADATA_FOLDER = '__cluster_metadata-0'
 
 export interface MetaProperties {
@@ -33,7 +33,7 @@ export function formatMetaProperties({ clusterId, nodeId, directoryId }: MetaPro
   return Buffer.from(lines.join('\n'))
 }
 
-/** @returns null when something is missing or not what it should be */
+/** @returns null if a property is missing or invalid */
 export function parseMetaProperties(bytes: Buffer): MetaProperties | null {
   const values = new Map<string, string>()
   for (const line of bytes.toString('utf8').split(/\r?\n/)) {
@@ -50,8 +50,8 @@ export function parseMetaProperties(bytes: Buffer): MetaProperties | null {
 }
 
 /**
- * Whose folder this is; null before the first start.
- * @throws DamagedFileError when neither the file nor its copy can be read, and there is something to lose; DiskError
+ * Reads the folder's identity; null before the first start.
+ * @throws DamagedFileError if neither the file nor its copy can be read and the folder is not new; DiskError
  */
 export function readMetaProperties(disk: Disk, path: string): MetaProperties | null {
   const file = `${path}/${META_PROPERTIES}`
@@ -62,7 +62,7 @@ export function readMetaProperties(disk: Disk, path: string): MetaProperties | n
   throw new DamagedFileError(file, advice, isThere ? 'damaged' : 'missing')
 }
 
-/** Both files say so. @throws DiskError */
+/** Whether both the file and its copy contain `properties`. @throws DiskError */
 export function isIdentityWritten(disk: Disk, path: string, properties: MetaProperties): boolean {
   return IDENTITY_FILES.every((name) => {
     const found = readOne(disk, `${path}/${name}`)

@@ -36,7 +36,7 @@ export class OffsetCheckpoint {
     return checkpoint
   }
 
-  /** False: there is no file, and nothing to put into one. */
+  /** False if there is no file and nothing to write to one. */
   get isInUse(): boolean {
     return this.#isInUse
   }
@@ -54,7 +54,7 @@ export class OffsetCheckpoint {
     this.#entries.delete(`${topic} ${partition}`)
   }
 
-  /** @param done runs later, when all entries set before this call are durable, or can't be */
+  /** @param done runs later, when all entries set before this call are durable, or with an error */
   save(done: DiskDone): void {
     this.#file.save(done)
   }
@@ -63,6 +63,6 @@ export class OffsetCheckpoint {
 function damaged(path: string): never {
   throw new DamagedFileError(
     path,
-    'Restore it, or delete it to start without: every log is scanned then, and damage taken for a torn tail.',
+    'Restore it, or delete it. Without it every log is scanned, and damage is cut off like a torn tail.',
   )
 }

@@ -1,8 +1,8 @@
 /**
  * A small file of the data folder that is replaced as a whole.
  *
- * Must not know: what is in it. Invariant: one replacement at a time; who asks meanwhile is served by the next one, with
- * the content as it is by then.
+ * Must not know: what is in it. Invariant: one replacement runs at a time. Calls made meanwhile share the next one,
+ * which writes the content as it is by then.
  */
 import type { Disk } from '@millrace/base'
 import type { DiskDone } from '../files/disk-step.ts'
@@ -23,7 +23,7 @@ export class ReplacedFile {
     this.#content = content
   }
 
-  /** @param done runs later, when the content as it is now is durable, or can't be */
+  /** @param done runs later, when the current content is durable, or with an error */
   save(done: DiskDone): void {
     this.#waiting.push(done)
     if (!this.#running) this.#replace()

@@ -1,9 +1,9 @@
 /**
- * Which topic each partition's folder belongs to, in one file at the top of the data folder (`topic-id-checkpoint`): a second
- * witness, for folders whose own word (`partition.metadata`) was lost or damaged. Kafka has none, and does not read it.
+ * The topic id of each partition's folder, kept in `topic-id-checkpoint` at the top of the data folder. It is a backup
+ * for a lost or damaged `partition.metadata`. Kafka has no such file and does not read it.
  *
- * Must not know: which topics there are. Invariant: a folder is named only while its word is durable, and not any more
- * before it loses its name: what the file says of a folder holds for all that is in it.
+ * Must not know: which topics exist. Invariant: a folder is listed only after its `partition.metadata` is durable, and
+ * is unlisted before it is renamed. So an entry is true for all records in the folder.
  */
 import { parseUuid } from '@millrace/base'
 import type { Disk, Uuid } from '@millrace/base'
@@ -16,15 +16,15 @@ import { ReplacedFile } from './replaced-file.ts'
 const NAME = 'topic-id-checkpoint'
 
 export class TopicIds {
-  /** False in a folder that an older release wrote, or Kafka: then nothing follows from what is not named. */
+  /** False in a folder written by Kafka or an older release. A missing entry then means nothing. */
   readonly isKnown: boolean
   readonly #file: ReplacedFile
   readonly #ids = new Map<string, Uuid>()
-  /** Rises with every change. Most checkpoints are for offsets alone: then there is nothing to write here. */
+  /** Rises with every change. Most checkpoints change only offsets and can skip this file. */
   #version = 0
   #savedVersion: number
 
-  /** A damaged file counts as missing: it is only a second witness. @throws DiskError */
+  /** A damaged file counts as missing, because it is only a backup. @throws DiskError */
   constructor(disk: Disk, directory: string) {
     const bytes = readFile(disk, `${directory}/${NAME}`)
     const lines = bytes === null ? null : parseCheckpoint(bytes, 3)
@@ -39,7 +39,7 @@ export class TopicIds {
     )
   }
 
-  /** Also while they are on their way to the disk. */
+  /** True until all changes are durable, also while a save is running. */
   get hasUnsaved(): boolean {
     return this.#version !== this.#savedVersion
   }
@@ -59,7 +59,7 @@ export class TopicIds {
     if (this.#ids.delete(`${topic} ${partition}`)) this.#version++
   }
 
-  /** @param done runs later, when all changes before this call are durable, or can't be */
+  /** @param done runs later, when all changes before this call are durable, or with an error */
   save(done: DiskDone): void {
     const version = this.#version
     this.#file.save((error) => {

@@ -1,12 +1,12 @@
-/** Which whole batches of a window of bytes answer a read: both ends found by walking the headers, nothing copied. */
+/** Finds the whole batches in a window of bytes that answer a read. It walks the headers and copies nothing. */
 import type { Offset } from '@millrace/base'
 import { checkBatch, LOG_OVERHEAD, RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
 import { headerProblem } from '../segment/batch-scan.ts'
 
 export interface ExtentLimits {
-  /** The first batch is the one that ends at or behind it. */
+  /** The extent starts with the first batch that ends at or after this offset. */
   readonly offset: Offset
-  /** Every batch ends below it. */
+  /** Every batch of the extent ends below this offset. */
   readonly endOffset: Offset
   readonly maxBytes: number
   /** The first batch may be larger than `maxBytes`. */
@@ -15,15 +15,15 @@ export interface ExtentLimits {
 }
 
 export interface BatchExtent {
-  /** Of the first batch; where the walk stands when none was reached. */
+  /** Position of the first batch, or where the walk stopped if it reached none. */
   readonly start: number
-  /** End of the last batch; equal to `start`: none. */
+  /** End of the last batch; equal to `start` if there is none. */
   readonly end: number
-  /** The offset behind the last batch that was passed; −1: none was. */
+  /** The offset after the last batch that the walk passed; −1 if it passed none. */
   readonly nextOffset: Offset
   /** The limits, not the window, ended the walk. */
   readonly isComplete: boolean
-  /** Bytes from `start` on that the walk could not do without. */
+  /** The smallest window from `start` that the walk needs in order to continue. */
   readonly neededBytes: number
   /** A batch between `start` and `end` has no records. */
   readonly hasEmpty: boolean
@@ -32,7 +32,7 @@ export interface BatchExtent {
 }
 
 const NO_BYTES = Buffer.alloc(0)
-/** Shared, because a walk is done with it before it returns. */
+/** One view serves all walks, because a walk is synchronous. */
 const view = new RecordBatchView(NO_BYTES)
 
 /** Offsets that the batches of a window can have. */
@@ -45,7 +45,7 @@ export interface OffsetSpan {
   readonly gapsAllowed: boolean
 }
 
-/** @param bytes from a batch boundary on; `length` of them count */
+/** @param bytes starts at a batch boundary; only the first `length` bytes are valid */
 export function findExtent(
   bytes: Buffer,
   length: number,
@@ -91,7 +91,7 @@ export function findExtent(
     nextOffset = (lastOffset + 1) as Offset
     at = end
   }
-  // Nothing may hold on to pooled memory.
+  // Drop the reference to pooled memory.
   view.at(NO_BYTES, 0)
   return { start, end: at, nextOffset, isComplete, neededBytes, hasEmpty, problem }
 }
@@ -102,9 +102,9 @@ interface GoodRun {
 }
 
 /**
- * Steps over batches that are part of the answer beyond doubt: right format, right offset, not empty, all of it below `limit` and
- * `endOffset`. Anything else is left to the walk that can say what is wrong. A megabyte may hold a thousand batches, so
- * a header costs four reads here and no call.
+ * Fast path that skips batches that are certainly part of the answer: right format, right offset, not empty, and below
+ * `limit` and `endOffset`. Any other batch is left to the main walk, which can report the problem. A megabyte may hold
+ * a thousand batches, so each header costs only four reads here.
  */
 function goodRun(
   bytes: Buffer,

@@ -1,9 +1,9 @@
 /**
- * Segments that left the log, on their way off the disk. At its start: renamed once the new log start offset is durable,
- * unlinked some time later. Those that were cut off: unlinked at once.
+ * Deletes the files of segments that left the log. Segments dropped at the start are renamed once the new log start
+ * offset is durable, and unlinked after a delay. Truncated segments are unlinked at once.
  *
- * Must not know: why they were dropped. Invariant: a file is renamed only after the checkpoint that says that nobody
- * needs it; else a crash would bring the log's start back.
+ * Must not know: why they were dropped. Invariant: a file is renamed only after the new log start offset is
+ * checkpointed. Otherwise a crash would bring back the old start offset without its files.
  */
 import type { Disk, Offset } from '@millrace/base'
 import { DelayedRemovals } from '../files/delayed-removals.ts'
@@ -22,7 +22,7 @@ interface DroppedSegmentsOptions {
 export class DroppedSegments {
   readonly #options: DroppedSegmentsOptions
   readonly #disk: Disk
-  /** Out of the log, and still under their names. */
+  /** Segments that left the log and are not renamed yet. */
   #waiting: Segment[] = []
   readonly #renamed: DelayedRemovals
 
@@ -40,19 +40,19 @@ export class DroppedSegments {
     this.#waiting.push(...segments)
   }
 
-  /** Those to rename once the start that was checkpointed from now on is durable. */
+  /** The segments to rename once the next checkpoint of the log start offset is durable. */
   get waiting(): readonly Segment[] {
     return this.#waiting
   }
 
-  /** The log begins anew, perhaps with files of these names: they go with the rest. */
+  /** Hands over the waiting segments when the log starts over, because the new log may reuse their file names. */
   takeWaiting(): readonly Segment[] {
     const waiting = this.#waiting
     this.#waiting = []
     return waiting
   }
 
-  /** First the log, so that what is left after a crash in between is an orphan index. @throws DiskError */
+  /** Renames the `.log` file first, so that a crash in between leaves only orphan indexes. @throws DiskError */
   rename(segments: readonly Segment[], unlinkAtMs: number): void {
     for (const segment of segments) {
       if (!this.#waiting.includes(segment)) continue
@@ -68,8 +68,9 @@ export class DroppedSegments {
   }
 
   /**
-   * At once, closed ones: the last first, so that a crash in between leaves no gap.
-   * @param keptBase the log has a new segment under this name. @throws DiskError
+   * Unlinks closed segments at once, from last to first, so that a crash in between leaves no gap.
+   * @param keptBase base offset of a new segment that reuses an old one's file names
+   * @throws DiskError
    */
   unlink(segments: readonly Segment[], keptBase?: Offset): void {
     const { directory, flusher } = this.#options

@@ -1,9 +1,9 @@
 /**
- * The writing end of a log: gives batches their offsets, puts them behind each other, starts new segments.
+ * The write side of a log: assigns offsets to batches, appends them and starts new segments.
  *
- * Owns: what is staged in this turn. Must not know: who may append, what is durable.
- * Invariants: offsets rise by one from batch to batch; either everything appended since the last `writeStaged` is in the
- * file after it, or nothing, and it throws; bytes of callers are not held beyond it.
+ * Owns: the batches staged in this turn. Must not know: permission to append, what is durable.
+ * Invariants: offsets are contiguous from batch to batch. `writeStaged` writes everything appended since its last call,
+ * or writes nothing and throws. It keeps no reference to the callers' bytes afterwards.
  */
 import { assert, DiskError, NO_TIMESTAMP, timestampMs } from '@millrace/base'
 import type { Clock, Disk, LeaderEpoch, Offset, TimestampMs } from '@millrace/base'
@@ -23,7 +23,7 @@ export interface AppendInfo {
   readonly lastOffset: Offset
   /** The time given to all records; −1 unless the topic says LogAppendTime. */
   readonly logAppendTime: TimestampMs
-  /** The latest of the records; −1 without any. */
+  /** The largest timestamp of the records; −1 if they have none. */
   readonly maxTimestamp: TimestampMs
 }
 
@@ -37,11 +37,11 @@ export interface LogAppenderOptions {
   readonly flusher: Flusher
   readonly producers: LogProducers
   config(): LogConfig
-  /** A write failed with the file as it was before, unless it is a `DirtyTailError`. */
+  /** A write failed. The file is unchanged, unless the error is a `DirtyTailError`. */
   onWriteError(error: DiskError): void
 }
 
-/** Offsets are stored relative to the segment's base, positions as they are: both as int32. */
+/** Indexes store positions, and offsets relative to the segment's base, as int32. */
 const INT32_MAX = 0x7fffffff
 const NO_BYTES = Buffer.alloc(0)
 
@@ -50,12 +50,12 @@ export class LogAppender {
   readonly #segments: SegmentList
   readonly #staged: StagedBatches
   readonly #view = new RecordBatchView(NO_BYTES)
-  /** Why everything appended since the last `writeStaged` is void. */
+  /** The error that voided everything appended since the last `writeStaged`. */
   #voided: Error | null = null
-  /** Of the batches at hand, found by `#measure`. */
+  /** Offset count and largest timestamp of the batches being appended, set by `#measure`. */
   #offsetSpan = 0
   #largestTimestamp: TimestampMs = NO_TIMESTAMP
-  /** For segments whose first batch has no timestamp. */
+  /** When the active segment was started. Rolling by time uses it if the first batch has no timestamp. */
   #activeSinceMs: number
 
   constructor(options: LogAppenderOptions) {
@@ -73,7 +73,7 @@ export class LogAppender {
   append(batches: Buffer, leaderEpoch: LeaderEpoch): AppendInfo {
     const { config, clock, epochs } = this.#options
     const settings = config()
-    // Recovery takes an epoch that goes back for the rest of a log that was truncated, and cuts it.
+    // Recovery takes a falling epoch for the remains of a truncated log, and would cut the log there.
     assert(leaderEpoch >= epochs.latest, `append in leader epoch ${leaderEpoch} after epoch ${epochs.latest}`)
     this.#measure(batches, null)
     const byBroker = settings.messageTimestampType === 'LogAppendTime'
@@ -109,7 +109,7 @@ export class LogAppender {
     return this.#stage(batches, baseOffset, NO_TIMESTAMP)
   }
 
-  /** @throws DiskError when it, or a write on the way here, failed: then everything since the last call is void */
+  /** @throws DiskError if this write or one before a roll failed; all appends since the last call are then void */
   writeStaged(): void {
     const { active } = this.#segments
     const { flusher, producers } = this.#options
@@ -131,7 +131,7 @@ export class LogAppender {
     flusher.markSegment(active)
     const { segmentBytes } = this.#options.config()
     const error = diskErrorOf(() => producers.onWritten(bytes, segmentBytes, this.#segments.all))
-    // What was appended is there; whoever waits for its flush hears that the disk has failed.
+    // The batches are written, so don't throw. Callers that wait for the flush get the disk error.
     if (error !== null) this.#options.onWriteError(error)
   }
 
@@ -155,8 +155,9 @@ export class LogAppender {
   }
 
   /**
-   * For segments that no append waits for: a full disk must not keep retention from making room.
-   * @returns whether a segment was started. @throws DiskError
+   * A roll that no append waits for. It ignores a full disk, which must not keep retention from freeing space.
+   * @returns whether a segment was started
+   * @throws DiskError
    */
   rollIfThereIsSpace(): boolean {
     const error = diskErrorOf(() => this.roll())
@@ -164,7 +165,7 @@ export class LogAppender {
     return error === null
   }
 
-  /** The indexes go first: a closed segment's are believed after an unclean stop. */
+  /** Writes the old segment's indexes first, because recovery trusts the indexes of a closed segment. */
   #startSegment(previous: Segment): Segment {
     const { disk, directory, producers, onWriteError } = this.#options
     try {
@@ -177,7 +178,7 @@ export class LogAppender {
     }
   }
 
-  /** Callers of earlier appends in this turn hear of a failure here from their `writeStaged`. */
+  /** If this fails, `writeStaged` reports the error to the callers of this turn's earlier appends. */
   #writeBeforeRoll(): void {
     try {
       this.writeStaged()
@@ -188,8 +189,8 @@ export class LogAppender {
   }
 
   /**
-   * Looks at all batches before anything changes, so that an append can't stop half way.
-   * @param expected the offset that the first batch must have; null: they get theirs here
+   * Checks all batches before anything changes, so that an append can't stop halfway.
+   * @param expected the required offset of the first batch; null if offsets are assigned here
    */
   #measure(batches: Buffer, expected: Offset | null): void {
     const view = this.#view
@@ -258,7 +259,7 @@ export class LogAppender {
     active.rollBack()
     this.#options.producers.table.rollBack()
     this.#options.recentBatches.clear()
-    // An epoch that starts at the end still does.
+    // Keep an epoch that starts exactly at the log's end.
     this.#options.epochs.truncateFromEnd((active.endOffset + 1) as Offset)
   }
 }

@@ -1,12 +1,12 @@
 /**
- * What a topic's configuration says about its logs. Keys carry Kafka's names and meanings in camel case; the values
- * come validated from the metadata, so that nothing here has bounds or texts.
+ * The part of a topic's configuration that concerns its logs. Keys have Kafka's names in camel case, and Kafka's
+ * meanings. The metadata has already validated the values.
  */
 
 export interface LogConfig {
   /** A segment is closed before it grows beyond this (`segment.bytes`). */
   readonly segmentBytes: number
-  /** A segment is closed when a batch is this much younger than the segment's first (`segment.ms`). */
+  /** A segment is closed when a batch is this much newer than its first batch (`segment.ms`). */
   readonly segmentMs: number
   /** Size at which an offset or time index is full and its segment is closed (`segment.index.bytes`). */
   readonly segmentIndexBytes: number
@@ -16,21 +16,21 @@ export interface LogConfig {
   readonly retentionMs: number
   /** −1: no limit (`retention.bytes`). */
   readonly retentionBytes: number
-  /** `file.delete.delay.ms`: from the renaming of a dropped segment to its unlinking. */
+  /** Delay between renaming a dropped segment and unlinking it (`file.delete.delay.ms`). */
   readonly fileDeleteDelayMs: number
   /** Largest batch that a producer may append (`max.message.bytes`); checked by the caller that validates batches. */
   readonly maxMessageBytes: number
   /** `message.timestamp.type` */
   readonly messageTimestampType: 'CreateTime' | 'LogAppendTime'
-  /** Retention by time and size applies only where it contains `delete` (`cleanup.policy`). */
+  /** Retention by time and size applies only if this contains `delete` (`cleanup.policy`). */
   readonly cleanupPolicy: readonly ('delete' | 'compact')[]
   /** How long a tombstone stays readable after its key was compacted (`delete.retention.ms`). */
   readonly deleteRetentionMs: number
-  /** A record is not compacted before (`min.compaction.lag.ms`). */
+  /** Minimum age of a record before it is compacted (`min.compaction.lag.ms`). */
   readonly minCompactionLagMs: number
-  /** After that, a record has its segment compacted, however little there is to gain (`max.compaction.lag.ms`). */
+  /** A record of this age triggers compaction, however little there is to gain (`max.compaction.lag.ms`). */
   readonly maxCompactionLagMs: number
-  /** Share of new bytes from which on a log is compacted (`min.cleanable.dirty.ratio`). */
+  /** A log is compacted when its share of uncompacted bytes exceeds this (`min.cleanable.dirty.ratio`). */
   readonly minCleanableDirtyRatio: number
 }
 

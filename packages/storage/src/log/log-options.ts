@@ -1,4 +1,4 @@
-/** What a log is opened with. */
+/** The options for opening a log. */
 import type { Clock, Disk, DiskError, Logger, Offset, Uuid } from '@millrace/base'
 import type { DiskDone } from '../files/disk-step.ts'
 import type { LogConfig } from './log-config.ts'
@@ -8,25 +8,25 @@ import type { RecoveryReport } from '../recovery/recovery.ts'
 export interface LogOptions {
   readonly disk: Disk
   readonly clock: Clock
-  /** `DIR/<topic>-<partition>`; made when missing. */
+  /** `DIR/<topic>-<partition>`; created if missing. */
   readonly directory: string
   readonly topicId: Uuid
-  /** The folder is known to be this topic's: it need not be read once more. Default false. */
+  /** The folder's topic id was already checked, so `partition.metadata` is not read again. Default false. */
   readonly isClaimed?: boolean
   readonly config: LogConfig
-  /** Everything below it was durable: what is not there, or damaged, is a loss and not a torn tail. */
+  /** Everything below this offset was durable. Missing or damaged data there is a loss, not a torn tail. */
   readonly recoveryPoint: Offset
   /** The data folder had the clean mark: nothing is scanned. */
   readonly cleanShutdown: boolean
-  /** As checkpointed. */
+  /** The checkpointed log start offset. */
   readonly logStartOffset?: Offset
-  /** As checkpointed: what is below was compacted. Default 0. */
+  /** The checkpointed offset below which the log is compacted. Default 0. */
   readonly cleanedEndOffset?: Offset
   /** Report of `recoverSegments`, run before by the maintenance pool; without it recovery runs here. */
   readonly recovery?: RecoveryReport
   readonly checkpoints: LogCheckpoints
   readonly log: Logger
-  /** The disk failed: the log takes no more appends. `error.path` says where: in the log, or in the folder above. */
+  /** The disk failed and the log takes no more appends. `error.path` is in the log's folder or is the data folder. */
   readonly onFailed?: (error: DiskError) => void
   /** False for a log that no producer appends to. Default true. */
   readonly tracksProducers?: boolean
@@ -34,7 +34,7 @@ export interface LogOptions {
   readonly producerIdExpirationMs?: number
 }
 
-/** Where offsets of logs become durable: a `LogDirectory`, or what forwards to it from another thread. */
+/** Makes a log's offsets durable. It is a `LogDirectory`, or a proxy for one in another thread. */
 export interface LogCheckpoints {
   /** Makes `log.recoveryPoint`, lowered by a truncation, durable; `done` later. */
   persistRecoveryPoint(log: Log, done: DiskDone): void

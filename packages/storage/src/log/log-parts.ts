@@ -1,4 +1,4 @@
-/** What the parts of an open log work on together. Each part says itself what it changes. */
+/** The state that the parts of an open log share. Each part's header says what it changes. */
 import type { CompactionHistory } from '../compaction/compaction-history.ts'
 import type { LogConfig } from './log-config.ts'
 import type { LogOptions } from './log-options.ts'
@@ -12,7 +12,7 @@ import type { LeaderEpochCache } from '../files/leader-epoch-cache.ts'
 import type { LogProducers } from '../producer/log-producers.ts'
 
 export interface LogParts {
-  /** As callers see it. */
+  /** The log's public interface. */
   readonly log: Log
   readonly options: LogOptions
   readonly segments: SegmentList

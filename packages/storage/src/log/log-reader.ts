@@ -1,11 +1,11 @@
 /**
- * Whole batches from any offset of a log, as a rule with one read.
+ * Reads whole batches from any offset of a log, usually with one disk read.
  *
  * Owns: hints where recent reads ended, recent batches of the active segment. Must not know: high watermarks, fetch
- * sessions, records. Invariant: never returns a byte that is staged, at or above `endOffset`, or behind damage.
+ * sessions, records. Invariant: it never returns bytes that are staged, at or above `endOffset`, or past damage.
  *
- * How: the position comes from the recent batches, a hint or the offset index; one read of `maxBytes` from there; both
- * ends are trimmed by walking the headers.
+ * The start position comes from the recent batches, a hint or the offset index. One read takes `maxBytes` from there,
+ * and both ends are trimmed by walking the headers.
  */
 import { assert, BufferPool, NO_OFFSET, readInt64 } from '@millrace/base'
 import type { Disk, Offset } from '@millrace/base'
@@ -22,7 +22,7 @@ export interface ReadOptions {
   /** May lie inside a batch: the whole batch is returned. */
   readonly offset: Offset
   readonly maxBytes: number
-  /** Only batches that end below it: high watermark, last stable offset or log end offset. */
+  /** Only batches that end below this offset are read: the high watermark, last stable offset or log end offset. */
   readonly endOffset: Offset
   /** The first batch is returned even when it is larger than `maxBytes`. */
   readonly atLeastOneBatch: boolean
@@ -30,22 +30,22 @@ export interface ReadOptions {
   /** Compares the checksum of every batch, as for a replica that fetches. Default false. */
   readonly verifyChecksums?: boolean
   /**
-   * Leaves out the empty batches of compaction, so that the answer has gaps, as Kafka's has. Where no record follows below
-   * `endOffset`, the answer is one empty batch. Default false, as for replicas.
+   * Omits the empty batches that compaction leaves, so that the result has gaps as in Kafka. If no record follows below
+   * `endOffset`, the result is one empty batch. Default false, which is what replicas need.
    */
   readonly passesEmpty?: boolean
 }
 
 /**
- * `records` is empty when nothing can be read yet. It is pooled memory: `release` once, when it is no longer used.
- * `nextOffset` is where to read on; −1 without records.
+ * `records` is empty if nothing can be read yet. It is pooled memory: call `release` once when done with it.
+ * `nextOffset` is the offset for the next read; −1 without records.
  */
 export type LogRead =
   | { readonly kind: 'ok'; readonly records: Buffer; readonly nextOffset: Offset; release(): void }
   | { readonly kind: 'out-of-range' }
   | { readonly kind: 'corrupt'; readonly corruption: Corruption }
 
-/** Read ahead of small requests: enough for what lies between two index entries and a header. */
+/** Small requests read at least this much, which covers the span between two index entries plus a header. */
 const READ_BYTES_MIN = 16 * 1024
 
 const OUT_OF_RANGE: LogRead = { kind: 'out-of-range' }
@@ -77,7 +77,7 @@ class PooledRead {
   }
 }
 
-/** No good batch where one should be: damage, or an index entry that points into the middle of one. */
+/** An invalid batch. The cause is damage, or an index entry that points into the middle of a batch. */
 interface BadBatch {
   readonly kind: 'bad'
   readonly position: number
@@ -88,7 +88,7 @@ interface BadBatch {
 interface ReadStart {
   /** A batch boundary, as far as known. */
   readonly position: number
-  /** Where the batch there may start: one that starts behind it would mean that batches are passed over. */
+  /** The highest valid base offset for the batch at `position`. A higher one means that batches would be skipped. */
   readonly baseOffsetMax: number
   readonly gapsAllowed: boolean
 }
@@ -111,7 +111,7 @@ export class LogReader {
     this.#segments = segments
   }
 
-  /** Bytes went away: nothing that was known about positions holds. */
+  /** Call this after bytes were removed from the log, which invalidates all cached positions. */
   forgetPositions(): void {
     this.#hints.clear()
     this.recentBatches.clear()
@@ -164,7 +164,7 @@ export class LogReader {
     const position = known >= 0 ? known : segment.indexedPosition(options.offset)
     const baseOffsetMax = known >= 0 && gapsAllowed ? Infinity : options.offset
     let read = this.#readFrom(segment, { position, baseOffsetMax, gapsAllowed }, options)
-    // An index is only a hint: what looks like damage is judged by the batches from the segment's beginning on.
+    // The index is only a hint, so confirm apparent damage by reading the segment from its start.
     if (read?.kind === 'bad' && position > 0) {
       read = this.#readFrom(segment, { position: 0, baseOffsetMax: Infinity, gapsAllowed }, options)
     }
@@ -204,7 +204,7 @@ export class LogReader {
       const length = this.#fill(buffer, wanted, segment, position, pool)
       if (position === start.position && isBehind(buffer, length, start.baseOffsetMax)) {
         pool.give(buffer)
-        return bad(position, options.offset, 'its first batch starts behind the offset')
+        return bad(position, options.offset, 'its first batch starts after the offset')
       }
       const span = { startOffset: expected, endOffset: segment.writtenEndOffset, gapsAllowed }
       const extent = findExtent(buffer, length, span, options)
@@ -220,7 +220,7 @@ export class LogReader {
       if (extent.problem !== null) return bad(position + end, offset, extent.problem)
       if (extent.isComplete) return NOTHING_READ
       position += first
-      // A batch before the offset may reach beyond the window; one that answers it must fit into the next window.
+      // A skipped batch may extend past the window, but a batch to be returned must fit into the next window.
       const left = segment.writtenBytes - position
       if (left !== 0 && (left < extent.neededBytes || length < wanted))
         return bad(position, offset, 'a batch is cut off')

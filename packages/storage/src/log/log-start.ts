@@ -1,8 +1,8 @@
 /**
- * Where a log starts, and how it gets shorter there: by retention, by DeleteRecords, or because its leader's log did.
+ * The start of a log. Retention, DeleteRecords and a leader's new log start offset move it forward.
  *
- * Owns: the log start offset. Must not know: why an offset is the new start, what is cut at the log's end.
- * Invariant: the start never goes back, not even after a crash, but where the whole log begins anew.
+ * Owns: the log start offset. Must not know: why the start moves, truncation at the log's end.
+ * Invariant: the start never goes back, even after a crash, unless the whole log starts over.
  */
 import { assert } from '@millrace/base'
 import type { Offset } from '@millrace/base'
@@ -29,31 +29,31 @@ export class LogStart {
     return this.#offset
   }
 
-  /** The log begins anew; making that durable is the caller's. */
+  /** Resets the start when the log starts over. The caller makes it durable. */
   restartAt(offset: Offset): void {
     this.#offset = offset
   }
 
-  /** As `Log.advanceLogStart`. */
+  /** See `Log.advanceLogStart`. */
   advance(offset: Offset, done?: DiskDone): void {
     const { log, segments, compaction } = this.#parts
-    assert(offset <= log.logEndOffset, `log start ${offset} behind the log's end ${log.logEndOffset}`)
+    assert(offset <= log.logEndOffset, `log start ${offset} is past the log's end ${log.logEndOffset}`)
     if (offset > this.#offset) this.#offset = offset
     const { all } = segments
     const kept = all.findIndex(
       (segment, index) => segment.endOffset > this.#offset || index === all.length - 1,
     )
-    // Those that stay for now go with the next that do.
+    // No segment may be dropped during a swap. The next drop removes them.
     this.#dropFirst(compaction.isSwapping ? 0 : kept, done)
   }
 
-  /** As `Log.applyRetention`. */
+  /** See `Log.applyRetention`. */
   applyRetention(nowWallMs: number, highWatermark: Offset): number {
     const { options, segments, appender, dropped, flusher, producers, compaction } = this.#parts
     const { config, isSound } = this.#parts
     if (!isSound()) return 0
     dropped.purge(options.clock.monoMs())
-    // It may wait for the space that this has given back.
+    // This check comes after the purge, because a hold may be waiting for the freed space.
     if (flusher.isHeld || compaction.isSwapping) return 0
     producers.expire()
     const limits = { config: config(), nowWallMs, highWatermark, logStartOffset: this.#offset }
@@ -68,7 +68,7 @@ export class LogStart {
     return count
   }
 
-  /** Takes segments out at the start; their files go once the start is durable. */
+  /** Removes the first `count` segments. Their files are deleted once the new start is durable. */
   #dropFirst(count: number, done: DiskDone = () => undefined): void {
     const { log, segments, flusher, dropped, reader, producers, isClosed } = this.#parts
     if (count > 0) {
@@ -78,12 +78,12 @@ export class LogStart {
       reader.forgetPositions()
       flusher.orFail(() => producers.onFirstDropped(segments.first.baseOffset))
     }
-    // What the segments told of producers is in a snapshot at the first that is left, which a flush of batches behind it
-    // has made durable. Without space it may be missing: that keeps no disk from getting some.
+    // The producer state of the dropped segments is in the snapshot at the first remaining segment, and a flush past
+    // that offset makes it durable. On a full disk the snapshot may be missing, which must not block freeing space.
     const isTold = log.recoveryPoint > segments.first.baseOffset || log.producers.length === 0
     if (count === 0 || isTold) return this.#persist(done)
     flusher.request((error) => {
-      // Who closed it writes down where it starts.
+      // The code that closed the log checkpoints its start.
       if (isClosed()) done(error)
       else this.#persist(done)
     })
@@ -100,7 +100,7 @@ export class LogStart {
     })
   }
 
-  /** What lies below it, nobody needs any more. */
+  /** Discards the epochs and segment files below the start, which is now durable. */
   #onDurable(startOffset: Offset, removed: readonly Segment[]): void {
     const { options, epochs, dropped, config } = this.#parts
     epochs.truncateFromStart(startOffset)

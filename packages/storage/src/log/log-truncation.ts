@@ -1,7 +1,8 @@
 /**
- * Cutting a log off at its end, or all of it, so that a crash on the way leaves the old log or the new one.
+ * Truncates a log at its end, or empties it, so that a crash in between leaves the old log or the new one.
  *
- * Must not know: why the log is cut. Invariant: files change only once a recovery point that allows it is durable.
+ * Must not know: why the log is truncated. Invariant: files change only after a recovery point that allows it is
+ * durable.
  */
 import { assert } from '@millrace/base'
 import type { Offset } from '@millrace/base'
@@ -18,7 +19,7 @@ export interface LogTruncationOptions extends LogParts {
   readonly compaction: Pick<LogCompaction, 'isSwapping' | 'onTruncated'>
   readRange(): ReadRange
   readableEnd(): Offset
-  /** What was damaged is cut off. */
+  /** Called when the damaged part has been cut off. */
   onDamageGone(): void
   isAbandoned(): boolean
 }
@@ -30,13 +31,13 @@ export class LogTruncation {
     this.#parts = parts
   }
 
-  /** As `Log.truncateTo`. */
+  /** See `Log.truncateTo`. */
   truncateTo(targetOffset: Offset): void {
     this.#assertCuttable()
     const { log, options, segments, epochs, reader, flusher, dropped, producers, start } = this.#parts
     const { disk } = options
     const { corruption } = log
-    // An epoch without records that begins at the end is another log's by now.
+    // No records to cut, but an empty epoch that starts at the log's end is outdated.
     if (targetOffset >= log.logEndOffset && corruption === null) return epochs.truncateFromEnd(targetOffset)
     this.#assertNoSwap()
     if (targetOffset < start.offset) return this.restartAt(targetOffset)
@@ -49,7 +50,7 @@ export class LogTruncation {
     const isDamaged = corruption !== null
     cutSegment(active, offset, { disk, log: options.log, config: log.config, isDamaged })
     active.unseal()
-    // Damaged below the log start.
+    // The segment is damaged below the log start offset.
     if (active.endOffset < start.offset) {
       flusher.orFail(() => dropped.unlink(removed))
       return this.restartAt(start.offset)
@@ -68,7 +69,7 @@ export class LogTruncation {
       flusher.markSegment(active)
     }
     if (!wasDurable) return flusher.orFail(cutFiles)
-    // A crash before the lower recovery point is durable must find the old bytes: they were durable.
+    // Cut the files only after the lower recovery point is durable, or a crash would make the log look damaged.
     flusher.hold((done) => {
       options.checkpoints.persistRecoveryPoint(log, (error) => {
         if (error === null) flusher.orFail(cutFiles)
@@ -77,7 +78,7 @@ export class LogTruncation {
     })
   }
 
-  /** As `Log.truncateFullyAndStartAt`. */
+  /** See `Log.truncateFullyAndStartAt`. */
   restartAt(offset: Offset): void {
     this.#assertCuttable()
     this.#assertNoSwap()
@@ -100,7 +101,10 @@ export class LogTruncation {
     this.#persistStartAndRecoveryPoint(isForward, () => dropped.unlink(removed, offset))
   }
 
-  /** In the order in which a crash in between leaves the old log or an empty one, never one that looks damaged. */
+  /**
+   * Saves both in an order such that a crash in between leaves the old log or an empty one, never one that looks
+   * damaged.
+   */
   #persistStartAndRecoveryPoint(startFirst: boolean, then: () => void): void {
     const { log, options, flusher, isAbandoned } = this.#parts
     const { checkpoints } = options
@@ -134,7 +138,9 @@ export class LogTruncation {
     assert(!compaction.isSwapping, `truncation of ${options.directory} while segments are replaced`)
   }
 
-  /** The log start lies inside a batch that goes: what is left would end below it. */
+  /**
+   * Whether the log start lies inside a batch that the truncation removes, so that the log would end below its start.
+   */
   #cutsBatchOfStart(offset: Offset): boolean {
     const { reader, start, readRange, readableEnd } = this.#parts
     const batch = reader.batchAt(start.offset, readableEnd(), readRange())

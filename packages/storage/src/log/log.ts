@@ -1,11 +1,11 @@
 /**
- * One partition's log: batches in order, in segments, with everything needed to read, cut, shorten and flush them.
+ * One partition's log: ordered batches in segments, with the operations to append, read, truncate and flush them.
  *
  * Owns: the files of `DIR/<topic>-<partition>/`. Must not know: leadership, high watermarks (callers pass them), other
- * partitions, the data folder's checkpoints (it asks `LogCheckpoints`).
- * Invariants: recoveryPoint ≤ logEndOffset in a sound log, logStartOffset too; offsets rise by one; a log whose sync or write
- * failed appends no more, but reads; a damaged one neither appends nor reads from the damage on. All calls act at once,
- * except where they take a callback; callbacks never run inside the call.
+ * partitions, the data folder's checkpoints (it uses `LogCheckpoints`).
+ * Invariants: in a sound log, recoveryPoint and logStartOffset are at most logEndOffset. Offsets are contiguous. After
+ * a failed sync or write the log can be read but not appended to. A damaged log takes no appends and can't be read from
+ * the damage on. Calls take effect at once unless they take a callback, and a callback never runs inside the call.
  */
 import { assert, DiskError, NO_OFFSET } from '@millrace/base'
 import type { Disk, LeaderEpoch, Offset, TimestampMs, Uuid } from '@millrace/base'
@@ -55,7 +55,7 @@ export class Log {
   readonly #start: LogStart
   readonly #truncation: LogTruncation
   #config: LogConfig
-  /** Of a damaged log, whose segments may not reach as far as what was durable. */
+  /** Lower bound of the end offset of a damaged log, because its segments may end before the data that was durable. */
   #leastEndOffset: Offset
   #corruption: Corruption | null
   #failure: DiskError | null = null
@@ -71,7 +71,7 @@ export class Log {
     this.#config = options.config
     this.#corruption = recovery.corruption
     this.#leastEndOffset = recovery.corruption === null ? NO_OFFSET : recovery.logEndOffset
-    // Before any file is opened, which nobody would close: a full disk has this tried again and again.
+    // Do this before opening any file. It throws on a full disk, and each retry would leak the open files.
     const claim = options.isClaimed === true ? null : claimFolder(disk, directory, options.topicId)
     this.#segments = SegmentList.open(disk, directory, recovery)
     this.#epochs = new LeaderEpochCache(recovery.epochs)
@@ -139,7 +139,7 @@ export class Log {
   }
 
   /**
-   * Recovers what is in the folder; makes the folder when there is none.
+   * Recovers the log in the folder, and creates the folder if it is missing.
    * @throws DiskError naming the file; TopicIdMismatchError. Damage does not throw: see `corruption`
    */
   static open(options: LogOptions): Log {
@@ -181,12 +181,12 @@ export class Log {
     return this.#flusher.recoveryPoint
   }
 
-  /** What its folder says of its topic is durable, and the folder's name is. */
+  /** Whether the folder's name and its `partition.metadata` are durable. */
   get isClaimed(): boolean {
     return this.#flusher.hasFlushed
   }
 
-  /** A crash would have more than the active segment read again. */
+  /** Whether recovery after a crash would have to scan more than the active segment. */
   get hasUnflushedSegments(): boolean {
     return this.recoveryPoint < this.#segments.active.baseOffset
   }
@@ -203,7 +203,7 @@ export class Log {
     return this.#epochs.entries
   }
 
-  /** Why nothing can be appended any more: a write or a sync failed. Reading goes on. */
+  /** The failed write or sync that stopped all appends. Reads still work. */
   get failure(): DiskError | null {
     return this.#failure
   }
@@ -218,7 +218,7 @@ export class Log {
     return this.#flusher.isHeld
   }
 
-  /** Whose batches are known, counting what is staged. */
+  /** The producers that this log knows, including those of staged batches. */
   get producers(): readonly ProducerEntry[] {
     return this.#producers.table.entries
   }
@@ -230,8 +230,8 @@ export class Log {
   /* ------------------------------------------------------------ appending and flushing */
 
   /**
-   * Whether a leader may append these validated batches (KIP-98), counting staged ones: ask right before `append`.
-   * @param admit is asked only for a producer that is new to this log
+   * Whether a leader may append these validated batches (KIP-98), given the staged ones. Call it right before `append`.
+   * @param admit is called only for a producer that is new to this log
    */
   checkProducers(batches: Buffer, admit?: () => boolean): ProducerVerdict {
     return this.#producers.table.check(batches, admit)
@@ -247,37 +247,40 @@ export class Log {
     return this.#appender.append(batches, leaderEpoch)
   }
 
-  /** The same for a follower: offsets and epochs stay as the leader gave them, and must continue the log. */
+  /** Like `append`, for a follower. The batches keep the leader's offsets and epochs, and must continue the log. */
   appendAsFollower(batches: Buffer): AppendInfo {
     this.#assertAppendable()
     return this.#appender.appendAsFollower(batches)
   }
 
   /**
-   * Writes everything staged since the last call, in one system call as a rule.
-   * @throws DiskError naming the file: everything appended since the last call is void then, whether its own append threw
-   * or not. After ENOSPC the log can be appended to again; after any other error it can't
+   * Writes everything staged since the last call, usually in one system call.
+   * @throws DiskError naming the file. All appends since the last call are then void, even those that did not throw.
+   * The log accepts appends again after ENOSPC, but not after any other error
    */
   writeStaged(): void {
     this.#appender.writeStaged()
   }
 
   /**
-   * Makes everything written before the call durable, with the names of new files and the epochs' checkpoint. Calls made
-   * while a flush runs share the next one.
-   * @param done gets null, or why the log must be taken for not flushed: it has failed then, unless the disk was full, when
-   * it may be flushed again
+   * Makes everything written before the call durable, including the names of new files and the leader epoch checkpoint.
+   * Calls made while a flush runs share the next one.
+   * @param done gets null or an error. After an error the log has failed, unless the disk was full and a retry may
+   * succeed
    */
   flush(done: DiskDone): void {
     assert(!this.#isClosed, `flush of closed log ${this.directory}`)
     this.#flusher.request(done)
   }
 
-  /** Starts a segment when the active one began `segment.ms` ago by its first timestamp, and there is room. @throws DiskError */
+  /**
+   * Starts a new segment if the active one's first timestamp is older than `segment.ms` and there is space. @throws
+   * DiskError
+   */
   maybeRoll(nowWallMs: number): boolean {
     const { active } = this.#segments
     if (!this.#isSound || this.#flusher.isHeld || active.sizeBytes === 0) return false
-    // The first batch has none where it stands for compacted ones.
+    // The first batch has no timestamp if it is an empty batch left by compaction.
     const first = active.firstTimestamp()
     const firstTimestamp = first < 0 ? active.maxTimestamp : first
     if (firstTimestamp < 0 || nowWallMs - firstTimestamp <= this.#config.segmentMs) return false
@@ -285,8 +288,8 @@ export class Log {
   }
 
   /**
-   * Starts a segment, so that the last one can be compacted, when it has more than this and three times what the others have.
-   * @throws DiskError
+   * Starts a new segment so that the active one can be compacted, if it is larger than `leastBytes` and than three
+   * times all other segments together. @throws DiskError
    */
   rollIfMostlyNew(leastBytes: number): boolean {
     const { sizeBytes } = this.#segments.active
@@ -340,14 +343,14 @@ export class Log {
   }
 
   /**
-   * Drops every batch that ends at or behind `offset`. Below the recovery point this must be followed by a `flush` before
-   * the next append. A damaged log ends before the damage afterwards, and is sound again.
+   * Drops every batch that ends at or after `offset`. A truncation below the recovery point must be followed by a
+   * `flush` before the next append. A damaged log is cut before the damage and becomes sound again.
    */
   truncateTo(offset: Offset): void {
     this.#truncation.truncateTo(offset)
   }
 
-  /** Drops everything; the next offset is `offset`. To be followed by a `flush` before the next append. */
+  /** Drops everything and continues at `offset`. Call `flush` before the next append. */
   truncateFullyAndStartAt(offset: Offset): void {
     this.#truncation.restartAt(offset)
   }
@@ -355,9 +358,9 @@ export class Log {
   /* ------------------------------------------------------------ the log's start */
 
   /**
-   * Raises the log start offset (DeleteRecords, or a leader's), at once for readers.
+   * Raises the log start offset, for DeleteRecords or to follow the leader. Readers see it at once.
    * @param offset at most the high watermark
-   * @param done runs when a crash can't bring the old start back
+   * @param done runs when the new start is durable
    */
   advanceLogStart(offset: Offset, done?: DiskDone): void {
     this.#start.advance(offset, done)
@@ -374,12 +377,12 @@ export class Log {
 
   /* ------------------------------------------------------------ compaction */
 
-  /** What is below was compacted. */
+  /** Records below this offset have been compacted. */
   get cleanedEndOffset(): Offset {
     return this.#compaction.cleanedEndOffset
   }
 
-  /** Bytes of segments that are not compacted yet, the last one among them. */
+  /** Size of the segments that are not compacted yet, including the active one. */
   get dirtyBytes(): number {
     return this.#compaction.dirtyBytes
   }
@@ -394,14 +397,14 @@ export class Log {
     return this.#compactions.compactedAt
   }
 
-  /** All tombstones that this log lacks lie below: a replica that ends there may have to begin anew. */
+  /** All dropped tombstones lie below this offset. A replica that ends below it may have to start over. */
   get droppedTombstonesEnd(): Offset {
     return this.#compactions.droppedTombstonesEnd
   }
 
   /**
-   * Asked before records of a leader are appended that lacks tombstones below `leadersEnd`.
-   * @returns false: this log may have a value that one of them deletes, and has to begin anew
+   * Call this before appending records from a leader that has dropped its tombstones below `leadersEnd`.
+   * @returns false if this log may have a value that one of them deletes, and so has to start over
    */
   mayFollow(leadersEnd: Offset): boolean {
     const { logStartOffset, logEndOffset: endOffset } = this
@@ -413,12 +416,12 @@ export class Log {
     return this.#compaction.range(limits)
   }
 
-  /** Compacts what can be compacted now. As `LogCompaction.clean` */
+  /** See `LogCompaction.clean`. */
   clean(run: CleaningRun): Promise<CleaningReport | null> {
     return this.#compaction.clean(run)
   }
 
-  /** Runs `cut` at once, or when a compaction has put its segments in their places: the log can't be cut meanwhile. */
+  /** Runs `cut` at once, or after compaction's current segment swap, during which the log can't be truncated. */
   whenCuttable(cut: () => void): void {
     this.#compaction.afterSwap(cut)
   }
@@ -431,7 +434,7 @@ export class Log {
 
   /**
    * Flushes, writes the indexes and closes all files. Nothing else may be called afterwards.
-   * @param done gets why the log can't count as cleanly closed, or null
+   * @param done gets null after a clean close, otherwise the error
    */
   close(done: DiskDone): void {
     this.#compaction.abandon()
@@ -449,7 +452,7 @@ export class Log {
       finish(error)
     }
     const { active } = this.#segments
-    // Before the flush, which makes the names of index files durable that are made here.
+    // Write the indexes before the flush, which makes the names of new index files durable.
     if (this.#failure === null) this.#flusher.orFail(() => active.persistIndexes())
     if (this.#isSound) {
       this.#flusher.orFail(() => this.#producers.takeSnapshot(active.endOffset, this.#segments.all))
@@ -468,8 +471,9 @@ export class Log {
   }
 
   /**
-   * Its partition is gone. What is under way, such as a cut, writes nothing down any more and touches no file: the next log of
-   * this name may have both by then. Flushes that wait get an error. To be called before the checkpoints forget the log.
+   * Stops the log because its partition was removed. Running operations, such as a truncation, no longer touch
+   * checkpoints or files, which may belong to a new log of this name by then. Waiting flushes get an error. Call this
+   * before removing the log from the checkpoints.
    */
   abandon(): void {
     this.#compaction.abandon()
@@ -479,8 +483,9 @@ export class Log {
   }
 
   /**
-   * Closes an abandoned log and gives its folder the name of one to be deleted. The files are still there.
-   * @returns the folder's new path. @throws DiskError
+   * Closes an abandoned log and renames its folder for deletion. The files still exist.
+   * @returns the folder's new path
+   * @throws DiskError
    */
   remove(): string {
     assert(this.#isAbandoned, `removal of log ${this.directory} in use`)
@@ -544,7 +549,8 @@ export class Log {
   #onFailure(error: DiskError): void {
     this.#failure = error
     const markError = leaveSyncFailedMark(this.#disk, this.directory, this.#flusher.removedNames)
-    if (markError !== null) this.#options.log.error({ error: markError }, 'the next start is not told of it')
+    if (markError !== null)
+      this.#options.log.error({ error: markError }, 'could not write the sync-failed mark for the next start')
     this.#options.onFailed?.(error)
     if (this.#isClosed) return
     this.#options.log.error(

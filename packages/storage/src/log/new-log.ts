@@ -1,19 +1,19 @@
 /**
- * What a recovery would find where there is no folder yet: so that creating thousands of partitions looks for nothing in
- * thousands of empty folders.
+ * The recovery report of a log that has no folder yet. It saves scanning thousands of empty folders when partitions are
+ * created.
  */
 import type { Offset } from '@millrace/base'
 import { NEVER_COMPACTED } from '../compaction/compaction-history.ts'
 import { NO_PRODUCERS } from '../producer/producer-recovery.ts'
 import type { RecoveryReport } from '../recovery/recovery.ts'
 
-/** For `Log.open` of a log that was never there. */
+/** Pass this to `Log.open` for a new log. */
 export const NEW_LOG: RecoveryReport = {
   segments: [],
   logStartOffset: 0 as Offset,
   logEndOffset: 0 as Offset,
   epochs: [],
-  // The first flush writes their checkpoint, by which later recoveries know that there was one.
+  // The first flush then writes the checkpoint, which tells later recoveries that the log was flushed.
   epochsSaved: false,
   producers: NO_PRODUCERS,
   compactions: NEVER_COMPACTED,

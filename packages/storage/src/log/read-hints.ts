@@ -1,11 +1,11 @@
 /**
- * Where recent reads ended: the next read of the same consumer starts exactly there. A hint is a batch boundary in a
- * segment; hints must be cleared when bytes of a segment go away.
+ * Positions at which recent reads ended, because a consumer's next read starts exactly there. A hint is a batch
+ * boundary in a segment. Hints must be cleared when a segment loses bytes.
  */
 import type { Offset } from '@millrace/base'
 import type { Segment } from '../segment/segment.ts'
 
-/** Consumers of one log that are behind at the same time, at most; more of them cost index lookups. */
+/** The number of lagging consumers of one log that get a hint. Any others need index lookups. */
 const CAPACITY = 8
 
 interface Hint {

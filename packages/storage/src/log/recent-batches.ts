@@ -9,7 +9,7 @@ import type { Offset } from '@millrace/base'
 const CAPACITY = 64
 
 export class RecentBatches {
-  /** Rings; made at the first append, because most logs of a large broker are idle. */
+  /** Ring buffers. They are allocated at the first append, because most logs of a large broker are idle. */
   #offsets: Float64Array | null = null
   #positions: Float64Array | null = null
   /** Batches ever added since `clear`. */

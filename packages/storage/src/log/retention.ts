@@ -1,11 +1,11 @@
-/** Which segments a log need not keep any longer, and why: sizes and times in, rules out. */
+/** Decides which segments retention removes, and by which rule. */
 import type { Logger, Offset, TimestampMs } from '@millrace/base'
 import type { LogConfig } from './log-config.ts'
 
 export interface RetainedSegment {
   readonly sizeBytes: number
   readonly endOffset: Offset
-  /** −1 without any: what counts then is when its file was written, as in Kafka. */
+  /** −1 if the segment has no timestamps. The file's modification time is then used, as in Kafka. */
   readonly maxTimestamp: TimestampMs
   /** Wall time. @throws DiskError */
   modifiedMs(): number
@@ -18,13 +18,13 @@ export interface RetentionLimits {
   readonly logStartOffset: Offset
 }
 
-/** Why a segment goes: the keys of the topic, or its records lie below the log start offset. */
+/** Why a segment is removed: one of the topic's retention keys, or it lies below the log start offset. */
 export type RetentionRule = 'retention.ms' | 'retention.bytes' | 'log start offset'
 
 /**
- * Segments from the start of the log that fell out of it, each by the rule that says so: below the log start offset, all
- * older than `retention.ms`, or beyond `retention.bytes`. None above the high watermark. The last segment may be among
- * them, when it has records and all expired, or nothing is to be retained (`retention.bytes=0`).
+ * Returns one rule for each leading segment that can be deleted: it lies below the log start offset, is entirely older
+ * than `retention.ms`, or exceeds `retention.bytes`. Segments above the high watermark stay. The active segment is
+ * included if it has records and all have expired, or with `retention.bytes=0`.
  */
 export function deletableSegments(
   segments: readonly RetainedSegment[],
@@ -47,7 +47,7 @@ export function deletableSegments(
   return rules
 }
 
-/** Tells the broker's log which segments go by these rules, before they do: somebody will ask where the records are. */
+/** Logs which segments are about to be removed and why, so that an operator can find out where records went. */
 export function reportRemoval(
   logger: Logger,
   directory: string,
@@ -79,7 +79,7 @@ function isExpired(segment: RetainedSegment, { config, nowWallMs }: RetentionLim
   return nowWallMs - youngestMs > config.retentionMs
 }
 
-/** A segment that compaction has emptied has no timestamp and a new file. It must not keep the expired ones behind it. */
+/** A segment emptied by compaction has no timestamp and a new file. It must not block the expired segments after it. */
 function isEmptiedBeforeExpired(
   segments: readonly RetainedSegment[],
   index: number,

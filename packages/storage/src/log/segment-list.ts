@@ -1,7 +1,7 @@
 /**
- * A log's segments by rising base offset; the last one is active.
+ * A log's segments by rising base offset. The last one is active.
  *
- * Invariants: never empty; neighbours touch, except where compaction left gaps.
+ * Invariants: the list is never empty. Adjacent segments are contiguous, unless compaction left gaps.
  */
 import { assert } from '@millrace/base'
 import type { Disk, Offset } from '@millrace/base'
@@ -17,9 +17,9 @@ export class SegmentList {
     this.#segments = [...segments]
   }
 
-  /** As recovery found them; the last one becomes active. */
+  /** Opens the segments that recovery found. The last one becomes active. */
   static open(disk: Disk, directory: string, { segments, logStartOffset }: RecoveryReport): SegmentList {
-    // Even where data is missing, so that it stays missing: the next start finds the same.
+    // Start at the log start offset even if data is missing, so that the next start detects the same loss.
     if (segments.length === 0) return new SegmentList([Segment.create(disk, directory, logStartOffset)])
     const opened = segments.map((state, index) => {
       const segment = Segment.open(disk, directory, state.baseOffset, { state })
@@ -57,7 +57,7 @@ export class SegmentList {
     this.#segments.push(segment)
   }
 
-  /** Index of the last segment that starts at or before `offset`; 0 when all start behind it. */
+  /** Index of the last segment that starts at or before `offset`; 0 if all start after it. */
   floorIndex(offset: Offset): number {
     // Most reads and all appends are at the end.
     if (offset >= this.active.baseOffset) return this.#segments.length - 1
@@ -77,20 +77,20 @@ export class SegmentList {
     return this.#segments.splice(0, count)
   }
 
-  /** Takes out all segments that start at or behind `offset`, except the first of all. */
+  /** Removes all segments that start at or after `offset`, but never the log's first segment. */
   removeFrom(offset: Offset): Segment[] {
     const from = this.#segments.findIndex((segment, index) => index > 0 && segment.baseOffset >= offset)
     return from < 0 ? [] : this.#segments.splice(from)
   }
 
-  /** Puts one in the place of neighbours that it has the offsets of. */
+  /** Replaces adjacent segments with one that covers the same offsets. */
   replace(replaced: readonly Segment[], segment: Segment): void {
     const first = this.#segments.indexOf(replaced[0]!)
     assert(first >= 0 && first + replaced.length < this.#segments.length, 'the active segment stays')
     this.#segments.splice(first, replaced.length, segment)
   }
 
-  /** @returns what was there before */
+  /** @returns the old segments */
   replaceAll(segment: Segment): Segment[] {
     const replaced = this.#segments
     this.#segments = [segment]

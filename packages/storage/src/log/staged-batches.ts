@@ -1,24 +1,24 @@
 /**
- * Batches appended in this turn and not yet written: one vectored write takes them all to the end of their segment.
+ * Batches appended in this turn and not yet written. One vectored write appends them all to their segment.
  *
  * Owns: views of the callers' bytes, until `write` returns or throws. Must not know: offsets, rolling, durability.
- * Invariant: all chunks belong to one segment, behind its `writtenBytes`; a failed write leaves the file as if nothing
- * had been staged, or says that it could not.
+ * Invariants: all chunks belong to one segment and follow its `writtenBytes`. A failed write leaves the file unchanged,
+ * or throws `DirtyTailError`.
  */
 import { DiskError } from '@millrace/base'
 import type { Disk } from '@millrace/base'
 import { isOutOfSpace } from '../files/out-of-space.ts'
 import type { Segment } from '../segment/segment.ts'
 
-/** One call takes at most this much: larger ones block for erratic times. */
+/** Size limit of one write call. Larger writes block for unpredictable times. */
 const CALL_BYTES_MAX = 2 ** 20
 /** Linux' limit of chunks for one call (IOV_MAX). */
 const CALL_CHUNKS_MAX = 1024
 
-/** The bytes of a failed write could not be taken back: what the file ends with is unknown. */
+/** The bytes of a failed write could not be truncated away, so the end of the file is unknown. */
 class DirtyTailError extends DiskError {}
 
-/** A write failed that left everything as it was, and may succeed later. */
+/** Whether a failed write changed nothing and may succeed later. */
 export function isForWantOfSpace(error: DiskError): boolean {
   return isOutOfSpace(error) && !(error instanceof DirtyTailError)
 }
@@ -65,7 +65,7 @@ export class StagedBatches {
     segment.onWritten()
   }
 
-  /** In calls of bounded size, each continued where it stopped short. */
+  /** Writes the rest in calls of bounded size, and continues after short writes. */
   #writeRest(segment: Segment, position: number, written: number): void {
     let done = written
     const rest = dropBytes(this.#chunks, written)
@@ -98,7 +98,7 @@ function dropBytes(chunks: readonly Uint8Array[], bytes: number): Uint8Array[] {
   return rest
 }
 
-/** The first `bytes` of the chunks, or all of them, as far as one call may take. */
+/** The first `bytes` of the chunks, limited to the number of chunks that one call takes. */
 function takeBytes(chunks: readonly Uint8Array[], bytes: number): Uint8Array[] {
   const taken: Uint8Array[] = []
   let left = bytes

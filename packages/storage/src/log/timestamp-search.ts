@@ -1,7 +1,8 @@
 /**
- * From timestamps to offsets, for ListOffsets: the first record at or after a time, and the record with the greatest.
+ * Finds offsets by timestamp for ListOffsets: the first record at or after a time, and the record with the greatest
+ * timestamp.
  *
- * Must not know: isolation levels. Records are decoded in one batch only, the one that the headers say has the answer.
+ * Must not know: isolation levels. Only one batch is decoded: the one that has the answer according to the headers.
  */
 import { BufferPool, NO_TIMESTAMP, timestampMs } from '@millrace/base'
 import type { Disk, LeaderEpoch, Offset, TimestampMs } from '@millrace/base'
@@ -28,7 +29,7 @@ export interface TimestampSearchRange {
   readonly endOffset: Offset
 }
 
-/** Decompressed records of one batch beyond this are not searched. */
+/** A batch that decompresses to more than this is not searched. */
 const DECOMPRESSED_BYTES_MAX = 256 * 2 ** 20
 const POOLED_BYTES_MAX = 2 * 2 ** 20
 
@@ -43,7 +44,7 @@ interface BatchPlace {
   readonly sizeInBytes: number
 }
 
-/** @returns the first record whose timestamp is `timestamp` or later; null: none. @throws DiskError */
+/** @returns the first record with a timestamp at or after `timestamp`, or null. @throws DiskError */
 export function findByTimestamp(
   disk: Disk,
   segments: readonly Segment[],
@@ -72,7 +73,7 @@ export function findMaxTimestamp(
   const { logStartOffset } = range
   return (
     find(({ maxTimestamp }) => maxTimestamp) ??
-    // The segment in which the log starts also counts what was deleted: what is left of it has to be looked at.
+    // The maximum of the segment that holds the log start may be a deleted record's, so scan the rest of that segment.
     find((segment) =>
       segment.baseOffset < logStartOffset
         ? maxTimestampFrom(disk, segment, logStartOffset)
@@ -81,7 +82,7 @@ export function findMaxTimestamp(
   )
 }
 
-/** @param start of a batch at or before the one with `offset`; what the index says may be wrong */
+/** @param start position of a batch at or before the one with `offset`; it comes from the index and may be wrong */
 function maxTimestampFrom(
   disk: Disk,
   segment: Segment,
@@ -105,7 +106,7 @@ function maxTimestampFrom(
   return problem !== null && start > 0 ? maxTimestampFrom(disk, segment, offset, 0) : latest
 }
 
-/** Of a batch whose records can't be read: its own, which finds its first. */
+/** If the records can't be read, returns the batch's own maximum. A search for that finds the batch's first offset. */
 function latestInBatch(
   disk: Disk,
   segment: Segment,
@@ -119,7 +120,7 @@ function latestInBatch(
   return isBatchError(found) ? new RecordBatchView(bytes).maxTimestamp : found.timestamp
 }
 
-/** The indexes only say where to begin; where the batches there contradict them, all batches are looked at. */
+/** The indexes only suggest where to start. If the batches there contradict them, the whole segment is scanned. */
 function findInSegment(
   disk: Disk,
   segment: Segment,
@@ -138,10 +139,10 @@ function findInSegment(
 }
 
 interface SearchStart {
-  /** Of a batch that starts at or before `from`. */
+  /** Position of a batch that starts at or before `from`. */
   readonly position: number
   readonly from: Offset
-  /** An entry of the time index whose batch comes by. */
+  /** A time index entry for a batch that the scan will pass, and can therefore verify. */
   readonly before: TimestampOffset | null
 }
 
@@ -168,7 +169,7 @@ function scanForTimestamp(
   return start > 0 && !(isSound && beforeIsConfirmed) ? LYING_INDEX : found
 }
 
-/** A batch whose records can't be read answers with its first: an earlier offset loses nothing. */
+/** If the records can't be read, returns the batch's first offset. Starting too early skips no records. */
 function findInBatch(
   disk: Disk,
   segment: Segment,

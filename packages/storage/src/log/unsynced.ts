@@ -1,6 +1,6 @@
 /**
- * What a log that was just opened has to make durable with its first flush: after anything but a clean stop, what is there
- * may only be in memory.
+ * Decides what the first flush of a newly opened log must sync. After an unclean stop, existing data may be only in the
+ * page cache.
  */
 import { parentOf, PARTITION_METADATA } from '../files/file-name.ts'
 import type { Flusher } from '../flush/flusher.ts'
@@ -15,7 +15,10 @@ export interface OpenedLog {
   readonly flusher: Flusher
 }
 
-/** Names, bytes above the recovery point, small files that no flush may have reached, and what recovery wrote. */
+/**
+ * Marks directory entries, bytes above the recovery point, small files that may be unsynced, and files written by
+ * recovery.
+ */
 export function markUnsynced(
   { directory, cleanShutdown, segments, flusher }: OpenedLog,
   { writtenIndexes, removedFiles, wasInDoubt, producers }: RecoveryReport,
@@ -32,7 +35,7 @@ export function markUnsynced(
   if (!cleanShutdown) flusher.markSegment(segments.active)
   if (cleanShutdown && !wasInDoubt) return
   flusher.markFile(`${directory}/${PARTITION_METADATA}`)
-  // None is above the recovery point; the latest may be at it, and written after the last flush.
+  // No snapshot is above the recovery point, but the latest may be exactly at it and written after the last flush.
   const snapshots = wasInDoubt ? producers.snapshots : producers.snapshots.slice(-1)
   for (const offset of snapshots) flusher.markFile(snapshotPath(directory, offset))
 }

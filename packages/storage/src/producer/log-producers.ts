@@ -1,9 +1,9 @@
 /**
- * The producers of an open log with their snapshots on disk.
+ * The producers of an open log, with their snapshots on disk.
  *
- * Owns: the table, the `.snapshot` files of the folder. Must not know: who leads, when segments roll.
- * Invariants: every snapshot listed is of this log as it is now, up to its offset; snapshots are a help only, so that a
- * full disk costs a longer recovery and nothing else.
+ * Owns: the table, the `.snapshot` files of the folder. Must not know: leadership, when segments roll.
+ * Invariants: every listed snapshot matches the current log up to its offset. Snapshots are only an optimization, so a
+ * full disk just makes recovery slower.
  */
 import { BufferPool } from '@millrace/base'
 import type { Clock, Disk, Offset } from '@millrace/base'
@@ -22,15 +22,17 @@ export interface LogProducersOptions {
   readonly flusher: Pick<Flusher, 'markFile' | 'forgetFile' | 'markRemoved' | 'markDirectory'>
   /** `producer.id.expiration.ms` */
   readonly expirationMs?: number | undefined
-  /** False for logs that nobody produces to: no batch is looked at. */
+  /** False for logs without producers. Batches are then not inspected. */
   readonly isTracking: boolean
 }
 
-/** Made within a segment, so that a truncation, which keeps a shard from all else, need not read all of it. */
+/** Snapshots are also taken within a segment, so that a truncation, which blocks the shard, need not read all of it. */
 const SNAPSHOTS_PER_SEGMENT = 8
-/** Wherever segments begin; one may just have been made when a truncation goes a little further back. */
+/** Snapshots kept besides those at segment starts. A truncation may go back just past the newest, so keep two. */
 const LATEST_KEPT = 2
-/** About what a producer takes in a snapshot: none is larger than what was appended since the last. */
+/**
+ * Approximate size of a producer in a snapshot. It keeps a snapshot smaller than the data appended since the last one.
+ */
 const PRODUCER_BYTES = 128
 
 /** Memory kept between the reads of one replay. */
@@ -39,11 +41,11 @@ const SCAN_POOL_BYTES = 2 * 2 ** 20
 export class LogProducers {
   readonly table: ProducerTable
   readonly #options: LogProducersOptions
-  /** Behind the last batch with a producer id, or further. */
+  /** An offset at or past the end of the last batch with a producer id. */
   #endOffset: Offset
-  /** Of the snapshots on disk, rising. */
+  /** Offsets of the snapshots on disk, in order. */
   #snapshots: readonly Offset[]
-  /** Appended since the latest of them. */
+  /** Bytes appended since the latest snapshot. */
   #untoldBytes = 0
 
   constructor(options: LogProducersOptions, recovered: RecoveredProducers) {
@@ -68,8 +70,9 @@ export class LogProducers {
   }
 
   /**
-   * What was staged is in the log's file.
-   * @param bytes of it. @throws DiskError, except for want of space: the log is what it should be all the same
+   * The staged batches were written to the log's file.
+   * @param bytes their size
+   * @throws DiskError, except for a lack of space; the log itself is intact either way
    */
   onWritten(bytes: number, segmentBytes: number, segments: readonly ReplayedSegment[]): void {
     this.table.onWritten()
@@ -80,9 +83,9 @@ export class LogProducers {
   }
 
   /**
-   * Writes down what is known at the log's end, which has nothing staged; durable with the next flush. Of snapshots that
-   * no segment starts at, only the latest stay. Of a log without batches that knows no producer there is nothing to say.
-   * @throws DiskError, except for want of space
+   * Writes a snapshot at the log's end, which must have nothing staged. It becomes durable with the next flush. Only
+   * the snapshots at segment starts and the latest ones are kept. An empty log without producers gets no snapshot.
+   * @throws DiskError, except for a lack of space
    */
   takeSnapshot(endOffset: Offset, segments: readonly ReplayedSegment[]): void {
     if (!this.#options.isTracking) return
@@ -98,7 +101,7 @@ export class LogProducers {
   /** The log ends at `endOffset` now. @throws DiskError */
   onTruncated(endOffset: Offset, segments: readonly ReplayedSegment[]): void {
     this.#keepSnapshots((offset) => offset <= endOffset)
-    // As a rule the cut batches are a producer's; where they are not, nothing has to be read again.
+    // If none of the truncated batches had a producer id, no replay is needed.
     if (this.#endOffset <= endOffset) return
     const { disk, directory, clock } = this.#options
     const pool = new BufferPool({ maxPooledBytes: SCAN_POOL_BYTES })
@@ -123,7 +126,9 @@ export class LogProducers {
     this.#keepSnapshots(() => false)
   }
 
-  /** Segments left at the start: what a snapshot below the first one lacks, no batch can tell. @throws DiskError */
+  /**
+   * Deletes the snapshots below the first remaining segment, because the batches after them are gone. @throws DiskError
+   */
   onFirstDropped(firstBaseOffset: Offset): void {
     this.#keepSnapshots((offset) => offset >= firstBaseOffset)
   }

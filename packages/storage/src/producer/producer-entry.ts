@@ -1,6 +1,6 @@
 /**
- * What a log remembers of one producer (KIP-98): its epoch and the last batches that it appended. Entries are plain
- * data that never changes: to take a batch back, the former entry is put in its place.
+ * A log's state for one producer (KIP-98): its epoch and the last batches that it appended. Entries are immutable plain
+ * data, so a batch is undone by restoring the previous entry.
  */
 import { NO_OFFSET } from '@millrace/base'
 import type { Offset, TimestampMs } from '@millrace/base'
@@ -10,29 +10,32 @@ import type { RecordBatchView } from '@millrace/record'
 export interface ProducerBatchMetadata {
   readonly lastSequence: number
   readonly lastOffset: Offset
-  /** Records of the batch, less one. */
+  /** Number of records in the batch, minus one. */
   readonly offsetDelta: number
-  /** Largest of its records. */
+  /** Largest timestamp of the batch's records. */
   readonly timestamp: TimestampMs
 }
 
 export interface ProducerEntry {
   readonly producerId: number
-  /** −1: never had one. */
+  /** −1 if the producer never had an epoch. */
   readonly producerEpoch: number
-  /** Of this epoch, the oldest first; at most `BATCHES_KEPT`. */
+  /** The last batches of this epoch, oldest first; at most `BATCHES_KEPT`. */
   readonly batches: readonly ProducerBatchMetadata[]
   /** Largest timestamp of the last batch, a marker included. */
   readonly lastTimestamp: TimestampMs
-  /** Of the last transaction marker that a snapshot knew of; −1: none. */
+  /** Coordinator epoch of the last transaction marker, as read from a snapshot; −1 if there is none. */
   readonly coordinatorEpoch: number
   /** Where the open transaction began; −1: none is open. */
   readonly currentTxnFirstOffset: Offset
-  /** Of the last append, by this process's monotonic clock; −1: before this process, which begins to count then. */
+  /**
+   * Time of the last append on this process's monotonic clock. −1 means before this process, and expiry counts from its
+   * start.
+   */
   readonly lastSeenMs: number
 }
 
-/** What a retry may still be: a producer has at most five requests in flight (Kafka's number). */
+/** A producer has at most five requests in flight (Kafka's limit), so a retry repeats one of its last five batches. */
 const BATCHES_KEPT = 5
 
 export function baseSequenceOf({ lastSequence, offsetDelta }: ProducerBatchMetadata): number {
@@ -47,7 +50,7 @@ export function lastSequenceOf(batch: RecordBatchView): number {
   return batch.baseSequence < 0 ? NO_SEQUENCE : addToSequence(batch.baseSequence, batch.lastOffsetDelta)
 }
 
-/** The entry after a batch that is in the log: whatever it is, the log is right. */
+/** The entry after a batch that is already in the log. The batch is not validated, because the log is authoritative. */
 export function entryAfter(
   entry: ProducerEntry | undefined,
   batch: RecordBatchView,

@@ -1,14 +1,14 @@
 /**
- * How many producers a log remembers. Whoever may append can make up any number of producer ids, and each is an entry that
- * stays for a day, comes back with every recovery, and is in every snapshot.
+ * Limits how many producers a log remembers. A client can make up any number of producer ids, and each entry stays for
+ * a day, survives recovery, and is in every snapshot.
  */
 import type { ProducerEntry } from './producer-entry.ts'
 
 export const PRODUCERS_MAX = 100_000
-/** Forgotten at a time, because all have to be looked at. */
+/** The share of producers evicted at once. Evicting in bulk pays for the scan over all entries. */
 const FORGOTTEN_SHARE = 0.25
 
-/** Beyond the limit, forgets those that have appended nothing for longest, as if they had expired. */
+/** Above the limit, evicts the producers that have been idle longest, as if they had expired. */
 export function limitProducers(entries: Map<number, ProducerEntry>, producersMax = PRODUCERS_MAX): void {
   if (entries.size <= producersMax) return
   const lastOffsets = Float64Array.from(entries.values(), lastOffsetOf).sort()

@@ -1,7 +1,7 @@
 /**
- * The producers of a log after a stop: which of the snapshots in the folder are of this log, and what follows from them.
- * Removes those that are not, and makes those anew that are missing where segments begin: once the segments before are
- * gone, nothing else tells what was in them.
+ * Recovers a log's producers after a stop. It deletes the snapshots that don't match the log, and replays from the
+ * rest. It also rewrites missing snapshots at segment starts, because they are the only record of the producers once
+ * the earlier segments are deleted.
  */
 import type { BufferPool, Disk, Offset } from '@millrace/base'
 import { FileSuffix, parseSegmentFileName } from '../files/file-name.ts'
@@ -13,27 +13,27 @@ import { snapshotPath, writeSnapshot } from './snapshot-file.ts'
 export interface ProducerRecoveryInput {
   readonly disk: Disk
   readonly directory: string
-  /** Of the files in it. */
+  /** Names of the files in `directory`. */
   readonly names: ReadonlySet<string>
   readonly pool: BufferPool
   readonly segments: readonly ReplayedSegment[]
   readonly logEndOffset: Offset
   readonly cleanShutdown: boolean
   readonly recoveryPoint: Offset
-  /** Its producers are found when the damage is cut off. */
+  /** The producers of a damaged log are recovered later, when the damage is cut off. */
   readonly isDamaged: boolean
 }
 
 /** Plain data, so that a recovery in another thread can hand it over. */
 export interface RecoveredProducers {
   readonly entries: readonly ProducerEntry[]
-  /** No producer appended at or behind it, as far as known. */
+  /** No producer appended at or after this offset, as far as known. */
   readonly endOffset: Offset
   /** Offsets of the snapshots that are left, rising. */
   readonly snapshots: readonly Offset[]
-  /** Of those that were removed: not synced. */
+  /** Offsets of the snapshots that were removed. The removal is not synced yet. */
   readonly removedSnapshots: readonly Offset[]
-  /** Of those that were made anew: not synced. */
+  /** Offsets of the snapshots that were rewritten. They are not synced yet. */
   readonly writtenSnapshots: readonly Offset[]
   readonly scannedBytes: number
 }
@@ -47,7 +47,7 @@ export const NO_PRODUCERS: RecoveredProducers = {
   scannedBytes: 0,
 }
 
-/** Every truncation looks for producers then. */
+/** An end offset that makes every truncation replay the producers. */
 const NOT_KNOWN = Number.MAX_SAFE_INTEGER as Offset
 
 /** @throws DiskError */
@@ -82,8 +82,8 @@ export function recoverProducers(input: ProducerRecoveryInput): RecoveredProduce
 }
 
 /**
- * Above the recovery point a snapshot may be of a log that was truncated since: its removal was not durable. So may the
- * one at the end of a log without batches, which was emptied.
+ * A snapshot above the recovery point may predate a truncation, if its removal was not durable. The same goes for the
+ * snapshot at the end of a log that was emptied.
  */
 function isUsable(offset: Offset, input: ProducerRecoveryInput): boolean {
   const { segments, logEndOffset, cleanShutdown, recoveryPoint } = input

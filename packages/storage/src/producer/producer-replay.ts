@@ -1,7 +1,7 @@
 /**
- * The producers of a log, from the latest snapshot that can be used and the headers of the batches behind it.
+ * Rebuilds a log's producers from the latest usable snapshot and the headers of the batches after it. It only reads.
  *
- * Must not know: open logs, when a snapshot may be believed (the caller passes those that may). Reads only.
+ * Must not know: open logs, which snapshots can be trusted (the caller passes those).
  */
 import type { BufferPool, Disk, Offset } from '@millrace/base'
 import { type BatchVisitor, scanBatches } from '../segment/batch-scan.ts'
@@ -19,29 +19,29 @@ export interface ProducerReplayOptions {
   readonly pool: BufferPool
   /** In order. */
   readonly segments: readonly ReplayedSegment[]
-  /** Offsets of snapshots that are of this log; those below its first segment lack batches. */
+  /** Offsets of the snapshots that match this log. Those below its first segment are ignored. */
   readonly snapshots: readonly Offset[]
   /**
-   * When producers were seen last that the batches alone tell of, or a snapshot of an earlier process, whose clock was
-   * another; −1: not known.
+   * The last-seen time for producers known only from batches, or from a snapshot of an earlier process with another
+   * clock; −1 if unknown.
    */
   readonly nowMs: number
-  /** Called with what is known where a segment begins behind the snapshot that was used. */
+  /** Called with the producer state at the start of each segment after the snapshot that was used. */
   readonly onSegment?: (baseOffset: Offset, entries: readonly ProducerEntry[]) => void
 }
 
-/** Batches of `[0, sizeBytes)` of a segment's file count. */
+/** Only the batches in `[0, sizeBytes)` of the segment's file are replayed. */
 export interface ReplayedSegment {
   readonly baseOffset: Offset
   readonly endOffset: Offset
   readonly sizeBytes: number
-  /** Says from where on it has to be read; that of a segment that is not open is looked for in the folder. */
+  /** Used to find the start position. If the segment is not open, its index is read from the folder. */
   readonly offsetIndex?: Pick<OffsetIndex, 'floor'>
 }
 
 export interface ReplayedProducers {
   readonly entries: readonly ProducerEntry[]
-  /** No producer appended at or behind it, as far as known. */
+  /** No producer appended at or after this offset, as far as known. */
   readonly endOffset: Offset
   readonly damagedSnapshots: readonly Offset[]
   readonly scannedBytes: number
@@ -71,13 +71,13 @@ export function replayProducers(options: ProducerReplayOptions): ReplayedProduce
   return { entries: [...entries.values()], endOffset, damagedSnapshots, scannedBytes }
 }
 
-/** A snapshot that a recovery made does not say it. */
+/** A snapshot written by a recovery has no last-seen times. */
 function seenMs({ lastSeenMs }: ProducerEntry, nowMs: number): number {
   return lastSeenMs < 0 ? nowMs : Math.min(lastSeenMs, nowMs)
 }
 
 interface LoadedSnapshot {
-  /** What it counts up to; the log's first offset without one. */
+  /** The snapshot's offset, or the log's first offset if there is no snapshot. */
   readonly start: Offset
   readonly loaded: readonly ProducerEntry[]
   readonly damagedSnapshots: readonly Offset[]
@@ -96,7 +96,10 @@ function loadSnapshot({ disk, directory, segments, snapshots }: ProducerReplayOp
 
 const LYING_INDEX = 'index entry without a batch'
 
-/** @param start batches before it need not be visited. @returns how many bytes were looked at */
+/**
+ * @param start batches before this offset may be skipped
+ * @returns the number of bytes scanned
+ */
 function scanSegment(
   { disk, directory, pool }: ProducerReplayOptions,
   segment: ReplayedSegment,

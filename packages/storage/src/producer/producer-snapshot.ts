@@ -1,10 +1,10 @@
 /**
- * `<end offset>.snapshot`: the producers of a log as they were at an offset, in Kafka's format, version 1: version int16,
- * CRC-32C uint32 over everything behind it, and per producer its id, epoch, last sequence, last offset, offset delta,
- * timestamp, coordinator epoch and where its open transaction began.
+ * `<end offset>.snapshot` holds a log's producers at an offset, in Kafka's format, version 1: version int16, CRC-32C
+ * uint32 over the rest, and for each producer its id, epoch, last sequence, last offset, offset delta, timestamp,
+ * coordinator epoch and the start of its open transaction.
  *
- * Kafka keeps the last batch of each producer only. The four before it, and when a producer was seen last, follow behind
- * the entries, where Kafka's reader does not look; files without that are read as well.
+ * Kafka keeps only the last batch of each producer. We append the four earlier batches and the last-seen time after the
+ * entries, where Kafka's reader does not look. Files without that extension can be read too.
  */
 import { crc32c, readInt64, writeInt64 } from '@millrace/base'
 import type { Offset, TimestampMs } from '@millrace/base'
@@ -15,7 +15,7 @@ const VERSION = 1
 const CRC_START = 6
 const ENTRIES_START = CRC_START + 4
 const ENTRY_BYTES = 46
-/** Per producer behind the entries: when it was seen, how many batches follow. */
+/** Size of our extension for each producer: its last-seen time and the number of batches that follow. */
 const ADDED_ENTRY_BYTES = 12
 const ADDED_BATCH_BYTES = 24
 

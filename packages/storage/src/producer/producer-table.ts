@@ -1,10 +1,10 @@
 /**
- * The producers of one log, and whether a batch of theirs may follow: what makes a producer that sends again store each
- * batch once and in order (KIP-98, KIP-360).
+ * The producers of one log, and the sequence check for their batches. It ensures that each batch is stored once and in
+ * order, even if the producer retries (KIP-98, KIP-360).
  *
- * Owns: an entry per producer id, counting what is staged. Must not know: files, segments, who leads.
- * Invariant: the entries are what the log's batches say, in order, up to its end; a producer that appended nothing for
- * `expirationMs` is forgotten, and so are the oldest where there are too many.
+ * Owns: an entry per producer id, including staged batches. Must not know: files, segments, leadership.
+ * Invariant: the entries reflect all of the log's batches, in order. A producer that appended nothing for
+ * `expirationMs` is forgotten, and so are the oldest ones if there are too many.
  */
 import type { Offset, TimestampMs } from '@millrace/base'
 import { followsSequence, RecordBatchView } from '@millrace/record'
@@ -14,19 +14,19 @@ import { limitProducers, PRODUCERS_MAX } from './producer-limit.ts'
 
 /** Why a batch must not be appended. */
 export type ProducerRefusal =
-  /** OUT_OF_ORDER_SEQUENCE_NUMBER: batches before it are missing, or it came too long ago to be known. */
+  /** OUT_OF_ORDER_SEQUENCE_NUMBER: earlier batches are missing, or this repeats a batch too old to be remembered. */
   | 'out-of-order-sequence'
   /** INVALID_PRODUCER_EPOCH: another process has the producer id by now. */
   | 'invalid-producer-epoch'
-  /** UNKNOWN_PRODUCER_ID: nothing of this producer is known, and the batch is not its first. */
+  /** UNKNOWN_PRODUCER_ID: the log doesn't know this producer, and the batch is not its first. */
   | 'unknown-producer-id'
   /** The producer is new to this log, and the caller has no memory left for it. */
   | 'no-room'
 
 export type ProducerVerdict =
-  /** To be appended. Also for batches without producer id. */
+  /** The batch may be appended. Batches without a producer id always get this verdict. */
   | { readonly kind: 'append' }
-  /** It is in the log already, perhaps staged, perhaps not committed. */
+  /** The batch is already in the log, though it may still be staged or uncommitted. */
   | {
       readonly kind: 'duplicate'
       readonly baseOffset: Offset
@@ -55,7 +55,7 @@ export class ProducerTable {
   readonly #expirationMs: number
   readonly #producersMax: number
   #entries = new Map<number, ProducerEntry>()
-  /** What to put back when the staged batches are not written, the last first. */
+  /** The entries to restore, in reverse order, if the staged batches are not written. */
   readonly #undo: Undo[] = []
   readonly #view = new RecordBatchView(NO_BYTES)
 
@@ -74,16 +74,16 @@ export class ProducerTable {
   }
 
   /**
-   * Whether a leader may append these batches, validated before. Changes nothing.
+   * Whether a leader may append these validated batches. Changes nothing.
    *
-   * Kafka's rules, and one of Kafka before 2.5: a producer that nothing is known of begins at sequence 0. Otherwise the
-   * second of two requests in flight could be stored while the first was refused.
+   * It applies Kafka's rules, plus one from before Kafka 2.5: an unknown producer must begin at sequence 0. Otherwise
+   * the second of two requests in flight could be stored although the first was refused.
    *
-   * @param admit is asked only for a producer that is new to this log
+   * @param admit is called only for a producer that is new to this log
    */
   check(batches: Buffer, admit?: () => boolean): ProducerVerdict {
     const view = this.#view
-    // Kafka allows one batch per request; several follow each other.
+    // Kafka allows one batch per request. If there are several, each is checked against the one before it.
     let ahead: Map<number, ProducerEntry> | null = null
     try {
       for (let position = 0; position < batches.length; position = view.end) {
@@ -111,12 +111,12 @@ export class ProducerTable {
     limitProducers(this.#entries, this.#producersMax)
   }
 
-  /** What was staged is in the log's file. */
+  /** The staged batches were written to the log's file. */
   onWritten(): void {
     this.#undo.length = 0
   }
 
-  /** What was staged will not be written. */
+  /** Undoes the staged batches, which will not be written. */
   rollBack(): void {
     for (const { producerId, entry } of this.#undo.reverse()) {
       if (entry === undefined) this.#entries.delete(producerId)
@@ -125,7 +125,7 @@ export class ProducerTable {
     this.#undo.length = 0
   }
 
-  /** The log was cut: this is what is left. */
+  /** Replaces all entries after a truncation. */
   replaceAll(entries: readonly ProducerEntry[]): void {
     this.#undo.length = 0
     this.#entries = new Map(entries.map((entry) => [entry.producerId, entry]))
@@ -141,11 +141,11 @@ export class ProducerTable {
 }
 
 function checkBatch(entry: ProducerEntry | undefined, batch: RecordBatchView): ProducerVerdict {
-  // Markers are the coordinator's, and have no sequence.
+  // Markers come from the coordinator and have no sequence.
   if (batch.isControl) return APPEND
   const { producerEpoch, baseSequence } = batch
   if (entry === undefined) {
-    return baseSequence === 0 ? APPEND : refuse('unknown-producer-id', 'nothing of it is known', batch)
+    return baseSequence === 0 ? APPEND : refuse('unknown-producer-id', 'the producer is unknown', batch)
   }
   if (producerEpoch < entry.producerEpoch)
     return refuse('invalid-producer-epoch', `epoch ${entry.producerEpoch} has appended since`, batch)

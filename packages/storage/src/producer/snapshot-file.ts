@@ -17,7 +17,7 @@ export function readSnapshot(disk: Disk, directory: string, offset: Offset): Pro
   return bytes === null ? null : parseProducerSnapshot(bytes)
 }
 
-/** Not synced. @returns whether there was space. @throws DiskError */
+/** Does not sync. @returns false if there was no space. @throws DiskError */
 export function writeSnapshot(
   disk: Disk,
   directory: string,
@@ -27,7 +27,7 @@ export function writeSnapshot(
   const path = snapshotPath(directory, offset)
   const error = diskErrorOf(() => writeFile(disk, path, formatProducerSnapshot(entries)))
   if (error === null) return true
-  // Half of one is told by its checksum, but there is no reason to leave it.
+  // The checksum would expose a partial file, but there is no reason to keep it.
   if (disk.exists(path)) disk.unlink(path)
   if (isOutOfSpace(error)) return false
   throw error

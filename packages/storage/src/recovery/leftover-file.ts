@@ -1,6 +1,6 @@
 /**
- * Files that a stopped process left half way: segments being dropped, compactions being swapped in, checkpoints being
- * replaced. Runs once before a log is opened; a crash in between is cleared up by the next run.
+ * Cleans up the files of operations that a stop interrupted: dropping segments, swapping in compacted ones, and
+ * replacing checkpoints. It runs once before a log is opened. After a crash in between, the next run finishes the work.
  */
 import type { BufferPool, Disk, Offset } from '@millrace/base'
 import { scanBatches } from '../segment/batch-scan.ts'
@@ -14,9 +14,9 @@ export interface Leftovers {
   readonly segments: Offset[]
   /** Names of the files that were removed or renamed. */
   readonly cleared: string[]
-  /** All that are left: so that nobody else has to look, once for each of thousands of partitions. */
+  /** Names of all remaining files. Later steps use them instead of listing each of thousands of folders again. */
   readonly names: ReadonlySet<string>
-  /** A sync of the folder or of a file in it failed: what is seen of them may not be stored. */
+  /** A sync of the folder or of a file in it failed, so the visible state may not be on disk. */
   readonly isInDoubt: boolean
 }
 
@@ -75,7 +75,7 @@ interface Swap {
   unlink(name: string): void
 }
 
-/** Drops the segments whose offsets the compacted one covers, then gives it its name; its indexes are rebuilt later. */
+/** Drops the segments that the compacted one covers, then gives it its final name. Its indexes are rebuilt later. */
 function finishSwap(
   disk: Disk,
   directory: string,
@@ -99,7 +99,8 @@ function finishSwap(
     unlink(segmentFileName(replaced, FileSuffix.log))
     segments.delete(replaced)
   }
-  // Indexes of the old segment would lie about the new one. Those of the other replaced ones are orphans, removed last.
+  // The old segment's indexes would be wrong for the new one. The other replaced segments' indexes are removed later as
+  // orphans.
   for (const suffix of [FileSuffix.offsetIndex, FileSuffix.timeIndex]) {
     if (names.has(segmentFileName(baseOffset, suffix))) unlink(segmentFileName(baseOffset, suffix))
   }

@@ -1,4 +1,4 @@
-/** Recovery as a job of the maintenance pool: paths and ranges in, report out. */
+/** Runs recovery as a job of the maintenance pool. */
 import { type Job, moduleBeside } from '@millrace/base'
 import { nodeDisk } from '@millrace/base/node'
 import { parentOf } from '../files/file-name.ts'

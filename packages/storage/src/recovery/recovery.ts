@@ -1,10 +1,11 @@
 /**
- * What a partition's folder holds after a stop, clean or not, brought to a state that can be appended to.
+ * Brings a partition's folder to a state that can be appended to, after a clean or unclean stop.
  *
- * A bad batch at or above the recovery point is a torn tail, and cut with everything behind it; one below it is damage
- * to durable data: nothing is changed, the report says where. Checksums are compared above the recovery point only;
- * below it, headers behind the last index entry of each segment show that its end is there. What a process left whose
- * sync had failed is written again first: it may only look as if it were stored.
+ * A bad batch at or above the recovery point is a torn tail, and is cut off with everything after it. A bad batch below
+ * it is damage to durable data: nothing is changed, and the report gives its position. Checksums are verified only
+ * above the recovery point. Below it, only the headers after each segment's last index entry are read, to confirm its
+ * end. If a sync had failed, the folder is rewritten first, because its data may only look stored.
+ *
  * Must not know: open logs, replicas. Runs inline or in the maintenance pool (`recover-segments.job.ts`).
  */
 import { assert, BufferPool } from '@millrace/base'
@@ -39,7 +40,7 @@ export interface RecoveryInput {
   readonly recoveryPoint: Offset
   /** Everything was durable. */
   readonly cleanShutdown: boolean
-  /** As checkpointed, durably; null: never, the log starts with its first segment. */
+  /** The checkpointed log start offset. If null, the log starts with its first segment. */
   readonly logStartOffset: Offset | null
   readonly indexIntervalBytes: number
   /** Compacted topics have gaps between offsets. */
@@ -49,20 +50,21 @@ export interface RecoveryInput {
 }
 
 export interface RecoveryReport {
-  /** In order; the last one is active. Empty: a segment at `logEndOffset` is to be made. */
+  /** The segments in order; the last is active. If empty, the caller creates one at `logEndOffset`. */
   readonly segments: readonly SegmentState[]
   readonly logStartOffset: Offset
   readonly logEndOffset: Offset
   readonly epochs: readonly EpochEntry[]
-  /** The checkpoint says the same, and is on disk, or is as soon as its folder is synced. */
+  /** The checkpoint matches `epochs`, and is durable or will be once its folder is synced. */
   readonly epochsSaved: boolean
-  /** A sync had failed: everything above the recovery point, and every name, was written again, and is not synced. */
+  /**
+   * A sync had failed, so all names and everything above the recovery point were rewritten. They are not synced yet.
+   */
   readonly wasInDoubt: boolean
-  /** Of a damaged log: none. */
+  /** Empty for a damaged log. */
   readonly producers: RecoveredProducers
   readonly compactions: CompactionRecord
   readonly corruption: Corruption | null
-  /** Bytes looked at. */
   readonly scannedBytes: number
   /** Bytes of torn tail that were cut. */
   readonly cutBytes: number
@@ -70,11 +72,11 @@ export interface RecoveryReport {
   readonly cutReason: string | null
   /** Names of leftover files that were removed or renamed. */
   readonly clearedFiles: readonly string[]
-  /** Paths of segment files that were removed: not synced. */
+  /** Paths of the segment files that were removed. The removal is not synced yet. */
   readonly removedFiles: readonly string[]
-  /** Base offsets of segments whose indexes were made anew. */
+  /** Base offsets of the segments that had their indexes rebuilt. */
   readonly rebuiltIndexes: readonly Offset[]
-  /** Base offsets of segments whose index files were written, and not synced. */
+  /** Base offsets of the segments with index files that were written and not synced yet. */
   readonly writtenIndexes: readonly Offset[]
 }
 
@@ -87,9 +89,9 @@ export function recoverLog(disk: Disk, input: RecoveryInput): RecoveryReport {
 }
 
 const DAMAGED =
-  'the log is damaged below its recovery point: another replica fills it again; where there is none, restore the file and restart'
+  'the log is damaged below its recovery point: it is refilled from another replica; if there is none, restore the file and restart'
 
-/** Tells operators what they should know. */
+/** Logs what recovery found and did, for operators. */
 export function reportRecovery(logger: Logger, directory: string, recovery: RecoveryReport): void {
   const { corruption, cutBytes, cutReason, rebuiltIndexes, clearedFiles, scannedBytes, logEndOffset } =
     recovery
@@ -111,7 +113,7 @@ class Recovery {
   readonly #removedFiles: string[] = []
   readonly #rebuiltIndexes: Offset[] = []
   readonly #writtenIndexes: Offset[] = []
-  /** Null when the checkpoint is missing or damaged: every batch is looked at then. */
+  /** Null if the checkpoint is missing or damaged. Every batch is then scanned. */
   readonly #savedEpochs: readonly EpochEntry[] | null
   #epochs: LeaderEpochCache
   #corruption: Corruption | null = null
@@ -129,7 +131,7 @@ class Recovery {
       : null
     this.#savedEpochs = epochBytes === null ? null : LeaderEpochCache.parse(epochBytes)
     this.#epochs = new LeaderEpochCache(this.#savedEpochs ?? [])
-    // Above the recovery point the batches say which epochs there are: the checkpoint may be of a log cut meanwhile.
+    // Above the recovery point, take the epochs from the batches. The checkpoint may predate a truncation.
     if (!input.cleanShutdown) this.#epochs.truncateFromEnd(input.recoveryPoint)
   }
 
@@ -137,7 +139,7 @@ class Recovery {
     const { logStartOffset } = this.#input
     const { segments, cleared, isInDoubt } = this.#found
     if (isInDoubt) this.#renew()
-    // Dropped before the stop, but still there: they need not even be sound.
+    // Segments below the log start were dropped before the stop, so remove them without checking them.
     const kept = segments.findLastIndex((base) => base <= (logStartOffset ?? 0))
     const bases = segments.slice(Math.max(0, kept))
     this.#removeSegments(segments.slice(0, Math.max(0, kept)))
@@ -160,7 +162,7 @@ class Recovery {
     return this.#report(cleared)
   }
 
-  /** From here on nothing is in doubt: it is as if this process had written it, and waits for a flush. */
+  /** Rewrites the folder after a failed sync. Afterwards it is like any data that waits for a flush. */
   #renew(): void {
     const { directory, recoveryPoint } = this.#input
     renewLogFolder(this.#disk, directory, recoveryPoint)
@@ -181,10 +183,10 @@ class Recovery {
     const foundEnd = this.#segments.at(-1)?.endOffset ?? (0 as Offset)
     if (foundEnd < recoveryPoint && logStartOffset < recoveryPoint) {
       const last = this.#segments.at(-1)
-      const reason = `it ends at offset ${foundEnd}, but everything below ${recoveryPoint} was durable: its end is missing, or the file ${logName(foundEnd)}`
+      const reason = `it ends at offset ${foundEnd}, but everything below ${recoveryPoint} was durable: its end or the file ${logName(foundEnd)} is missing`
       this.#reportDamage(last?.baseOffset ?? logStartOffset, last?.sizeBytes ?? 0, foundEnd, reason)
     }
-    // Dropping the last segments needs no record of its own: a log that ends below its start is empty.
+    // A log that ends below its start is empty, so dropping its last segments needs no separate checkpoint.
     if (this.#segments.length > 0 && foundEnd < logStartOffset && this.#corruption === null) {
       this.#removeSegments(this.#segments.splice(0).map(({ baseOffset }) => baseOffset))
     }
@@ -194,7 +196,7 @@ class Recovery {
       this.#corruption === null ? 0 : recoveryPoint,
     ) as Offset
     this.#epochs.truncateFromEnd((logEndOffset + 1) as Offset)
-    // An entry at the log's end is a leader's that had not written yet, or whose first batches were lost.
+    // Keep an epoch that starts at the log's end. Its leader had not written yet, or its first batches were lost.
     const atEnd = this.#savedEpochs?.find(({ startOffset }) => startOffset === logEndOffset)
     if (atEnd !== undefined) this.#epochs.assign(atEnd.epoch, logEndOffset)
     this.#epochs.truncateFromStart(logStartOffset)
@@ -219,7 +221,7 @@ class Recovery {
     }
   }
 
-  /** Without the file, or with a damaged one, nothing is known. */
+  /** A missing or damaged file counts as never compacted. */
   #readCompactions(): CompactionRecord {
     if (!this.#found.names.has(COMPACTION_CHECKPOINT)) return NEVER_COMPACTED
     const bytes = readFile(this.#disk, `${this.#input.directory}/${COMPACTION_CHECKPOINT}`)
@@ -227,8 +229,9 @@ class Recovery {
   }
 
   /**
-   * A checkpoint that was seen and not stored would be missed once the recovery point is above where its epochs start; the
-   * mark that tells of it is best effort. An epoch without records is not missed.
+   * Whether a flush has certainly stored the checkpoint. The `sync-failed` mark is only best effort, and a checkpoint
+   * that only looked stored would lose its epochs once the recovery point passes them. An epoch without records doesn't
+   * matter.
    */
   #areEpochsFlushed(logEndOffset: Offset): boolean {
     const { cleanShutdown, recoveryPoint } = this.#input
@@ -253,13 +256,13 @@ class Recovery {
     })
   }
 
-  /** @returns whether the log was cut here: nothing behind it counts */
+  /** @returns whether the log was cut in this segment, so that all later segments must go */
   #recoverSegment(bases: readonly Offset[], index: number): boolean {
     const baseOffset = bases[index]!
     const nextBase = bases[index + 1] ?? null
     const previous = this.#segments.at(-1)
     if (previous !== undefined && this.#corruption === null) {
-      // What is missing below the log's start is not missed.
+      // A gap below the log's start is harmless.
       const expected = Math.max(previous.endOffset, this.#input.logStartOffset ?? 0) as Offset
       const gap = this.#gapProblem(expected, baseOffset)
       if (gap !== null && this.#isTorn(expected)) {
@@ -296,8 +299,8 @@ class Recovery {
 
   #replay(segment: Segment, nextBase: Offset | null, fileBytes: number): string | null {
     const { cleanShutdown, recoveryPoint, indexIntervalBytes, gapsAllowed } = this.#input
-    // A flush that reached into the next segment synced this one's indexes; one that only reached its end may have begun
-    // before it was closed.
+    // A flush that reached into the next segment has synced this one's indexes. A flush that only reached its end may
+    // have begun before it was closed.
     const allDurable = cleanShutdown || (nextBase !== null && nextBase < recoveryPoint)
     const indexes = this.#savedEpochs === null ? 'rebuild' : allDurable ? 'trust' : 'distrust'
     const epochsBefore = this.#epochs.entries
@@ -309,7 +312,7 @@ class Recovery {
       fileBytes,
       indexes,
       indexesBelow: allDurable ? Infinity : recoveryPoint,
-      // With the last durable batch: a length in it that lies would make the rest of it look like a torn tail.
+      // Also verify the last durable batch. With a wrong length field, the rest of it would look like a torn tail.
       verifyFrom: cleanShutdown ? Infinity : recoveryPoint - 1,
       stopOffset: Infinity,
       onStart: () => {
@@ -323,8 +326,8 @@ class Recovery {
   }
 
   /**
-   * Above the recovery point, an epoch that goes back is the tail of a log that was truncated and written anew, of
-   * which only some writes survived; the batch is whole, but not of this log.
+   * Above the recovery point, a falling epoch means that the log was truncated and rewritten, and only some writes
+   * survived. The batch is intact, but belongs to the old log.
    */
   #observeEpoch(batch: RecordBatchView): string | null {
     const { partitionLeaderEpoch: epoch, baseOffset } = batch
@@ -337,7 +340,7 @@ class Recovery {
   #gapProblem(expected: Offset, baseOffset: Offset): string | null {
     if (baseOffset < expected) return `the next segment goes back to offset ${baseOffset}`
     if (baseOffset === expected || this.#input.gapsAllowed) return null
-    return `offsets ${expected} to ${baseOffset - 1} are missing before the next segment: this one's end, or the file ${logName(expected)}`
+    return `offsets ${expected} to ${baseOffset - 1} are missing before the next segment: this segment's end or the file ${logName(expected)} is lost`
   }
 
   #isTorn(offset: Offset): boolean {
@@ -350,7 +353,7 @@ class Recovery {
     this.#corruption = { path, position, offset, reason }
   }
 
-  /** Last first: a stop in between leaves a shorter log, not one with a gap. @returns bytes of log removed */
+  /** Removes from last to first, so that a crash leaves a shorter log without a gap. @returns bytes of log removed */
   #removeSegments(bases: readonly Offset[]): number {
     let removedBytes = 0
     for (const baseOffset of bases.toReversed()) {

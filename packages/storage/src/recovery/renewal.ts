@@ -1,12 +1,12 @@
 /**
- * Writing a folder again after a failed sync (`failed-sync.ts`), so that what is only seen becomes what is stored.
+ * Rewrites a folder after a failed sync (`failed-sync.ts`), so that the next flush stores what is now only in the
+ * cache.
  *
- * Bytes are written in place, the same over the same: whatever a stop leaves of that is what was there or should be. Names
- * are given away and taken back, because a name that is set again to what it is changes nothing; a stop in between leaves
- * the other name, which `takeNamesBack` ends. Names that are gone are made and removed once more. So nothing here can lose
- * what was durable, and nothing has to be synced before it is whole. What was not durable stays so until the next flush, as
- * after any write.
- * Must not know: what the files mean; what has to be flushed.
+ * Bytes are overwritten in place with the same bytes, so an interruption does no harm. Each file is renamed away and
+ * back, because renaming it to its own name would do nothing; `takeNamesBack` repairs an interrupted rename. Removed
+ * files are created and removed again. So this can't lose durable data and needs no sync of its own.
+ *
+ * Must not know: what the files mean, what has to be flushed.
  */
 import { BufferPool } from '@millrace/base'
 import type { Disk, FileId, Offset } from '@millrace/base'
@@ -22,20 +22,20 @@ import {
 import { readFully, writeFully } from '../files/transfer.ts'
 
 const CHUNK_BYTES = 2 ** 20
-/** Written without a sync before they had their name: their bytes are in doubt, too. */
+/** These files are written without a sync, so their bytes are in doubt as well as their names. */
 const UNSYNCED_SUFFIXES: readonly string[] = [
   FileSuffix.offsetIndex,
   FileSuffix.timeIndex,
   FileSuffix.producerSnapshot,
 ]
 
-/** Ends what a stop interrupted: to be called before anything else reads the folder. @throws DiskError */
+/** Undoes temporary names that a stop left behind. Call it before anything else reads the folder. @throws DiskError */
 export function takeNamesBack(disk: Disk, directory: string): void {
   for (const { name } of disk.list(directory)) {
     const own = nameBefore(name)
     if (own === null) continue
     const path = `${directory}/${own}`
-    // What has the name by now is newer.
+    // If a file has the real name by now, that file is newer.
     if (disk.exists(path)) disk.unlink(`${directory}/${name}`)
     else disk.rename(`${directory}/${name}`, path)
   }
@@ -49,16 +49,18 @@ export function renewName(disk: Disk, path: string): void {
   disk.rename(passing, path)
 }
 
-/** Folders of partitions have a hyphen, and no plus: no topic may have one. */
+/** A partition's folder name has a hyphen and never a plus, which topic names can't contain. */
 const HYPHEN = /-(?=[^-+]*$)/
 const PLUS = /\+(?=[^-+]*$)/
 
-/** The name that something has for a moment. The folder of a topic with a long name has no room for a suffix. */
+/**
+ * The temporary name during a renewal. A long folder name has no room for a suffix, so its last hyphen becomes a plus.
+ */
 function passingName(name: string): string {
   return isLong(name) ? name.replace(HYPHEN, '+') : name + FileSuffix.renamed
 }
 
-/** @returns null for a name that is nobody's for a moment only */
+/** @returns the real name for a temporary name; null for any other name */
 function nameBefore(name: string): string | null {
   if (name.endsWith(FileSuffix.renamed)) return name.slice(0, -FileSuffix.renamed.length)
   return isLong(name) && PLUS.test(name) ? name.replace(PLUS, '-') : null
@@ -69,8 +71,8 @@ function isLong(name: string): boolean {
 }
 
 /**
- * All of a log's folder; of its segments what lies above the recovery point, below which nothing is in doubt.
- * @throws DiskError; it may be called again then, from the beginning
+ * Rewrites a log's folder. Segments are rewritten only from the recovery point on, because the rest is durable.
+ * @throws DiskError; it is safe to call again after that
  */
 export function renewLogFolder(disk: Disk, directory: string, recoveryPoint: Offset): void {
   const names = disk
@@ -85,7 +87,7 @@ export function renewLogFolder(disk: Disk, directory: string, recoveryPoint: Off
     const path = `${directory}/${name}`
     if (parsed?.suffix === FileSuffix.log && parsed.stage === '') {
       const end = bases.find((base) => base > parsed.baseOffset) ?? Infinity
-      // One that was cut at the recovery point may be longer on disk.
+      // Include a segment that ends exactly at the recovery point: it may be longer on disk, if it was truncated there.
       if (end >= recoveryPoint) renewBytes(disk, path, (file) => positionOf(disk, file, recoveryPoint))
     } else if (name === PARTITION_METADATA || UNSYNCED_SUFFIXES.includes(parsed?.suffix ?? '')) {
       renewBytes(disk, path, () => 0)
@@ -115,14 +117,14 @@ function renewBytes(disk: Disk, path: string, startOf: (file: FileId) => number)
       writeFully(disk, file, path, bytes, position)
       position += bytes.length
     }
-    // That the file ends here may be in doubt as well.
+    // The file's size may be in doubt too.
     disk.truncate(file, size)
   } finally {
     disk.close(file)
   }
 }
 
-/** Of the first batch that reaches above `offset`, or of whatever is behind the last sound one. */
+/** Position of the first batch that reaches `offset`, or else the end of the last sound batch. */
 function positionOf(disk: Disk, file: FileId, offset: Offset): number {
   const pool = new BufferPool({ maxPooledBytes: CHUNK_BYTES })
   const options = { disk, file, pool, from: 0, to: disk.size(file), verifyFrom: Infinity }

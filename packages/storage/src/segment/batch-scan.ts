@@ -1,15 +1,16 @@
 /**
- * One pass over the batches of a file, from a batch boundary on: headers only, or with checksums above an offset.
+ * One pass over the batches of a file, starting at a batch boundary. It reads headers, and verifies checksums from a
+ * given offset on.
  *
- * Must not know: segments, indexes, what the caller makes of a bad batch.
- * Cost: reads of 1 MiB; a body that nobody checks and that reaches beyond the current read is skipped, not read.
+ * Must not know: segments, indexes, what the caller does about a bad batch.
+ * Cost: reads of 1 MiB. An unverified body that extends past the current read is skipped.
  */
 import type { BufferPool, Disk, FileId } from '@millrace/base'
 import { checkBatch, RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
 import { readFully } from '../files/transfer.ts'
 
 const WINDOW_BYTES = 2 ** 20
-/** No batch is larger: what claims to be is damaged. */
+/** A batch that claims a larger size is damaged. */
 const BATCH_BYTES_MAX = 2 ** 30
 
 export interface BatchScanOptions {
@@ -24,7 +25,7 @@ export interface BatchScanOptions {
   readonly verifyFrom: number
 }
 
-/** Says why the batch is not acceptable, or null to go on. The view is valid during the call. */
+/** Returns why the batch is not acceptable, or null to continue. The view is valid only during the call. */
 export type BatchVisitor = (batch: RecordBatchView, position: number) => string | null
 
 export interface BatchScan {
@@ -35,7 +36,7 @@ export interface BatchScan {
 }
 
 export function scanBatches(options: BatchScanOptions, visit: BatchVisitor): BatchScan {
-  // Most partitions of a large cluster are empty, and opening them is what its start consists of.
+  // Fast path: most partitions of a large cluster are empty, and opening them dominates the start time.
   if (options.from >= options.to) return { end: options.from, problem: null }
   const window = new FileWindow(options)
   const view = new RecordBatchView(window.bytes)
@@ -66,9 +67,9 @@ export function scanBatches(options: BatchScanOptions, visit: BatchVisitor): Bat
   }
 }
 
-/** What a header alone gives away. */
+/** Checks the header alone. @returns the problem, or null */
 export function headerProblem(batch: RecordBatchView): string | null {
-  if (batch.magic !== 2) return `no record batch: its format would be ${batch.magic}`
+  if (batch.magic !== 2) return `no record batch: the magic byte is ${batch.magic}`
   const size = batch.sizeInBytes
   if (size < RECORD_BATCH_HEADER_BYTES || size > BATCH_BYTES_MAX) return `impossible batch size ${size}`
   return batch.lastOffsetDelta < 0 ? `impossible offset range of ${batch.lastOffsetDelta}` : null
@@ -87,7 +88,7 @@ class FileWindow {
     this.bytes = options.pool.take(Math.min(WINDOW_BYTES, options.to - options.from))
   }
 
-  /** @returns false when the file has less than that */
+  /** Loads `bytes` bytes at `position` into the window. @returns false if the file is too short */
   ensure(position: number, bytes: number): boolean {
     if (position >= this.start && position + bytes <= this.start + this.#length) return true
     const { disk, file, to, pool } = this.#options

@@ -1,4 +1,4 @@
-/** Cutting off a segment's tail: its facts and indexes end before an offset. The file is the caller's to shorten. */
+/** Cuts a segment's state and indexes back to an offset. The caller truncates the file. */
 import { BufferPool } from '@millrace/base'
 import type { Disk, Logger, Offset } from '@millrace/base'
 import type { LogConfig } from '../log/log-config.ts'
@@ -23,7 +23,8 @@ export function cutSegment(
 ): void {
   if (segment.endOffset <= offset) return
   const { offsetIndex, timeIndex } = segment
-  // Both were kept up to date together. The last time alone may be from long ago: a clock was ahead then.
+  // Indexes in memory are current and can be trusted. Otherwise the replay starts at the last time index entry, which
+  // may be far back if a clock ran ahead.
   const areCurrent = !isDamaged && offsetIndex.file.inMemory && timeIndex.file.inMemory
   if (areCurrent) {
     offsetIndex.truncateTo(offset)

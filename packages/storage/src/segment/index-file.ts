@@ -1,12 +1,12 @@
 /**
- * A file of fixed-size entries in rising order: what offset and time index have in common.
+ * A file of fixed-size entries in rising order, shared by the offset index and the time index.
  *
- * Owns: the entries. The index of an active segment lives in memory and is written out in pieces by `persist`; the index of a
- * closed one stays on disk and is searched there, entry by entry, so that old segments cost no memory.
+ * Owns: the entries. The index of an active segment lives in memory, and `persist` writes it out in pieces. The index
+ * of a closed segment is searched on disk, entry by entry, so that old segments cost no memory.
  * Must not know: what an entry means.
- * Invariants: entries below `#persisted` are on disk as they are in memory; an index is a hint that can be rebuilt
- * from the log, so that nothing here is ever synced for its own sake; an index without an entry needs no file, and one that
- * did not change costs nothing: most partitions of a large cluster are at rest.
+ * Invariants: entries below `#persisted` are the same on disk and in memory. An index can be rebuilt from the log, so
+ * it is never synced for its own sake. An empty index needs no file and an unchanged one costs no I/O, which matters
+ * because most partitions of a large cluster are idle.
  */
 import { assert } from '@millrace/base'
 import type { Disk, DiskError, FileId } from '@millrace/base'
@@ -14,25 +14,25 @@ import { orClose } from '../files/disk-step.ts'
 import { readFully, writeFully } from '../files/transfer.ts'
 
 const MIN_MEMORY_BYTES = 256
-/** Of an index without entries: most partitions of a large cluster are too small to have any. */
+/** Shared by all empty indexes. Most partitions of a large cluster are too small to have entries. */
 const NO_BYTES = Buffer.alloc(0)
 
 export class IndexFile {
   readonly path: string
   readonly entryBytes: number
-  /** Where the entry that `locate` found lies. */
+  /** The buffer that holds the entry found by `locate`. */
   bytes: Buffer
   readonly #disk: Disk
-  /** Of an index that is searched on disk. */
+  /** Buffer for one entry of an index that is searched on disk. */
   #scratch: Buffer | null = null
   #file: FileId | null = null
   #memory: Buffer | null
   #entries: number
   #persisted: number
-  /** The file, if there is one, has bytes behind the last persisted entry. */
+  /** The file may have extra bytes after the last persisted entry. */
   #mustTrim: boolean
   #isMissing = true
-  /** What a sync is for: changes of the file so far, and those of them that are known to be on disk. */
+  /** Counts the changes to the file. `#syncedChanges` counts those known to be durable. */
   #changes: number
   #syncedChanges = 0
 
@@ -48,19 +48,19 @@ export class IndexFile {
     this.bytes = memory ?? NO_BYTES
   }
 
-  /** Empty, in memory; what the file may hold is overwritten at the first `persist`. */
+  /** Creates an empty index in memory. The first `persist` overwrites any existing file. */
   static create(disk: Disk, path: string, entryBytes: number): IndexFile {
     return new IndexFile(disk, path, entryBytes, NO_BYTES, 0)
   }
 
-  /** What is on disk, to be searched there; no entries when there is no file. */
+  /** Opens an index for searching on disk. It is empty if there is no file. */
   static open(disk: Disk, path: string, entryBytes: number, isThere = disk.exists(path)): IndexFile {
     if (!isThere) return new IndexFile(disk, path, entryBytes, null, 0)
     const file = disk.open(path, 'write')
     const size = orClose({ close: () => disk.close(file) }, () => disk.size(file))
     const index = new IndexFile(disk, path, entryBytes, null, Math.floor(size / entryBytes))
     index.#file = file
-    // The process before this one may have been killed.
+    // Count the file as unsynced, because the previous process may have been killed.
     index.#changes = 1
     index.#isMissing = false
     index.#mustTrim = size % entryBytes !== 0
@@ -80,7 +80,7 @@ export class IndexFile {
     return this.#isMissing
   }
 
-  /** The file has bytes that are no whole entry: it was cut. */
+  /** The file ends in a partial entry. */
   get isRagged(): boolean {
     return this.#memory === null && this.#mustTrim
   }
@@ -92,7 +92,8 @@ export class IndexFile {
     this.#scratch ??= Buffer.alloc(this.entryBytes)
     this.bytes = this.#scratch
     const read = readFully(this.#disk, this.#openFile(), this.#scratch, entry * this.entryBytes)
-    // The file may have lost its end behind our back; zeros point to the start of the segment, where a search is right.
+    // The file may have been shortened externally. Zeros point to the segment's start, which is a safe place to search
+    // from.
     this.#scratch.fill(0, read)
     return 0
   }
@@ -157,7 +158,7 @@ export class IndexFile {
     const from = this.#persisted * this.entryBytes
     const to = this.#entries * this.entryBytes
     if (this.#mustTrim) this.#disk.truncate(file, from)
-    // A full disk takes a part of it.
+    // If the disk is full, the write may leave a partial tail.
     this.#mustTrim = true
     writeFully(this.#disk, file, this.path, this.#memory.subarray(from, to), from)
     this.#mustTrim = false
@@ -168,14 +169,14 @@ export class IndexFile {
     return this.#entries - this.#persisted
   }
 
-  /** Persists and gives the memory back: the index changes no more. */
+  /** Persists the index and frees its memory. It can't change afterwards. */
   seal(): void {
     this.persist()
     this.#memory = null
     this.bytes = NO_BYTES
   }
 
-  /** @param done runs when what was persisted is durable, or can't be: at once when it is already */
+  /** @param done runs when the persisted entries are durable, or with an error; at once if they are already durable */
   sync(done: (error: DiskError | null) => void): void {
     const changes = this.#changes
     if (changes === this.#syncedChanges) return done(null)
@@ -185,7 +186,7 @@ export class IndexFile {
     })
   }
 
-  /** So that it can be searched after its file has lost its name. */
+  /** Opens the file, so that the index can still be searched after it is unlinked. */
   keepOpen(): void {
     if (this.#memory === null && this.#entries > 0) this.#openFile()
   }

@@ -68,22 +68,22 @@ export class OffsetIndex {
     this.file.retain((entry) => (last - entry) % 2 === 0)
   }
 
-  /** Drops the entries of batches that end at or behind `offset`. */
+  /** Drops the entries of batches that end at or after `offset`. */
   truncateTo(offset: Offset): void {
     this.file.truncate(this.#floor((offset - 1) as Offset) + 1)
   }
 
-  /** Drops the entries of batches that start at or behind `position`. */
+  /** Drops the entries of batches that start at or after `position`. */
   truncateToPosition(position: number): void {
     let entries = this.file.entries
     while (entries > 0 && this.#position(entries - 1) >= position) entries--
     this.file.truncate(entries)
   }
 
-  /** Drops everything from the first entry on that breaks the order or points behind the log's end. */
+  /** Finds the first entry that is out of order or points past the log's end, and drops it and all later ones. */
   keepValidPrefix(logBytes: number): void {
     let offset = -1
-    // A segment's first batch never has an entry, so that zeros are no valid one.
+    // A segment's first batch never has an entry, so an entry of zeros is invalid.
     let position = 0
     for (let entry = 0; entry < this.file.entries; entry++) {
       const entryOffset = this.#relativeOffset(entry)

@@ -1,8 +1,8 @@
 /**
- * Finds out what a segment holds: its size, end offset, largest timestamp and indexes, from its batches.
+ * Derives a segment's size, end offset, largest timestamp and indexes from its batches.
  *
- * Must not know: other segments, recovery points' meaning, what to do with a bad tail. Changes no log file; the indexes
- * are corrected in memory where they are wrong or short.
+ * Must not know: other segments, what recovery points mean, what to do with a bad tail. It changes no log file. Wrong
+ * or incomplete indexes are corrected in memory.
  */
 import { NO_TIMESTAMP } from '@millrace/base'
 import type { BufferPool, Disk, Offset } from '@millrace/base'
@@ -17,8 +17,8 @@ export interface ReplayOptions {
   readonly pool: BufferPool
   readonly indexIntervalBytes: number
   /**
-   * `trust`: the indexes were synced, or kept in memory; look only behind their last entry. `distrust`: they may have
-   * lost a tail; look behind the last entry of the time index. `rebuild`: read everything.
+   * `trust`: the indexes were synced or kept in memory; scan only after their last entry. `distrust`: they may have
+   * lost a tail; scan after the last entry of the time index. `rebuild`: scan everything.
    */
   readonly indexes: 'trust' | 'distrust' | 'rebuild'
   /** Index entries at or above this offset are dropped first. */
@@ -31,7 +31,7 @@ export interface ReplayOptions {
   readonly gapsAllowed: boolean
   /** Bytes of the file to look at. */
   readonly fileBytes: number
-  /** The segment is walked from here on: once more when its indexes turn out to be wrong. */
+  /** Called when a scan of the segment starts, and again if it restarts because the indexes are wrong. */
   onStart?(): void
   onBatch?(batch: RecordBatchView): string | null
 }
@@ -40,14 +40,14 @@ export interface Replay {
   /** What is wrong with the batch at `segment.sizeBytes`; null when everything was good, or ended at `stopOffset`. */
   readonly problem: string | null
   readonly scannedBytes: number
-  /** The indexes were not what the batches say, or not there, and were made anew. */
+  /** The indexes were missing or contradicted the batches, and were rebuilt. */
   readonly indexesRebuilt: boolean
 }
 
 const STOPPED = 'stopped'
 const LYING_INDEX = 'index entry without a batch'
 
-/** Sets the segment's facts and indexes to what `[0, segment.sizeBytes)` holds. */
+/** Sets the segment's state and indexes to match the batches in `[0, segment.sizeBytes)`. */
 export function replaySegment(segment: Segment, options: ReplayOptions): Replay {
   if (options.indexes !== 'rebuild' && indexesArePlausible(segment, options)) {
     const replay = replayFrom(segment, options, startOfDoubt(segment, options))
@@ -76,7 +76,7 @@ function indexesArePlausible(segment: Segment, options: ReplayOptions): boolean 
 interface Start {
   /** The offset index's entry for the batch to start at; null: the segment's beginning. */
   readonly entry: OffsetPosition | null
-  /** An entry of the time index for a batch that will be passed. */
+  /** A time index entry for a batch that the scan will pass, and can therefore verify. */
   readonly timeEntry: TimestampOffset | null
 }
 
@@ -117,7 +117,7 @@ function replayFrom(segment: Segment, options: ReplayOptions, start: Start | 'be
     expected = segment.endOffset
     return null
   })
-  // Nothing read where an index said a batch starts: either may be wrong, and the batches decide.
+  // No batch is where the index points. Either may be wrong, so the caller rescans from the start.
   if (scan.problem === LYING_INDEX || (entry !== null && isFirst && scan.problem !== null)) return null
   if (scan.problem === null && !timeEntryFound) return null
   segment.onWritten()
@@ -154,7 +154,7 @@ function orderProblem(
     : null
 }
 
-/** The batch that the last kept index entry stands for: accounted for without making the entry again. */
+/** Accounts for the batch of the last kept index entry, without adding that entry again. */
 function keepIndexEntry(segment: Segment, batch: RecordBatchView): void {
   addBatch(segment, batch, Infinity)
 }

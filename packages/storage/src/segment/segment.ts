@@ -1,10 +1,10 @@
 /**
- * One stretch of a log: a file of batches with its two indexes, and what is known about them.
+ * One segment of a log: a file of batches, its two indexes, and a summary of them.
  *
  * Owns: the segment's files, its size, end offset and largest timestamp. Must not know: other segments, when to roll,
  * what is durable.
- * Invariants: `writtenBytes` ≤ `sizeBytes` (the rest is staged); the facts describe exactly the batches in
- * `[0, sizeBytes)`; only an active segment has its indexes in memory.
+ * Invariants: `writtenBytes` ≤ `sizeBytes` (the rest is staged). The summary describes exactly the batches in `[0,
+ * sizeBytes)`. Only an active segment has its indexes in memory.
  */
 import { NO_TIMESTAMP } from '@millrace/base'
 import type { Disk, FileId, Offset, TimestampMs } from '@millrace/base'
@@ -22,18 +22,18 @@ export interface SegmentState {
   readonly sizeBytes: number
   /** Next offset after the last batch. */
   readonly endOffset: Offset
-  /** −1 without any. */
+  /** −1 if the segment has no timestamps. */
   readonly maxTimestamp: TimestampMs
-  /** Last offset of the batch that has it. */
+  /** Last offset of the batch with `maxTimestamp`. */
   readonly maxTimestampOffset: Offset
   readonly bytesSinceIndexEntry: number
 }
 
-/** Of a segment that is opened. */
+/** What the caller already knows about a segment that it opens. */
 export interface KnownSegment {
-  /** As recovery found it; without it, the facts are to be found by `replaySegment`. */
+  /** The state that recovery found. Without it, the caller must run `replaySegment`. */
   readonly state?: SegmentState
-  /** Of all files in the folder; without them each is looked for. */
+  /** Names of all files in the folder. Without them, each file is looked up on disk. */
   readonly names?: ReadonlySet<string>
 }
 
@@ -41,7 +41,7 @@ type Indexes = 'new' | Pick<KnownSegment, 'names'>
 
 export class Segment {
   readonly baseOffset: Offset
-  /** Without suffix. */
+  /** Path of the segment's files, without suffix. */
   readonly path: string
   readonly logPath: string
   readonly offsetIndex: OffsetIndex
@@ -51,7 +51,7 @@ export class Segment {
   maxTimestamp: TimestampMs = NO_TIMESTAMP
   maxTimestampOffset: Offset
   bytesSinceIndexEntry = 0
-  /** The same facts about what is in the file: where a failed write returns to. */
+  /** The `written` fields describe only the bytes in the file. A failed write rolls back to them. */
   writtenBytes = 0
   writtenEndOffset: Offset
   #writtenMaxTimestamp: TimestampMs = NO_TIMESTAMP
@@ -61,7 +61,7 @@ export class Segment {
   readonly #disk: Disk
   #file: FileId | null = null
 
-  /** @param stage of files that are on their way into the log: behind their names */
+  /** @param stage an extra suffix, such as `.cleaned`, for files that are not part of the log yet */
   private constructor(disk: Disk, directory: string, baseOffset: Offset, indexes: Indexes, stage = '') {
     this.#disk = disk
     this.baseOffset = baseOffset
@@ -85,7 +85,7 @@ export class Segment {
     }
   }
 
-  /** Empty and active, whatever files of its name are there. */
+  /** Creates an empty, active segment, overwriting any files of its name. */
   static create(disk: Disk, directory: string, baseOffset: Offset, stage = ''): Segment {
     const segment = new Segment(disk, directory, baseOffset, 'new', stage)
     const file = disk.open(segment.logPath, 'create')
@@ -96,7 +96,8 @@ export class Segment {
 
   static open(disk: Disk, directory: string, baseOffset: Offset, known: KnownSegment = {}): Segment {
     const { state } = known
-    // Nothing points into an empty log: most partitions of a large cluster are, and opening them is what a start consists of.
+    // An empty segment has no index entries, so skip those files. Opening empty partitions dominates a large cluster's
+    // start.
     const indexes = state?.sizeBytes === 0 ? 'new' : known
     const segment = new Segment(disk, directory, baseOffset, indexes)
     if (state !== undefined) {
@@ -116,7 +117,7 @@ export class Segment {
     return this.#file
   }
 
-  /** So that it can be read after its files have lost their names. @throws DiskError */
+  /** Opens the files, so that the segment can still be read after they are unlinked. @throws DiskError */
   keepOpen(): void {
     void this.file
     this.offsetIndex.file.keepOpen()
@@ -132,7 +133,7 @@ export class Segment {
     return { baseOffset, sizeBytes, endOffset, maxTimestamp, maxTimestampOffset, bytesSinceIndexEntry }
   }
 
-  /** Accounts for a batch behind the last one; indexes it when the last entry is far enough back. */
+  /** Accounts for a new last batch, and indexes it if the last entry is far enough back. */
   add(batch: RecordBatchView, indexIntervalBytes: number): void {
     const size = batch.sizeInBytes
     const { lastOffset, maxTimestamp } = batch
@@ -151,7 +152,7 @@ export class Segment {
     this.endOffset = (lastOffset + 1) as Offset
   }
 
-  /** What was staged is in the file now. */
+  /** The staged batches were written to the file. */
   onWritten(): void {
     this.writtenBytes = this.sizeBytes
     this.writtenEndOffset = this.endOffset
@@ -159,7 +160,7 @@ export class Segment {
     this.#writtenMaxTimestampOffset = this.maxTimestampOffset
   }
 
-  /** What was staged will not be written. */
+  /** Undoes the staged batches, which will not be written. */
   rollBack(): void {
     this.sizeBytes = this.writtenBytes
     this.endOffset = this.writtenEndOffset
@@ -170,7 +171,7 @@ export class Segment {
     this.bytesSinceIndexEntry = this.writtenBytes - (this.offsetIndex.last()?.position ?? 0)
   }
 
-  /** Where the index says that a search for `offset` may start; 0 when it says something impossible. */
+  /** The position from which to search for `offset`, according to the index; 0 if the index entry is impossible. */
   indexedPosition(offset: Offset): number {
     const position = this.offsetIndex.lookup(offset)
     return position > 0 && position < this.writtenBytes ? position : 0
@@ -194,8 +195,8 @@ export class Segment {
   }
 
   /**
-   * As `persistIndexes`, but on a full disk with as few entries as fit, or none: searches get slower, and the log can be read. Empty
-   * indexes are filled again at the next start.
+   * Like `persistIndexes`, but on a full disk it keeps only as many entries as fit, or none. Searches get slower, but
+   * the log stays readable. The next start rebuilds empty indexes.
    */
   persistIndexesThatFit(): void {
     const files = [this.offsetIndex.file, this.timeIndex.file]
@@ -215,13 +216,13 @@ export class Segment {
     this.timeIndex.file.persist()
   }
 
-  /** No batch follows: gives back the memory of the indexes, after `persistIndexes`. */
+  /** Frees the memory of the indexes when the segment is closed for appends. Call it after `persistIndexes`. */
   seal(): void {
     this.offsetIndex.file.seal()
     this.timeIndex.file.seal()
   }
 
-  /** Active again. */
+  /** Loads the indexes into memory, so that the segment can be active again. */
   unseal(): void {
     this.offsetIndex.file.load()
     this.timeIndex.file.load()

@@ -1,7 +1,7 @@
 /**
  * Sparse map from timestamps to offsets in one segment, in Kafka's format: 12 bytes an entry, timestamp int64, offset
- * relative to the segment's base int32. An entry says: up to this offset no record is younger than this timestamp, and
- * the batch that ends here has it.
+ * relative to the segment's base int32. An entry holds the largest timestamp up to its offset, and the batch that ends
+ * at that offset has this timestamp.
  *
  * Invariant: timestamps rise strictly, offsets rise.
  */
@@ -39,7 +39,7 @@ export class TimeIndex {
     return this.file.entries >= Math.floor(bytesMax / ENTRY_BYTES) - 1
   }
 
-  /** Only a timestamp above all before it makes an entry. */
+  /** Adds an entry only if `timestamp` is larger than all earlier ones. */
   maybeAppend(timestamp: TimestampMs, offset: Offset): void {
     const last = this.file.entries - 1
     if (timestamp < 0 || (last >= 0 && timestamp <= this.#timestamp(last))) return
@@ -50,7 +50,10 @@ export class TimeIndex {
     this.file.bytes.writeInt32BE(relative, at + 8)
   }
 
-  /** The last entry before `timestamp`: no record up to its offset is that young. Null: no entry says so. */
+  /**
+   * The last entry with a timestamp below `timestamp`, or null. All records up to its offset are older than
+   * `timestamp`.
+   */
   lower(timestamp: TimestampMs): TimestampOffset | null {
     let low = 0
     let high = this.file.entries
@@ -66,14 +69,17 @@ export class TimeIndex {
     return this.#entry(this.file.entries - 1)
   }
 
-  /** Drops the entries of offsets at or behind `offset`. */
+  /** Drops the entries of offsets at or after `offset`. */
   truncateTo(offset: Offset): void {
     let entries = this.file.entries
     while (entries > 0 && this.#offset(entries - 1) >= offset) entries--
     this.file.truncate(entries)
   }
 
-  /** Keeps the last entry, and the last before each entry of `offsets`: a replay from there takes the largest timestamp from it. */
+  /**
+   * Keeps the last entry, and the last one before each entry of `offsets`. A replay that starts at such an offset gets
+   * the largest timestamp so far from that entry.
+   */
   thinLike(offsets: OffsetIndex): void {
     const last = this.file.entries - 1
     this.file.retain(
@@ -82,7 +88,7 @@ export class TimeIndex {
     )
   }
 
-  /** Drops everything from the first entry on that breaks the order. */
+  /** Finds the first entry that is out of order, and drops it and all later ones. */
   keepValidPrefix(): void {
     let timestamp = -1
     let offset = this.#baseOffset - 1

@@ -1,6 +1,6 @@
 /**
- * `.reserve` in the data folder: bytes that mean nothing, and are given up for the small writes that a node needs to start, to
- * follow the metadata and to delete. Its size is all its state, so every thread can draw on it.
+ * `.reserve` in the data folder holds filler bytes. On a full disk it is shrunk to make room for the small writes that
+ * a node needs to start, follow the metadata and delete data. Its size is its only state, so any thread can use it.
  */
 import { seededRng } from '@millrace/base'
 import type { Disk, FileId } from '@millrace/base'
@@ -37,7 +37,9 @@ export function fillReserve(disk: Disk, folder: string, bytes: number): void {
   fill(disk, `${folder}/${RESERVE_FILE}`, bytes)
 }
 
-/** Writes `bytes` and removes them again: the free space that a disk reports knows nothing of quotas. @throws DiskError */
+/**
+ * Tests for space by writing `bytes` and removing them, because a disk's free space ignores quotas. @throws DiskError
+ */
 export function probeSpace(disk: Disk, folder: string, bytes: number): void {
   const path = `${folder}/${PROBE_FILE}`
   try {

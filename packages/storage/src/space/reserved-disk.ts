@@ -14,7 +14,7 @@ const NODE_SHARE_BYTES = 128 * 1024
 
 /**
  * @param folder the data folder
- * @param onRefused is told the size of each write that has failed for lack of space
+ * @param onRefused is called with the size of each write that failed for lack of space
  */
 export function reservedDisk(
   disk: Disk,
@@ -22,7 +22,7 @@ export function reservedDisk(
   onRefused: (bytes: number) => void = () => {},
 ): Disk {
   const paths = new Map<FileId, string>()
-  /** A full disk takes a part of a write and refuses the rest: this is the size of the whole. */
+  /** Full size of the last short write. A full disk accepts part of a write and refuses the rest. */
   let shortWriteBytes = 0
 
   function withRoom<T>(path: string, bytes: number, act: () => T): T {

@@ -1,9 +1,9 @@
 /**
- * Tells whether the disk of a data folder is full, and keeps its reserve filled.
+ * Detects whether the disk of a data folder is full, and keeps its reserve filled.
  *
  * Owns: one timer. Must not know: what a node does about a full disk.
- * Invariant: a full disk has room again only when the reserve is whole, and the largest refused write fits with a margin.
- * Otherwise leaderships would go back and forth with every few free blocks.
+ * Invariant: a full disk counts as free again only when the reserve is refilled and the largest refused write fits with
+ * a margin. Otherwise leadership would move back and forth with every few free blocks.
  */
 import type { Env, TimerId } from '@millrace/base'
 import { diskErrorOf } from '../files/disk-step.ts'
@@ -11,9 +11,9 @@ import { isDiskFull } from '../files/out-of-space.ts'
 import { fillReserve, probeSpace, reserveSize } from './reserve-file.ts'
 
 const CHECK_INTERVAL_MS = 500
-/** With less than this a disk is full, even if nothing is being written. */
+/** A disk with less free space counts as full, even if nothing is being written. */
 const LOW_BYTES = 64 * 1024
-/** The smallest margin, and what even a small disk spares for its reserve. */
+/** The smallest margin, and also the smallest reserve. */
 const MARGIN_BYTES_LEAST = 256 * 1024
 const MARGIN_BYTES_MOST = 4 * 1024 * 1024
 const RESERVE_SHARE_MOST = 1 / 32
@@ -29,7 +29,7 @@ export class SpaceWatch {
   #isFull = false
   #timer: TimerId | null = null
 
-  /** @param env with the disk itself, not one that draws on the reserve */
+  /** @param env must have the plain disk, not one that draws on the reserve */
   constructor(env: Pick<Env, 'disk' | 'timers' | 'log'>, folder: string, reserveBytesMax: number) {
     this.#env = env
     this.#folder = folder
@@ -49,7 +49,7 @@ export class SpaceWatch {
     this.#listeners.push(listener)
   }
 
-  /** A write of this size found no space, on whichever thread. */
+  /** Reports that a write of this size found no space, on any thread. */
   onRefused(bytes: number): void {
     this.#refusedBytes = Math.max(bytes, this.#refusedBytes ?? 0)
   }

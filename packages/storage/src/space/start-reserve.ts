@@ -1,7 +1,7 @@
 /**
- * Gets a reserve for a node that starts on a full disk without one: the folder is from a release that kept none, or it is used up.
- * The space comes from files that hold nothing of their own: what was deleted already, and then indexes, which recovery makes anew
- * as far as they fit. No log of the folder may be open.
+ * Creates a reserve for a node that starts on a full disk without one, because it is used up or an older release wrote
+ * the folder. The space comes from files that are already marked as deleted, and then from indexes, which recovery
+ * rebuilds as far as they fit. No log of the folder may be open.
  */
 import type { Disk } from '@millrace/base'
 import { diskErrorOf } from '../files/disk-step.ts'

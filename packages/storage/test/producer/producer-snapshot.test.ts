@@ -39,7 +39,7 @@ const ENTRIES: ProducerEntry[] = [
   },
 ]
 
-/** Of Apache Kafka 4.2.0, after two million records of one producer. */
+/** A snapshot written by Apache Kafka 4.2.0 after two million records of one producer. */
 const KAFKA_SNAPSHOT = Buffer.from(
   '00018c2653ee0000000100000000000000000000001e847f00000000001e847f00000be5000001a2119e4352ffffffffffffffffffffffff',
   'hex',
