@@ -1,18 +1,18 @@
 /**
- * Is this a whole, undamaged RecordBatch v2? The check that everyone makes who takes a batch from a disk or a peer.
+ * Checks that bytes from a disk or a peer are a whole, undamaged RecordBatch v2.
  *
- * Must not know: who wrote it, what the records say.
+ * Must not know: where the batch came from, what the records contain.
  */
 import type { BatchError } from './batch-error.ts'
 import { batchError } from './batch-error.ts'
 import { LOG_OVERHEAD, Position, RECORD_BATCH_HEADER_BYTES, RecordBatchView } from './record-batch-view.ts'
 
-/** Shared, because every call points it at its own batch and is done with it before it returns. */
+/** One view serves all calls, because each call is synchronous. */
 const view = new RecordBatchView(Buffer.alloc(RECORD_BATCH_HEADER_BYTES))
 
 /**
- * Checks that `bytes[start, end)` begins with a whole batch of version 2 whose header is coherent and, when `withCrc`,
- * whose checksum is right. A cleaned batch may have fewer records than offsets, even none.
+ * Checks that `bytes[start, end)` begins with a whole batch of version 2 with a consistent header and, if `withCrc`, a
+ * correct checksum. A cleaned batch may have fewer records than offsets, even none.
  */
 export function checkBatch(bytes: Buffer, start: number, end: number, withCrc = true): BatchError | null {
   const available = end - start

@@ -1,8 +1,12 @@
 /**
- * Why bytes were refused as a record batch. Symbolic, because the numbers of Kafka's error codes belong to the
- * protocol: `corrupt` CORRUPT_MESSAGE (damaged: sending again may help), `invalid-record` INVALID_RECORD, `invalid-timestamp` INVALID_TIMESTAMP,
- * `too-large` MESSAGE_TOO_LARGE, `unsupported-compression` UNSUPPORTED_COMPRESSION_TYPE, `unsupported-format` (message
- * sets v0 and v1) what the API at hand prescribes; Produce: INVALID_RECORD.
+ * Why bytes were refused as a record batch. The kinds are symbolic, because Kafka's error numbers belong to the
+ * protocol:
+ * - `corrupt`: CORRUPT_MESSAGE (damaged, so a retry may help)
+ * - `invalid-record`: INVALID_RECORD
+ * - `invalid-timestamp`: INVALID_TIMESTAMP
+ * - `too-large`: MESSAGE_TOO_LARGE
+ * - `unsupported-compression`: UNSUPPORTED_COMPRESSION_TYPE
+ * - `unsupported-format` (message sets v0 and v1): depends on the API; INVALID_RECORD for Produce
  */
 export type BatchErrorKind =
   | 'corrupt'
@@ -14,16 +18,16 @@ export type BatchErrorKind =
 
 export interface BatchError {
   readonly kind: BatchErrorKind
-  /** One sentence for people. */
+  /** A readable explanation in one sentence. */
   readonly message: string
-  /** The first record to blame, counted from 0, where it is records that are. */
+  /** Zero-based index of the first bad record, if the problem is in a record. */
   readonly recordIndex?: number
-  /** All records to blame, where the others are known to be good: a client may send those again. */
+  /** All bad records, if the others are known to be good. A client may send the good ones again. */
   readonly recordErrors?: readonly RecordError[]
 }
 
 export interface RecordError {
-  /** In the batch, from 0. */
+  /** Zero-based index in the batch. */
   readonly recordIndex: number
   readonly message: string
 }

@@ -6,7 +6,7 @@ import type { BatchLimits } from './batch-validator.ts'
 import { validateBatch } from './batch-validator.ts'
 
 export interface BatchValidationInput {
-  /** One batch in memory of its own: a view of a larger buffer would be cloned with all of it. */
+  /** One batch in its own memory. Posting a view would clone the whole buffer behind it. */
   readonly batch: Uint8Array
   readonly limits: BatchLimits
 }

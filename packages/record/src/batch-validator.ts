@@ -1,9 +1,9 @@
 /**
- * What a partition leader demands of a batch before it appends it: whole, undamaged, from a client that keeps the
- * rules, and such that every consumer can read it.
+ * Validates a batch before a partition leader appends it: it must be whole, undamaged, follow the protocol's rules, and
+ * be readable by every consumer.
  *
- * Uncompressed records are walked by their lengths alone, a few nanoseconds each. Compressed ones, and those that must
- * have keys, are walked field by field; where that takes long, it runs as the `batchValidation` job.
+ * Uncompressed records are walked by their lengths alone, a few nanoseconds each. Compressed records, and those that
+ * must have keys, are walked field by field. If that takes long, it runs as the `batchValidation` job.
  * Must not know: the partition, its log, the clock.
  */
 import type { TimestampMs } from '@millrace/base'
@@ -17,9 +17,9 @@ import type { RecordCursor } from './record-cursor.ts'
 import { walkLengths } from './record-cursor.ts'
 
 export interface BatchLimits {
-  /** `max.message.bytes`: of the batch as it came. */
+  /** Size limit of the batch as received (`max.message.bytes`). */
   readonly maxBatchBytes: number
-  /** Of the records when decompressed. */
+  /** Size limit of the decompressed records. */
   readonly maxDecompressedBytes: number
   /** Compacted topics: a record without key is refused. */
   readonly requireKey?: boolean
@@ -35,18 +35,18 @@ const KNOWN_ATTRIBUTES =
   Attribute.compressionMask | Attribute.logAppendTime | Attribute.transactional | Attribute.control
 
 /**
- * So many bad records are named: a compressed batch may have millions, and each takes some 70 bytes of the answer. Clients
- * put fewer records into a batch.
+ * Limits how many bad records an answer lists. A compressed batch may have millions, and each takes about 70 bytes.
+ * Real clients put fewer records than this into a batch.
  */
 const RECORD_ERRORS_MAX = 10_000
 
 const view = new RecordBatchView(Buffer.alloc(RECORD_BATCH_HEADER_BYTES))
 
 /**
- * Checks what a client wants appended: `bytes[start, end)` must be exactly one batch (Produce v3 and later).
+ * Validates what a client wants to append. `bytes[start, end)` must be exactly one batch (Produce v3 and later).
  *
- * @returns null when it may be appended as it is; a time when it may once its header says that this is the latest record's,
- * which kafkajs gets wrong, and Kafka, too, puts right; else why it is refused
+ * @returns null if the batch is valid; an error if it is refused; or the correct `maxTimestamp` if only that header
+ * field is wrong, which the caller then stamps. kafkajs gets that field wrong, and Kafka corrects it too
  */
 export function validateBatch(
   bytes: Buffer,
@@ -102,7 +102,7 @@ function checkNumbers(): BatchError | null {
 
 function timeProblem(timestamp: number, limits: BatchLimits): string | null {
   const { minTimestamp = -Infinity, maxTimestamp = Infinity } = limits
-  // −1 is no time at all.
+  // −1 means no timestamp.
   if (timestamp === -1 || (timestamp >= minTimestamp && timestamp <= maxTimestamp)) return null
   const border = timestamp < minTimestamp ? `before ${minTimestamp}` : `after ${maxTimestamp}`
   return `timestamp ${timestamp} is ${border}`
@@ -116,11 +116,11 @@ function checkRecords(limits: BatchLimits): BatchError | number {
     const latestDelta = walkLengths(view.bytes, start, view.end, view.recordCount)
     if (typeof latestDelta === 'object') return latestDelta
     if (view.baseTimestamp + latestDelta <= (limits.maxTimestamp ?? Infinity)) return latestDelta
-    // The records to blame are looked for.
+    // A timestamp is too late, so continue below to find the bad records.
   }
   const cursor = openRecords(view, limits.maxDecompressedBytes, 'refused')
   if (!isBatchError(cursor)) return walkFields(cursor, limits)
-  // The checksum is right: these are the bytes that the client meant, and sending them again would not help.
+  // The checksum is right, so the client meant to send these bytes and a retry would not help.
   return cursor.kind === 'corrupt' ? invalid(cursor.message) : cursor
 }
 
@@ -142,7 +142,7 @@ function walkFields(cursor: RecordCursor, limits: BatchLimits): BatchError | num
   const [first] = errors
   if (first === undefined) return latest
   const others = errors.length === 1 ? '' : ` (the first of ${errors.length} refused records)`
-  // As Kafka: a wrong time gives the batch its error, whatever else is wrong.
+  // As in Kafka, a bad timestamp takes precedence over other errors.
   const kind = hasBadTime ? 'invalid-timestamp' : 'invalid-record'
   return { ...batchError(kind, `${first.message}${others}`, first.recordIndex), recordErrors: errors }
 }

@@ -1,8 +1,8 @@
 /**
- * What log compaction leaves of a batch. Offsets, epoch, producer and compression stay as they were: a batch may have fewer
- * records than offsets, even none.
+ * Builds the batches that log compaction leaves. Offsets, epoch, producer and compression stay the same, so a batch may
+ * have fewer records than offsets, even none.
  *
- * Must not know: which records are obsolete (the caller says), files.
+ * Must not know: which records are obsolete (the caller decides), files.
  */
 import { crc32c, VarintReader, writeInt64, writeVarint, writeVarlong } from '@millrace/base'
 import type { LeaderEpoch, Offset, TimestampMs } from '@millrace/base'
@@ -23,17 +23,22 @@ import { openRecords } from './record-reader.ts'
 export interface Cleaning {
   readonly maxDecompressedBytes: number
   isKept(record: RecordCursor): boolean
-  /** Until when tombstones that the batch keeps must be readable; taken where no earlier cleaning has set it (KIP-534). */
+  /**
+   * The time until which the batch's tombstones must stay readable, unless an earlier cleaning has set one (KIP-534).
+   */
   readonly deleteHorizonMs: TimestampMs
 }
 
-/** `kept`: as it was. */
+/** `kept`: the batch is unchanged. `emptied`: no record is left. Otherwise the new batch. */
 export type CleanedBatch = 'kept' | 'emptied' | Buffer
 
 const NO_TIME = -1
 const VARLONG_BYTES_MAX = 10
 
-/** @param batch checked before. @returns a buffer of its own where records were removed, or what is wrong with the batch */
+/**
+ * @param batch must have been checked
+ * @returns the outcome, with a newly allocated buffer if the batch changed; or an error
+ */
 export function cleanBatch(batch: RecordBatchView, cleaning: Cleaning): CleanedBatch | BatchError {
   const cursor = openRecords(batch, cleaning.maxDecompressedBytes)
   if (isBatchError(cursor)) return cursor
@@ -71,7 +76,7 @@ export function cleanBatch(batch: RecordBatchView, cleaning: Cleaning): CleanedB
 }
 
 const JOINED_BYTES_MAX = 2 ** 20
-/** Used again by the next call: a log has so many batches that memory for each would add up before it is collected. */
+/** Reused by each call. A buffer for each of a log's many batches would pile up before garbage collection. */
 let joined = Buffer.alloc(0)
 
 function join(runs: readonly Buffer[]): Buffer {
@@ -121,9 +126,9 @@ function moveTimestamps(records: Buffer, recordCount: number, shiftMs: number): 
 }
 
 /**
- * The batch as if it had reached to `lastOffset` and compaction had left only its last record. It is not compressed, because
- * kafka-go skips the missing offsets at the end of a batch only then.
- * @param batch checked before, and not empty
+ * Returns a batch with only the last record of `batch` and an offset range that extends to `lastOffset`. It is
+ * uncompressed, because kafka-go skips missing offsets at the end of a batch only in that case.
+ * @param batch must have been checked, and must not be empty
  */
 export function stretchedBatch(
   batch: RecordBatchView,
@@ -150,7 +155,7 @@ export function stretchedBatch(
   return { bytes: stampCrc(bytes), recordOffset: (batch.baseOffset + offsetDelta) as Offset }
 }
 
-/** Keeps what its producer's next batch is compared with. */
+/** An empty batch that keeps the producer's id, epoch and sequence, to validate the producer's next batch. */
 export function emptiedBatch(batch: RecordBatchView): Buffer {
   const empty = emptyBatch(batch.baseOffset, batch.lastOffset, batch.partitionLeaderEpoch)
   empty.writeInt16BE(batch.attributes & Attribute.transactional, Position.attributes)
@@ -163,7 +168,7 @@ export function emptiedBatch(batch: RecordBatchView): Buffer {
   return stampCrc(empty)
 }
 
-/** Takes the place of batches that are gone, so that offsets have no gap. */
+/** An empty batch that stands in for removed batches, so that offsets have no gap. */
 export function emptyBatch(baseOffset: Offset, lastOffset: Offset, leaderEpoch: LeaderEpoch): Buffer {
   const empty = Buffer.alloc(RECORD_BATCH_HEADER_BYTES)
   writeInt64(empty, baseOffset, Position.baseOffset)
@@ -180,8 +185,9 @@ export function emptyBatch(baseOffset: Offset, lastOffset: Offset, leaderEpoch: 
 }
 
 /**
- * An empty batch that took the place of several may begin below where a replica's log ends, which can't be continued with it: it
- * begins at `offset` then, in place. Every other batch is as its producer made it, and no log ends inside of one.
+ * Moves the start of a gap-filling empty batch up to `offset`, in place. Such a batch may begin below the end of a
+ * replica's log, and the replica could not append it. Other batches keep their original offsets, so no log ends inside
+ * one.
  */
 export function beginEmptyBatchAt(batch: RecordBatchView, offset: Offset): void {
   const { bytes, position, baseOffset, lastOffset } = batch

@@ -11,8 +11,8 @@ export type CompressionName = keyof typeof CompressionType
 export type CompressionType = (typeof CompressionType)[CompressionName]
 
 /**
- * What to do with bytes behind the compressed records. Readers ignore them, as Kafka's own does; a broker refuses them,
- * because other clients' consumers stop there.
+ * What to do with bytes after the compressed records. Readers ignore them, as Kafka's reader does. A broker refuses
+ * them, because the consumers of other clients would stop there.
  */
 export type Surplus = 'ignored' | 'refused'
 

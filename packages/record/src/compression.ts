@@ -1,6 +1,6 @@
 /**
- * The compression of a batch's records, for all types of Kafka. Every decompression has a cap on its output, and
- * memory follows what was really produced, not what the input declares.
+ * Compresses and decompresses a batch's records, for all of Kafka's compression types. Every decompression has an
+ * output cap, and allocates by the real output size, not the declared one.
  */
 import { asBuffer, isError } from '@millrace/base'
 import type { BatchError } from './batch-error.ts'
@@ -12,16 +12,19 @@ import { compressionProblem, zlib } from './optional-codec.ts'
 import { compressSnappy, decompressSnappy } from './snappy-framing.ts'
 
 /**
- * A zstd frame may ask for a window of this size whatever the cap: the Java client's do at level 22, however small they are.
- * It takes address space, and memory only as far as it is filled.
+ * A zstd frame may ask for a window of this size regardless of the cap. The Java client's frames do so at level 22,
+ * however small they are. The window takes address space, and memory only as it is filled.
  */
 const ZSTD_WINDOW_LOG_MAX = 27
-/** Each costs a decoder of its own, some 50 µs, and may be 9 bytes long. Parallel compressors make one per megabyte. */
+/**
+ * Each frame costs a new decoder, about 50 µs, and can be as short as 9 bytes. Parallel compressors make one per
+ * megabyte.
+ */
 const FRAMES_MAX = 200
 
 /**
- * @param level of gzip (1 to 9, by default 6) and zstd (1 to 22, by default 3); the others have none
- * @throws UnsupportedCompressionError where the library is missing: ask `compressionProblem` beforehand
+ * @param level for gzip (1 to 9, default 6) and zstd (1 to 22, default 3); the other types have no levels
+ * @throws UnsupportedCompressionError if the library is missing; check `compressionProblem` first
  */
 export function compress(type: CompressionType, bytes: Uint8Array, level?: number): Buffer {
   switch (type) {
@@ -44,8 +47,8 @@ export function compress(type: CompressionType, bytes: Uint8Array, level?: numbe
 }
 
 /**
- * @param type the lowest three bits of a batch's attributes; unknown ones are answered, not thrown
- * @returns the records' bytes; of type none: the same memory
+ * @param type the lowest three bits of a batch's attributes; an unknown type returns an error and does not throw
+ * @returns the records' bytes; for type `none`, the input's own memory
  */
 export function decompress(
   type: number,
@@ -72,13 +75,16 @@ export function decompress(
 
 interface Frame {
   readonly output: Buffer
-  /** Bytes of the input that it takes. */
+  /** Number of input bytes that the frame takes. */
   readonly length: number
 }
 
 type DecompressFrame = (input: Buffer, maxOutputLength: number) => Frame
 
-/** All frames (gzip: members), one behind the other: Node stops behind the first of zstd, and gzip's it reads together. */
+/**
+ * Decompresses consecutive frames. Node stops after the first zstd frame, but reads consecutive gzip members in one
+ * call.
+ */
 function decompressFrames(
   codec: string,
   decompressFrame: DecompressFrame,
@@ -123,13 +129,13 @@ function unzstdFrame(input: Buffer, maxOutputLength: number): Frame {
   )
 }
 
-/** The types of Node do not know what `info: true` changes. */
+/** Node's types don't cover the result of `info: true`. */
 function frameOf(result: unknown): Frame {
   const { buffer, engine } = result as { buffer: Buffer; engine: { bytesWritten: number } }
   return { output: buffer, length: engine.bytesWritten }
 }
 
-/** Node collects output in pieces of this size: large enough for one or two, small enough for a bomb. */
+/** Size of Node's output chunks: one or two hold the usual output, and a decompression bomb wastes little. */
 function chunkBytes(input: Buffer): number {
   return Math.min(Math.max(16 * 1024, 4 * input.length), 1024 * 1024)
 }

@@ -1,7 +1,7 @@
 /** CRC-32 (reflected polynomial 0xedb88320), the checksum of messages v0 and v1. Record batches have CRC-32C. */
 const POLYNOMIAL = 0xedb88320
 
-/** Signed. Built on first use. */
+/** The entries are signed. Built on first use. */
 let table: Int32Array | undefined
 
 /** Not `zlib.crc32`, which Node before 20.15 lacks. @returns the checksum of `bytes[start, end)`, unsigned */

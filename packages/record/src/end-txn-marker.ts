@@ -1,6 +1,6 @@
 /**
- * The control batch that ends a transaction in a partition (KIP-98): one record whose key is the type, whose value is
- * the epoch of the coordinator that decided.
+ * The control batch that ends a transaction in a partition (KIP-98). Its one record has the marker type as its key, and
+ * the coordinator's epoch as its value.
  */
 import type { LeaderEpoch, TimestampMs } from '@millrace/base'
 import { RecordBatchBuilder } from './record-batch-builder.ts'
@@ -42,7 +42,7 @@ export function buildEndTxnBatch(marker: EndTxnBatch): Buffer {
   })
 }
 
-/** @returns null for control records of other types, of which a reader takes no notice */
+/** @returns null for other types of control records, which readers ignore */
 export function parseEndTxnMarker(key: Uint8Array | null, value: Uint8Array | null): EndTxnMarker | null {
   if (key === null || key.length < 4) return null
   const type = TYPES[new DataView(key.buffer, key.byteOffset).getInt16(2)]

@@ -1,6 +1,6 @@
 /**
- * LZ4 blocks in plain TypeScript (lz4_Block_format.md), in the form that `lz4-napi` gives them: behind a little-endian
- * uint32, the decompressed size. Used where the native package is missing.
+ * LZ4 blocks in plain TypeScript (lz4_Block_format.md), used if the native package is missing. As in `lz4-napi`, each
+ * block is prefixed with its decompressed size as a little-endian uint32.
  */
 import type { Lz4Library } from './optional-codec.ts'
 import { repeat } from './snappy-block.ts'
@@ -31,7 +31,7 @@ function compressBlock(bytes: Uint8Array): Buffer {
     const candidate = positions[slot]!
     positions[slot] = position
     if (candidate < 0 || position - candidate > OFFSET_MAX || input.readInt32LE(candidate) !== word) {
-      // The longer nothing matches, the larger the steps: noise costs little.
+      // Take larger steps the longer nothing matches, so that incompressible data costs little.
       position += 1 + ((position - literalStart) >>> 6)
       continue
     }
@@ -47,7 +47,7 @@ function compressBlock(bytes: Uint8Array): Buffer {
   return output.subarray(0, writeLiterals(output, at, input.subarray(literalStart), 0))
 }
 
-/** The token, whose lower half is about the match that follows, and the literals. */
+/** Writes the token and the literals. The token's low four bits describe the match that follows. */
 function writeLiterals(output: Buffer, at: number, literals: Buffer, matchNibble: number): number {
   output[at++] = (Math.min(literals.length, 15) << 4) | matchNibble
   if (literals.length >= 15) at = writeLength(output, at, literals.length - 15)
@@ -61,7 +61,7 @@ function writeLength(output: Buffer, at: number, rest: number): number {
   return at
 }
 
-/** @throws RangeError when the block is not one, or holds more than its prefix says */
+/** @throws RangeError if the block is invalid, or holds more than its prefix says */
 function uncompressBlock(bytes: Uint8Array): Buffer {
   const input = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const output = Buffer.allocUnsafe(input.readUInt32LE(0))

@@ -1,10 +1,10 @@
 /**
- * LZ4 frames (lz4_Frame_format.md 1.6) around the block functions of `lz4-napi`. The library's own frame reader has no
- * limit on its output and is never called.
+ * LZ4 frames (lz4_Frame_format.md 1.6) on top of the block functions of `lz4-napi`. The library's own frame reader has
+ * no output limit and is never called.
  *
- * Accepts one frame with independent blocks, any block size, with or without checksums and content size. Refuses, as
- * Kafka's own reader does, linked blocks and dictionaries: other consumers of the topic could not read them. Kafka's
- * reads one frame only, and nothing behind it.
+ * Accepts one frame with independent blocks of any size, with or without checksums and content size. Like Kafka's
+ * reader, it refuses linked blocks and dictionaries, which other consumers of the topic could not read. Kafka's reader
+ * also stops after the first frame.
  */
 import type { BatchError } from './batch-error.ts'
 import { batchError, isBatchError } from './batch-error.ts'
@@ -140,7 +140,7 @@ function inflate(library: Lz4Library, packed: Buffer, blockBytesMax: number): Bu
   try {
     return library.uncompressSync(input)
   } catch {
-    // Whatever the library says, the block is not one.
+    // Any error from the library means that the block is invalid.
     return null
   }
 }
@@ -156,7 +156,7 @@ function checkEnd(
     return corrupt('wrong content size')
   const surplusBytes = bytes.length - at - (header.hasContentChecksum ? 4 : 0)
   if (surplusBytes < 0) return corrupt('the content checksum is cut off')
-  if (surplusBytes > 0 && surplus === 'refused') return corrupt('bytes behind the frame')
+  if (surplusBytes > 0 && surplus === 'refused') return corrupt('bytes after the frame')
   if (header.hasContentChecksum && bytes.readUInt32LE(at) !== xxhash32(output))
     return corrupt('wrong content checksum')
   return null

@@ -1,10 +1,10 @@
 /**
- * Messages of formats v0 and v1, of which logs from before Kafka 0.11 consist, and topics whose `message.format.version` says so.
- * They are turned into record batches v2, so that whoever reads records need not know them.
+ * Messages in formats v0 and v1, found in logs from before Kafka 0.11 and in topics with an old
+ * `message.format.version`. They are converted to record batches v2, so that readers handle only one format.
  *
- * Layout, big-endian: offset int64 · size int32 · crc uint32 (CRC-32 of everything behind it) · magic int8 · attributes int8 ·
- * in v1 timestamp int64 · key length int32 and key · value length int32 and value. A compressed message is a wrapper: its value
- * holds others, and its offset is that of the last one.
+ * Layout, big-endian: offset int64 · size int32 · crc uint32 (CRC-32 of everything after it) · magic int8 · attributes
+ * int8 · in v1 timestamp int64 · key length int32 and key · value length int32 and value. A compressed message is a
+ * wrapper: its value holds other messages, and its offset is that of the last one.
  */
 import { crc32c, NO_TIMESTAMP, readInt64, writeInt64, writeVarint, writeVarlong } from '@millrace/base'
 import type { BatchError } from './batch-error.ts'
@@ -22,11 +22,11 @@ import {
 } from './record-batch-view.ts'
 import type { ReadOptions } from './record-reader.ts'
 
-/** Some messages that stand behind each other, as one batch. */
+/** Consecutive messages, converted to one batch. */
 export interface UpgradedMessages {
   /** Uncompressed, without a leader epoch; offsets are those of the messages. */
   readonly batch: Buffer
-  /** Behind the last message, in the bytes that were given. */
+  /** Position after the last message in the input bytes. */
   readonly end: number
 }
 
@@ -44,25 +44,25 @@ const CRC = LOG_OVERHEAD
 const CRC_END = CRC + 4
 const ATTRIBUTES = Position.magic + 1
 const FIELDS = ATTRIBUTES + 1
-/** Of one without key and value. */
+/** Size of a v0 message without key and value. */
 export const OLD_MESSAGE_BYTES_MIN = FIELDS + 8
-/** More become another batch, so that each is soon made and read. */
+/** Further messages go into the next batch, so that each batch is quick to build and read. */
 const BATCH_BYTES_MAX = 64 * 1024
 const OFFSET_DELTA_MAX = 2 ** 31 - 1
 /** Varints of 5 bytes for two lengths, offset and size, one of 10 for the time, attributes and number of headers. */
 const RECORD_OVERHEAD_MAX = 32
 
-/** Whether a message v0 or v1 stands at `position`. Of what a view of record batches says, its offset and size are right then. */
+/** Whether a v0 or v1 message starts at `position`. A `RecordBatchView` of it has the right offset and size. */
 export function isOldMessage(bytes: Buffer, position: number): boolean {
   const magic = bytes[position + Position.magic]
   return magic === 0 || magic === 1
 }
 
 /**
- * Reads the messages from `position` on: those of one wrapper, or uncompressed ones up to the next wrapper, the next record batch or
- * `end`.
+ * Reads the messages from `position` on: the contents of one wrapper, or uncompressed messages up to the next wrapper,
+ * the next record batch or `end`.
  *
- * @returns what is wrong with the first message, if something is
+ * @returns the batch, or an error if the first message is invalid
  */
 export function upgradeMessages(
   bytes: Buffer,
@@ -97,7 +97,7 @@ function messageAt(bytes: Buffer, at: number, end: number): Message | BatchError
   const size = LOG_OVERHEAD + bytes.readInt32BE(at + Position.batchLength)
   const messageEnd = at + size
   const magic = bytes.readInt8(at + Position.magic)
-  if (magic !== 0 && magic !== 1) return corrupt(`message format ${magic} behind older ones`)
+  if (magic !== 0 && magic !== 1) return corrupt(`message format ${magic} after older ones`)
   const keyAt = at + FIELDS + 8 * magic
   if (size < OLD_MESSAGE_BYTES_MIN + 8 * magic || messageEnd > end)
     return corrupt(`a message can't have ${size} bytes`)
@@ -111,7 +111,7 @@ function messageAt(bytes: Buffer, at: number, end: number): Message | BatchError
   return { magic, attributes: bytes[at + ATTRIBUTES]!, offset, timestamp, key, value, end: messageEnd }
 }
 
-/** @returns undefined where it does not end before `end` */
+/** @returns undefined if the field extends past `end` */
 function fieldAt(bytes: Buffer, at: number, end: number): Buffer | null | undefined {
   if (end - at < 4) return undefined
   const length = bytes.readInt32BE(at)
@@ -123,7 +123,7 @@ function hasRightCrc(bytes: Buffer, at: number, end: number): boolean {
   return bytes.readUInt32BE(at + CRC) === crc32(bytes, at + CRC_END, end)
 }
 
-/** A batch has its records in the order of their offsets, and not too far from each other. */
+/** Whether the message can join the batch: offsets must rise and stay within an int32 of the first. */
 function follows(messages: readonly Message[], { offset }: Message): boolean {
   return offset > messages.at(-1)!.offset && offset - messages[0]!.offset <= OFFSET_DELTA_MAX
 }
@@ -149,8 +149,8 @@ function unwrap(wrapper: Message, maxDecompressedBytes: number): readonly Messag
     messages.push(message)
   }
   const last = messages.at(-1)
-  if (last === undefined) return corrupt('a compressed message holds none')
-  // Those in a wrapper v1 are counted from its first one, which compaction may have removed.
+  if (last === undefined) return corrupt('a compressed message is empty')
+  // Offsets in a v1 wrapper are relative to its first message, which compaction may have removed.
   const shift = magic === 0 ? 0 : wrapper.offset - last.offset
   if (messages[0]!.offset + shift < 0) return corrupt('a compressed message holds more messages than offsets')
   const hasLogAppendTime = (attributes & Attribute.logAppendTime) !== 0
@@ -161,7 +161,7 @@ function unwrap(wrapper: Message, maxDecompressedBytes: number): readonly Messag
   }))
 }
 
-/** @param messages one at least */
+/** @param messages must not be empty */
 function batchOf(messages: readonly Message[]): Buffer {
   const { offset: baseOffset, timestamp: baseTimestamp } = messages[0]!
   const dataBytes = messages.reduce(
@@ -174,7 +174,7 @@ function batchOf(messages: readonly Message[]): Buffer {
   let end = RECORD_BATCH_HEADER_BYTES
   for (const { offset, timestamp, key, value } of messages) {
     maxTimestamp = Math.max(maxTimestamp, timestamp)
-    // The length of all that follows stands in front.
+    // Encode the fields first, because the record starts with their total length.
     let at = writeVarlong(record, timestamp - baseTimestamp, 1)
     at = writeVarint(record, offset - baseOffset, at)
     const keyAt = writeVarint(record, key?.length ?? -1, at)

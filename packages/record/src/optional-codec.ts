@@ -1,8 +1,7 @@
 /**
- * Where the compression libraries come from, each loaded on its first use: importing this package stays cheap, and a
- * program that never compresses pays nothing. gzip and zstd are part of Node. For snappy and lz4 the optional packages
- * `snappy` and `lz4-napi` are the fast way; where they are missing, as in an application that was bundled into one file, our
- * own code does the same.
+ * Loads each compression library on first use, so that importing this package stays cheap. gzip and zstd are part of
+ * Node. For snappy and lz4, the optional packages `snappy` and `lz4-napi` are fastest. If they are missing, as in an
+ * application that was bundled into one file, our own code is used.
  */
 import { loadNativeModule } from '@millrace/base'
 import { compressionName, CompressionType } from './compression-type.ts'
@@ -15,13 +14,13 @@ export interface SnappyLibrary {
   uncompressSync(bytes: Uint8Array): Buffer
 }
 
-/** Raw LZ4 blocks behind a little-endian uint32: the decompressed size, which bounds the output. */
+/** Raw LZ4 blocks, prefixed with the decompressed size as a little-endian uint32. That size bounds the output. */
 export interface Lz4Library {
   compressSync(bytes: Uint8Array): Buffer
   uncompressSync(bytes: Uint8Array): Buffer
 }
 
-/** The batch needs a codec that this Node lacks, or that nobody knows. */
+/** The batch needs a codec that this Node version lacks, or an unknown one. */
 export class UnsupportedCompressionError extends Error {
   override readonly name = 'UnsupportedCompressionError'
 }
@@ -31,7 +30,7 @@ const loaded = new Map<string, unknown>()
 export const snappy = (): SnappyLibrary => nativeOr('snappy', snappyBlocks)
 export const lz4 = (): Lz4Library => nativeOr('lz4-napi', lz4Blocks)
 
-/** Which code each of them is here, for people. */
+/** Names the implementation in use for each codec, for display. */
 export function codecSources(): Readonly<Record<'snappy' | 'lz4', string>> {
   return {
     snappy: snappy() === snappyBlocks ? 'JavaScript' : 'snappy',
@@ -39,10 +38,10 @@ export function codecSources(): Readonly<Record<'snappy' | 'lz4', string>> {
   }
 }
 
-/** Not imported: bundlers and test runners would load it with everything else. */
+/** Not an import, because bundlers and test runners would load it eagerly. */
 export const zlib = (): typeof import('node:zlib') => process.getBuiltinModule('node:zlib')
 
-/** @returns null when batches of this type can be made and read here, otherwise what to do about it */
+/** @returns null if batches of this type can be written and read here; otherwise a message that explains why not */
 export function compressionProblem(type: number): string | null {
   if (compressionName(type) === null) return `unknown compression type ${type}`
   if (type === CompressionType.zstd && !('zstdCompressSync' in zlib()))

@@ -1,7 +1,7 @@
 /**
- * Collects records into one RecordBatch v2, for producers and for whoever writes records of its own.
+ * Collects records into one RecordBatch v2, for producers and for a node's own records.
  *
- * Owns: one buffer with room for the header in front, growing by doubling, into which every record is encoded once.
+ * Owns: one buffer with room for the header in front. It grows by doubling, and every record is encoded into it once.
  * Must not know: partitions, time, retries.
  * Invariant: the records appended so far lie encoded in `[61, sizeInBytes)`; offset deltas are 0, 1, 2, …
  */
@@ -18,9 +18,11 @@ import {
 } from './record-batch-view.ts'
 
 export interface RecordBatchBuilderOptions {
-  /** Of the uncompressed batch with its header. A first record may exceed it, so that every record fits somewhere. */
+  /**
+   * Size limit of the uncompressed batch with its header. The first record may exceed it, so any record fits somewhere.
+   */
   readonly maxBytes: number
-  /** Where buffers come from and go back to with `release`; without one they are allocated. */
+  /** The pool to take buffers from; `release` gives them back. Without a pool they are allocated. */
   readonly pool?: BufferPool
   /** How large the batch will probably become. A good guess saves the copies of growing. */
   readonly expectedBytes?: number
@@ -54,7 +56,7 @@ export interface BuildOptions {
   readonly logAppendTime?: TimestampMs
 }
 
-/** A method of every `Buffer` that its types leave out: `write` without the choice of encoding. */
+/** Every `Buffer` has `utf8Write`, but Node's types omit it. It is `write` without the encoding lookup. */
 type EncodingBuffer = Buffer & {
   utf8Write(text: string, position: number, length: number): number
 }
@@ -66,7 +68,7 @@ const RECORD_OVERHEAD_MAX = 36
 const FIELD_OVERHEAD_MAX = 10
 /** A UTF-16 unit takes up to three bytes. */
 const BYTES_PER_UNIT_MAX = 3
-/** What it usually is: only a guess. */
+/** The typical overhead of a record, used to guess the width of its length field. */
 const USUAL_OVERHEAD = 9
 /** Up to this length a loop copies text faster than a call into Node does. */
 const SHORT_TEXT_MAX = 10
@@ -92,21 +94,21 @@ export class RecordBatchBuilder {
     return this.#recordCount
   }
 
-  /** Of the batch as it would be uncompressed, with its header. */
+  /** Size of the uncompressed batch, with its header. */
   get sizeInBytes(): number {
     return this.#end
   }
 
-  /** Of the records so far; meaningless before the first. */
+  /** Largest timestamp of the records so far; meaningless before the first. */
   get maxTimestamp(): TimestampMs {
     return this.#maxTimestamp as TimestampMs
   }
 
   /**
-   * Encodes a record behind the others; its data may be reused afterwards.
+   * Appends a record. The caller may reuse its data afterwards.
    *
    * @param timestamp milliseconds since 1970, any safe integer
-   * @returns false, with nothing changed, when the batch would become larger than `maxBytes`: build it and start another
+   * @returns false, with nothing changed, if the batch would exceed `maxBytes`; build it and start another
    */
   tryAppend(timestamp: number, key: RecordData, value: RecordData, headers = NO_HEADERS): boolean {
     const index = this.#recordCount
@@ -117,7 +119,7 @@ export class RecordBatchBuilder {
     if (room > this.#buffer.length - this.#end && !this.#makeRoom(key, value, headers)) return false
     if (index === 0) this.#baseTimestamp = this.#maxTimestamp = timestamp
 
-    // The length in front is known only behind the fields; its width can be guessed nearly always.
+    // The leading length is known only after the fields are written, but its width can nearly always be guessed.
     const bytes = this.#buffer
     const start = this.#end
     const bodyStart = start + varintSize(USUAL_OVERHEAD + dataLength)
@@ -138,10 +140,10 @@ export class RecordBatchBuilder {
   }
 
   /**
-   * The finished batch. Uncompressed, it lies in the builder's own buffer and is valid until the next call of
-   * `tryAppend`, `reset` or `release`; compressed, it is a buffer of its own. May be called again with other options.
+   * Returns the finished batch. An uncompressed batch lies in the builder's buffer and is valid until the next
+   * `tryAppend`, `reset` or `release`. A compressed one has its own buffer. May be called again with other options.
    *
-   * @throws UnsupportedCompressionError where the codec is not installed: ask `compressionProblem` beforehand
+   * @throws UnsupportedCompressionError if the codec is not installed; check `compressionProblem` first
    */
   build(options: BuildOptions = {}): Buffer {
     const compression = options.compression ?? CompressionType.none
@@ -160,7 +162,7 @@ export class RecordBatchBuilder {
     this.#recordCount = 0
   }
 
-  /** Gives the buffer back to the pool: neither this builder nor what it built uncompressed may be used any more. */
+  /** Gives the buffer back to the pool. The builder and its uncompressed batches must not be used afterwards. */
   release(): void {
     this.#pool?.give(this.#buffer)
     this.#buffer = NO_BYTES
@@ -186,7 +188,10 @@ export class RecordBatchBuilder {
     return batch
   }
 
-  /** Measures text, which `tryAppend` avoids. @returns false when the record can't fit into this batch */
+  /**
+   * The slow path: measures the record exactly, and grows the buffer. @returns false if the record can't fit into this
+   * batch
+   */
   #makeRoom(key: RecordData, value: RecordData, headers: readonly RecordHeaderInput[]): boolean {
     let dataBytes = byteLength(key) + byteLength(value)
     for (const header of headers)
@@ -217,7 +222,7 @@ function attributesOf(options: BuildOptions): number {
   )
 }
 
-/** Without a look at the data. */
+/** An upper bound of the encoded size, without reading the data. */
 function dataBytesMax(data: RecordData): number {
   return data === null ? 0 : BYTES_PER_UNIT_MAX * data.length
 }
@@ -236,7 +241,7 @@ function byteLength(data: RecordData): number {
   return typeof data === 'string' ? Buffer.byteLength(data) : data.length
 }
 
-/** Length and content; there is room. @returns the position behind them */
+/** Writes length and content into a buffer with enough room. @returns the position after them */
 function writeField(bytes: EncodingBuffer, data: RecordData, position: number): number {
   if (data === null) return writeVarint(bytes, -1, position)
   return typeof data === 'string' ? writeText(bytes, data, position) : writeBytes(bytes, data, position)
@@ -249,7 +254,9 @@ function writeBytes(bytes: Buffer, data: Uint8Array, position: number): number {
   return at + length
 }
 
-/** Text is written as if it were ASCII: then the length in front of it was right, and it need not be measured. */
+/**
+ * Assumes that the text is ASCII, so that it need not be measured first. Otherwise the length is corrected afterwards.
+ */
 function writeText(bytes: EncodingBuffer, text: string, position: number): number {
   const { length } = text
   const at = writeVarint(bytes, length, position)
@@ -258,7 +265,7 @@ function writeText(bytes: EncodingBuffer, text: string, position: number): numbe
   return written === length ? at + length : writeLengthBefore(bytes, position, at, at + written)
 }
 
-/** @returns false when the text is not ASCII: what was written is garbage then */
+/** @returns false if the text is not ASCII; the written bytes are then garbage */
 function tryWriteAscii(bytes: Buffer, text: string, length: number, position: number): boolean {
   let allBits = 0
   for (let index = 0; index < length; index++) {
@@ -280,9 +287,10 @@ function writeHeaders(
 }
 
 /**
- * Puts the length of `bytes[start, end)` at `position`, moving these bytes when the room left for it was a wrong guess.
+ * Writes the length of `bytes[start, end)` at `position`, and moves those bytes if the guessed width of the length was
+ * wrong.
  *
- * @returns where they end
+ * @returns their new end
  */
 function writeLengthBefore(bytes: Buffer, position: number, start: number, end: number): number {
   const length = end - start

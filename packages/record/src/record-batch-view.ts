@@ -1,11 +1,11 @@
 /**
- * The header of a RecordBatch v2, read and stamped in place: nothing is copied, nothing allocated while scanning.
+ * The header of a RecordBatch v2, read and stamped in place. Scanning copies and allocates nothing.
  *
- * Must not know: records, compression. A view trusts its bytes: the header must be there (61 bytes), and what it says
- * is only what somebody wrote, until `checkBatch` or `validateBatch` accepted it.
+ * Must not know: records, compression. A view does not check its bytes: the header must be there (61 bytes), and its
+ * fields can't be trusted until `checkBatch` or `validateBatch` has accepted it.
  *
  * Layout (KIP-98), big-endian: baseOffset int64 · batchLength int32 · partitionLeaderEpoch int32 · magic int8 ·
- * crc uint32 (over everything behind it) · attributes int16 · lastOffsetDelta int32 · baseTimestamp int64 ·
+ * crc uint32 (over everything after it) · attributes int16 · lastOffsetDelta int32 · baseTimestamp int64 ·
  * maxTimestamp int64 · producerId int64 · producerEpoch int16 · baseSequence int32 · recordCount int32 · records.
  */
 import type { LeaderEpoch, Offset, TimestampMs } from '@millrace/base'
@@ -13,7 +13,7 @@ import { crc32c, readInt64, writeInt64 } from '@millrace/base'
 
 /** Bytes before a batch's records. */
 export const RECORD_BATCH_HEADER_BYTES = 61
-/** Base offset and length: what precedes the bytes that the length field counts. */
+/** Size of the base offset and the length field, which the length does not count. */
 export const LOG_OVERHEAD = 12
 /** Everything from here to the end of the batch is under its checksum. */
 export const CRC_START = 21
@@ -66,7 +66,7 @@ export class RecordBatchView {
     return readInt64(this.bytes, this.position + Position.baseOffset) as Offset
   }
 
-  /** Of the whole batch, with base offset and length field. */
+  /** Size of the whole batch, including base offset and length field. */
   get sizeInBytes(): number {
     return LOG_OVERHEAD + this.bytes.readInt32BE(this.position + Position.batchLength)
   }
@@ -84,7 +84,7 @@ export class RecordBatchView {
     return this.bytes.readInt8(this.position + Position.magic)
   }
 
-  /** As stored; `computeCrc` tells what it should be. */
+  /** The stored checksum. `computeCrc` returns what it should be. */
   get crc(): number {
     return this.bytes.readUInt32BE(this.position + Position.crc)
   }
@@ -93,7 +93,7 @@ export class RecordBatchView {
     return this.bytes.readInt16BE(this.position + Position.attributes)
   }
 
-  /** A `CompressionType`, or 5 to 7, which nobody knows. */
+  /** A `CompressionType`, or an unknown type from 5 to 7. */
   get compression(): number {
     return this.attributes & Attribute.compressionMask
   }
@@ -123,7 +123,7 @@ export class RecordBatchView {
     return (this.baseOffset + this.lastOffsetDelta) as Offset
   }
 
-  /** The base timestamp of the records' deltas; of a cleaned batch it may be the delete horizon instead. */
+  /** The base for the records' timestamp deltas. In a cleaned batch it may be the delete horizon. */
   get baseTimestamp(): TimestampMs {
     return readInt64(this.bytes, this.position + Position.baseTimestamp) as TimestampMs
   }
@@ -132,7 +132,10 @@ export class RecordBatchView {
     return readInt64(this.bytes, this.position + Position.maxTimestamp) as TimestampMs
   }
 
-  /** −1: not idempotent. Inexact beyond 2^53: brokers count from 0, only test servers give such ids. */
+  /**
+   * −1 if the producer is not idempotent. Inexact beyond 2^53, but brokers count from 0 and only test servers use such
+   * ids.
+   */
   get producerId(): number {
     return readInt64(this.bytes, this.position + Position.producerId)
   }
@@ -153,12 +156,12 @@ export class RecordBatchView {
     return crc32c(this.bytes, this.position + CRC_START, this.end)
   }
 
-  /** The partition leader's choice; not under the checksum. */
+  /** Sets the offset that the partition leader assigned. The checksum does not cover it. */
   stampBaseOffset(baseOffset: Offset): void {
     writeInt64(this.bytes, baseOffset, this.position + Position.baseOffset)
   }
 
-  /** Not under the checksum. */
+  /** The checksum does not cover the leader epoch. */
   stampLeaderEpoch(leaderEpoch: LeaderEpoch): void {
     this.bytes.writeInt32BE(leaderEpoch, this.position + Position.partitionLeaderEpoch)
   }
@@ -169,14 +172,14 @@ export class RecordBatchView {
     this.stampMaxTimestamp(timestamp)
   }
 
-  /** Says which record is the latest; rewrites the checksum. */
+  /** Sets the largest record timestamp and rewrites the checksum. */
   stampMaxTimestamp(timestamp: TimestampMs): void {
     writeInt64(this.bytes, timestamp, this.position + Position.maxTimestamp)
     this.#stampCrc()
   }
 
   /**
-   * What a retry by a producer with a new id or epoch needs; rewrites the checksum.
+   * Restamps the batch for a retry under a new producer id or epoch, and rewrites the checksum.
    *
    * @param producerId with `producerEpoch` from InitProducerId
    * @param baseSequence sequence number of the first record
@@ -194,10 +197,10 @@ export class RecordBatchView {
 }
 
 /**
- * Size of the batch at `position`, when all of it lies before `end`.
+ * Size of the batch at `position`. A size below `RECORD_BATCH_HEADER_BYTES`, even zero or less, is not a v2 batch, and
+ * a scan must stop there.
  *
- * @returns null when it does not: too few bytes for the length field, or for what it says. A size below
- * `RECORD_BATCH_HEADER_BYTES` (even zero or less) is no v2 batch: whoever scans must stop there
+ * @returns null if the length field or the batch extends past `end`
  */
 export function batchSizeAt(bytes: Buffer, position: number, end: number = bytes.length): number | null {
   if (end - position < LOG_OVERHEAD) return null

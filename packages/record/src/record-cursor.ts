@@ -1,16 +1,16 @@
 /**
- * Walks uncompressed records one by one, as positions only: no object, no copy, every length checked. What validator,
- * reader and timestamp search have in common.
+ * Walks uncompressed records one by one and checks every length. It yields only positions, without objects or copies.
+ * The validator, the reader and the timestamp search all use it.
  *
  * Record (KIP-98): length varint · attributes int8 · timestampDelta varlong · offsetDelta varint · key length varint
- * and key · value length varint and value · header count varint · headers (key length and key, value length and
- * value). A length of −1 is null; a header's key can't be null.
+ * and key · value length varint and value · header count varint · headers (key length and key, value length and value).
+ * A length of −1 is null; a header's key can't be null.
  */
 import { VarintReader } from '@millrace/base'
 import type { BatchError } from './batch-error.ts'
 import { batchError } from './batch-error.ts'
 
-/** Of an empty record without headers, without its length field. */
+/** Size of an empty record without headers, not counting its length field. */
 const RECORD_BYTES_MIN = 6
 
 export class RecordCursor {
@@ -19,7 +19,7 @@ export class RecordCursor {
   readonly recordCount: number
   /** No record has a greater offset delta; they rise strictly. */
   readonly lastOffsetDelta: number
-  /** Of the current record, from 0; −1 before the first. */
+  /** Zero-based index of the current record; −1 before the first. */
   index = -1
   timestampDelta = 0
   offsetDelta = -1
@@ -31,7 +31,7 @@ export class RecordCursor {
   valueLength = -1
   headerCount = 0
   headersStart = 0
-  /** Set when `next` answered false because the bytes are not what they should be. */
+  /** Set when `next` returned false because a record is malformed. */
   error: BatchError | null = null
   #at: number
   readonly #reader: VarintReader
@@ -54,11 +54,11 @@ export class RecordCursor {
     return this.#at
   }
 
-  /** @returns false behind the last record, or at the first broken one: `error` tells which */
+  /** @returns false after the last record, or at a malformed one, which also sets `error` */
   next(): boolean {
     if (this.index + 1 >= this.recordCount) return this.#finish()
     this.index++
-    // The position lives in a local and one-byte varints are read in line: this loop is what a consumer costs.
+    // This is a consumer's hot loop, so the position is kept in a local and one-byte varints are read inline.
     const { bytes } = this
     let at = this.#at
     let zigzag = bytes[at++]!
@@ -136,7 +136,10 @@ export class RecordCursor {
     return (zigzag >>> 1) ^ -(zigzag & 1)
   }
 
-  /** The zigzag of a varint with `first` as its first byte, the others at `at`; moves the position. */
+  /**
+   * Reads the zigzag value of a multi-byte varint. `first` is its first byte, and the rest is at `at`. Moves the
+   * position.
+   */
   #longer(first: number, at: number): number {
     const second = this.bytes[at]!
     if (second < 0x80) {
@@ -179,8 +182,8 @@ export class RecordCursor {
 }
 
 /**
- * The quick look at records whose fields nobody needs now: every length leads to the next record, the last one to the
- * end, and offsets rise by one from zero.
+ * A quick check that skips keys and values: each length must lead to the next record, the last one to the end, and
+ * offset deltas must count up from zero.
  *
  * @returns the greatest timestamp delta, or what is wrong
  */

@@ -1,8 +1,8 @@
 /**
- * The records of one batch, for those who need them: clients and dumps.
+ * Reads the records of one batch, for clients and dumps.
  *
- * Records are lazy: a `RecordView` holds positions, and its getters make keys, values and headers when asked. They are
- * views of the batch's bytes (or of what was decompressed), valid as long as those bytes are not reused.
+ * Records are lazy: a `RecordView` holds positions, and its getters create keys, values and headers on demand. They are
+ * views of the batch's bytes, or of the decompressed bytes, and are valid until those bytes are reused.
  */
 import type { Offset, TimestampMs } from '@millrace/base'
 import { VarintReader } from '@millrace/base'
@@ -32,16 +32,16 @@ export interface RecordHeader {
 /** What all records of a batch share. */
 interface BatchContext {
   readonly bytes: Buffer
-  /** `bytes.buffer` and `bytes.byteOffset`: asking a buffer for its memory is a call into the engine. */
+  /** Cached `bytes.buffer` and `bytes.byteOffset`, because reading them is a call into the engine. */
   readonly memory: ArrayBufferLike
   readonly byteOffset: number
   readonly baseOffset: number
   readonly baseTimestamp: number
-  /** The time of all records, where the broker gave it; null: each has its own. */
+  /** The broker's timestamp for all records; null if each record has its own. */
   readonly logAppendTime: number | null
 }
 
-/** The checksum is right, but a record is not: whoever produced it is to blame. */
+/** A record is malformed although the checksum is right, so its producer wrote it that way. */
 export class CorruptRecordError extends Error {
   override readonly name = 'CorruptRecordError'
   readonly batchError: BatchError
@@ -61,7 +61,7 @@ export function readRecords(bytes: Buffer, options: ReadOptions): RecordReader |
   return isBatchError(cursor) ? cursor : new RecordReader(batch, cursor)
 }
 
-/** A cursor over the batch's records, decompressed where they are compressed. The header was checked before. */
+/** Returns a cursor over the batch's records, decompressing them if needed. The header must have been checked. */
 export function openRecords(
   batch: RecordBatchView,
   maxDecompressedBytes: number,
@@ -101,8 +101,8 @@ export class RecordReader implements Iterable<RecordView> {
   }
 
   /**
-   * @returns the next record, or null behind the last
-   * @throws CorruptRecordError where the bytes are no record; those before it were
+   * @returns the next record, or null after the last
+   * @throws CorruptRecordError at a malformed record; the earlier ones are valid
    */
   read(): RecordView | null {
     const cursor = this.#cursor
@@ -210,7 +210,7 @@ function viewOf({ memory, byteOffset }: BatchContext, start: number, length: num
   return length < 0 ? null : new Uint8Array(memory, byteOffset + start, length)
 }
 
-/** The class of Node's buffers. Its constructor spares what `Buffer.from` spends on finding out what it was given. */
+/** Node's internal buffer class. Its constructor skips the argument checks of `Buffer.from`. */
 const BufferView = Reflect.get(Buffer, Symbol.species) as new (
   memory: ArrayBufferLike,
   byteOffset: number,

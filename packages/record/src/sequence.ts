@@ -1,10 +1,10 @@
-/** Sequence numbers of idempotent producers (KIP-98): int32, from 0, going back to 0 behind 2^31 − 1. */
+/** Sequence numbers of idempotent producers (KIP-98). They start at 0 and wrap to 0 after 2^31 − 1. */
 
 /** −1: none. */
 export const NO_SEQUENCE = -1
 const SEQUENCE_MAX = 0x7fffffff
 
-/** @param increment records to go on by: 0 … 2^31 − 1 */
+/** @param increment number of records, 0 … 2^31 − 1 */
 export function addToSequence(sequence: number, increment: number): number {
   return sequence > SEQUENCE_MAX - increment
     ? increment - (SEQUENCE_MAX - sequence) - 1

@@ -7,9 +7,9 @@ import type { SnappyLibrary } from './optional-codec.ts'
 const HASH_BITS = 14
 const HASH_FACTOR = 0x1e35a7bd
 const MATCH_BYTES_MIN = 4
-/** Longest copy that one element can say. */
+/** Longest copy that one element can encode. */
 const COPY_BYTES_MAX = 64
-/** What a copy with a 2-byte offset reaches. */
+/** Largest distance of a copy with a 2-byte offset. */
 const OFFSET_MAX = 65_535
 
 const Tag = { literal: 0, copy1: 1, copy2: 2, copy4: 3 } as const
@@ -30,7 +30,7 @@ function compressBlock(bytes: Uint8Array): Buffer {
     const candidate = positions[slot]!
     positions[slot] = position
     if (candidate < 0 || position - candidate > OFFSET_MAX || input.readInt32LE(candidate) !== word) {
-      // The longer nothing matches, the larger the steps: noise costs little.
+      // Take larger steps the longer nothing matches, so that incompressible data costs little.
       position += 1 + ((position - literalStart) >>> 5)
       continue
     }
@@ -67,7 +67,7 @@ function writeLiteral(output: Buffer, at: number, input: Buffer, start: number, 
 
 function writeCopy(output: Buffer, at: number, offset: number, length: number): number {
   while (length > 0) {
-    // What remains is never less than a match, so that each element pays for itself.
+    // Leave at least a minimal match for the next element, so that each element saves space.
     const size = length <= COPY_BYTES_MAX ? length : Math.min(COPY_BYTES_MAX, length - MATCH_BYTES_MIN)
     output[at++] = Tag.copy2 | ((size - 1) << 2)
     at = output.writeUInt16LE(offset, at)
@@ -76,7 +76,7 @@ function writeCopy(output: Buffer, at: number, offset: number, length: number): 
   return at
 }
 
-/** @throws RangeError when the block is not one */
+/** @throws RangeError if the block is invalid */
 function uncompressBlock(bytes: Uint8Array): Buffer {
   const input = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   let size = 0
@@ -125,7 +125,7 @@ function uncompressBlock(bytes: Uint8Array): Buffer {
   return output
 }
 
-/** Appends what lies `offset` bytes before `at`; when it is longer than that, it repeats itself. */
+/** Copies `length` bytes from `offset` bytes before `at`. If `length` exceeds `offset`, the pattern repeats. */
 export function repeat(output: Buffer, at: number, offset: number, length: number): void {
   if (offset >= length) output.copyWithin(at, at - offset, at - offset + length)
   else for (const end = at + length; at < end; at++) output[at] = output[at - offset]!

@@ -1,7 +1,7 @@
 /**
- * Snappy as Kafka has it. Written in the framing of xerial's snappy-java, which every client reads: an 8-byte magic,
- * two versions, then chunks of int32 length and raw snappy. Read in that framing, of which several may stand behind each
- * other, or as one raw snappy block, which is what librdkafka and franz-go send.
+ * Kafka's snappy format. We write the framing of xerial's snappy-java, which every client reads: an 8-byte magic, two
+ * versions, then chunks of int32 length and raw snappy. We read one or more streams in that framing, or one raw snappy
+ * block, which is what librdkafka and franz-go send.
  */
 import type { BatchError } from './batch-error.ts'
 import { batchError } from './batch-error.ts'
@@ -11,7 +11,7 @@ import { snappy } from './optional-codec.ts'
 const MAGIC = Buffer.from('82534e4150505900', 'hex')
 const HEADER_BYTES = 16
 const WRITTEN_CHUNK_BYTES = 32 * 1024
-/** The densest element of a block, a copy, makes 64 bytes of 3. */
+/** The best possible ratio: a copy element produces 64 bytes from 3. */
 const MAX_RATIO = 64 / 3
 
 /** @throws UnsupportedCompressionError */
@@ -31,7 +31,10 @@ export function compressSnappy(bytes: Uint8Array): Buffer {
   return Buffer.concat(parts)
 }
 
-/** Allocates by the output that the input can really hold, never by a declared size. @throws UnsupportedCompressionError */
+/**
+ * Never allocates more than the input can really expand to, whatever size it declares. @throws
+ * UnsupportedCompressionError
+ */
 export function decompressSnappy(bytes: Buffer, maxOutputBytes: number): Buffer | BatchError {
   const library = snappy()
   if (!hasHeader(bytes, 0)) return decompressBlock(library, bytes, maxOutputBytes)
@@ -70,7 +73,7 @@ function decompressBlock(library: SnappyLibrary, block: Buffer, maxOutputBytes: 
   try {
     return library.uncompressSync(block)
   } catch {
-    // Whatever the library says, the block is not one.
+    // Any error from the library means that the block is invalid.
     return corrupt('a block cannot be decompressed')
   }
 }

@@ -1,6 +1,4 @@
-/**
- * Which record of a batch a ListOffsets request by time means: the exact one, not its batch's first (KIP-79, KIP-734).
- */
+/** Finds the exact record in a batch for a ListOffsets request by time (KIP-79, KIP-734). */
 import type { Offset, TimestampMs } from '@millrace/base'
 import type { BatchError } from './batch-error.ts'
 import { isBatchError } from './batch-error.ts'
@@ -13,7 +11,7 @@ export interface TimestampSearchOptions {
   /** Where the batch starts in the bytes; 0 when left out. */
   readonly position?: number
   readonly maxDecompressedBytes: number
-  /** Records before it do not count: the log start offset. */
+  /** The log start offset. Earlier records are ignored. */
   readonly startOffset?: Offset
 }
 

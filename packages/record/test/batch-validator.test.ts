@@ -31,7 +31,7 @@ function validate(bytes: Buffer, limits: Partial<BatchLimits> = {}) {
   return validateBatch(bytes, 0, bytes.length, { ...LIMITS, ...limits })
 }
 
-/** A batch whose records are these bytes, whatever they are. */
+/** A batch with these bytes as its records, valid or not. */
 function withRecords(
   records: Buffer,
   recordCount: number,

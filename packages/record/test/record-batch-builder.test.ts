@@ -50,7 +50,7 @@ function read(batch: Buffer): RecordView[] {
 }
 
 const uncompressed = [
-  // Of a log append time the vector holds no record's own time, which is in the bytes nevertheless.
+  // With a log append time, the vector does not list the records' own times, although the bytes contain them.
   ...kafkaVectors
     .filter(({ name, batches }) => name.startsWith('v2') && batches[0]!.codec === 'none')
     .map(({ name, bytes: b, batches }) => ({ name, bytes: b, records: batches[0]!.records }))
