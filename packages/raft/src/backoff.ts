@@ -7,12 +7,18 @@ export interface Backoff {
 }
 
 const FIRST_MS = 20
-/** A replica that learns first that the leader is gone is refused by those that don't know yet, or sent back: they soon will. */
+/**
+ * The first replica to notice a dead leader is refused by the others until they notice too, so it retries quickly at
+ * first.
+ */
 const QUICK_ATTEMPTS = 8
 
-/** @param failures in a row, from 1 @param maxMs of delay and jitter together */
+/**
+ * @param failures consecutive failures, from 1
+ * @param maxMs limit of delay and jitter together
+ */
 export function exponentialBackoff(failures: number, maxMs: number): Backoff {
-  // 2^20 × 20 ms is hours: larger powers only risk to overflow.
+  // 2^20 × 20 ms is hours, and larger powers only risk an overflow.
   const halfMs = Math.min(FIRST_MS * 2 ** Math.min(failures - 1, 20), maxMs / 2)
   return { delayMs: halfMs, jitterMs: halfMs }
 }

@@ -1,6 +1,6 @@
 /**
- * Everything that a replica can want. The driver carries effects out strictly in order, and decides nothing. `after` names
- * a `persist` that must be durable before the message leaves.
+ * All effects that a replica can request. The driver carries them out strictly in order, and decides nothing. `after`
+ * names a `persist` that must be durable before the message is sent.
  */
 import type { NodeId, Offset } from '@millrace/base'
 import type { RaftTimer } from './event.ts'
@@ -12,8 +12,8 @@ import type { VoterSet } from './voter-set.ts'
 export type RaftRole = 'unattached' | 'prospective' | 'candidate' | 'leader' | 'follower' | 'resigned'
 
 /**
- * What the leader itself appends: a proposal of the driver, or the quorum's own control records, as one batch. In offsets
- * a proposal takes its `recordCount`, `leader-change` one, `voters` one, or two where `isFirst`.
+ * One batch that the leader appends: a proposal of the driver, or the quorum's own control records. A proposal takes
+ * `recordCount` offsets and `leader-change` takes one. `voters` takes one, or two if `isFirst`.
  */
 export type LeaderEntry =
   | { readonly kind: 'proposal'; readonly proposal: unknown }
@@ -23,14 +23,14 @@ export type LeaderEntry =
       readonly voterIds: readonly NodeId[]
       readonly grantingVoterIds: readonly NodeId[]
     }
-  /** `KRaftVersionRecord` (1) where it is the log's first, and the `VotersRecord`. */
+  /** The `VotersRecord`, preceded by a `KRaftVersionRecord` (version 1) if it is the log's first. */
   | { readonly kind: 'voters'; readonly voters: VoterSet; readonly isFirst: boolean }
 
 export type RaftEffect =
-  /** After `delayMs` plus a random part of `jitterMs`; replaces the timer of the same name. */
+  /** Start a timer for `delayMs` plus a random part of `jitterMs`. It replaces the timer of the same name. */
   | { readonly kind: 'arm'; readonly timer: RaftTimer; readonly delayMs: number; readonly jitterMs: number }
   | { readonly kind: 'disarm'; readonly timer: RaftTimer }
-  /** Replace the quorum state on disk, in order of `op`; tell `persisted` when it is there. A later one covers earlier ones. */
+  /** Replace the quorum state on disk, in order of `op`, then report `persisted`. A later one covers earlier ones. */
   | { readonly kind: 'persist'; readonly op: number; readonly state: QuorumState }
   | {
       readonly kind: 'send'
@@ -45,7 +45,10 @@ export type RaftEffect =
       readonly response: RaftResponse
       readonly after: number | null
     }
-  /** Answer a fetch with records from `offset` up to `endOffset`, at least one batch when there is one, about `maxBytes`. */
+  /**
+   * Answer a fetch with about `maxBytes` of records from `offset` up to `endOffset`, and at least one batch if there is
+   * any.
+   */
   | {
       readonly kind: 'respond-fetch'
       readonly id: number
@@ -65,7 +68,7 @@ export type RaftEffect =
       readonly maxBytes: number
       readonly leadership: LeadershipClaim
     }
-  /** Append as leader: this batch begins at `baseOffset`. Then flush, and tell `flushed`. */
+  /** Append this batch at `baseOffset` as leader. Then flush, and report `flushed`. */
   | {
       readonly kind: 'append'
       readonly generation: number
@@ -73,9 +76,9 @@ export type RaftEffect =
       readonly epoch: number
       readonly entry: LeaderEntry
     }
-  /** Append what was fetched, offsets and epochs as they are. Then flush, and tell `flushed`. */
+  /** Append fetched batches with their offsets and epochs unchanged. Then flush, and report `flushed`. */
   | { readonly kind: 'append-fetched'; readonly generation: number; readonly records: FetchedRecords }
-  /** Everything from `offset` on goes. Later flushes carry the new generation. */
+  /** Remove everything from `offset` on. Later flushes carry the new generation. */
   | { readonly kind: 'truncate'; readonly generation: number; readonly offset: Offset }
   /** Write a chunk of a snapshot beside the log; `position` 0 begins a new file. */
   | {
@@ -85,21 +88,26 @@ export type RaftEffect =
       readonly data: unknown
     }
   /**
-   * All chunks are there: make the snapshot durable, load it, reset the log to its end, tell `snapshot-installed`; or
-   * `snapshot-rejected`. Later flushes carry the new generation.
+   * All chunks are written. Make the snapshot durable, load it, reset the log to its end, and report
+   * `snapshot-installed` or `snapshot-rejected`. Later flushes carry the new generation.
    */
   | { readonly kind: 'install-snapshot'; readonly generation: number; readonly snapshotId: SnapshotId }
-  /** Records below are in a durable snapshot: drop them from the log. */
+  /** Drop the records below `logStartOffset`, which are in a durable snapshot. */
   | { readonly kind: 'prune-log'; readonly logStartOffset: Offset }
-  /** Committed up to here (exclusive): apply it. Never falls. */
+  /** Apply the records below `offset`, which are committed. The offset never falls. */
   | { readonly kind: 'high-watermark'; readonly offset: Offset }
-  /** For people, once: this id votes already, with another disk, which is alive; this replica does not get its vote. */
+  /**
+   * Warn the operator, once: a live voter with another disk already has this node's id, so this replica can't replace
+   * it.
+   */
   | { readonly kind: 'voter-is-alive'; readonly voter: ReplicaKey }
   /** Role, epoch, leader or voter set changed. */
   | {
       readonly kind: 'leadership'
       readonly role: RaftRole
       readonly leadership: LeadershipClaim
-      /** Of a leader: where its epoch begins; what is below may be of others and must be applied before it decides. */
+      /**
+       * On a leader, the offset at which its epoch begins. It must apply all earlier records before it makes decisions.
+       */
       readonly epochStartOffset: Offset | null
     }

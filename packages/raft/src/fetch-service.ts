@@ -1,10 +1,10 @@
 /**
- * The leader's answers to fetches and snapshot fetches, at once or when there is something to tell (KIP-595, KIP-630).
+ * The leader's answers to fetches and snapshot fetches, sent at once or when there is something new (KIP-595, KIP-630).
  *
- * Owns: the waiting fetches and their timers. A fetch waits while its replica has all records, knows the high watermark and
- * has applied it; records are sent before they are flushed here, since each replica counts only what it has flushed itself.
- * When the first of those that wait has waited long enough all are answered: at rest all replicas then fetch at about the
- * same time, and the leader wakes up once for all of them.
+ * Owns: the waiting fetches and their timers. A fetch waits while its replica has all records, knows the high watermark
+ * and has applied it. Records are sent before the leader has flushed them, because each replica counts only its own
+ * flushes. When the oldest waiting fetch times out, all are answered. Idle replicas then fetch at about the same time,
+ * and the leader wakes up once for all of them.
  * Must not know: elections, what is committed.
  */
 import { NO_OFFSET } from '@millrace/base'
@@ -23,7 +23,7 @@ export class FetchService {
     this.#replica = replica
   }
 
-  /** Takes in what the fetch tells of its replica. */
+  /** Updates the replica's progress from its fetch. */
   observe(request: FetchRequest, position: FetchPosition): ReplicaProgress {
     const progress = this.progress.touch(request.replica)
     this.#answerWaiting(progress)
@@ -71,7 +71,7 @@ export class FetchService {
     if (progress !== undefined) this.#release(progress)
   }
 
-  /** Leads no more: whoever waits is told who does, if that is known. */
+  /** Refuses all waiting fetches when leadership ends. The answers name the new leader if it is known. */
   dismissAll(): void {
     for (const progress of [...this.#byRequest.values()]) {
       const { waiting } = progress

@@ -15,7 +15,7 @@ export interface SnapshotId {
   readonly epoch: number
 }
 
-/** In force from `offset` on, which is that of the Voters record, or the snapshot's end. */
+/** A voter set that applies from `offset` on: the offset of its Voters record, or the snapshot's end. */
 export interface VoterSetEntry {
   readonly offset: Offset
   readonly voters: VoterSet
@@ -25,11 +25,14 @@ export interface VoterSetEntry {
 export interface LogSummary {
   readonly logStartOffset: Offset
   readonly logEndOffset: Offset
-  /** Ascending. After a snapshot the first may begin at the log's start although its epoch began before. */
+  /**
+   * In ascending order. After a snapshot, the first entry may start at the log's start although its epoch began
+   * earlier.
+   */
   readonly epochs: readonly EpochStart[]
-  /** The latest, null when there is none. Its end is within the log, at its start or above. */
+  /** The latest snapshot, or null. It ends within the log, at or above the log's start. */
   readonly snapshot: SnapshotId | null
-  /** Ascending, the snapshot's first; empty while neither snapshot nor log names a voter set. */
+  /** In ascending order, starting with the snapshot's set. Empty until a snapshot or the log has a voter set. */
   readonly voterSets: readonly VoterSetEntry[]
 }
 
@@ -38,6 +41,6 @@ export interface QuorumState {
   readonly epoch: number
   /** NO_NODE: none known in this epoch. */
   readonly leaderId: NodeId
-  /** Who got this node's vote in this epoch. */
+  /** The candidate that got this node's vote in this epoch. */
   readonly voted: ReplicaKey | null
 }

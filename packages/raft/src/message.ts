@@ -1,6 +1,6 @@
 /**
- * What replicas of the metadata log say to each other, without the parts that only the wire needs (cluster id, topic
- * name, partition index: the driver checks them). Names and meanings are Kafka's (KIP-595, 630, 853, 996).
+ * The messages between replicas of the metadata log. They omit what only the wire needs (cluster id, topic name,
+ * partition index), which the driver checks. Names and meanings are Kafka's (KIP-595, 630, 853, 996).
  */
 import type { NodeId, Offset, Uuid } from '@millrace/base'
 import type { SnapshotId } from './log-summary.ts'
@@ -21,7 +21,7 @@ export type RaftError =
   | 'DUPLICATE_VOTER'
   | 'REQUEST_TIMED_OUT'
 
-/** In every answer: what the one that answers knows about the leadership. */
+/** What the responder knows about the leadership. Every response includes it. */
 export interface LeadershipClaim {
   readonly epoch: number
   /** NO_NODE: unknown. */
@@ -31,7 +31,7 @@ export interface LeadershipClaim {
 
 export interface VoteRequest {
   readonly kind: 'vote'
-  /** Whom the sender believes to be asking; another directory id than the receiver's is refused. */
+  /** The intended receiver. The request is refused if the receiver has another directory id. */
   readonly voter: ReplicaKey
   readonly candidate: ReplicaKey
   /** For a pre-vote the candidate's current epoch, else the one it wants to lead. */
@@ -45,7 +45,7 @@ export interface VoteResponse extends LeadershipClaim {
   readonly kind: 'vote'
   readonly error: RaftError
   readonly granted: boolean
-  /** Of the one that answers: the first leader of a new cluster learns the disks of its voters from it. */
+  /** The responder's directory id. The first leader of a new cluster learns its voters' disks from it. */
   readonly voterDirectoryId: Uuid
 }
 
@@ -93,7 +93,7 @@ export interface BatchSummary {
   readonly baseOffset: Offset
   readonly lastOffset: Offset
   readonly epoch: number
-  /** Of a batch that holds a Voters record. */
+  /** The voter set, if the batch holds a Voters record. */
   readonly voters: readonly Voter[] | null
 }
 
@@ -108,7 +108,7 @@ export interface FetchResponse extends LeadershipClaim {
   readonly error: RaftError
   readonly highWatermark: Offset
   readonly logStartOffset: Offset
-  /** The logs part: truncate to where this epoch ends here. */
+  /** The logs diverge: truncate to where this epoch ends in the leader's log. */
   readonly diverging: { readonly epoch: number; readonly endOffset: Offset } | null
   /** What the replica needs is no longer in the log: fetch this snapshot instead. */
   readonly snapshotId: SnapshotId | null
@@ -133,11 +133,11 @@ export interface FetchSnapshotResponse extends LeadershipClaim {
   readonly position: number
   /** Bytes of this chunk. */
   readonly bytes: number
-  /** The driver's own handle of them. */
+  /** The driver's own handle of the chunk's bytes. */
   readonly data: unknown
 }
 
-/** KIP-853. Answered when the change is committed, or can't be. */
+/** Adds a voter (KIP-853). It is answered when the change is committed or has failed. */
 export interface AddVoterRequest {
   readonly kind: 'add-voter'
   readonly voter: Voter
@@ -149,13 +149,13 @@ export interface RemoveVoterRequest {
   readonly voter: ReplicaKey
   readonly timeoutMs: number
   /**
-   * Refuse where this voter has been heard of lately: asked by another disk that takes its place, which may be that of a
-   * second process. Administrators know what they do.
+   * Refuse if the leader has heard from this voter recently. A node with a new disk sets this, because the old voter
+   * may be a second process with the same id. Administrators' requests don't set it.
    */
   readonly onlyIfSilent: boolean
 }
 
-/** A voter listens elsewhere than the voter set says. */
+/** Corrects a voter's endpoint in the voter set. */
 export interface UpdateVoterRequest {
   readonly kind: 'update-voter'
   readonly epoch: number
@@ -165,7 +165,7 @@ export interface UpdateVoterRequest {
 export interface ChangeVotersResponse extends LeadershipClaim {
   readonly kind: 'add-voter' | 'remove-voter' | 'update-voter'
   readonly error: RaftError
-  /** For people; null when there is nothing to say. */
+  /** A readable explanation, or null. */
   readonly message: string | null
 }
 

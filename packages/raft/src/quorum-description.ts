@@ -3,7 +3,7 @@ import type { NodeId, Offset } from '@millrace/base'
 import type { ReplicaKey } from './replica-key.ts'
 
 export interface ReplicaDescription extends ReplicaKey {
-  /** Flushed; NO_OFFSET: it has not fetched in this epoch. */
+  /** The flushed end offset; NO_OFFSET if the replica has not fetched in this epoch. */
   readonly logEndOffset: Offset
   /** NO_OFFSET: unknown. */
   readonly appliedOffset: Offset
@@ -15,6 +15,6 @@ export interface QuorumDescription {
   readonly highWatermark: Offset
   /** By id, ascending. Offsets are known on the leader only. */
   readonly voters: readonly ReplicaDescription[]
-  /** The latest to fetch last; empty but on the leader. */
+  /** Ordered by last fetch, the most recent last. Empty except on the leader. */
   readonly observers: readonly ReplicaDescription[]
 }

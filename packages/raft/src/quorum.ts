@@ -1,9 +1,9 @@
 /**
- * The present role of a replica, the ways from one role to the next, and the requests that every role answers alike.
+ * A replica's current role, the transitions between roles, and the requests that all roles answer alike.
  *
- * Owns: which role it is; who may have this replica's vote.
- * Invariants: a role sees nothing after it has ended; the new role begins before the old one answers what it left waiting,
- * so that those answers name the new epoch.
+ * Owns: the current role, and the decision to grant a vote.
+ * Invariants: a role gets no events after it has ended. The new role is set before the old one answers its waiting
+ * requests, so that those answers name the new epoch.
  */
 import { NO_NODE, type NodeId } from '@millrace/base'
 import type {
@@ -105,12 +105,12 @@ export class Quorum implements RoleChanges {
     if (!isLedByOther) return false
     const isKnown = this.#replica.leaderId === leaderId
     this.#replica.learnLeaderEndpoint(leaderId, leaderEndpoint)
-    // The leader of this epoch is known already: it may have been given up, and what others believe is older than that.
+    // We already know this epoch's leader and may have given up on it. Another node's claim may be older than that.
     if (isKnown && sourceId !== leaderId) return false
     return this.#role.onLeaderKnown(claim)
   }
 
-  /** No election is begun from now on; a leader hands over. */
+  /** Stops starting elections. A leader also hands over its leadership. */
   retire(): void {
     this.#replica.isRetired = true
     const leader = this.leader
@@ -164,7 +164,7 @@ export class Quorum implements RoleChanges {
     if (candidate.id === replica.self.id || epoch < 0) return this.#refuse(id, request, 'INVALID_REQUEST')
     if (epoch < replica.epoch) return this.#refuse(id, request, 'FENCED_LEADER_EPOCH')
     if (epoch > replica.epoch) this.becomeUnattached(epoch)
-    // A leader that stands for election leads no more: it was restarted.
+    // A leader that stands for election has been restarted and no longer leads.
     if (candidate.id === replica.leaderId) this.#role.onLeaderResigned(1)
     const isWilling = preVote ? this.#role.grantsPreVotes : this.#mayVoteFor(candidate)
     const granted = isWilling && replica.isUpToDate(request.lastOffset, request.lastEpoch)
@@ -208,7 +208,7 @@ export class Quorum implements RoleChanges {
       return this.#refuse(id, request, 'INVALID_REQUEST')
     }
     if (epoch < replica.epoch) return this.#refuse(id, request, 'FENCED_LEADER_EPOCH')
-    // It leads no more: no reason to go back to it.
+    // The sender no longer leads, so don't count this as a sign of life.
     this.heed({ epoch, leaderId, leaderEndpoint: null }, NO_NODE)
     const rank = preferredCandidates.findIndex((candidate) => candidate.id === replica.self.id)
     this.#role.onLeaderResigned(rank === -1 ? preferredCandidates.length : rank)
@@ -225,8 +225,8 @@ export class Quorum implements RoleChanges {
   }
 
   /**
-   * In Kafka's order. An epoch that is ahead of this one was begun by some voter: unlike Kafka, the quorum catches up with it,
-   * or the replica that knows of it could never follow a leader of a lower epoch.
+   * Checks in Kafka's order. Unlike Kafka, this replica adopts a higher epoch, which some voter must have begun.
+   * Otherwise the sender could never follow the current leader, which has a lower epoch.
    */
   #checkLeaderEpoch({ epoch }: FetchRequest | FetchSnapshotRequest | UpdateVoterRequest): RaftError | null {
     const own = this.#replica.epoch

@@ -1,10 +1,10 @@
 /**
- * A replica of the metadata log: KRaft as a state machine. Events in, effects out, everything else is `event.ts` and
- * `effect.ts`. This file only dispatches; what a replica does is in `roles/`, one file per role.
+ * A replica of the metadata log: KRaft as a state machine. `event.ts` and `effect.ts` define its input and output. This
+ * file only dispatches. The behaviour is in `roles/`, one file per role.
  *
  * Must not know: time, randomness, sockets, files, records.
- * Invariants: each event is handled to the end before the next; an event that came too late (a timer that was disarmed, an
- * answer to a role that has ended, a flush of a log that was truncated) has no effect.
+ * Invariants: each event is handled completely before the next. A late event has no effect, such as a disarmed timer,
+ * an answer to a role that has ended, or a flush of a log that was truncated.
  */
 import { assert, NO_OFFSET, type NodeId, type Offset } from '@millrace/base'
 import type { RaftEffect, RaftRole } from './effect.ts'
@@ -40,7 +40,7 @@ export class RaftNode {
     return this.#drain()
   }
 
-  /** Handles one event to the end. @returns what is to be done about it, in this order */
+  /** Handles one event completely. @returns the effects to carry out, in order */
   step(event: RaftEvent): readonly RaftEffect[] {
     assert(this.#told !== null, 'the node has not started')
     this.#dispatch(event)
@@ -69,7 +69,7 @@ export class RaftNode {
     return this.#replica.isVoter
   }
 
-  /** What is below is committed, and on disk here. */
+  /** Records below this offset are committed, and on this replica's disk. */
   get highWatermark(): Offset {
     return this.#replica.log.highWatermark
   }
@@ -91,7 +91,7 @@ export class RaftNode {
     return this.#replica.log.generation
   }
 
-  /** In force. */
+  /** The voter set in force. */
   get voters(): VoterSet {
     return this.#replica.voters
   }
@@ -122,7 +122,7 @@ export class RaftNode {
     }
   }
 
-  /** On the leader: up to where each replica that has fetched in this epoch has applied what is committed; else empty. */
+  /** On the leader, the applied offset of each replica that has fetched in this epoch. Empty on other replicas. */
   appliedOffsets(): Map<NodeId, Offset> {
     const leader = this.#quorum.leader
     if (leader === null) return new Map()

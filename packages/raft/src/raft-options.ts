@@ -1,34 +1,39 @@
-/** What a replica is told when it is made: who it is, what it is configured with, and what recovery found on its disk. */
+/** A replica's inputs at construction: its identity, its configuration, and what recovery found on its disk. */
 import type { LogSummary, QuorumState } from './log-summary.ts'
 import type { ReplicaKey, VoterEndpoint } from './replica-key.ts'
 import type { VoterSet } from './voter-set.ts'
 
 export interface RaftConfig {
-  /** A follower that has not heard from its leader for so long looks for another; the leader's check-quorum is 1.5 of it. */
+  /**
+   * A follower looks for a new leader after this long without contact. The leader's check-quorum timeout is 1.5 times
+   * this.
+   */
   readonly fetchTimeoutMs: number
-  /** How long a voter waits for an election to be decided, at least; up to twice as long by jitter. */
+  /** Minimum time that a voter waits for an election's outcome. Jitter makes it up to twice as long. */
   readonly electionTimeoutMs: number
   /** Upper bound of the pause between two attempts to be elected, or to fetch. */
   readonly electionBackoffMaxMs: number
-  /** When the driver gives a `send` up; also what the replica asks for in its own requests to change voters. */
+  /** The driver's timeout for a `send`, and the timeout in this replica's own requests to change voters. */
   readonly requestTimeoutMs: number
   /** How long the leader keeps a fetch that finds nothing new. */
   readonly fetchMaxWaitMs: number
   readonly fetchMaxBytes: number
   readonly snapshotChunkBytes: number
-  /** A controller that is no voter asks to become one (KIP-1186). */
+  /** A controller that is not a voter asks to become one (KIP-1186). */
   readonly autoJoin: boolean
-  /** Spread of elections that begin because the leader is known to be gone; 60 when not given. */
+  /** Jitter of elections that start because the leader is known to be gone. Default 60. */
   readonly promptElectionJitterMs?: number
 }
 
 export interface RaftOptions {
   readonly self: ReplicaKey
-  /** Controllers; brokers only observe. */
+  /** True for controllers. Brokers only observe. */
   readonly canVote: boolean
   /** Where other voters reach this one; null for those that can't vote. */
   readonly endpoint: VoterEndpoint | null
-  /** Configured, with unknown directories: the voters of a new cluster, and the first addresses of an old one. */
+  /**
+   * The configured voters, without directory ids. They are the voters of a new cluster, or the first addresses to try.
+   */
   readonly bootstrapVoters: VoterSet
   /** Null on an empty disk. */
   readonly quorumState: QuorumState | null

@@ -1,4 +1,4 @@
-/** Answers that say no; each tells what is known of the leadership, so that whoever asks finds the right one. */
+/** Builds error responses. Each includes the known leadership, so that the requester can find the leader. */
 import { NO_OFFSET } from '@millrace/base'
 import type { SnapshotId } from './log-summary.ts'
 import type {
@@ -51,7 +51,7 @@ export function changeAnswer(
   return { kind, ...claim, error, message }
 }
 
-/** @param self whose disk it is that a vote is asked of */
+/** @param self this replica; a vote response includes its directory id */
 export function refusal(
   request: RaftRequest,
   error: RaftError,

@@ -1,9 +1,9 @@
-/** A replica of the metadata log: the node, and which of the disks it has had (KIP-853). */
+/** Identifies a replica of the metadata log by its node and its disk (KIP-853). */
 import { type NodeId, type Uuid, ZERO_UUID } from '@millrace/base'
 
 export interface ReplicaKey {
   readonly id: NodeId
-  /** Drawn when the data folder was made, so that a node whose disk was replaced is another replica. */
+  /** Generated when the data folder is created, so a node with a replaced disk is a different replica. */
   readonly directoryId: Uuid
 }
 
@@ -13,10 +13,10 @@ export interface VoterEndpoint {
   readonly port: number
 }
 
-/** In a directory id: it has not been learnt yet. Only a configured voter set has such voters. */
+/** The directory id of a voter with a disk that is not known yet. Only a configured voter set has such voters. */
 export const UNKNOWN_DIRECTORY: Uuid = ZERO_UUID
 
-/** An unknown directory stands for any. */
+/** An unknown directory matches any directory. */
 export function isSameReplica(known: ReplicaKey, other: ReplicaKey): boolean {
   return (
     known.id === other.id &&

@@ -1,23 +1,22 @@
 /**
- * The log as the core sees it: where it begins and ends, how far it is on disk, where epochs and voter sets begin.
+ * The core's view of the log: its start and end, how far it is flushed, and where epochs and voter sets begin.
  *
- * Owns: every change of these, and the generation that tells flushes of the log as it is from flushes of a log that has been
- * truncated or replaced since.
+ * Owns: every change to these, and the generation, which identifies flushes from before a truncation or a replacement.
  * Must not know: records, roles, messages.
- * Invariants: logStartOffset ≤ highWatermark ≤ flushedEndOffset ≤ logEndOffset; the high watermark never falls and nothing
- * below it is truncated; the generation only rises.
+ * Invariants: logStartOffset ≤ highWatermark ≤ flushedEndOffset ≤ logEndOffset; the high watermark never falls and
+ * nothing below it is truncated; the generation only rises.
  */
 import { assert, offset as toOffset, type Offset } from '@millrace/base'
 import type { EpochStart, LogSummary, SnapshotId, VoterSetEntry } from './log-summary.ts'
 import type { VoterSet } from './voter-set.ts'
 
-/** A log that was pruned up to an older snapshot than its latest does not tell it. */
+/** The epoch before the log's start is unknown if the log was pruned to an older snapshot than its latest. */
 const EPOCH_UNKNOWN = -1
 
 /** How a fetch position relates to this log. */
 export type FetchPosition =
   | { readonly kind: 'valid' }
-  /** The logs part before the position: at the latest where this epoch ends here. */
+  /** The logs diverge before the position, at the latest where this epoch ends in our log. */
   | { readonly kind: 'diverging'; readonly epoch: number; readonly endOffset: Offset }
   /** The position is before the log's start. */
   | { readonly kind: 'snapshot'; readonly snapshotId: SnapshotId }
@@ -27,7 +26,7 @@ const VALID: FetchPosition = { kind: 'valid' }
 export class ReplicaLog {
   #epochs: EpochStart[]
   #voterSets: VoterSetEntry[]
-  /** Of the record before the log's start; 0 when there is none. */
+  /** Epoch of the record before the log's start; 0 if there is none. */
   #startEpoch: number
   #snapshot: SnapshotId | null
   #logStartOffset: Offset
@@ -44,7 +43,7 @@ export class ReplicaLog {
       'the latest snapshot ends within the log',
     )
     this.#epochs = [...summary.epochs]
-    // That of the snapshot counts as written by the last record in it: no truncation takes it away.
+    // Attribute the snapshot's voter set to the snapshot's last record, so that no truncation removes it.
     this.#voterSets = summary.voterSets.map((entry, index) =>
       index === 0 && entry.offset === snapshot?.endOffset
         ? { ...entry, offset: toOffset(entry.offset - 1) }
@@ -87,17 +86,17 @@ export class ReplicaLog {
     return this.#flushedEndOffset === this.#logEndOffset
   }
 
-  /** Of the last record, be it in the log or in the snapshot before it; 0 when there has been none. */
+  /** Epoch of the last record, in the log or in the snapshot before it; 0 if there has been none. */
   get lastEpoch(): number {
     return this.#epochs.at(-1)?.epoch ?? Math.max(this.#startEpoch, 0)
   }
 
-  /** The latest, committed or not; null while neither log nor snapshot names one. */
+  /** The latest voter set, committed or not; null until the log or a snapshot has one. */
   get voters(): VoterSet | null {
     return this.#voterSets.at(-1)?.voters ?? null
   }
 
-  /** In force before the latest, while that is not known to be committed; else null. */
+  /** The previous voter set, while the latest is not known to be committed; otherwise null. */
   get votersBeforeChange(): VoterSet | null {
     return this.areVotersCommitted ? null : (this.#voterSets.at(-2)?.voters ?? null)
   }
@@ -107,7 +106,7 @@ export class ReplicaLog {
     return latest === undefined || latest.offset < this.#highWatermark
   }
 
-  /** Of the record before `end`, which is within the log. */
+  /** Epoch of the record before `end`, which must be within the log. */
   epochBefore(end: Offset): number {
     const entry = this.#epochs.findLast(({ startOffset }) => startOffset < end)
     return entry?.epoch ?? Math.max(this.#startEpoch, 0)
@@ -121,13 +120,15 @@ export class ReplicaLog {
     return { epoch: Math.max(this.#startEpoch, 0), endOffset: this.#logStartOffset }
   }
 
-  /** Whether a replica whose log ends at `offset`, with a record of `epoch`, holds a prefix of this log (KIP-595, KIP-630). */
+  /**
+   * Checks whether a replica holds a prefix of this log, given its end offset and its last epoch (KIP-595, KIP-630).
+   */
   validate(offset: Offset, epoch: number): FetchPosition {
     if (this.#logStartOffset === 0 && offset === 0) return VALID
     const snapshotId = this.#snapshot
     if (this.#logStartOffset > 0 && snapshotId !== null) {
-      // Where the start's epoch is unknown, what is older than the log may have parted from it before. Cut where this log
-      // begins, or to nothing, it would lose what is committed, and have no snapshot of it.
+      // If the start's epoch is unknown, a replica with an older epoch may have diverged before our start. It gets the
+      // snapshot, because truncating it instead would lose committed records.
       const oldestEpoch = this.#startEpoch === EPOCH_UNKNOWN ? this.#epochs[0]!.epoch : this.#startEpoch
       const isBefore =
         offset < this.#logStartOffset ||
@@ -150,7 +151,7 @@ export class ReplicaLog {
     this.#logEndOffset = endOffset
   }
 
-  /** The one place where late flushes end: one of a log that has been truncated or replaced since says nothing of this one. */
+  /** Records a flush, and ignores one from before a truncation or replacement. @returns whether the flushed end rose */
   flushed(generation: number, endOffset: Offset): boolean {
     if (generation !== this.#generation) return false
     assert(endOffset <= this.#logEndOffset, 'what is not in the log was flushed')
@@ -159,7 +160,10 @@ export class ReplicaLog {
     return true
   }
 
-  /** Where the logs part at the latest, given where the leader's log ends in an epoch (KIP-595; two rounds for KIP-279). */
+  /**
+   * The latest offset at which the logs can diverge, given the leader's end offset for an epoch (KIP-595). It may take
+   * two rounds (KIP-279).
+   */
   truncationOffset(leaderEnd: { readonly epoch: number; readonly endOffset: Offset }): Offset {
     const own = this.endOffsetForEpoch(leaderEnd.epoch)
     return own.epoch === leaderEnd.epoch && leaderEnd.endOffset < own.endOffset

@@ -1,7 +1,8 @@
 /**
- * How far each replica of the leader's log is, as its fetches tell, and which fetch of each waits.
+ * The leader's view of each replica: the progress that its fetches report, and its waiting fetch.
  *
- * Invariants: one waiting fetch per replica; the number of observers is bounded, those that fetched last stay.
+ * Invariants: each replica has at most one waiting fetch. The number of observers is bounded, and the most recent ones
+ * stay.
  */
 import { NO_OFFSET, type NodeId, type Offset } from '@millrace/base'
 import type { FetchRequest } from './message.ts'
@@ -11,17 +12,17 @@ import type { VoterSet } from './voter-set.ts'
 interface WaitingFetch {
   readonly id: number
   readonly request: FetchRequest
-  /** Its time is that of all others. */
+  /** Whether the fetch uses the shared `fetch-waits` timer. */
   readonly isShared: boolean
 }
 
 export interface ReplicaProgress {
   readonly key: ReplicaKey
-  /** End of what it has on disk, and shares with this log; NO_OFFSET: it has not fetched in this epoch. */
+  /** End of the replica's flushed records that match this log; NO_OFFSET if it has not fetched in this epoch. */
   flushedEndOffset: Offset
   /** NO_OFFSET: unknown. */
   appliedOffset: Offset
-  /** What it was told last. */
+  /** The high watermark last sent to the replica. */
   highWatermark: Offset
   waiting: WaitingFetch | null
 }
@@ -31,7 +32,7 @@ const OBSERVERS_MAX = 1000
 export class ReplicaProgressMap {
   readonly #byKey = new Map<string, ReplicaProgress>()
 
-  /** Of this replica, which from now on is the latest to have fetched. */
+  /** Returns the replica's progress, and marks it as the most recent to fetch. */
   touch(key: ReplicaKey): ReplicaProgress {
     const name = `${key.id}/${key.directoryId}`
     const known = this.#byKey.get(name)
@@ -51,12 +52,12 @@ export class ReplicaProgressMap {
     return this.#byKey.get(`${key.id}/${key.directoryId}`)
   }
 
-  /** The latest to fetch last. */
+  /** Ordered by last fetch, the most recent last. */
   all(): Iterable<ReplicaProgress> {
     return this.#byKey.values()
   }
 
-  /** @returns whose progress was forgotten, null when there is room for all */
+  /** @returns the evicted observer, or null if there is room for all */
   evict(voters: VoterSet): ReplicaProgress | null {
     if (this.#byKey.size <= OBSERVERS_MAX + voters.size) return null
     for (const [name, progress] of this.#byKey) {

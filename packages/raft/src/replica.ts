@@ -1,10 +1,10 @@
 /**
- * What a replica has and is in every role: its key, log, epoch, vote, and the leader it knows; and the effects of the event
- * that is being handled.
+ * The state that a replica has in every role: its key, log, epoch, vote and known leader. It also collects the effects
+ * of the current event.
  *
- * Owns: the quorum state and its durability: whatever is said after a change of epoch or vote leaves after it is on disk
- * (Raft thesis §3.8). Numbers of sends and persists, and which timers are armed.
- * Must not know: which role it is in, what messages mean.
+ * Owns: the quorum state and its durability, the numbers of sends and persists, and the armed timers. After a change of
+ * epoch or vote, no message is sent until the change is on disk (Raft thesis §3.8).
+ * Must not know: its role, what messages mean.
  * Invariants: the epoch never falls; one vote per epoch; one leader per epoch.
  */
 import { assert, NO_NODE, type NodeId, offset as toOffset, type Offset } from '@millrace/base'
@@ -24,9 +24,9 @@ export class Replica {
   readonly canVote: boolean
   readonly config: RaftConfig
   readonly log: ReplicaLog
-  /** Takes part in no election any more. */
+  /** The replica no longer stands for election. */
   isRetired = false
-  /** The snapshot that is replacing the log just now: until it has, nothing is fetched and no election begun. */
+  /** The snapshot that is being installed. No fetch or election starts until that is done. */
   installing: SnapshotId | null = null
   /** Elections in a row that were not won. */
   electionFailures = 0
@@ -51,11 +51,11 @@ export class Replica {
   #voteOp: number | null = null
   #lastSendId = 0
   #peerTurn = 0
-  /** Sends that are under way, by number. */
+  /** Sends in flight, by `sendId`. */
   readonly #sent = new Map<number, Address>()
-  /** Where nodes have answered last. */
+  /** The endpoint at which each node last answered. */
   readonly #reached = new Map<NodeId, VoterEndpoint>()
-  /** How often a node did not answer where it was asked: which of its addresses is next. */
+  /** How often each node failed to answer. The count selects which of its addresses to try next. */
   readonly #missed = new Map<NodeId, number>()
 
   constructor(options: RaftOptions) {
@@ -67,7 +67,8 @@ export class Replica {
     this.#bootstrapVoters = options.bootstrapVoters
     this.#appliedOffset = this.log.highWatermark
     const state = options.quorumState
-    // A log can be ahead of the quorum state only where the state was lost: no vote can have been cast there.
+    // The log is ahead of the quorum state only if that state was lost. No vote can have been cast in the log's epoch
+    // then.
     const isCurrent = state !== null && state.epoch >= this.log.lastEpoch
     this.#epoch = isCurrent ? state.epoch : this.log.lastEpoch
     this.#leaderId = isCurrent ? state.leaderId : NO_NODE
@@ -78,7 +79,7 @@ export class Replica {
     return this.#epoch
   }
 
-  /** Of this epoch, dead or alive; NO_NODE: none is known. */
+  /** The leader of this epoch, dead or alive; NO_NODE if none is known. */
   get leaderId(): NodeId {
     return this.#leaderId
   }
@@ -96,7 +97,7 @@ export class Replica {
     return this.#appliedOffset
   }
 
-  /** In force. */
+  /** The voter set in force. */
   get voters(): VoterSet {
     return this.log.voters ?? this.#bootstrapVoters
   }
@@ -106,8 +107,8 @@ export class Replica {
   }
 
   /**
-   * A voter, or one that is removed by a change that may not be committed: it can be the only one that has the change, and
-   * then nobody else can be elected (Raft thesis §4.2.2).
+   * True for a voter, and for a replica that an uncommitted change removes. That replica may be the only one with the
+   * change, and then no other could be elected (Raft thesis §4.2.2).
    */
   get isElectable(): boolean {
     return this.isVoter || (this.canVote && this.log.votersBeforeChange?.has(this.self) === true)
@@ -117,7 +118,7 @@ export class Replica {
     return this.isElectable && !this.isRetired && this.installing === null
   }
 
-  /** What this replica tells others; one that gave up its leader does not send them there. */
+  /** The leadership that this replica reports to others. It does not name a leader that it has given up on. */
   get claim(): LeadershipClaim {
     const isKnown = this.#leaderId !== NO_NODE && !this.#isLeaderSuspected
     return {
@@ -132,7 +133,7 @@ export class Replica {
     return this.canVote && isSameReplica(this.self, voter)
   }
 
-  /** Raft thesis §3.6.1, with the log as it stands, flushed or not: a voter only gets stricter by what is not on disk yet. */
+  /** Raft thesis §3.6.1. It compares with the whole log, because unflushed records only make a voter stricter. */
   isUpToDate(lastOffset: Offset, lastEpoch: number): boolean {
     const { log } = this
     return lastEpoch > log.lastEpoch || (lastEpoch === log.lastEpoch && lastOffset >= log.logEndOffset)
@@ -175,7 +176,7 @@ export class Replica {
     this.#isStateDirty = true
   }
 
-  /** A leader that is no voter in the set known here is found only through others. */
+  /** Remembers the leader's endpoint. A leader outside the locally known voter set can be found only through others. */
   learnLeaderEndpoint(leaderId: NodeId, endpoint: VoterEndpoint | null): void {
     if (leaderId === this.#leaderId && endpoint !== null) this.#leaderEndpoint = endpoint
   }
@@ -208,7 +209,7 @@ export class Replica {
 
   // Log
 
-  /** @param limit of what is committed; what is not on disk here waits */
+  /** @param limit the committed end; the high watermark never passes this replica's flushed end */
   advanceHighWatermark(limit: Offset): boolean {
     const offset = toOffset(Math.min(limit, this.log.flushedEndOffset))
     if (!this.log.advanceHighWatermark(offset)) return false
@@ -268,7 +269,7 @@ export class Replica {
     return this.#armed.delete(timer)
   }
 
-  /** @returns the number by which the answer is known; null when nobody knows where that node is */
+  /** @returns the `sendId` of the response; null if the node's address is unknown */
   send(id: NodeId, request: RaftRequest): number | null {
     const endpoint = this.#endpointOf(id)
     if (endpoint === null) return null
@@ -291,8 +292,8 @@ export class Replica {
   }
 
   /**
-   * A node that doesn't answer where it was, or where another one does now, may be found where it was configured. Where it has
-   * answered it is asked again: a vote must not go elsewhere than the pre-vote.
+   * Tracks which address of a node works. If there is no answer, or another node answers, its next address is tried,
+   * such as the configured one. A working address is kept, because a vote must go to the same place as the pre-vote.
    */
   onAnswer(sendId: number, response: RaftResponse | null): void {
     const sent = this.#sent.get(sendId)
@@ -310,7 +311,10 @@ export class Replica {
     this.#missed.set(id, (this.#missed.get(id) ?? 0) + 1)
   }
 
-  /** Whom to ask next who leads: each known voter in turn, and the leader, except `asked`. NO_NODE: there is no other. */
+  /**
+   * The next node to ask for the leader. It cycles through the known voters and the leader, and skips `asked`. NO_NODE
+   * if none is left.
+   */
   nextPeer(asked: ReadonlySet<NodeId>): NodeId {
     const known = [...this.voters.voters, ...this.#bootstrapVoters.voters].map(({ id }) => id)
     const ids = new Set(this.#leaderId === NO_NODE ? known : [...known, this.#leaderId])
@@ -340,7 +344,7 @@ export class Replica {
     })
   }
 
-  /** Once in the life of the process: it goes on asking for the vote. */
+  /** Reports a live voter with our id, once per process, although this replica keeps asking to replace it. */
   tellRival(voter: ReplicaKey): void {
     if (this.#isRivalTold) return
     this.#isRivalTold = true

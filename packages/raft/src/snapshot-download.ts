@@ -25,7 +25,7 @@ export class SnapshotDownload {
     }
   }
 
-  /** @returns `restart` when the chunk is not the one that was asked for: the leader has another snapshot by now, perhaps */
+  /** @returns `restart` if the chunk is not the requested one, for example because the leader has a newer snapshot */
   accept(response: FetchSnapshotResponse): 'more' | 'complete' | 'restart' {
     const { error, snapshotId, position, bytes, sizeBytes } = response
     const isAsked =

@@ -1,7 +1,8 @@
 /**
- * Who granted and who refused in one election. Votes are kept by voter, so that an answer that arrives twice counts once.
+ * Counts the votes of one election. They are kept by voter, so a repeated answer counts once.
  *
- * A voter set that comes from configuration names no disks, and a majority of it could be of wiped ones: it needs all.
+ * A voter set from the configuration has no directory ids, so a majority of it could consist of wiped disks. Such a set
+ * needs all votes.
  */
 import { type NodeId, type Uuid } from '@millrace/base'
 import { UNKNOWN_DIRECTORY } from './replica-key.ts'
@@ -22,7 +23,7 @@ export class VoteTally {
     return this.#granted.size >= this.#needed
   }
 
-  /** Even if everybody who has not answered said yes. */
+  /** True if the election is lost even if all remaining voters grant. */
   get isLost(): boolean {
     return this.voters.size - this.#refused.size < this.#needed
   }
@@ -31,7 +32,7 @@ export class VoteTally {
     return [...this.#granted.keys()].sort((a, b) => a - b)
   }
 
-  /** @param directoryId of the disk that the vote was made durable on */
+  /** @param directoryId the disk on which the vote was made durable */
   grant(id: NodeId, directoryId: Uuid): void {
     const voter = this.voters.get(id)
     if (voter === undefined) return
@@ -40,12 +41,12 @@ export class VoteTally {
     else this.#refused.add(id)
   }
 
-  /** Or did not answer. */
+  /** Records a refusal or a missing answer. */
   refuse(id: NodeId): void {
     if (this.voters.get(id) !== undefined && !this.#granted.has(id)) this.#refused.add(id)
   }
 
-  /** The voters with the disks that granted; those that did not grant as they were known. */
+  /** The voter set with the directory ids from the granted votes. The other voters are unchanged. */
   resolved(): VoterSet {
     return new VoterSet(
       this.voters.voters.map((voter): Voter => ({

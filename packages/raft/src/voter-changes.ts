@@ -23,12 +23,12 @@ import type { VoterSet } from './voter-set.ts'
 type ChangeRequest = AddVoterRequest | RemoveVoterRequest | UpdateVoterRequest
 
 interface PendingChange {
-  /** Of the request; null once it is answered. */
+  /** Id of the request. */
   readonly id: number
   readonly request: ChangeRequest
-  /** Where the new voter has to be before it votes. */
+  /** The offset that the new voter must reach before it is added. */
   readonly catchUpOffset: Offset
-  /** Of the Voters record; null while the new voter catches up. */
+  /** Offset of the Voters record; null while the new voter catches up. */
   recordOffset: Offset | null
 }
 
@@ -39,7 +39,7 @@ export class VoterChanges {
   readonly #append: (voters: VoterSet) => Offset
   #pending: PendingChange | null = null
 
-  /** @param append writes the Voters record, and returns where */
+  /** @param append writes the Voters record and returns its offset */
   constructor(
     replica: Replica,
     progress: ReplicaProgressMap,
@@ -65,7 +65,7 @@ export class VoterChanges {
     else this.maybeAdd()
   }
 
-  /** The new voter may have caught up. */
+  /** Adds the new voter if it has caught up. */
   maybeAdd(): void {
     const pending = this.#pending
     if (pending?.request.kind !== 'add-voter' || pending.recordOffset !== null) return
@@ -80,20 +80,20 @@ export class VoterChanges {
     if (pending.recordOffset < this.#replica.log.highWatermark) this.#end('NONE', null)
   }
 
-  /** The change may yet be committed when its record is written. */
+  /** If the record was already written, the change may still be committed after this timeout. */
   onTimeout(): void {
     const isWritten = this.#pending !== null && this.#pending.recordOffset !== null
     this.#end('REQUEST_TIMED_OUT', isWritten ? 'not committed yet' : 'the new voter has not caught up')
   }
 
-  /** Whoever asked is gone; a record that is written stays so. */
+  /** Forgets the request of a disconnected client. A record that was already written stays. */
   drop(id: number): void {
     if (this.#pending?.id !== id) return
     this.#pending = null
     this.#replica.disarm('voter-change')
   }
 
-  /** Leads no more: the change is lost, or somebody else's to commit. */
+  /** Leadership has ended. The change is lost, or the next leader commits it. */
   dismiss(): void {
     this.#end('NOT_LEADER_OR_FOLLOWER', null)
   }

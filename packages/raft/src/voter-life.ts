@@ -1,15 +1,15 @@
 /**
- * Which voters the leader has heard from lately, in ticks of half a fetch timeout: a voter that lives fetches at least once
- * in a fetch timeout.
+ * Tracks which voters the leader has heard from lately, in ticks of half a fetch timeout. A live voter fetches at least
+ * once per fetch timeout.
  *
- * Must not know: time, why anybody asks.
+ * Must not know: time, what the answer is used for.
  */
 import type { NodeId } from '@millrace/base'
 
 export class VoterLife {
-  /** Since the last tick. */
+  /** Voters heard since the last tick. */
   #heard = new Set<NodeId>()
-  /** Between the last tick and the one before. */
+  /** Voters heard between the last tick and the one before. */
   #heardBefore: ReadonlySet<NodeId> = new Set()
   #ticks = 0
 
@@ -23,7 +23,7 @@ export class VoterLife {
     this.#ticks += 1
   }
 
-  /** It need not be told who leads. */
+  /** Such a voter needs no BeginQuorumEpoch. */
   hasFetchedSinceTick(id: NodeId): boolean {
     return this.#heard.has(id)
   }
@@ -32,7 +32,7 @@ export class VoterLife {
     return this.#heard.has(id) || this.#heardBefore.has(id)
   }
 
-  /** Whether one that is not alive is silent: it has had the time of two ticks to be heard. */
+  /** Whether a false `isAlive` can be trusted, because every voter has had two ticks to be heard. */
   get isKnown(): boolean {
     return this.#ticks >= 2
   }

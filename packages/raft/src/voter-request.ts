@@ -1,11 +1,11 @@
-/** What a replica that has caught up asks its leader about the voter set. */
+/** Decides which change of the voter set a caught-up replica requests from its leader. */
 import type { AddVoterRequest, RemoveVoterRequest, UpdateVoterRequest } from './message.ts'
 import type { Replica } from './replica.ts'
 
 /**
- * A voter that listens elsewhere than the voter set says has it corrected (KIP-853). With `autoJoin`, a controller that is no
- * voter asks to be added, after the disk that it had before is removed (KIP-1186), unless that is alive: then two processes
- * have one id, and neither may take the vote from the other. Null: all is well.
+ * A voter with an outdated endpoint in the voter set asks for an update (KIP-853). With `autoJoin`, a controller that
+ * is not a voter asks to be added, after its previous disk has been removed (KIP-1186). The leader refuses that removal
+ * if the old voter is alive, because then two processes have one id. Returns null if nothing needs to change.
  */
 export function nextVoterRequest(
   replica: Replica,

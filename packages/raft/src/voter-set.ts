@@ -1,6 +1,6 @@
 /**
- * Who votes. Immutable: a change is a new set, written to the log as a Voters record and in force from the moment it is
- * appended, committed or not (Raft thesis §4.1).
+ * The set of voters. It is immutable: a change is a new set, which is written to the log as a Voters record and is in
+ * force from the moment it is appended, committed or not (Raft thesis §4.1).
  */
 import type { NodeId } from '@millrace/base'
 import { isSameReplica, type ReplicaKey, UNKNOWN_DIRECTORY, type VoterEndpoint } from './replica-key.ts'

@@ -1,4 +1,4 @@
-/** One node of the core, whose peers, disk and time are the test's own hands. */
+/** One node of the core. The test plays its peers, disk and clock. */
 import { NO_NODE, nodeId, type NodeId, NO_OFFSET, offset, type Uuid } from '@millrace/base'
 import {
   type FetchRequest,
@@ -50,7 +50,7 @@ export class SingleNode {
   effects: readonly RaftEffect[]
   #requestId = 0
 
-  /** Node 1 of the voters 1, 2, 3, whose set is the log's first records; of epoch 1. */
+  /** Node 1 of the voters 1, 2, 3. The log's first records, in epoch 1, hold that voter set. */
   constructor(options: {
     log?: LogSummary
     state?: QuorumState | null

@@ -21,7 +21,7 @@ export interface TimestampedOffset {
 }
 
 /**
- * The first record of the batch whose timestamp is `target` or later. The checksum is not compared again.
+ * The first record of the batch with a timestamp at or after `target`. The checksum is not compared again.
  *
  * @returns null when there is none
  */

@@ -1,6 +1,6 @@
 /**
- * A voter that won its pre-vote asks for votes in a new epoch (Raft thesis §3.4). Its own vote counts once it is on disk,
- * as everybody else's does.
+ * A voter that has won its pre-vote and asks for votes in a new epoch (Raft thesis §3.4). Like any other vote, its own
+ * counts only once it is on disk.
  */
 import { type NodeId } from '@millrace/base'
 import { electionBackoff } from '../backoff.ts'
@@ -51,7 +51,7 @@ export class Candidate extends Role {
     if (this.#tally.isWon) this.changes.becomeLeader(this.#tally)
   }
 
-  /** Either way it takes a new pre-vote before there is another epoch. */
+  /** After a timeout or a backoff, it must win a new pre-vote before it raises the epoch again. */
   onTimer(timer: RaftTimer): void {
     if (timer === 'election') this.replica.electionFailures += 1
     else if (timer !== 'backoff') return

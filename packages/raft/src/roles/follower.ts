@@ -1,11 +1,10 @@
 /**
- * A voter or observer that knows its leader: it fetches the leader's log, always from the end of what it has on disk, so that
- * its fetches are the acknowledgements (KIP-595), and downloads a snapshot where the leader's log no longer reaches back far
- * enough (KIP-630).
+ * A voter or observer that knows its leader. It always fetches from the end of its flushed log, so its fetches are the
+ * acknowledgements (KIP-595). It downloads a snapshot if the leader's log no longer reaches back far enough (KIP-630).
  *
- * Owns: the one fetch or snapshot fetch under way, and the patience with the leader: only a fetch that succeeds renews it.
- * Invariants: one request to the leader at a time; nothing is fetched while what came before is not on disk; an answer that
- * orders a truncation or a snapshot never raises the high watermark (KAFKA-14704).
+ * Owns: the fetch or snapshot fetch in flight, and the fetch timeout, which only a successful fetch resets.
+ * Invariants: one request to the leader at a time. Nothing is fetched until the previous records are on disk. An answer
+ * that orders a truncation or a snapshot never raises the high watermark (KAFKA-14704).
  */
 import { type NodeId, offset as toOffset, type Offset } from '@millrace/base'
 import { exponentialBackoff } from '../backoff.ts'
@@ -19,30 +18,30 @@ import { Role, type RoleChanges } from './role.ts'
 
 const PROMPT_JITTER_MS = 60
 const PATIENCE_JITTER = 0.2
-/** A change of voters that was made takes a round of fetches to be seen here. */
+/** Pause after a successful voter change, which takes a round of fetches to arrive here. */
 const ROUND_MS = 10
 const REFUSAL_PAUSE_MS = 200
-/** A rival may stop one day; it takes a fetch timeout anyway until the leader knows. */
+/** Longest pause between attempts to replace a live voter with our id. That voter may stop some day. */
 const RIVAL_PAUSE_MS_MAX = 10_000
-/** The first pause is as if so many had gone before: about as long as after any other refusal. */
+/** Starts the backoff as if this many attempts had failed, so that the first pause is about `REFUSAL_PAUSE_MS`. */
 const RIVAL_PATIENCE = 4
-/** What takes longer to apply is reported by a later fetch: what others commit need not wait for it. */
+/** Longest wait for records to be applied before the next fetch, so that a slow apply does not delay commits. */
 const APPLY_WAIT_MS_MAX = 100
 
 export class Follower extends Role {
   readonly kind = 'follower'
   readonly #leaderId: NodeId
-  /** The leader answered at least one fetch: until then, others may as well look for another (KAFKA-17641). */
+  /** The leader has answered at least one fetch. Until then, this replica grants pre-votes (KAFKA-17641). */
   #hasFetched: boolean
-  /** The last fetch got no answer, so that this replica knows no better than one that asks for its vote. */
+  /** The last fetch got no answer, so this replica has no reason to refuse a pre-vote. */
   #isCutOff = false
   #fetchId: number | null = null
   #download: SnapshotDownload | null = null
-  /** As the leader knows it; this replica's own follows as far as its log is on disk. */
+  /** The leader's high watermark. This replica's own follows it as far as its log is flushed. */
   #leaderHighWatermark: Offset
   #applyWaited = false
   #voterRequestId: number | null = null
-  /** Times in a row that this replica was told that its id votes with another disk, and lives; and how long it has waited. */
+  /** Consecutive answers that a live voter with another disk has our id, and the total time waited since the first. */
   #rivalAnswers = 0
   #rivalWaitedMs = 0
 
@@ -114,7 +113,7 @@ export class Follower extends Role {
     this.#fetchId = null
     this.#isCutOff = response === null
     if (response === null) {
-      // A leader that was heard of but never reached may be one of before this process: find out soon.
+      // A leader that we never reached may be left over from before this process started, so check soon.
       if (!this.#hasFetched && this.replica.isElectable && !this.replica.isArmed('election'))
         this.#electSoon(0)
       return this.#onFailure()
@@ -124,7 +123,7 @@ export class Follower extends Role {
     if (response.kind === 'fetch' && response.error === 'NONE' && isOfLeader) this.#onFetched(response)
     else if (response.kind === 'fetch-snapshot' && isOfLeader) this.#onChunk(response)
     else {
-      // It led this epoch and says that it does not: it has resigned, or been restarted.
+      // The leader of this epoch says that it doesn't lead, so it has resigned or was restarted.
       if (isOfLeader && response.error === 'NOT_LEADER_OR_FOLLOWER') this.onLeaderResigned(0)
       this.#onFailure()
     }
@@ -140,7 +139,7 @@ export class Follower extends Role {
       this.#fetchId = replica.send(this.#leaderId, this.#download.request(replica))
     } else {
       if (!log.isFlushed) return
-      // The fetch tells what is applied, and may then wait at the leader: it had better be the latest.
+      // The fetch reports the applied offset and may then wait at the leader, so let that offset catch up first.
       if (replica.appliedOffset < log.highWatermark && !this.#applyWaited) {
         if (!replica.isArmed('apply-wait'))
           replica.arm('apply-wait', Math.min(APPLY_WAIT_MS_MAX, config.fetchMaxWaitMs))
@@ -181,7 +180,10 @@ export class Follower extends Role {
     this.#maybeAskForVoterChange()
   }
 
-  /** What comes over the wire is checked, not asserted: whole batches, one after another, of epochs that don't fall. */
+  /**
+   * Validates fetched batches without asserting, because they come from a peer: contiguous offsets, and epochs that
+   * don't fall.
+   */
   #fits({ batches }: FetchedRecords): boolean {
     const { log, epoch } = this.replica
     let next: number = log.logEndOffset
@@ -226,7 +228,7 @@ export class Follower extends Role {
     }
   }
 
-  // The leader's life
+  // The leader's liveness
 
   #onLeaderAlive(): void {
     const { replica } = this
@@ -238,7 +240,10 @@ export class Follower extends Role {
     this.#beginPatience()
   }
 
-  /** The leader was heard by all followers at about the same time; that they give it up one by one spares a split vote. */
+  /**
+   * Restarts the fetch timeout. Its jitter makes the followers give up on the leader one by one, which avoids a split
+   * vote.
+   */
   #beginPatience(): void {
     const { fetchTimeoutMs } = this.replica.config
     this.replica.arm('fetch', fetchTimeoutMs, fetchTimeoutMs * PATIENCE_JITTER)
@@ -246,7 +251,7 @@ export class Follower extends Role {
 
   #onFailure(): void {
     if (this.replica.isElectable) return this.#waitToFetchAgain()
-    // Somebody else may know better; until then the pause grows from attempt to attempt.
+    // An observer asks the other voters for the leader, with a pause that grows with each failure.
     this.replica.fetchFailures += 1
     this.#giveUpLeader()
   }
@@ -290,10 +295,10 @@ export class Follower extends Role {
 
   #waitToAskForVoterChange(response: RaftResponse | null): void {
     const { replica } = this
-    // Only a vote that somebody else uses is refused as invalid (see `VoterChanges`).
+    // This request is refused as invalid only if the voter with our id is alive (see `VoterChanges`).
     const rival = replica.voters.get(replica.self.id)
     if (response?.kind === 'remove-voter' && response.error === 'INVALID_REQUEST' && rival !== undefined) {
-      // The leader knows later: for so long this may be the disk that was replaced, and nobody uses it any more.
+      // For one fetch timeout the leader may still count our replaced disk as alive, so don't warn before that.
       if (this.#rivalWaitedMs >= replica.config.fetchTimeoutMs)
         replica.tellRival({ id: rival.id, directoryId: rival.directoryId })
       const { delayMs, jitterMs } = exponentialBackoff(

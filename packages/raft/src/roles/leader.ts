@@ -1,10 +1,11 @@
 /**
- * The leader of an epoch: it alone appends, it decides what is committed, and it goes when it has lost its majority.
+ * The leader of an epoch. It alone appends and decides what is committed, and it resigns when it loses its majority.
  *
- * Owns: the high watermark, the check-quorum (which voters have fetched lately), the voters' knowledge of this leader.
+ * Owns: the high watermark, the check-quorum (which voters have fetched lately), announcing itself to the voters.
  * Must not know: records, time.
- * Invariants: the first record of the epoch is a LeaderChange; the high watermark is the majority of *flushed* ends of the
- * voters in force, this one's own only as one of them, and moves only past the beginning of the epoch (Raft thesis §3.6.2).
+ * Invariants: the first record of the epoch is a LeaderChange. The high watermark is the offset that a majority of the
+ * voters in force has *flushed*, and the leader counts only as one of them. It moves only to offsets past the start of
+ * the epoch (Raft thesis §3.6.2).
  */
 import { NO_OFFSET, type NodeId, offset as toOffset, type Offset } from '@millrace/base'
 import type { LeaderEntry } from '../effect.ts'
@@ -26,7 +27,7 @@ import type { VoterSet } from '../voter-set.ts'
 import type { VoteTally } from '../vote-tally.ts'
 import { Role, type RoleChanges } from './role.ts'
 
-/** Kafka's factor: followers give up their leader before it gives itself up. */
+/** Kafka's factor. Followers give up on the leader before it resigns. */
 const CHECK_QUORUM_FACTOR = 1.5
 const BEGIN_QUORUM_EPOCH_FACTOR = 0.5
 
@@ -36,10 +37,10 @@ export class Leader extends Role {
   readonly fetches: FetchService
   readonly #changes: VoterChanges
   readonly #tally: VoteTally
-  /** Since check-quorum was armed. */
+  /** Voters that have fetched since check-quorum was armed. */
   readonly #fetched = new Set<NodeId>()
   readonly #gone = new Set<NodeId>()
-  /** Voters that fetch need not be told who leads. */
+  /** Tracks which voters fetch. Those need no BeginQuorumEpoch. */
   readonly #life = new VoterLife()
   readonly #told = new Map<number, NodeId>()
   #hasLeft = false
@@ -109,7 +110,7 @@ export class Leader extends Role {
     this.#maybeCommit()
   }
 
-  /** A majority that is known to be gone need not be waited for. */
+  /** Resigns without waiting for check-quorum if too few voters are left for a majority. */
   override onPeerGone(id: NodeId): void {
     const { voters, self } = this.replica
     if (voters.get(id) === undefined || id === self.id) return
@@ -118,7 +119,7 @@ export class Leader extends Role {
     if (left < voters.majority) this.resign()
   }
 
-  /** Whoever can't append decides nothing, and as long as it leads nobody else does. */
+  /** A leader that can't append blocks the whole quorum, so it resigns unless it is the only voter. */
   onAppendRefused(): void {
     const { voters, isVoter } = this.replica
     if (voters.size > 1 || !isVoter) this.resign()
@@ -162,7 +163,7 @@ export class Leader extends Role {
 
   // Log
 
-  /** The voters of the configuration, with the disks that voted; this one where it says it is. */
+  /** The configured voters, with the directory ids from their votes and this node's actual endpoint. */
   #resolvedVoters(): VoterSet {
     const { self, endpoint } = this.replica
     const voters = this.#tally.resolved()
@@ -203,7 +204,7 @@ export class Leader extends Role {
     else this.#maybeCorrectEndpoint()
   }
 
-  /** A leader that listens elsewhere than the voter set says. */
+  /** Updates the voter set if it has an outdated endpoint for this leader. */
   #maybeCorrectEndpoint(): void {
     const { voters, self, endpoint, log } = this.replica
     const known = voters.get(self.id)
@@ -225,7 +226,7 @@ export class Leader extends Role {
     if (heard >= needed) this.#armCheckQuorum()
   }
 
-  /** A leader that needs nobody else never resigns (KAFKA-16144). */
+  /** A leader that is the only voter never resigns (KAFKA-16144). */
   #armCheckQuorum(): void {
     const { replica } = this
     this.#fetched.clear()

@@ -1,9 +1,9 @@
 /**
- * A voter that would stand for election asks first whether the others would vote for it (pre-vote, KIP-996). The epoch is
- * not raised for that, so that a replica that is cut off, flapping or behind never deposes a leader that works.
+ * Before a voter stands for election, it asks whether the others would vote for it (pre-vote, KIP-996). This does not
+ * raise the epoch, so a replica that is cut off, flapping or behind never deposes a working leader.
  *
- * One that had a leader goes on to fetch from it: an answer ends the attempt. What others still believe of that leader does
- * not: they may only not know yet that it is gone.
+ * If it had a leader, it keeps fetching from it, and an answer ends the attempt. Other nodes naming that leader do not
+ * end it, because they may not have noticed yet that it is gone.
  */
 import { NO_NODE, type NodeId } from '@millrace/base'
 import { electionBackoff } from '../backoff.ts'
@@ -18,7 +18,7 @@ export class Prospective extends Role {
   #tally = new VoteTally(this.replica.voters)
   readonly #asked = new Map<number, NodeId>()
   #fetchId: number | null = null
-  /** Somebody with a lower id is about to win its pre-vote too. */
+  /** A voter with a lower id may be about to win its pre-vote too. */
   #hasRival = false
   #hasYielded = false
 
@@ -97,7 +97,9 @@ export class Prospective extends Role {
     else if (this.#tally.isLost && !this.replica.isArmed('backoff')) this.#waitToAskAgain()
   }
 
-  /** Two that won together would split the votes and spend an epoch: one of them waits, once, whether it gets to vote. */
+  /**
+   * Two simultaneous winners would split the votes and waste an epoch, so the one with the higher id backs off once.
+   */
   #onWon(): void {
     if (!this.#hasRival || this.#hasYielded) return this.changes.becomeCandidate()
     this.#hasYielded = true

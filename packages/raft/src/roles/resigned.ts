@@ -1,6 +1,6 @@
 /**
- * A leader that leads no more, by its own will or because it lost its majority, tells the voters so that they need not wait
- * to find out (EndQuorumEpoch). It voted for itself in this epoch and votes for nobody else.
+ * A leader that has stepped down, voluntarily or because it lost its majority. It notifies the voters with
+ * EndQuorumEpoch, so that they need not wait for a timeout. It voted for itself in this epoch and grants no other vote.
  */
 import { type NodeId } from '@millrace/base'
 import { exponentialBackoff } from '../backoff.ts'

@@ -1,6 +1,6 @@
 /**
- * What every role of a replica answers to, and the ways out of a role. A role is made when it begins and is gone when it
- * ends, and with it all that it waited for: an answer to a send of an earlier role finds nobody.
+ * The interface of all roles, and the transitions out of a role. A role object lives only as long as the role lasts, so
+ * an answer to an earlier role's send is ignored.
  */
 import type { NodeId, Offset } from '@millrace/base'
 import type { RaftRole } from '../effect.ts'
@@ -10,9 +10,9 @@ import type { Replica } from '../replica.ts'
 import type { ReplicaKey, VoterEndpoint } from '../replica-key.ts'
 import type { VoteTally } from '../vote-tally.ts'
 
-/** Each ends the present role: its method returns at once afterwards. */
+/** Each of these ends the current role, so the calling method must return right after it. */
 export interface RoleChanges {
-  /** @param isPrompt the first of a process: nothing needs to be waited for before a pre-vote */
+  /** @param isPrompt true for the first role of a process, which may start a pre-vote almost at once */
   becomeUnattached(epoch: number, isPrompt?: boolean): void
   /** @param isAlive the leader has answered a fetch already */
   becomeFollower(epoch: number, leaderId: NodeId, endpoint: VoterEndpoint | null, isAlive?: boolean): void
@@ -22,15 +22,17 @@ export interface RoleChanges {
   /** @param preferredCandidates best first */
   becomeResigned(preferredCandidates: readonly ReplicaKey[]): void
   /**
-   * What others say about the leadership. Of a leader that this replica knows and may have given up only its own word
-   * counts (KAFKA-19354). @param sourceId who says it @returns whether that ended the present role
+   * Acts on another node's claim about the leadership. If this replica already knows the leader and may have given up
+   * on it, only the leader's own claim counts (KAFKA-19354).
+   * @param sourceId the node that made the claim
+   * @returns whether this ended the current role
    */
   heed(claim: LeadershipClaim, sourceId: NodeId): boolean
 }
 
 export abstract class Role {
   abstract readonly kind: RaftRole
-  /** Of a leader: where its epoch begins. */
+  /** On a leader, the offset at which its epoch begins. */
   readonly epochStartOffset: Offset | null = null
   protected readonly replica: Replica
   protected readonly changes: RoleChanges
@@ -40,7 +42,7 @@ export abstract class Role {
     this.changes = changes
   }
 
-  /** Whether another replica may try to be elected, as far as this one is concerned; its log is compared elsewhere (KIP-996). */
+  /** Whether this role grants pre-votes. The candidate's log is compared separately (KIP-996). */
   abstract get grantsPreVotes(): boolean
 
   abstract onEnter(): void
@@ -49,18 +51,21 @@ export abstract class Role {
 
   abstract onResponse(sendId: number, response: RaftResponse | null): void
 
-  /** The replica's next role has begun: what waits here is answered with what is known now. */
+  /** Called after the next role is set, to answer waiting requests with the new leadership. */
   onLeave(): void {}
 
-  /** A leader of this very epoch turned up, or one that was known says itself that it leads. @returns whether that ended this role */
+  /**
+   * A leader of this epoch was found, or the known leader confirmed that it leads. @returns whether that ended this
+   * role
+   */
   onLeaderKnown(_claim: LeadershipClaim): boolean {
     return false
   }
 
-  /** The vote of this epoch was given to another. */
+  /** This replica gave its vote in this epoch to another. */
   onVoteGranted(): void {}
 
-  /** Another may be elected, as far as this replica is concerned. */
+  /** This replica granted a pre-vote. */
   onPreVoteGranted(_candidate: ReplicaKey): void {}
 
   onPersisted(): void {}
@@ -71,7 +76,7 @@ export abstract class Role {
 
   onPeerGone(_id: NodeId): void {}
 
-  /** The leader leads no more. @param rank of this replica among those that stand for election, 0 first */
+  /** The leader has stepped down. @param rank this replica's position among the preferred candidates, from 0 */
   onLeaderResigned(_rank: number): void {}
 
   /** A snapshot replaced the log, or did not because it was damaged. */

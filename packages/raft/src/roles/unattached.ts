@@ -1,9 +1,9 @@
 /**
- * No leader is known, or it was given up. A voter waits whether one turns up and then tries to be elected (`prospective.ts`);
- * everybody else asks the voters in turn who leads. The leader that was given up is among them: that it answers is what
- * brings this replica back to it; that others still name it is not (KAFKA-19354).
+ * No leader is known, or the replica has given up on it. A voter waits for a leader and then tries to be elected
+ * (`prospective.ts`). An observer asks the voters for the leader in turn, including the old leader. It returns to the
+ * old leader only if that answers itself, not if others still name it (KAFKA-19354).
  *
- * Invariants: one question to each voter at a time; one that does not answer holds up no other.
+ * Invariants: one request to each voter at a time. A silent voter does not delay requests to the others.
  */
 import { NO_NODE, type NodeId } from '@millrace/base'
 import { electionBackoff } from '../backoff.ts'
@@ -14,7 +14,7 @@ import { Role, type RoleChanges } from './role.ts'
 
 /** A node that just started waits a little, in case others know the leader of a new epoch already. */
 const PROMPT_JITTER_MS = 20
-/** A quorum is without a leader for a fraction of a second as a rule; whoever only follows should not miss the next one for long. */
+/** An election usually takes a fraction of a second, so observers ask often to find the new leader quickly. */
 const ASK_PAUSE_MS_MAX = 100
 
 export class Unattached extends Role {
@@ -44,7 +44,7 @@ export class Unattached extends Role {
     return true
   }
 
-  /** The one that got the vote needs time to win. */
+  /** Restarts the election timer, to give the candidate time to win. */
   override onVoteGranted(): void {
     const { electionTimeoutMs } = this.replica.config
     if (this.replica.isElectable) this.replica.arm('election', electionTimeoutMs, electionTimeoutMs)

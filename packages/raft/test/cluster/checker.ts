@@ -1,5 +1,5 @@
 /**
- * What must hold in every run, checked as it happens, in constant time per effect. The ghost state (who led which epoch, which
+ * What must hold in every run, checked as it happens, in constant time per effect. The ghost state (each epoch's leader, which
  * batch is where, what is committed) is what no replica of a real cluster could know.
  */
 import { NO_NODE, type NodeId } from '@millrace/base'
@@ -104,7 +104,7 @@ export class Checker {
     }
   }
 
-  /** A log whose committed batches are cut off is one copy less of them, until they have come again. */
+  /** A log that truncates committed batches no longer counts as a copy of them, until it fetches them again. */
   #truncate({ id, disk, node }: Driver, offset: number): void {
     if (node?.role === 'leader') throw new Error('a leader truncated its log')
     const batch = disk.log[disk.indexOf(offset)]

@@ -14,7 +14,7 @@ export interface Batch {
 
 export interface Snapshot extends SnapshotId {
   readonly voters: readonly Voter[] | null
-  /** Of all batches in it, in order. */
+  /** Hash of all batches in it, in order. */
   readonly hash: number
 }
 

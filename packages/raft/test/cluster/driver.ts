@@ -37,7 +37,7 @@ export interface World {
   readonly segmentRecords: number
   /** How long applying what is committed takes. */
   applyMs(id: NodeId): number
-  /** Of so many batches or files that a crash may have taken, how many are there all the same. */
+  /** How many of `count` unsynced batches or files survive a crash. */
   survivors(count: number): number
   /** Whether to make a snapshot of what is applied. */
   wantsSnapshot(driver: Driver): boolean
@@ -71,7 +71,7 @@ export class Driver {
   #isBlocked = false
   /** What is being written. */
   readonly #writes = new Set<() => void>()
-  /** Of the log as it is. */
+  /** The log's current generation. */
   #generation = 0
   #flushTarget: { readonly generation: number; readonly endOffset: number } | null = null
   #download: { readonly snapshotId: SnapshotId; bytes: number } | null = null

@@ -32,9 +32,9 @@ interface Faults {
   readonly goneNotices: number
   readonly damage: number
   readonly lateApply: number
-  /** Of a leader, when it has something to append. */
+  /** Chance that a leader's append finds a full disk. */
   readonly fullDisk: number
-  /** Of replicas that are about to write their vote. */
+  /** Chance that a replica crashes just before it writes its vote. */
   readonly crashAtVote: number
 }
 
@@ -321,7 +321,7 @@ export class RandomCluster implements World {
     return this.drivers.filter(({ node }) => node?.role === 'leader')
   }
 
-  /** One leader whose epoch is committed, and everybody has applied all there is. */
+  /** There is one leader with a committed epoch, and every replica has applied everything. */
   #isSettled(): boolean {
     const leaders = this.#leaders()
     const node = leaders[0]?.node
