@@ -78,7 +78,7 @@ describe('a frame is refused', () => {
     ['with a wrong content checksum', flipped(checked, -1), 'content checksum'],
     ['with a wrong content size', frame({ flags: 0x68, contentBytes: 6 }), 'content size'],
     ['without its end mark', frame({ tail: '' }), 'end mark'],
-    ['with bytes behind it', frame({ tail: '0000000001' }), 'behind the frame'],
+    ['with bytes behind it', frame({ tail: '0000000001' }), 'after the frame'],
     ['with a block larger than it may be', frame({ blocks: [Buffer.alloc(65_537)] }), 'cut off'],
     ['cut off in its header', frame().subarray(0, 6), 'no frame header'],
     [
