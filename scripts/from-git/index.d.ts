@@ -2,7 +2,7 @@
  * What applications import from `millrace`: producer, consumer and admin client, typed topics, and servers that run in the
  * same process, for tests.
  */
-/** Its key is a string, so that the type is the same in each copy of these declarations that an application has. */
+/** The key is a string, not a symbol, so that the type is the same in every copy of this package in an application. */
 type Brand<T, Name extends string> = T & {
   readonly '~brand': Name;
 };
@@ -15,11 +15,11 @@ type NodeId = Brand<number, 'NodeId'>;
 /** Milliseconds since 1970-01-01 UTC; −1 for "none". Only ever compared with other wall clock times. */
 type TimestampMs = Brand<number, 'TimestampMs'>;
 /**
- * `instanceof` between two copies of a class. An application can have two: it installs two of our packages that contain the
- * same code, or loads one package by `import` here and by `require` there. An error from one copy is then an instance of
- * the other copy's class, too.
+ * Makes `instanceof` work between two copies of a class. An application has two copies if it installs two of our
+ * packages that bundle the same code, or loads one package with both `import` and `require`. An error from one copy
+ * then also counts as an instance of the other copy's class.
  */
-/** Name of a class, the same in each copy. Subclasses that declare none behave as any class does. */
+/** Key of a class's name, which is the same in each copy. A subclass without its own `KIND` gets plain `instanceof`. */
 declare const KIND: unique symbol;
 interface Env {
   readonly clock: Clock;
@@ -34,29 +34,29 @@ interface Env {
 }
 /** Clients need no disk, no job pools and no process control. */
 interface ClientEnv extends Pick<Env, 'clock' | 'timers' | 'rng' | 'entropy' | 'net' | 'log'> {
-  /** Left out where nothing can run beside the event loop, as in virtual time. */
+  /** Undefined if nothing can run beside the event loop, as in the simulator. */
   readonly pulse?: (() => Pulse) | undefined;
 }
-/** Signs of life for a thread that is too busy to send them itself. */
+/** Sends heartbeats from another thread while this thread is too busy to send them. */
 interface Pulse {
-  /** Replaces the task before. */
+  /** Starts `task`, replacing the previous one. */
   begin(task: PulseTask): void;
-  /** This thread is not busy. */
+  /** Signals that this thread is still responsive. */
   beat(): void;
   end(): void;
 }
 interface PulseTask {
   readonly endpoint: Endpoint;
-  /** Sent as it is, every `intervalMs`, once there was no beat for two intervals. */
+  /** The request to send every `intervalMs`, once `beat` has not been called for two intervals. */
   readonly frame: Uint8Array;
   readonly intervalMs: number;
-  /** A thread that is busy for longer counts as stuck. */
+  /** If the thread is busy for longer than this, it counts as stuck and the heartbeats stop. */
   readonly lastsMs: number;
-  /** TLS of the connection, as `TlsDialler.options` gives it. */
+  /** TLS options for the connection, as returned by `TlsDialler.options`. */
   readonly tls?: TlsOptions | undefined;
   readonly login?: SaslSecret | undefined;
 }
-/** What a login needs: Kafka's name of the mechanism, with its only message or with what SCRAM computes its messages from. */
+/** SASL credentials: Kafka's name of the mechanism, with either its single message or the inputs for SCRAM. */
 type SaslSecret = {
   readonly mechanism: string;
 } & ({
@@ -70,11 +70,11 @@ interface ScramSecret {
 }
 interface Clock {
   /**
-   * Milliseconds, never going back, from an arbitrary start that all threads of a process share: the only time for timers,
-   * sessions and deadlines.
+   * Monotonic milliseconds since an arbitrary start that all threads of a process share. Timers, sessions and deadlines
+   * use only this clock.
    */
   monoMs(): number;
-  /** Milliseconds since 1970 UTC, may jump: only for record timestamps, retention and what people read. */
+  /** Milliseconds since 1970 UTC. It may jump, so use it only for record timestamps, retention and display. */
   wallMs(): number;
 }
 type TimerId = {
@@ -93,10 +93,10 @@ interface Rng {
   u32(): number;
   /** 0 … limit − 1 */
   below(limit: number): number;
-  /** An independent stream, so that draws here do not shift draws there. */
+  /** Returns an independent stream: drawing from one does not change the numbers of the other. */
   fork(label: string): Rng;
 }
-/** Bytes nobody can guess: ids, nonces. Seeded in the simulator. */
+/** Unpredictable bytes for ids and nonces. The simulator seeds them. */
 interface Entropy {
   bytes(length: number): Uint8Array<ArrayBuffer>;
 }
@@ -109,7 +109,7 @@ interface Logger$1 {
   child(fields: object): Logger$1;
 }
 interface Host {
-  /** Stops the process because going on would be wrong; logs `reason`. */
+  /** Logs `reason` and stops the process. Use it when continuing would be wrong. */
   halt(reason: string): never;
 }
 interface Endpoint {
@@ -118,15 +118,16 @@ interface Endpoint {
 }
 interface Net {
   /**
-   * Accepts TCP connections. `onReady` gets the bound endpoint (port 0 chooses one), `onError` what prevented it:
-   * exactly one of the two is called, once.
+   * Accepts TCP connections. Exactly one handler is called, once: `onReady` with the bound endpoint (port 0 picks a
+   * free port), or `onError` with the reason for the failure.
    */
   listen(options: ListenOptions, handlers: ListenHandlers): Closer;
   /** Opens a connection; the outcome arrives as `onOpen` or `onClose`. */
   dial(endpoint: Endpoint, events: ConnEvents): Conn;
   /**
-   * Dials with TLS: `onOpen` runs once the server has proved who it is. Left out where there is no TLS, as in virtual time.
-   * @throws TlsOptionsError when an option can't be used, such as a file that is not there
+   * Dials with TLS: `onOpen` runs once the server has proved its identity. Undefined in an environment without TLS,
+   * such as the simulator.
+   * @throws TlsOptionsError when an option can't be used, such as a missing file
    */
   withTls?(options: TlsOptions): TlsDialler;
 }
@@ -137,23 +138,26 @@ interface TlsDialler extends Dialler {
 }
 /** PEM text, the path of a file with PEM or DER in it, or the bytes of such a file. */
 type TlsMaterial = string | Uint8Array;
-/** Names and meaning as for `tls.connect` of Node, except that texts may be paths of files. Files are read again for new connections. */
+/**
+ * The options have the same names and meanings as in Node's `tls.connect`, except that a string may also be a file
+ * path. Files are read again for each new connection.
+ */
 interface TlsOptions {
   /** Certificates of the authorities that may vouch for the server. Default: those that Node trusts. */
   readonly ca?: TlsMaterial | readonly TlsMaterial[] | undefined;
-  /** The client's own certificate, and those between it and its authority, where the server asks for one. */
+  /** The client's certificate and its intermediate certificates, for servers that ask for one. */
   readonly cert?: TlsMaterial | undefined;
   /** Private key of `cert`. */
   readonly key?: TlsMaterial | undefined;
   /** Certificate and key in one PKCS#12 file, instead of `cert` and `key`. */
   readonly pfx?: TlsMaterial | undefined;
-  /** Opens `key` or `pfx`. */
+  /** Passphrase that decrypts `key` or `pfx`. */
   readonly passphrase?: string | undefined;
   /** The name that the servers' certificates must have. Default: the host that is dialled. */
   readonly servername?: string | undefined;
-  /** `false` accepts a certificate for any name, if a trusted authority gave it out. Default `true`. */
+  /** `false` accepts a certificate for any name, if a trusted authority issued it. Default `true`. */
   readonly checkHostname?: boolean | undefined;
-  /** `false` accepts any certificate, and so anybody who pretends to be the server: for tests only. Default `true`. */
+  /** `false` accepts any certificate, so anyone can impersonate the server. Use it only in tests. Default `true`. */
   readonly rejectUnauthorized?: boolean | undefined;
   /** Default: Node's, `TLSv1.2`. */
   readonly minVersion?: 'TLSv1.2' | 'TLSv1.3' | undefined;
@@ -162,38 +166,38 @@ interface TlsOptions {
   /** Ciphers in the notation of OpenSSL. Default: Node's. */
   readonly ciphers?: string | undefined;
 }
-/** A host name means all its addresses. */
+/** If `host` is a name, the listener binds all of its addresses. */
 interface ListenOptions extends Endpoint {
-  /** Several threads may listen on the same port (Linux). Where unsupported, `onError` says so. */
+  /** Lets several threads listen on the same port (Linux). On other platforms `onError` is called. */
   readonly reusePort?: boolean;
-  /** With `reusePort`: fails where anybody listens already, as without it. Threads that listen later join this one. */
+  /** With `reusePort`: marks the first listener, which fails if the port is already in use. Later threads join it. */
   readonly isFirst?: boolean;
   /**
-   * Takes the port, and refuses connections as if nobody had it: `onReady` tells that nobody else listens there. Others may begin
-   * to listen all the same, except on a port that the system chose (Linux).
+   * Binds the port without listening, so connections are refused. `onReady` then means that no other socket listens
+   * there. Another process can still start listening later, unless the system chose the port (Linux).
    */
   readonly bindOnly?: boolean;
 }
 interface ListenHandlers {
   onReady(bound: Endpoint): void;
   onError(error: NetError): void;
-  /** Called for each connection; returns the events it will get from then on. */
+  /** Called for each new connection. Returns the handlers for that connection's events. */
   onConnection(conn: Conn): ConnEvents;
 }
 interface Closer {
   /** Stops accepting; `done` runs when the port is free again. Established connections stay. */
   close(done?: () => void): void;
 }
-/** Ordered bytes both ways, as TCP has them; no order between connections. */
+/** An ordered byte stream in both directions, like TCP. There is no ordering between connections. */
 interface Conn {
   readonly local: Endpoint;
   readonly remote: Endpoint;
   /** Bytes accepted by `write` and not yet taken by the operating system. */
   readonly pendingBytes: number;
   /**
-   * Sends the chunks in order, as one system call where possible. `onWritten` runs once the chunks may be reused:
-   * after they left, or after the connection closed.
-   * @returns false when the peer reads too slowly: stop until `onDrain`
+   * Sends the chunks in order, in one system call if possible. `onWritten` runs once the chunks may be reused: after
+   * they were sent, or after the connection closed.
+   * @returns false if the peer reads too slowly; stop writing until `onDrain`
    */
   write(chunks: readonly Uint8Array[], onWritten?: () => void): boolean;
   /** Stops reading, so that the peer feels backpressure. */
@@ -208,22 +212,24 @@ interface ConnEvents {
   onOpen?(): void;
   onData(chunk: Buffer): void;
   /**
-   * Where the next bytes should go, for a reader that waits for the rest of a large frame; undefined: the
-   * connection's own receive buffer. What was filled is handed to `onData` as a view of this memory.
+   * Returns the memory for the next read, so that the rest of a large frame is received in place. Undefined selects the
+   * connection's own receive buffer. `onData` gets a view of the part that was filled.
    */
   receiveBuffer?(): Buffer | undefined;
-  /** True: the next read may bring up to `RECEIVE_AHEAD_BYTES`, in memory of the connection. `receiveBuffer` is not asked then. */
+  /**
+   * If true, the next read takes up to `RECEIVE_AHEAD_BYTES` into the connection's memory and skips `receiveBuffer`.
+   */
   receivesAhead?(): boolean;
   onDrain?(): void;
   /**
-   * Called exactly once, whatever happened; nothing follows it.
-   * @param detail says for people what is wrong, where more is known than the reason
+   * Called exactly once, as the last event of every connection.
+   * @param detail a readable explanation, if more is known than the reason
    */
   onClose(reason: CloseReason, detail?: string): void;
 }
 /**
- * `local`: this side called `end` or `destroy`. `untrusted`: one side doesn't accept the other's certificate or way of TLS, so
- * that dialling again doesn't help.
+ * `local`: this side called `end` or `destroy`. `untrusted`: one side rejects the other's certificate or TLS settings,
+ * so dialling again doesn't help.
  */
 type CloseReason = 'local' | 'eof' | 'reset' | 'refused' | 'unreachable' | 'timeout' | 'untrusted';
 declare class NetError extends Error {
@@ -231,18 +237,20 @@ declare class NetError extends Error {
   readonly name = "NetError";
   /** errno name, such as EADDRINUSE */
   readonly code: string;
-  /** Where it was tried to listen, when that is known. */
+  /** The endpoint on which listening failed, if known. */
   readonly endpoint: Endpoint | null;
   constructor(code: string, message: string, endpoint?: Endpoint | null);
   static [Symbol.hasInstance](value: unknown): boolean;
 }
 type FileId = Brand<number, 'FileId'>;
-/** `read`: must exist. `write`: read and write, must exist. `create`: read and write, made when missing. */
+/**
+ * `read`: the file must exist. `write`: read and write; it must exist. `create`: read and write; created if missing.
+ */
 type OpenMode = 'read' | 'write' | 'create';
 /**
- * Like the operating system: calls act at once on what other calls see; only durability is asynchronous. Content is
- * durable after `sync` of the file, names (create, rename, unlink) after `syncDir` of their directory. Failures throw
- * a `DiskError`; reads and writes may be short.
+ * Behaves like the operating system: the effect of a call is visible at once, and only durability is asynchronous.
+ * Content is durable after `sync` of the file. Names (create, rename, unlink) are durable after `syncDir` of their
+ * directory. Failures throw a `DiskError`. Reads and writes may be short.
  */
 interface Disk {
   open(path: string, mode: OpenMode): FileId;
@@ -255,13 +263,13 @@ interface Disk {
   /** @returns bytes written, in order over the chunks; may be short */
   pwritev(file: FileId, chunks: readonly Uint8Array[], position: number): number;
   truncate(file: FileId, bytes: number): void;
-  /** `done` gets null, or why the content must be taken for lost: never retry a failed sync. */
+  /** `done` gets null on success. After an error the content must be treated as lost: never retry a failed sync. */
   sync(file: FileId, done: (error: DiskError | null) => void): void;
   syncDir(path: string, done: (error: DiskError | null) => void): void;
   rename(from: string, to: string): void;
   unlink(path: string): void;
   exists(path: string): boolean;
-  /** With all parents; no error when it exists. */
+  /** Creates the directory and its parents. Does nothing if it exists. */
   mkdir(path: string): void;
   /** Removes an empty directory. */
   rmdir(path: string): void;
@@ -289,10 +297,12 @@ declare class DiskError extends Error {
 interface JobRunner {
   run<Input, Output>(job: Job<Input, Output>, input: Input): Promise<Output>;
 }
-/** A pure function by the name of its module, so that any thread can find it. Input and output are structured-cloned. */
+/**
+ * A pure function and the URL of its module, so that any thread can load it. Input and output are structured-cloned.
+ */
 interface Job<Input, Output> {
   readonly pool: 'codec' | 'maintenance';
-  /** `file:` URL of a module whose default export is the function. */
+  /** `file:` URL of a module that has the function as its default export. */
   readonly module: string;
   readonly run: (input: Input) => Output;
 }
@@ -3789,23 +3799,27 @@ interface Assignment {
   readonly until?: Position | undefined;
 }
 /**
- * Why bytes were refused as a record batch. Symbolic, because the numbers of Kafka's error codes belong to the
- * protocol: `corrupt` CORRUPT_MESSAGE (damaged: sending again may help), `invalid-record` INVALID_RECORD, `invalid-timestamp` INVALID_TIMESTAMP,
- * `too-large` MESSAGE_TOO_LARGE, `unsupported-compression` UNSUPPORTED_COMPRESSION_TYPE, `unsupported-format` (message
- * sets v0 and v1) what the API at hand prescribes; Produce: INVALID_RECORD.
+ * Why bytes were refused as a record batch. The kinds are symbolic, because Kafka's error numbers belong to the
+ * protocol:
+ * - `corrupt`: CORRUPT_MESSAGE (damaged, so a retry may help)
+ * - `invalid-record`: INVALID_RECORD
+ * - `invalid-timestamp`: INVALID_TIMESTAMP
+ * - `too-large`: MESSAGE_TOO_LARGE
+ * - `unsupported-compression`: UNSUPPORTED_COMPRESSION_TYPE
+ * - `unsupported-format` (message sets v0 and v1): depends on the API; INVALID_RECORD for Produce
  */
 type BatchErrorKind = 'corrupt' | 'invalid-record' | 'invalid-timestamp' | 'too-large' | 'unsupported-compression' | 'unsupported-format';
 interface BatchError {
   readonly kind: BatchErrorKind;
-  /** One sentence for people. */
+  /** A readable explanation in one sentence. */
   readonly message: string;
-  /** The first record to blame, counted from 0, where it is records that are. */
+  /** Zero-based index of the first bad record, if the problem is in a record. */
   readonly recordIndex?: number;
-  /** All records to blame, where the others are known to be good: a client may send those again. */
+  /** All bad records, if the others are known to be good. A client may send the good ones again. */
   readonly recordErrors?: readonly RecordError[];
 }
 interface RecordError {
-  /** In the batch, from 0. */
+  /** Zero-based index in the batch. */
   readonly recordIndex: number;
   readonly message: string;
 }
@@ -3819,16 +3833,16 @@ declare class RecordBatchView {
   /** Points this view at another batch. */
   at(bytes: Buffer, position: number): this;
   get baseOffset(): Offset;
-  /** Of the whole batch, with base offset and length field. */
+  /** Size of the whole batch, including base offset and length field. */
   get sizeInBytes(): number;
   /** Where the next batch starts in `bytes`. */
   get end(): number;
   get partitionLeaderEpoch(): LeaderEpoch;
   get magic(): number;
-  /** As stored; `computeCrc` tells what it should be. */
+  /** The stored checksum. `computeCrc` returns what it should be. */
   get crc(): number;
   get attributes(): number;
-  /** A `CompressionType`, or 5 to 7, which nobody knows. */
+  /** A `CompressionType`, or an unknown type from 5 to 7. */
   get compression(): number;
   get timestampType(): TimestampType;
   get isTransactional(): boolean;
@@ -3837,25 +3851,28 @@ declare class RecordBatchView {
   get hasDeleteHorizon(): boolean;
   get lastOffsetDelta(): number;
   get lastOffset(): Offset;
-  /** The base timestamp of the records' deltas; of a cleaned batch it may be the delete horizon instead. */
+  /** The base for the records' timestamp deltas. In a cleaned batch it may be the delete horizon. */
   get baseTimestamp(): TimestampMs;
   get maxTimestamp(): TimestampMs;
-  /** −1: not idempotent. Inexact beyond 2^53: brokers count from 0, only test servers give such ids. */
+  /**
+   * −1 if the producer is not idempotent. Inexact beyond 2^53, but brokers count from 0 and only test servers use such
+   * ids.
+   */
   get producerId(): number;
   get producerEpoch(): number;
   get baseSequence(): number;
   get recordCount(): number;
   computeCrc(): number;
-  /** The partition leader's choice; not under the checksum. */
+  /** Sets the offset that the partition leader assigned. The checksum does not cover it. */
   stampBaseOffset(baseOffset: Offset): void;
-  /** Not under the checksum. */
+  /** The checksum does not cover the leader epoch. */
   stampLeaderEpoch(leaderEpoch: LeaderEpoch): void;
   /** Gives all records this time (`message.timestamp.type=LogAppendTime`); rewrites the checksum. */
   stampLogAppendTime(timestamp: TimestampMs): void;
-  /** Says which record is the latest; rewrites the checksum. */
+  /** Sets the largest record timestamp and rewrites the checksum. */
   stampMaxTimestamp(timestamp: TimestampMs): void;
   /**
-   * What a retry by a producer with a new id or epoch needs; rewrites the checksum.
+   * Restamps the batch for a retry under a new producer id or epoch, and rewrites the checksum.
    *
    * @param producerId with `producerEpoch` from InitProducerId
    * @param baseSequence sequence number of the first record
@@ -3869,7 +3886,7 @@ declare class RecordCursor {
   readonly recordCount: number;
   /** No record has a greater offset delta; they rise strictly. */
   readonly lastOffsetDelta: number;
-  /** Of the current record, from 0; −1 before the first. */
+  /** Zero-based index of the current record; −1 before the first. */
   index: number;
   timestampDelta: number;
   offsetDelta: number;
@@ -3881,7 +3898,7 @@ declare class RecordCursor {
   valueLength: number;
   headerCount: number;
   headersStart: number;
-  /** Set when `next` answered false because the bytes are not what they should be. */
+  /** Set when `next` returned false because a record is malformed. */
   error: BatchError | null;
   constructor(bytes: Buffer, range: {
     start: number;
@@ -3891,7 +3908,7 @@ declare class RecordCursor {
   });
   /** Where the next record starts. */
   get position(): number;
-  /** @returns false behind the last record, or at the first broken one: `error` tells which */
+  /** @returns false after the last record, or at a malformed one, which also sets `error` */
   next(): boolean;
 }
 interface RecordHeader {
@@ -3901,12 +3918,12 @@ interface RecordHeader {
 /** What all records of a batch share. */
 interface BatchContext {
   readonly bytes: Buffer;
-  /** `bytes.buffer` and `bytes.byteOffset`: asking a buffer for its memory is a call into the engine. */
+  /** Cached `bytes.buffer` and `bytes.byteOffset`, because reading them is a call into the engine. */
   readonly memory: ArrayBufferLike;
   readonly byteOffset: number;
   readonly baseOffset: number;
   readonly baseTimestamp: number;
-  /** The time of all records, where the broker gave it; null: each has its own. */
+  /** The broker's timestamp for all records; null if each record has its own. */
   readonly logAppendTime: number | null;
 }
 /**
@@ -3919,8 +3936,8 @@ declare class RecordReader implements Iterable<RecordView> {
   readonly batch: RecordBatchView;
   constructor(batch: RecordBatchView, cursor: RecordCursor);
   /**
-   * @returns the next record, or null behind the last
-   * @throws CorruptRecordError where the bytes are no record; those before it were
+   * @returns the next record, or null after the last
+   * @throws CorruptRecordError at a malformed record; the earlier ones are valid
    */
   read(): RecordView | null;
   /** @throws CorruptRecordError, as `read` */
@@ -5203,7 +5220,7 @@ interface Connection {
 }
 interface ReplicaKey {
   readonly id: NodeId;
-  /** Drawn when the data folder was made, so that a node whose disk was replaced is another replica. */
+  /** Generated when the data folder is created, so a node with a replaced disk is a different replica. */
   readonly directoryId: Uuid;
 }
 /** Where a voter can be reached. */
