@@ -29,6 +29,12 @@ import type { Role, RoleChanges } from './roles/role.ts'
 import { Unattached } from './roles/unattached.ts'
 import type { VoteTally } from './vote-tally.ts'
 
+/**
+ * Above this, a request may raise the epoch by one only. A jump to the largest int32 would leave no epoch for the next election,
+ * for good. A replica that is further behind learns the epoch from the answers to its own requests.
+ */
+const EPOCH_JUMP_MAX = 2 ** 30
+
 export class Quorum implements RoleChanges {
   readonly #replica: Replica
   #role: Role
@@ -131,6 +137,8 @@ export class Quorum implements RoleChanges {
   // Requests
 
   handle(id: number, request: RaftRequest): void {
+    if ('epoch' in request && request.epoch > Math.max(EPOCH_JUMP_MAX, this.#replica.epoch + 1))
+      return this.#refuse(id, request, 'INVALID_REQUEST')
     switch (request.kind) {
       case 'vote':
         return this.#handleVote(id, request)

@@ -13,6 +13,26 @@ const vote = {
   preVote: false,
 } as const
 
+describe.each([
+  vote,
+  {
+    kind: 'begin-quorum-epoch',
+    voter: key(1),
+    leaderId: nodeId(2),
+    leaderEndpoint: { host: 'node-2', port: 9093 },
+  },
+  { kind: 'end-quorum-epoch', leaderId: nodeId(2), preferredCandidates: [] },
+])('a $kind request', (request) => {
+  it('cannot use up the epochs, which are 32-bit integers', () => {
+    const single = new SingleNode({})
+    single.request({ ...request, epoch: 2 ** 31 - 1 })
+    expect(single.one('respond').response).toMatchObject({ error: 'INVALID_REQUEST', epoch: 1 })
+    single.request({ ...request, epoch: 2 ** 30 })
+    single.request({ ...request, epoch: 2 ** 30 + 1 })
+    expect(single.node.epoch).toBe(2 ** 30 + 1)
+  })
+})
+
 describe('votes', () => {
   it('leave after they are on disk, and there is one per epoch (Raft thesis §3.8)', () => {
     const single = new SingleNode({})
