@@ -1,9 +1,9 @@
-/** A port on which nobody else listens, taken before this broker listens there: others are told of it first. */
+/** A port that is reserved before the broker listens on it, so that it can be announced first. */
 import type { Endpoint, Net } from '@millrace/base'
 
 export interface ClaimedPort {
   readonly port: number
-  /** To be called when it is listened on, or no longer wanted. */
+  /** Call it once the broker listens on the port, or no longer needs it. */
   release(): void
 }
 

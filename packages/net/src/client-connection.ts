@@ -1,11 +1,10 @@
 /**
- * The client's side of one connection, on either wire: requests go out at once, any number in flight, and each answer
- * finds its request by the correlation id.
+ * The client's side of one connection, on either wire. Requests are sent at once, with any number in flight, and responses
+ * are matched to them by correlation id.
  *
- * Owns: the connection, requests in flight, the versions that the server serves. Must not know: retries, what an
- * answer means.
- * Invariants: each request is settled exactly once; after the connection closed all are rejected with its error; an
- * answer that nobody waits for any more is dropped, one that nobody asked for ends the connection.
+ * Owns: the connection, requests in flight, the server's API versions. Must not know: retries, what a response means.
+ * Invariants: each request is settled exactly once. When the connection closes, all requests are rejected with its error. A
+ * response to an abandoned request is dropped; an unrequested response closes the connection.
  */
 import type {
   BufferPool,
@@ -33,15 +32,15 @@ import { NATIVE_WIRE, type Wire, type WireName } from './wire.ts'
 const CORRELATION_ID_MAX = 2 ** 31 - 1
 
 export interface RequestOptions {
-  /** From now to the answer; while the broker throttles this connection, from the end of that. */
+  /** Counted from now, or from the end of the throttling if the broker throttles this connection. */
   readonly timeoutMs: number
   /**
-   * Given by whoever waits on while answers arrive, this one or those before it, however slowly: runs when the time is up,
-   * but something has come in it. It begins anew then.
+   * If set, the request does not time out as long as bytes keep arriving on the connection. Instead the timeout restarts
+   * and this is called.
    */
   readonly onProgress?: (() => void) | undefined
   readonly signal?: AbortSignal | undefined
-  /** The highest that both sides speak, when left out. */
+  /** Default: the highest version that both sides support. */
   readonly version?: number | undefined
   /** Runs once the memory under the request may be reused, also when the request fails. */
   readonly onWritten?: (() => void) | undefined
@@ -68,7 +67,7 @@ interface Pending {
   timer: TimerId
   readonly signal: AbortSignal | undefined
   onAbort: (() => void) | null
-  /** Null once nobody waits any more. */
+  /** Null once the request was abandoned. */
   waiter: Waiter | null
 }
 
@@ -93,7 +92,7 @@ export class ClientConnection implements ConnEvents {
   #failure: ConnectionError | null = null
   #closeListeners: ((error: ConnectionError) => void)[] = []
 
-  /** Begins to connect; `onOpen` or a close listener tells the outcome. */
+  /** Starts to connect. `onOpen` or a close listener reports the outcome. */
   constructor(wire: Wire, options: DialOptions, onOpen: () => void) {
     this.endpoint = options.endpoint
     this.#wire = wire
@@ -113,15 +112,12 @@ export class ClientConnection implements ConnEvents {
     return this.#failure
   }
 
-  /** Requests whose answer has not arrived. */
+  /** The number of unanswered requests. */
   get inFlightRequests(): number {
     return this.#pending.size
   }
 
-  /**
-   * Until when the broker throttles this connection, on the monotonic clock: requests wait for that here. In the past when it
-   * doesn't.
-   */
+  /** When the broker's throttling ends, on the monotonic clock; in the past if there is none. Requests wait until then. */
   get mutedUntilMs(): number {
     return this.#mute.untilMs
   }
@@ -136,7 +132,7 @@ export class ClientConnection implements ConnEvents {
     return this.#versions.get(api) ?? null
   }
 
-  /** @param served as ApiVersions answers */
+  /** @param served the version ranges from an ApiVersions response */
   useVersions(served: ResponseOf<'ApiVersions'>['apiKeys']): void {
     const versions = new Map<ApiName, number>()
     for (const { apiKey, minVersion, maxVersion } of served) {
@@ -150,7 +146,7 @@ export class ClientConnection implements ConnEvents {
   }
 
   /**
-   * @returns the answer, whatever error codes it has inside; in memory of its own
+   * @returns the response, even if it contains error codes. It owns its memory.
    * @throws ConnectionError, RequestTimeoutError, UnsupportedApiError, EncodeError, or the signal's reason
    */
   request<N extends ApiName>(
@@ -166,7 +162,7 @@ export class ClientConnection implements ConnEvents {
     })
   }
 
-  /** Like `request`, for answers with much data: their memory is recycled when the caller says so. */
+  /** Like `request`, for large responses: the caller releases their memory back to the pool. */
   requestPooled<N extends ApiName>(
     api: N,
     body: RequestInputOf<N>,
@@ -208,12 +204,12 @@ export class ClientConnection implements ConnEvents {
     this.#end(new ConnectionError('local', this.endpoint))
   }
 
-  /** Closes because of what only the caller knows, such as a deadline. */
+  /** Closes with the caller's error, such as a missed deadline. */
   closeWith(error: ConnectionError): void {
     this.#end(error)
   }
 
-  /** Runs `listener` when the connection is no longer usable; at once in the next turn if it already is not. */
+  /** Runs `listener` when the connection closes, or at the end of this turn if it is closed already. */
   onceClosed(listener: (error: ConnectionError) => void): void {
     const failure = this.#failure
     if (failure === null) this.#closeListeners.push(listener)
@@ -248,7 +244,7 @@ export class ClientConnection implements ConnEvents {
 
   /* ------------------------------------------------ requests */
 
-  /** Rejects with the signal's reason when that comes first. */
+  /** Waits for the throttling to end. Rejects with the signal's reason if it is aborted first. */
   #afterMute(over: Promise<void>, signal: AbortSignal | undefined): Promise<void> {
     if (signal === undefined) return over
     return new Promise((resolve, reject) => {
@@ -295,18 +291,18 @@ export class ClientConnection implements ConnEvents {
   ): TimerId {
     const { timers } = this.#options.env
     const receivedBytes = this.#receivedBytes
-    // A process that stood still finds its timers due, and what came meanwhile unread: that is read first.
+    // After a pause of the process, timers fire before sockets are read. So let pending responses be read first.
     return timers.after(timeoutMs, () =>
       timers.endOfTurn(() => this.#onTimeout(correlationId, api, options, receivedBytes)),
     )
   }
 
-  /** @param receivedBytes when the time began */
+  /** @param receivedBytes the byte count when the timer started */
   #onTimeout(correlationId: number, api: ApiName, options: RequestOptions, receivedBytes: number): void {
     const { timeoutMs, onProgress } = options
     const pending = this.#pending.get(correlationId)
     if (pending === undefined || pending.waiter === null) return
-    // A request that was on its way when the broker began to throttle lies there unread.
+    // The broker does not read requests while it throttles, so the timeout counts from the end of the throttling.
     const mutedMs = this.#mute.untilMs + timeoutMs - this.#options.env.clock.monoMs()
     if (mutedMs > 0) {
       pending.timer = this.#startTimer(correlationId, api, options, mutedMs)
@@ -343,7 +339,7 @@ export class ClientConnection implements ConnEvents {
     }
   }
 
-  /** Nobody waits for this answer any more; its place is kept so that the answer is recognized. */
+  /** Rejects a request, but keeps its entry so that a late response is still recognized. */
   #abandon(correlationId: number, error: unknown): void {
     const pending = this.#pending.get(correlationId)
     if (pending === undefined) return
@@ -373,7 +369,7 @@ export class ClientConnection implements ConnEvents {
       this.#heedThrottle(pending, this.#wire.decodeResponse(pending.api, pending.version, frame))
       return
     }
-    // The frame's memory is about to be reused, but the answer has to live on: it is taken over, or copied.
+    // The response outlives the frame's memory, so take that memory over or copy it.
     const buffer = this.#reader.detach()
     const response = this.#wire.decodeResponse(
       pending.api,
@@ -402,7 +398,7 @@ export class ClientConnection implements ConnEvents {
     return error
   }
 
-  /** The first cause counts; later calls, among them the connection's own report, change nothing. */
+  /** The first error wins. Later calls, including the one from `onClose`, do nothing. */
   #end(error: ConnectionError): void {
     if (this.#failure !== null) return
     this.#failure = error

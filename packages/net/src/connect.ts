@@ -1,7 +1,7 @@
 /**
- * Opens a client connection: dials, finds out which wire and which versions the server speaks. `auto` begins on
- * Kafka's wire and changes to the native one where the server offers it, which costs a second dial: callers may
- * remember the outcome and ask for that wire the next time.
+ * Opens a client connection: dials, and negotiates the wire and the API versions. `auto` starts on Kafka's wire and
+ * switches to the native one if the server offers it. That costs a second dial, so callers may remember the wire and ask
+ * for it next time.
  */
 import { BufferPool, messageOf, type ClientEnv, type Dialler, type Endpoint } from '@millrace/base'
 import {
@@ -24,10 +24,10 @@ export interface ConnectOptions {
   readonly endpoint: Endpoint
   readonly clientId: string | null
   readonly wire: WireName | 'auto'
-  /** For everything: dialling, both wires, versions. */
+  /** Covers all dials and the version negotiation. */
   readonly connectTimeoutMs: number
   readonly signal?: AbortSignal | undefined
-  /** Memory for responses that span reads; its own when left out. */
+  /** Memory for responses that span reads. Default: a pool of the connection's own. */
   readonly pool?: BufferPool | undefined
   readonly responseBytesMax?: number | undefined
 }
@@ -47,7 +47,7 @@ export async function connect(options: ConnectOptions): Promise<ClientConnection
   }
 }
 
-/** One call of `connect`: its deadline and signal cut off whatever it is waiting for. */
+/** One call of `connect`. Its deadline and signal abort whichever step is running. */
 class Attempt {
   /** Version of the native wire that the server offered; 0: none. */
   nativeWire = 0
@@ -101,7 +101,7 @@ class Attempt {
     }
   }
 
-  /** An address may come from anywhere, such as a broker's answer: one that can't be dialled at all is unreachable, too. */
+  /** An address may be malformed, for example in a broker's response. That counts as unreachable. */
   #dial(wire: Wire, onOpen: () => void): ClientConnection {
     try {
       return new ClientConnection(wire, this.#dialOptions, onOpen)
@@ -111,7 +111,7 @@ class Attempt {
     }
   }
 
-  /** Asks in the newest version; a server that refuses it says which one it speaks, or at least answers version 0. */
+  /** Asks in the newest version first. If the server refuses, asks again in the version that it names, or in version 0. */
   async #apiVersions(connection: ClientConnection): Promise<ResponseOf<'ApiVersions'>> {
     const newest = apis.ApiVersions.versions.max
     const answer = await this.#askVersions(connection, newest)
@@ -133,8 +133,8 @@ class Attempt {
   }
 
   #explained(error: unknown, wire: Wire): unknown {
-    // Two timers end at the same moment, and whichever runs first says why: a process that is stopped accepts
-    // connections and answers nothing.
+    // The request's timer and the connection's are due together, so report both alike. This happens with a suspended
+    // server, which accepts connections but never answers.
     if (error instanceof RequestTimeoutError) return new ConnectionError('timeout', error.endpoint)
     if (!(error instanceof ConnectionError) || (error.reason !== 'eof' && error.reason !== 'reset'))
       return error

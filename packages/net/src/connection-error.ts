@@ -3,12 +3,12 @@ import type { CloseReason, Endpoint } from '@millrace/base'
 import type { ApiName } from '@millrace/protocol'
 
 /**
- * `corrupt`: the peer sent what is not its protocol. `timeout`: it could not be reached in time. `local`: this side
- * closed. The others as the network reports them.
+ * `corrupt`: the peer violated the protocol. `timeout`: it could not be reached in time. `local`: this side closed the
+ * connection. The other reasons come from the network.
  */
 export type ConnectionErrorReason = CloseReason | 'corrupt'
 
-/** The connection is gone, or never came about. Requests in flight may or may not have been carried out. */
+/** The connection was lost or could not be opened. Requests in flight may or may not have been carried out. */
 export class ConnectionError extends Error {
   override readonly name = 'ConnectionError'
   readonly reason: ConnectionErrorReason
@@ -29,7 +29,7 @@ const TEXTS: Readonly<Record<ConnectionErrorReason, string>> = {
   unreachable: 'the address is unknown or unreachable',
   timeout: 'the server could not be reached in time',
   untrusted: 'TLS failed',
-  corrupt: 'the server sent what is not a response',
+  corrupt: 'the server sent something that is not a response',
 }
 
 /** No answer in time. The request may or may not have been carried out. */

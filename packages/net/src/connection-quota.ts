@@ -1,12 +1,13 @@
 /**
- * Who may be connected to a server: clients up to a limit, and the other nodes of the cluster beside them, so that no crowd of
- * clients keeps replicas from following.
+ * Limits the connections of a server. Clients and other nodes of the cluster have separate limits, so that a flood of
+ * clients can't keep followers out.
  *
- * Whose a connection is shows in its first request. While there is no place for one more client, a newcomer is a guest until then.
+ * Only the first request shows whether a peer is a client or a node. If the client limit is reached, a new connection is a
+ * guest until then.
  *
  * Owns: the counts. Must not know: sockets, what a request is.
  * Invariants: at most `connectionsMax` clients, `connectionsPerIpMax` of them from one address, `NODES_MAX` nodes and
- * `GUESTS_MAX` guests; the guest that has been silent for longest gives way to a new one.
+ * `GUESTS_MAX` guests. A new guest evicts the oldest one.
  */
 import type { ServerLimits } from './server-limits.ts'
 
@@ -16,18 +17,18 @@ const GUESTS_MAX = 64
 
 type Kind = 'client' | 'node' | 'guest'
 
-/** How nodes name themselves to each other; they speak the native wire. */
+/** The client ids that nodes use with each other, on the native wire. */
 const NODE_CLIENT_ID = /^(broker|controller|quorum)-\d+$/
 
 export function isNodeClientId(clientId: string | null): boolean {
   return clientId !== null && NODE_CLIENT_ID.test(clientId)
 }
 
-/** The place of one connection. */
+/** One connection's entry in the quota. */
 export interface Seat {
   readonly ip: string
   kind: Kind
-  /** Another guest takes its place: has to end the connection, whose close leaves. */
+  /** Called when a new guest evicts this one. It must close the connection, which then calls `leave`. */
   readonly onEvicted: () => void
 }
 
@@ -46,7 +47,7 @@ export class ConnectionQuota {
     const seat: Seat = { ip, kind: this.#hasRoom(ip) ? 'client' : 'guest', onEvicted }
     if (seat.kind === 'guest' && this.#guests.size >= GUESTS_MAX) {
       const longest = this.#guests.values().next().value!
-      // Its connection closes later: others that come in this turn take other places.
+      // Remove it now: it closes only later, and the next guest in this turn must evict a different one.
       this.#guests.delete(longest)
       longest.onEvicted()
     }
@@ -54,7 +55,7 @@ export class ConnectionQuota {
     return seat
   }
 
-  /** To be asked with the first request. @returns whether the connection may stay */
+  /** Call on the first request. @returns whether the connection may stay */
   mayStay(seat: Seat, isNode: boolean): boolean {
     this.#count(seat, -1)
     if (isNode && this.#nodes < NODES_MAX) seat.kind = 'node'

@@ -1,9 +1,8 @@
 /**
- * One request between its arrival and its answer. A link of its connection's list of requests in flight, in order of
- * arrival.
+ * One request from its arrival to its response. It is a node in its connection's linked list of requests in flight.
  *
- * Invariants: each callback runs at most once; `onClosed` only while the answer is missing, `afterWritten` only once
- * the answer has been given or is known never to come.
+ * Invariants: each callback runs at most once. `onClosed` runs only before there is a response; `afterWritten` only once
+ * the response was given or is known never to come.
  */
 import type { ApiName } from '@millrace/protocol'
 import type { ConnectedContext, Connection, Requester } from './request-context.ts'
@@ -21,10 +20,10 @@ export class Exchange implements ConnectedContext {
   chunks: readonly Uint8Array[] | null = null
   /** Null: nothing is measured. */
   metrics: ApiMetrics | null = null
-  /** When the handler returned, and when there was an answer; while something is measured. */
+  /** When the handler returned, and when the response was ready. Set only with `metrics`. */
   handledAtMs = 0
   answeredAtMs = 0
-  /** Its share of the connection's `ProduceWindow`. */
+  /** Its bytes in the connection's `ProduceWindow`. */
   produceBytes = 0
   next: Exchange | null = null
   previous: Exchange | null = null
@@ -51,18 +50,18 @@ export class Exchange implements ConnectedContext {
 
   onClosed(callback: () => void): void {
     if (!this.#gone) this.#closed = added(this.#closed, callback)
-    // A handler that went on after the connection had closed; not inside its call, as for everybody else.
+    // The connection has already closed. Call back asynchronously, as in the normal case.
     else void Promise.resolve().then(callback)
   }
 
-  /** @returns what must run once the answer has left, and forgets it */
+  /** Removes and returns the callbacks that must run once the response has been written. */
   takeWritten(): Callbacks {
     const callbacks = this.#written
     this.#written = null
     return callbacks
   }
 
-  /** The connection is gone while the answer is missing. */
+  /** The connection closed before the response was ready. */
   closed(): void {
     this.#gone = true
     const callbacks = this.#closed

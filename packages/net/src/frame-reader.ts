@@ -1,14 +1,14 @@
 /**
- * Splits a byte stream into frames of `u32 length · bytes`. Frames that lie whole in a received chunk are handed out
- * in place; one that spans reads is put together in a pooled buffer, and the rest of a large one is received straight
- * into that buffer (`receiveBuffer`).
+ * Splits a byte stream into frames of `u32 length · bytes`. A frame that lies within one chunk is returned in place. One
+ * that spans reads is assembled in a pooled buffer, and the rest of a large one is received straight into that buffer
+ * (`receiveBuffer`).
  *
  * Owns: the pooled buffer of the frame that is arriving. Must not know: what a frame means, sockets.
  *
- * A round is `push` – `next` until it returns null or the caller has had enough – `settle`. Frames are views: valid
- * until `settle`, which takes their memory back, except one that was taken over by `detach`.
- * Invariant: no memory is taken because of a declared length alone. The buffer of a frame that is arriving has at most
- * four times the size of what has arrived, 64 KiB, or room for the largest frame that this peer has sent in full.
+ * A round is `push`, then `next` until it returns null or the caller stops, then `settle`. Frames are views that are valid
+ * until `settle`, unless `detach` has taken over their memory.
+ * Invariant: a declared length alone never allocates memory. The buffer of an arriving frame is at most the largest of:
+ * four times the bytes received, 64 KiB, and the largest complete frame from this peer.
  */
 import type { BufferPool } from '@millrace/base'
 import { UNLIMITED_MEMORY, type MemoryBudget } from './memory-budget.ts'
@@ -16,11 +16,11 @@ import { UNLIMITED_MEMORY, type MemoryBudget } from './memory-budget.ts'
 const LENGTH_BYTES = 4
 /** First size of the buffer for a frame that spans reads. */
 const FIRST_BUFFER_BYTES = 64 * 1024
-/** Missing bytes from which receiving them in place is worth a read of its own. */
+/** With at least this many bytes missing, a separate read straight into the frame's buffer pays off. */
 const RECEIVE_IN_PLACE_BYTES = 32 * 1024
 /**
- * Frames of these sizes are cheapest to read several at a time: they share the system calls of a round. Smaller ones do that in the
- * usual buffer, and of larger ones too much would have to be copied out of the shared one.
+ * Frames in this size range are cheapest to read several at a time, because they share a round's system calls. Smaller ones
+ * already do that in the normal buffer; larger ones would need too much copying.
  */
 const AHEAD_FRAME_BYTES_MIN = 16 * 1024
 const AHEAD_FRAME_BYTES_MAX = 256 * 1024
@@ -37,17 +37,17 @@ export class FrameReader {
   frameBytesMax: number
   readonly #pool: BufferPool
   readonly #memory: MemoryBudget
-  /** What `push` brought; parsed up to `#position`. */
+  /** The chunk from `push`, parsed up to `#position`. */
   #chunk: Buffer | null = null
   #position = 0
-  /** Bytes kept from earlier rounds: `#heldStart` ≤ parsed up to here < `#heldEnd`. */
+  /** Bytes kept from earlier rounds. The unparsed ones are from `#heldStart` to `#heldEnd`. */
   #held: Buffer | null = null
   #heldStart = 0
   #heldEnd = 0
-  /** Buffers into which frames of this round point; given back by `settle`. */
+  /** Buffers that this round's frames point into. `settle` returns them to the pool. */
   #retired: Buffer[] = []
   #detachable = false
-  /** What a frame with its length may take in advance: the most that this peer has sent in one. */
+  /** How much may be allocated in advance: the size of this peer's largest frame so far, with its length field. */
   #trustedBytes = FIRST_BUFFER_BYTES
   #badLength: number | null = null
   /** The last length field that was read. */
@@ -64,7 +64,7 @@ export class FrameReader {
     return this.#badLength
   }
 
-  /** Whether bytes of a frame that is not complete, or was not asked for yet, are kept. */
+  /** Whether it holds bytes of an incomplete frame, or of one that `next` has not returned yet. */
   get holdsBytes(): boolean {
     return this.#held !== null
   }
@@ -74,7 +74,7 @@ export class FrameReader {
     return this.#lastLength >= AHEAD_FRAME_BYTES_MIN && this.#lastLength <= AHEAD_FRAME_BYTES_MAX
   }
 
-  /** Steps over the length that was too large. @returns the bytes behind it, valid until `settle` */
+  /** Skips a length field that was too large. @returns the bytes after it, valid until `settle` */
   skipLength(): Buffer {
     const held = this.#held?.subarray(this.#heldStart + LENGTH_BYTES, this.#heldEnd)
     if (this.#held !== null) this.#retireHeld()
@@ -126,7 +126,7 @@ export class FrameReader {
     return buffer
   }
 
-  /** Ends a round: frames are no longer valid; bytes that were not asked for are kept. */
+  /** Ends a round: frames become invalid, and unparsed bytes are kept. */
   settle(): void {
     if (this.#retired.length > 0) this.#giveRetired()
     const chunk = this.#chunk
@@ -139,14 +139,14 @@ export class FrameReader {
     this.#chunk = null
   }
 
-  /** Between rounds: where the next bytes should go, undefined for memory of the connection. */
+  /** Between rounds: the buffer for the next read; undefined to use the connection's own. */
   receiveBuffer(): Buffer | undefined {
     if (this.#held === null) return undefined
     const missing = this.#missingBytes()
     if (missing < RECEIVE_IN_PLACE_BYTES) return undefined
     if (this.#held.length - this.#heldEnd < RECEIVE_IN_PLACE_BYTES) {
       const have = this.#heldEnd - this.#heldStart
-      // Over the budget a frame gets no room in advance; its connection is about to be paused anyway.
+      // Don't allocate in advance when over budget. The connection is about to be paused anyway.
       if (!this.#memory.mayTake(this.#roomFor(have + missing))) return undefined
       this.#moveHeld(this.#roomFor(have + missing))
       this.#giveRetired()
@@ -199,7 +199,7 @@ export class FrameReader {
     this.#hold(chunk, rest, Math.max(rest, Math.min(frameBytes, LENGTH_BYTES + this.frameBytesMax)))
   }
 
-  /** @param frameBytes what the buffer may come to hold */
+  /** @param frameBytes how much the buffer may eventually have to hold */
   #hold(chunk: Buffer, bytes: number, frameBytes: number): void {
     const end = this.#heldEnd + bytes
     if (this.#held === null || end > this.#held.length) {
@@ -212,7 +212,7 @@ export class FrameReader {
     this.#position += bytes
   }
 
-  /** The trusted part of a declared size: twice what is there, or what this peer has sent before. */
+  /** Caps a declared size at twice the current buffer, or at this peer's largest frame so far. */
   #roomFor(frameBytes: number): number {
     const have = this.#held === null ? 0 : this.#held.length
     return Math.min(frameBytes, Math.max(2 * have, this.#trustedBytes))

@@ -1,19 +1,19 @@
 /**
- * How much memory the requests that are arriving may take together.
+ * Limits the total memory of requests that are still arriving.
  *
- * Owns: the count, and who waits. Must not know: sockets, frames.
- * Invariant: at most one owner at a time may go beyond `maxBytes`. Without that one, connections that each hold a
- * part of a large frame could use the budget up and wait for each other for ever.
+ * Owns: the byte count, and the waiting accounts. Must not know: sockets, frames.
+ * Invariant: at most one account at a time may exceed `maxBytes`. Without that exception, connections that each hold part
+ * of a large frame could use up the budget and deadlock.
  */
 import { RECEIVE_AHEAD_BYTES } from '@millrace/base'
 
 /**
- * So many connections may have a large read waiting. It is granted before its bytes come, perhaps long before, so each can take
- * the budget that much over its limit.
+ * How many connections may have a large read pending. Such a read is granted before its bytes arrive, perhaps long before,
+ * so each one can push the budget over its limit by its size.
  */
 const AHEAD_ACCOUNTS_MAX = 64
 
-/** What a frame reader asks before it takes memory in advance. */
+/** A frame reader checks this before it allocates memory in advance. */
 export interface MemoryBudget {
   mayTake(bytes: number): boolean
   take(bytes: number): void
@@ -34,7 +34,7 @@ export class RequestMemory {
   #usedBytes = 0
   #exceeding: MemoryAccount | null = null
 
-  /** @param onRoom called when accounts that had to wait may go on */
+  /** @param onRoom called when waiting accounts may resume */
   constructor(maxBytes: number, onRoom: () => void) {
     this.#maxBytes = maxBytes
     this.#onRoom = onRoom
@@ -44,12 +44,12 @@ export class RequestMemory {
     return this.#usedBytes
   }
 
-  /** @param resume runs when this account had to wait and may go on */
+  /** @param resume called when this account may stop waiting */
   account(resume: () => void): MemoryAccount {
     return new MemoryAccount(this, resume)
   }
 
-  /** Lets accounts go on, in the order in which they began to wait, while there is room. */
+  /** Resumes waiting accounts, oldest first, while there is room. */
   resumeWaiting(): void {
     for (const account of this.#waiting) {
       if (!this.admits(account)) return
@@ -98,7 +98,7 @@ export class RequestMemory {
   }
 }
 
-/** The share of one connection. */
+/** One connection's part of the budget. */
 export class MemoryAccount implements MemoryBudget {
   readonly resume: () => void
   readonly #memory: RequestMemory

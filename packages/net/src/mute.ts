@@ -1,9 +1,9 @@
 /**
- * How long a throttled connection is muted (KIP-219): a broker whose quota is used up answers at once, says for how long it
- * will not read this connection, and leaves what comes meanwhile in the network. Nothing is sent during that time.
+ * Mutes a throttled connection (KIP-219). When a quota is exceeded, the broker answers at once and says how long it will
+ * stop reading this connection. The client sends nothing during that time.
  *
- * Owns: when the mute ends, who waits for it. Must not know: requests.
- * Invariant: who waits goes on in the order of coming, before anybody who comes later.
+ * Owns: the end of the mute, and its waiters. Must not know: requests.
+ * Invariant: waiters resume in order of arrival, before any later request.
  */
 import type { ClientEnv, TimerId } from '@millrace/base'
 import type { ApiName } from '@millrace/protocol'
@@ -59,7 +59,7 @@ export class Mute {
     return this.#over?.promise ?? null
   }
 
-  /** An answer in this version says that the broker throttles for so long. */
+  /** Call when a response reports a throttle time. */
   onThrottled(api: ApiName, version: number, throttleTimeMs: number): void {
     if (version < (FIRST_MUTING_VERSION[api] ?? 0)) return
     this.#untilMs = Math.max(this.#untilMs, this.#env.clock.monoMs() + throttleTimeMs)
@@ -67,7 +67,7 @@ export class Mute {
     if (this.#timer === null) this.#arm()
   }
 
-  /** The connection is closed: nobody has to wait any more. */
+  /** Ends the mute, because its time is up or the connection closed. */
   end(): void {
     if (this.#timer !== null) this.#env.timers.cancel(this.#timer)
     this.#timer = null

@@ -1,7 +1,7 @@
 /**
- * What one side of a connection is about to send: the answers of a turn, written together.
+ * A connection's output buffer: the responses of one turn are written together.
  *
- * Owns: chunks that are not written yet, and whom to tell once they are. Must not know: requests, their order.
+ * Owns: unwritten chunks, and their callbacks. Must not know: requests, their order.
  * Invariant: each callback runs exactly once, after its chunks left or after the connection closed.
  */
 import type { Conn } from '@millrace/base'

@@ -1,8 +1,8 @@
 /**
- * A request longer than this server takes. It is read to its end without being kept, so that the client, which is still sending,
- * gets to read the answer: one that is hung up on sees a broken connection, and sends the same again.
+ * A request that exceeds the server's size limit. It is read to its end and discarded, so that the client can finish
+ * sending and read the error. After a hang-up the client would only send the same request again.
  *
- * Owns: the beginning of the request, by which it is answered.
+ * Owns: the head of the request, from which the response is built.
  */
 import {
   ErrorCode,
@@ -13,7 +13,7 @@ import {
 } from '@millrace/protocol'
 import type { Wire } from './wire.ts'
 
-/** Enough for the names of all partitions, whose records travel behind them on the native wire. */
+/** Enough for the names of all partitions, which come before the records on the native wire. */
 const HEAD_BYTES_MAX = 64 * 1024
 
 export interface RefusedProduce {
@@ -28,19 +28,19 @@ export class OversizedRequest {
   #left: number
   #refused: RefusedProduce | null | undefined
 
-  /** @param bytes its length, as it says itself */
+  /** @param bytes the request's declared length */
   constructor(bytes: number) {
     this.bytes = bytes
     this.#left = bytes
     this.#head = Buffer.allocUnsafe(Math.min(bytes, HEAD_BYTES_MAX))
   }
 
-  /** Whether `refused` can be asked. */
+  /** Whether `refused` may be called yet. */
   get isHeadWhole(): boolean {
     return this.#headBytes === this.#head.length
   }
 
-  /** @returns what follows the request; null while more of it has to come */
+  /** @returns the bytes after the request; null until it has arrived completely */
   push(chunk: Buffer): Buffer | null {
     const taken = Math.min(chunk.length, this.#left)
     this.#headBytes += chunk.copy(this.#head, this.#headBytes, 0, taken)
@@ -48,7 +48,7 @@ export class OversizedRequest {
     return this.#left === 0 ? chunk.subarray(taken) : null
   }
 
-  /** @returns null for what can only be answered by hanging up: its beginning does not say all that an answer has to name */
+  /** @returns null if the head is not enough to build a response, so the server can only hang up */
   refused(wire: Wire): RefusedProduce | null {
     return (this.#refused ??= this.#refuse(wire))
   }

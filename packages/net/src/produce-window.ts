@@ -1,11 +1,12 @@
 /**
- * Bytes of the Produce requests that are read and not yet answered. They are in the log already and wait for the followers, so
- * without a bound a producer that pipelines runs ahead of replication until its requests time out and are stored twice.
+ * Limits the bytes of Produce requests that are read but not yet answered. They are already in the log and wait for the
+ * followers. Without a limit, a pipelining producer runs ahead of replication until its requests time out and are stored
+ * twice.
  *
- * Invariant: a connection with nothing unanswered is never held up, so followers and other producers always get their turn.
+ * Invariant: a connection with no unanswered bytes is never paused, so followers and other producers always get their turn.
  */
 
-/** So many connections can use their whole window at once. */
+/** This many connections can use their whole window at once. */
 const FULL_WINDOWS = 4
 /** Beyond that, each connection keeps this share of its window. */
 const CROWDED_SHARE = 1 / 16

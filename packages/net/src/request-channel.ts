@@ -1,4 +1,4 @@
-/** Each request that this process serves, for those in the same process who want to know: nobody, outside of tests. */
+/** Publishes each request that this process serves to in-process subscribers. Only tests subscribe. */
 import { channel, type Channel } from 'node:diagnostics_channel'
 import type { DecodedRequest } from '@millrace/protocol'
 import type { Requester } from './request-context.ts'

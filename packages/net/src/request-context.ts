@@ -1,11 +1,11 @@
-/** What a handler knows about a request beside its body, and how it follows the fate of its answer. */
+/** What a handler knows about a request besides its body, and how it learns what happens to its response. */
 import type { Endpoint } from '@millrace/base'
 import type { ApiName, DecodedRequest, LateAnswer, NoResponse, ResponseInputOf } from '@millrace/protocol'
 import type { WireName } from './wire.ts'
 
 /**
- * Decides the answer to a request; a promise or a late answer parks it. The request's bytes are views of receive memory: valid until
- * the server's `beforeReuse` has run, which is after this call and before any promise continues.
+ * Answers a request; returning a promise or a `LateAnswer` parks it. The request's bytes are views of receive memory. They
+ * are valid until the server's `beforeReuse` has run, which is after this call and before any promise continues.
  * A throw or a rejection is a bug: it is logged, and the connection closed without an answer.
  */
 export type Dispatch = (
@@ -16,9 +16,9 @@ export type Dispatch = (
 export type MaybeLater<T> = T | LateAnswer<T> | Promise<T>
 export type Answer = ResponseInputOf<ApiName> | NoResponse
 
-/** Who asks, and how: a plain value, which goes to other threads and to the controller unchanged. */
+/** The sender of a request and how it connected. A plain value, passed unchanged to other threads and to the controller. */
 export interface Requester {
-  /** As the request says; null when it does not. */
+  /** From the request header; null if it has none. */
   readonly clientId: string | null
   readonly apiVersion: number
   /** Name of the listener that accepted the connection. */
@@ -30,12 +30,12 @@ export interface Requester {
   readonly principal: string
 }
 
-/** Of everybody, as long as nobody has to authenticate. */
+/** The principal of every requester, as long as there is no authentication. */
 export const ANONYMOUS = 'User:ANONYMOUS'
 
 const HERE: Endpoint = { host: 'localhost', port: 0 }
 
-/** A part of this process that asks another. */
+/** The requester of a call from within this process. */
 export function localRequester(clientId: string | null, apiVersion: number): Requester {
   const place = { listener: 'LOCAL', wire: 'native', local: HERE, remote: HERE } as const
   return { clientId, apiVersion, ...place, principal: ANONYMOUS }
@@ -43,34 +43,34 @@ export function localRequester(clientId: string | null, apiVersion: number): Req
 
 export interface RequestContext {
   readonly requester: Requester
-  /** Null where another thread has it, or there is none. */
+  /** Null if the connection is on another thread, or there is none. */
   readonly connection: Connection | null
   /** Monotonic time at which the request was complete. */
   readonly receivedAtMs: number
   /**
-   * Runs `callback` once the memory under the answer may be reused: the answer has left, or never will. To be called
-   * before the answer is returned or resolved.
+   * Runs `callback` once the response's memory may be reused, because it was written or never will be. Call this before the
+   * response is returned or resolved.
    */
   afterWritten(callback: () => void): void
-  /** Runs `callback` if the connection closes before the answer is there: nobody waits for it any more. */
+  /** Runs `callback` if the connection closes before the response is ready. */
   onClosed(callback: () => void): void
 }
 
-/** Of a request that came by a connection of this thread. */
+/** The context of a request that arrived on a connection of this thread. */
 export interface ConnectedContext extends RequestContext {
   readonly connection: Connection
 }
 
-/** The connection that a request came by. */
+/** The connection that a request arrived on. */
 export interface Connection {
   readonly id: number
-  /** Of answers, those that the operating system has not taken yet. */
+  /** Response bytes that the operating system has not taken yet. */
   readonly unsentBytes: number
   /** The client library's name, from its ApiVersions request (KIP-511). Empty or missing: it gave none. */
   readonly clientSoftwareName?: string
   /** Whether the peer may send frames of full length. */
   authenticated: boolean
-  /** Runs `callback` when the connection is gone, whoever closed it. */
+  /** Runs `callback` when the connection is closed, by either side. */
   whenClosed(callback: () => void): void
   /** Drops the connection, as Kafka does after an error of a request that gets no response (acks 0). */
   close(reason: string): void

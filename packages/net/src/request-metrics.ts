@@ -1,14 +1,14 @@
 /**
- * What the requests of one server's connections cost, by API: counts, bytes, and how long each phase took.
+ * Metrics of one server's requests, by API: counts, bytes, and the time of each phase.
  *
- * Phases are Kafka's: `local` in the handler; `remote` waiting for others, such as replicas or new records; `responseQueue` for
- * the answers to earlier requests of the connection.
+ * The phases are Kafka's. `local` is time in the handler. `remote` is waiting for replicas or new records. `responseQueue`
+ * is waiting for earlier responses on the connection.
  */
 import { DurationHistogram } from '@millrace/base'
 import type { ApiName, DecodedRequest } from '@millrace/protocol'
 import { isNodeClientId } from './connection-quota.ts'
 
-/** Followers fetch by the API of consumers, and wait for each other: told apart, as in Kafka. */
+/** As in Kafka, fetches of followers and of consumers are measured separately. */
 export type MeasuredApi = Exclude<ApiName, 'Fetch'> | 'FetchConsumer' | 'FetchFollower'
 
 export class ApiMetrics {
@@ -39,7 +39,7 @@ export class RequestMetrics {
     return metrics
   }
 
-  /** Of the APIs that were asked for. Cloneable. */
+  /** Metrics of the APIs that have been called. Cloneable. */
   values(): ApiMetrics[] {
     return [...this.#byApi.values()]
   }

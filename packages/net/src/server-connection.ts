@@ -1,10 +1,10 @@
 /**
- * The server's side of one connection: finds out which wire it speaks, hands its requests to the dispatch, and sends
- * the answers: on Kafka's wire in the order of the requests, on the native one as they come.
+ * The server's side of one connection. It detects the wire, dispatches requests, and sends the responses: in request order
+ * on Kafka's wire, and as they become ready on the native one.
  *
  * Owns: frame reader, requests in flight, output. Must not know: what an API does, other connections.
- * Invariants: no frame's memory is reused before `beforeReuse` has run; answers of one read callback, and those that
- * become ready within one turn, leave in one write; after `onClose` nothing is sent and every waiter has been told.
+ * Invariants: no frame's memory is reused before `beforeReuse` has run. Responses of one read callback, or of one turn,
+ * leave in one write. After `onClose` nothing is sent, and every waiter has been notified.
  */
 import type { BufferPool, Clock, CloseReason, Conn, ConnEvents, Endpoint, Logger } from '@millrace/base'
 import {
@@ -32,7 +32,7 @@ import type { ApiMetrics, RequestMetrics } from './request-metrics.ts'
 import { FRAME_BYTES_PER_MS_LEAST, type ServerLimits } from './server-limits.ts'
 import { KAFKA_WIRE, NATIVE_WIRE, type Wire, type WireName } from './wire.ts'
 
-/** Answers of one read callback are written early beyond this, so that their memory comes back. */
+/** Responses are flushed early once they reach this size, to free their memory. */
 const FLUSH_BYTES = 256 * 1024
 
 const NOTHING: readonly Uint8Array[] = []
@@ -48,9 +48,9 @@ export interface ConnectionHost {
   readonly dispatch: Dispatch
   readonly metrics: RequestMetrics | null
   readonly beforeReuse: () => void
-  /** Asked once, with the first request. */
+  /** Called once, on the first request. */
   mayStay(connection: ServerConnection, clientId: string | null): boolean
-  /** Has `onTurnEnd` called at the end of this turn. */
+  /** Schedules the connection's `onTurnEnd` for the end of this turn. */
   atTurnEnd(connection: ServerConnection): void
   onConnectionClosed(connection: ServerConnection): void
 }
@@ -66,16 +66,16 @@ export class ServerConnection implements Connection, ConnEvents {
   readonly #output: Output
   readonly #produceWindow: ProduceWindow
   readonly #inFlight = new ExchangeList()
-  /** First bytes, until they tell the wire. */
+  /** The first bytes, kept until they identify the wire. */
   readonly #opening = Buffer.alloc(NATIVE_PREAMBLE.length)
   #openingBytes = 0
-  /** While one is arriving. */
+  /** The oversized request that is arriving, if any. */
   #oversized: OversizedRequest | null = null
-  /** When the first byte came; a peer may connect long before it has something to ask. */
+  /** When the first byte arrived. A peer may connect long before its first request. */
   #firstByteAtMs: number | null = null
   clientSoftwareName = ''
   #wire: Wire | null = null
-  /** Of the last request: most come from the same client in the same version. */
+  /** Cached from the last request, because most requests have the same client id and version. */
   #requester: Requester | null = null
   #authenticated: boolean
   /** Bytes of answers that wait for an earlier one. */
@@ -89,12 +89,12 @@ export class ServerConnection implements Connection, ConnEvents {
   #requestSeen = false
   /** The server has room for this peer. */
   #hasPlace = false
-  /** When the frame that is arriving began; null between frames and while this side does not read. */
+  /** When the arriving frame began; null between frames and while reading is paused. */
   #frameStartedAtMs: number | null = null
-  /** By when more of it has to come: never later than `frameTimeoutMs` from the last piece. */
+  /** Deadline for more of that frame: at most `frameTimeoutMs` after its last chunk. */
   #frameDueMs = 0
   #lastActivityMs: number
-  /** While something is measured. */
+  /** When the last handler returned. Set only with metrics. */
   #lastHandledAtMs = 0
   readonly #closeCallbacks: (() => void)[] = []
   #lastPendingBytes = 0
@@ -160,7 +160,7 @@ export class ServerConnection implements Connection, ConnEvents {
     this.#process()
   }
 
-  /** Closes at once, without complaint. */
+  /** Closes at once, without a log line. */
   destroy(): void {
     this.#closing = true
     this.#conn.destroy()
@@ -176,19 +176,19 @@ export class ServerConnection implements Connection, ConnEvents {
     )
       return `no whole request within ${handshakeTimeoutMs} ms`
     if (this.#frameStartedAtMs !== null && nowMs > this.#frameDueMs)
-      return `a request did not arrive whole within ${frameTimeoutMs} ms, nor fast enough for more`
+      return `a request did not arrive whole within ${frameTimeoutMs} ms, and too slowly to get more time`
     const pendingBytes = this.#output.pendingBytes
     if (pendingBytes !== this.#lastPendingBytes) this.#lastActivityMs = nowMs
     this.#lastPendingBytes = pendingBytes
-    // A parked request has its own deadline, but only a peer that takes its answers can be waited for.
+    // A parked request has its own deadline, so it does not count as idle, unless the peer has stopped reading.
     const idle = this.#inFlight.size === 0 || pendingBytes > 0
     return idle && nowMs - this.#lastActivityMs > idleTimeoutMs ? `idle for ${idleTimeoutMs} ms` : null
   }
 
-  /** For how long the peer has taken nothing of what it was sent; 0 when nothing is left to take. */
+  /** How long the peer has read none of its pending responses; 0 if none are pending. */
   stalledMs(nowMs: number): number {
     const { pendingBytes } = this.#output
-    // What changed since the last sweep was taken, or has just been sent, maybe long after the request.
+    // A change since the last sweep means that the peer has read, or that a late response was just sent.
     return pendingBytes === 0 || pendingBytes !== this.#lastPendingBytes ? 0 : nowMs - this.#lastActivityMs
   }
 
@@ -238,7 +238,7 @@ export class ServerConnection implements Connection, ConnEvents {
     this.#host.onConnectionClosed(this)
   }
 
-  /** @returns what belongs to frames, or null while the wire is unknown */
+  /** @returns the bytes that belong to frames; null while the wire is unknown */
   #detectWire(chunk: Buffer): Buffer | null {
     const taken = Math.min(NATIVE_PREAMBLE.length - this.#openingBytes, chunk.length)
     chunk.copy(this.#opening, this.#openingBytes, 0, taken)
@@ -271,13 +271,13 @@ export class ServerConnection implements Connection, ConnEvents {
     this.#output.flush()
     this.#processing = false
     if (!this.#closing) this.#steer(nowMs, frames > 0)
-    // Answers that this round gave itself made room: nothing else would come back to the frames that are left.
+    // This round's own responses made room. No other event would come to process the remaining frames.
     if (wasFull && this.#mayDispatch()) this.#processAtTurnEnd()
   }
 
-  /** @returns whether there may be more frames behind it */
+  /** @returns whether more frames may follow */
   #onBadLength(length: number): boolean {
-    // Whoever has spoken the protocol before means a request; others mean something else.
+    // After a valid request, a large length is an oversized request. Before one, it is probably another protocol.
     if (!this.#requestSeen || length < 0) {
       this.close(badLengthText(length))
       return false
@@ -289,7 +289,7 @@ export class ServerConnection implements Connection, ConnEvents {
     return true
   }
 
-  /** @returns what follows the request; null when nothing does yet */
+  /** Discards a chunk of an oversized request. @returns the bytes after that request; null until it has ended */
   #passOver(oversized: OversizedRequest, chunk: Buffer): Buffer | null {
     const rest = oversized.push(chunk)
     if (!oversized.isHeadWhole) return null
@@ -324,7 +324,7 @@ export class ServerConnection implements Connection, ConnEvents {
     )
   }
 
-  /** Pauses or resumes reading, and keeps the time of the frame that is arriving. */
+  /** Pauses or resumes reading, and updates the deadline of the arriving frame. */
   #steer(nowMs: number, served: boolean): void {
     if (this.#draining && this.#inFlight.size === 0) {
       this.#closing = true
@@ -334,7 +334,7 @@ export class ServerConnection implements Connection, ConnEvents {
     const holdsBytes = this.#reader.holdsBytes
     const arriving = holdsBytes || this.#oversized !== null
     const isFull = !this.#mayDispatch()
-    // Whoever waits for its own answers keeps nobody else from the memory.
+    // A connection that waits for its own responses must not block others from the memory budget.
     if (!holdsBytes || isFull) this.#memory.finish(false)
     const paused = isFull || (holdsBytes && !this.#memory.admits())
     if (!arriving || paused) this.#frameStartedAtMs = null
@@ -359,7 +359,8 @@ export class ServerConnection implements Connection, ConnEvents {
       this.clientSoftwareName = (request.body as RequestOf<'ApiVersions'>).clientSoftwareName.slice(0, 100)
     this.#hasPlace ||= this.#host.mayStay(this, request.clientId)
     if (!this.#hasPlace && !isOwnClient(request)) {
-      // As Kafka does. Some clients stop for good when they get an error here, and try again when they get none.
+      // Close without a response, as Kafka does. Some clients give up on an error here, but retry after a closed
+      // connection.
       this.destroy()
       return
     }
@@ -433,7 +434,7 @@ export class ServerConnection implements Connection, ConnEvents {
     }
   }
 
-  /** The one API that clients call before they know the versions: told which ones there are (KIP-511). */
+  /** Answers with the supported versions, because clients call ApiVersions before they know them (KIP-511). */
   #refuseApiVersions(version: number, correlationId: number, nowMs: number): void {
     const request = { api: 'ApiVersions', version, clientId: null, correlationId } as const
     const exchange = new Exchange(this, this.#requesterOf(request), request, nowMs)
@@ -524,7 +525,7 @@ export class ServerConnection implements Connection, ConnEvents {
   }
 }
 
-/** Whether it is an ApiVersions request of a client that understands every error in the answer. */
+/** Whether this is an ApiVersions request from our own client, which understands any error in the response. */
 function isOwnClient({ api, body }: DecodedRequest): boolean {
   return api === 'ApiVersions' && (body as RequestOf<'ApiVersions'>).clientSoftwareName === NATIVE_CLIENT_NAME
 }

@@ -16,17 +16,17 @@ export interface ServerLimits {
   readonly handshakeTimeoutMs: number
   /** From the first byte of a request to its last; long ones get more, see `FRAME_BYTES_PER_MS_LEAST`. */
   readonly frameTimeoutMs: number
-  /** Without a byte in either direction and without a request in flight. */
+  /** Time without a byte in either direction and without a request in flight. */
   readonly idleTimeoutMs: number
-  /** Of clients: other nodes of the cluster have room beside them. */
+  /** Limit on client connections. Other nodes of the cluster are counted separately. */
   readonly connectionsMax: number
-  /** Of clients, per remote address. */
+  /** Limit on client connections per remote address. */
   readonly connectionsPerIpMax: number
 }
 
 /**
- * A request may take a millisecond longer for each so many bytes of it that have come. Slow uplinks get large requests
- * through, and whoever wants to keep the memory under one has to go on sending.
+ * Each this many bytes of a request extend its deadline by a millisecond. So large requests get through slow uplinks, but a
+ * peer can hold memory only by continuing to send.
  */
 export const FRAME_BYTES_PER_MS_LEAST = 64
 

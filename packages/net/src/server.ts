@@ -1,6 +1,6 @@
 /**
- * Accepts connections and serves them: what one shard has of the network. Several listeners (the broker's shared port
- * and the shard's own) may feed it.
+ * One shard's server: accepts connections and serves them. It may have several listeners, such as the broker's shared port
+ * and the shard's own.
  *
  * Owns: listeners, connections, their limits and deadlines. Must not know: what an API does.
  * Invariants: one timer watches all deadlines; after `close` the ports are free and no connection is left.
@@ -29,21 +29,21 @@ export interface ServerOptions {
   readonly env: Pick<Env, 'net' | 'clock' | 'timers' | 'log'>
   readonly dispatch: Dispatch
   /**
-   * Runs after requests have been dispatched and before the memory that they point into is used again: whoever still
-   * needs their bytes writes or copies them now. At most once per read of a connection.
+   * Runs after requests were dispatched and before their memory is reused. Any bytes that are still needed must be written
+   * or copied now. Runs at most once per read of a connection.
    */
   readonly beforeReuse?: () => void
   readonly limits?: Partial<ServerLimits>
-  /** Memory for frames that span reads; its own when left out. */
+  /** Memory for frames that span reads. Default: a pool of the server's own. */
   readonly pool?: BufferPool
-  /** Counts requests and measures their phases; left out: nothing does. */
+  /** Counts requests and measures their phases. Default: no metrics. */
   readonly metrics?: RequestMetrics | undefined
   /** Whether peers must authenticate before they may send frames of full length. */
   readonly authentication?: 'required' | 'none'
 }
 
 export interface ListenerOptions extends ListenOptions {
-  /** Name by which requests know where they came in. */
+  /** The listener's name, which each of its requests carries. */
   readonly name: string
 }
 
@@ -91,7 +91,7 @@ export class Server {
   }
 
   /**
-   * @returns where it listens (port 0 has become a real one)
+   * @returns the address that it listens on, with the real port if 0 was requested
    * @throws NetError when the port is in use, not permitted, …
    */
   listen(options: ListenerOptions): Promise<Endpoint> {
@@ -108,7 +108,7 @@ export class Server {
     return promise
   }
 
-  /** Serves a connection that was accepted elsewhere. @returns the events that it must get */
+  /** Serves a connection that was accepted elsewhere. @returns the handlers for its events */
   serve(conn: Conn, listener: string): ConnEvents {
     if (this.#closing) {
       conn.destroy()
@@ -150,8 +150,8 @@ export class Server {
   }
 
   /**
-   * Closes one client's connection, for others who wait for the memory that its answers take: the one with the most bytes among
-   * those that have taken nothing for `patienceMs`. The client asks again when it goes on.
+   * Frees response memory by closing one stalled client: the one with the most unsent bytes among those that have read
+   * nothing for `patienceMs`. The client retries when it resumes.
    */
   closeStalled(patienceMs: number): void {
     const nowMs = this.#env.clock.monoMs()
@@ -160,7 +160,7 @@ export class Server {
       if (kind === 'node' || connection.stalledMs(nowMs) < patienceMs) continue
       if (chosen === null || connection.unsentBytes > chosen.unsentBytes) chosen = connection
     }
-    chosen?.close(`others need the memory of its answers, of which it took nothing for ${patienceMs} ms`)
+    chosen?.close(`the client read nothing for ${patienceMs} ms, and others need the memory of its responses`)
   }
 
   #atTurnEnd(connection: ServerConnection): void {

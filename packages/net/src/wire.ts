@@ -1,6 +1,6 @@
 /**
- * The two wires behind one shape: Kafka's protocol, whose responses keep the order of their requests, and the native
- * one, whose responses may overtake each other. Frames are passed without their length field.
+ * One interface for both wires. On Kafka's, responses keep the order of their requests; on the native one they may overtake
+ * each other. Frames are passed without their length field.
  */
 import {
   decodeKafkaRequest,
@@ -23,7 +23,7 @@ export interface Wire {
   readonly encodeResponse: typeof encodeKafkaResponse
   readonly encodeRequest: typeof encodeKafkaRequest
   readonly decodeResponse: typeof decodeKafkaResponse
-  /** Of a response, before its API is known; null when the frame is too short to have one. */
+  /** Reads a response's correlation id before its API is known; null if the frame is too short. */
   readonly correlationId: typeof kafkaCorrelationId
 }
 

@@ -55,7 +55,7 @@ async function rig(dispatch: Dispatch, options: Partial<ServerOptions> = {}): Pr
   }
 }
 
-/** A dispatch whose answers the test gives, by correlation id. */
+/** A dispatch that the test answers by correlation id. */
 function parking(): {
   dispatch: Dispatch
   parked: Map<number, { resolve: (answer: Answer) => void; context: RequestContext }>
@@ -930,7 +930,7 @@ describe('listening', () => {
     for (const replica of replicas) replica.ping(1, 'broker-2')
     await world.settle()
     expect([...clients, ...replicas].map(({ answers }) => answers)).toEqual([[1], [1], [1], [1]])
-    // Whoever has not said anything for longest made room.
+    // The oldest silent guest was evicted.
     expect(silent.filter(({ closed }) => closed === null)).toHaveLength(62)
     // They leave no place to a client when they go.
     replicas[0]!.conn.destroy()

@@ -1,15 +1,15 @@
 /**
- * What producers were told is stored before consumers can read it. With acks=1 that is at once after the write, while the high
- * watermark waits for the disk (under `flush.policy=commit`) and for the followers. A client that then asks where the
- * partition ends waits for the high watermark, instead of being told an end from before its own records.
+ * Tracks records that are acknowledged to producers but not yet readable. With acks=1 a record is acknowledged right after
+ * the write, while the high watermark still waits for the disk (under `flush.policy=commit`) and for the followers. A
+ * client that then asks for the partition's end waits for the high watermark, so that the end includes its own records.
  *
- * Owns: that end, and who waits for it. Must not know: what is asked.
- * Invariant: nobody waits longer than `WAIT_MS_MAX`: a follower that is stuck keeps nobody from an answer.
+ * Owns: the acknowledged end offset, and the waits for it. Must not know: the requests.
+ * Invariant: no wait exceeds `WAIT_MS_MAX`, so a stuck follower can't block a response.
  */
 import type { Offset } from '@millrace/base'
 import type { Deadline, Deadlines } from './deadlines.ts'
 
-/** Longer than a sync or a round of replication takes, and as long as an answer may well be late. */
+/** Longer than a sync or a round of replication, but still an acceptable delay for a response. */
 const WAIT_MS_MAX = 500
 
 interface Wait {
@@ -31,12 +31,12 @@ export class AcknowledgedEnd {
     return this.#endOffset
   }
 
-  /** A producer was told that everything below is stored. */
+  /** Records below `endOffset` were acknowledged to a producer. */
   acknowledged(endOffset: Offset): void {
     if (endOffset > this.#endOffset) this.#endOffset = endOffset
   }
 
-  /** Resolves when all that is acknowledged now can be read, or time is up. */
+  /** Resolves when everything acknowledged so far can be read, or on timeout. */
   whenReadable(): Promise<void> {
     return new Promise((resolve) => {
       const settle = (): void => {
@@ -57,7 +57,7 @@ export class AcknowledgedEnd {
     for (const { endOffset, onReadable } of this.#waits) if (endOffset <= offset) onReadable()
   }
 
-  /** This replica leads no more: others know what is left of it. */
+  /** Ends all waits, because this replica no longer leads. */
   forget(): void {
     this.#endOffset = 0 as Offset
     for (const { onReadable } of this.#waits) onReadable()

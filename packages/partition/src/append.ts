@@ -1,8 +1,8 @@
 /**
  * One partition's part of a produce request, from arrival to the moment it may be answered.
  *
- * Invariant: settles exactly once: by its partition, or by its deadline, after which the partition's word no longer
- * counts (the batch may still become part of the log: for the client the outcome is unknown).
+ * Invariant: it is settled exactly once, by its partition or by its deadline. After the deadline the batch may still reach
+ * the log, so the client does not know the outcome.
  */
 import { NO_OFFSET, NO_TIMESTAMP } from '@millrace/base'
 import type { Offset, TimestampMs } from '@millrace/base'
@@ -30,7 +30,7 @@ export class Append {
   logAppendTimeMs: TimestampMs = NO_TIMESTAMP
   errorCode: number = ErrorCode.NONE
   errorMessage: string | null = null
-  /** Refused for a reason with which Kafka, too, tells where the log starts. */
+  /** Whether the error response includes the log start offset, as Kafka's does for the same error. */
   tellsLogStart = false
   refusedRecords: readonly RefusedRecord[] = []
 

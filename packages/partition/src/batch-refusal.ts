@@ -1,6 +1,4 @@
-/**
- * What a client is told about a batch that was not accepted: the record package's reasons in the protocol's numbers.
- */
+/** Maps the record package's batch errors to protocol error codes. */
 import { ErrorCode } from '@millrace/protocol'
 import type { BatchError, BatchErrorKind } from '@millrace/record'
 import type { Append } from './append.ts'

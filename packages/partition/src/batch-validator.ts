@@ -1,6 +1,6 @@
 /**
- * Decides whether produced bytes are one acceptable record batch: on the shard when that is quick, in the codec pool
- * when a large compressed batch must be unpacked for it. Puts right what its header says of the latest record.
+ * Checks that produced bytes are one valid record batch: on the shard if that is quick, or in the codec pool if a large
+ * batch must be decompressed. It also corrects the header's max timestamp.
  */
 import type { JobRunner } from '@millrace/base'
 import {
@@ -22,7 +22,7 @@ export class BatchValidator {
     this.#inlineBytesMax = inlineBytesMax
   }
 
-  /** Uncompressed batches are: only their records' lengths are walked. @param batch at least a header */
+  /** Uncompressed batches are always quick: only their record lengths are read. @param batch has at least a header */
   isQuick(batch: Buffer): boolean {
     if (batch.length <= this.#inlineBytesMax) return true
     return this.#view.at(batch, 0).compression === CompressionType.none
@@ -36,7 +36,7 @@ export class BatchValidator {
     return this.#corrected(batch, await this.#jobs.run(batchValidation, { batch, limits }))
   }
 
-  /** The log goes by the header's latest time, in searches and in retention. */
+  /** The log relies on the header's max timestamp for searches and retention. */
   #corrected(batch: Buffer, verdict: ReturnType<typeof validateBatch>): BatchError | null {
     if (typeof verdict !== 'number') return verdict
     this.#view.at(batch, 0).stampMaxTimestamp(verdict)

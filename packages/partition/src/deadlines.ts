@@ -11,7 +11,7 @@ import type { Clock, TimerId, Timers } from '@millrace/base'
 export class Deadline {
   readonly dueMs: number
   readonly onDue: () => void
-  /** Where it stands in the heap; −1 once it was cancelled or has run. */
+  /** Its index in the heap; −1 once it was cancelled or has run. */
   position = -1
 
   constructor(dueMs: number, onDue: () => void) {
@@ -57,7 +57,7 @@ export class Deadlines {
     if (last.position === position) this.#siftUp(position, last)
   }
 
-  /** Forgets every deadline without running it, also those to come: what is under way may end later, and want a pause. */
+  /** Drops all deadlines without running them. Later ones are ignored too, because work in flight may still set some. */
   close(): void {
     this.#isClosed = true
     if (this.#timer !== null) this.#timers.cancel(this.#timer)

@@ -1,11 +1,11 @@
 /**
- * Appends that came to a follower which has not led of late: most likely their client knows of an election of which this broker
- * has not heard yet. Refused, the client would pause, and some ask others for metadata first; so they wait for that news,
- * a moment.
+ * Holds appends that reach a follower that has not led recently. Most likely the client has learned of an election before
+ * this broker. A refusal would make it back off and perhaps refresh its metadata, so the appends wait briefly for the
+ * election's result.
  *
- * Owns: copies of the waiting batches, and one deadline. Must not know: the log, who leads.
- * Invariants: leave in the order of their arrival, all at once; after a wait for nothing none waits until `reset`, so that
- * clients with old metadata lose that moment once.
+ * Owns: copies of the waiting batches, and one deadline. Must not know: the log, the leader.
+ * Invariants: appends leave all at once, in order of arrival. After one timeout none wait until `reset`, so clients with
+ * stale metadata are delayed only once.
  */
 import { ownedCopy } from '@millrace/base'
 import type { Deadline, Deadlines } from './deadlines.ts'
@@ -17,9 +17,9 @@ interface EarlyAppend {
   readonly batch: Buffer
 }
 
-/** Metadata is everywhere within milliseconds of its commit, unless a machine is short of processors. */
+/** Committed metadata reaches all brokers within milliseconds, unless a machine is overloaded. */
 const WAIT_MAX_MS = 250
-/** A producer has five requests of a MiB on their way, as a rule. */
+/** A producer usually has up to five requests of 1 MiB in flight. */
 const BYTES_MAX = 8 * 1024 * 1024
 
 export class EarlyAppends {
@@ -31,7 +31,7 @@ export class EarlyAppends {
   #deadline: Deadline | null = null
   #isInVain = false
 
-  /** @param refuse is given those for which no news came */
+  /** @param refuse called for each append that timed out or can no longer be taken */
   constructor(deadlines: Deadlines, shardBytes: WaitingBytes, refuse: (append: Append) => void) {
     this.#deadlines = deadlines
     this.#shardBytes = shardBytes
@@ -42,7 +42,7 @@ export class EarlyAppends {
     return this.#waiting.length === 0
   }
 
-  /** @returns whether it waits; the batch is copied then */
+  /** @returns whether the append waits; if so, the batch was copied */
   add(batch: Buffer, append: Append): boolean {
     if (this.#isInVain || this.#bytes + batch.length > BYTES_MAX) return false
     if (!this.#shardBytes.take(batch.length)) return false
@@ -55,7 +55,7 @@ export class EarlyAppends {
     return true
   }
 
-  /** Hands over those whose clients still wait. */
+  /** Hands over the appends that are not settled yet. */
   release(take: (batch: Buffer, append: Append) => void): void {
     for (const { batch, append } of this.#takeAll()) if (!append.settled) take(batch, append)
   }
@@ -64,7 +64,7 @@ export class EarlyAppends {
     for (const { append } of this.#takeAll()) this.#refuse(append)
   }
 
-  /** There was news. */
+  /** Allows waiting again, because the leader epoch has changed. */
   reset(): void {
     this.#isInVain = false
   }

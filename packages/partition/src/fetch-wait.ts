@@ -2,7 +2,7 @@
  * A fetch that found too little and waits until enough was appended, its deadline passed, or its connection died.
  *
  * Owns: how many bytes are still missing, and its registration with the partitions it watches.
- * Must not know: what is read, and for whom. Invariant: completes at most once, and watches nothing afterwards.
+ * Must not know: what is read, or the client. Invariant: completes at most once, and watches nothing afterwards.
  */
 import type { Deadline, Deadlines } from './deadlines.ts'
 
@@ -40,14 +40,14 @@ export class FetchWait {
     if (this.#missingBytes <= 0) this.complete()
   }
 
-  /** Answers with what there is: enough came, time is up, or a watched partition left this shard. */
+  /** Answers with what is available: enough arrived, the time is up, or a watched partition left this shard. */
   complete(): void {
     if (this.#completed) return
     this.abandon()
     this.#onComplete()
   }
 
-  /** Nobody is left to answer. */
+  /** Ends the wait without a response, because the client is gone. */
   abandon(): void {
     this.#completed = true
     this.#deadlines.cancel(this.#deadline)

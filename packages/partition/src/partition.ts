@@ -1,12 +1,12 @@
 /**
- * One partition of which this shard has a replica, as clients meet it: appends in their order, reads below the high
- * watermark, whoever waits. Who leads, what is committed and how it gets to the others is the replica's (`ReplicaDriver`).
+ * The client-facing side of a partition with a replica on this shard: appends in order, reads below the high watermark, and
+ * waiting requests. Leadership, commits and replication belong to the replica (`ReplicaDriver`).
  *
  * Owns: the order of appends (validation included), waiting produce requests, the set of waiting fetches. Must not know:
  * requests, connections, other shards.
- * Invariants: batches reach the log in the order in which `append` was called, in the leader epoch in which they were
- * accepted or not at all. Staged bytes lie in memory of the caller until `writeStaged`, which runs before that memory is
- * used again, and before the replica hears of another role from the metadata.
+ * Invariants: batches reach the log in the order of the `append` calls, and only in the leader epoch that accepted them.
+ * Staged bytes stay in the caller's memory until `writeStaged`. That runs before the memory is reused, and before the
+ * metadata gives the replica another role.
  */
 import { DiskError, looksLikeSeconds } from '@millrace/base'
 import type { BufferPool, Clock, LeaderEpoch, Logger, NodeId, Offset, Uuid } from '@millrace/base'
@@ -58,9 +58,9 @@ export interface PartitionOptions {
   /** The log was in use by this process before: see `ReplicaOptions`. */
   readonly resumesEpochs: boolean
   readonly dependencies: PartitionDependencies
-  /** Null: nobody. */
+  /** Null: no observer. */
   readonly observer?: LeadershipObserver | null
-  /** Of all its topic's partitions here; its own when left out. */
+  /** Counters shared by the topic's partitions on this shard. Default: its own. */
   readonly traffic?: TopicTraffic
 }
 
@@ -68,23 +68,23 @@ export type PartitionRead =
   | { readonly kind: 'ok'; readonly records: Buffer; readonly nextOffset: Offset; release(): void }
   | { readonly kind: 'failed'; readonly errorCode: number }
 
-/** What the replica hands back when it is time. */
+/** The waits that this partition gives to the replica, and gets back in `onReleased` and `onFailed`. */
 type Waiter = AckWait & Pick<Append, 'succeed' | 'fail'>
 
-/** Why a batch of the broker's own is not in the log. */
+/** Why one of the broker's own batches was not appended. */
 export interface OwnAppendFailure {
   readonly errorCode: ErrorCode
-  /** Nothing was written. Else nobody knows. */
+  /** True if nothing was written; false if the outcome is unknown. */
   readonly isRefused: boolean
 }
 
 type Duplicate = ProducerVerdict & { readonly kind: 'duplicate' }
 
-/** How long after an append others may come that its producer sent behind it, before it knew of the refusal. */
+/** How long after a refusal a producer's batches may still arrive that it sent before it saw that refusal. */
 const PIPELINE_MS = 2000
-/** Of the errors that make every client send again, the one by which none looks for another leader. */
+/** Clients retry this error without refreshing their metadata. */
 const COME_AGAIN = ErrorCode.NOT_ENOUGH_REPLICAS
-/** Clients of a leader that leads no more come back until they have asked for metadata: they had better do so soon. */
+/** For this long after losing the leadership, appends are refused at once: their clients need new metadata. */
 const FORMER_LEADER_MS = 5000
 
 export class Partition implements ReplicaEvents {
@@ -104,9 +104,9 @@ export class Partition implements ReplicaEvents {
   #settings: TopicSettings
   #staged: Append[] = []
   #stagedBytes = 0
-  /** What waiting fetches are told when the high watermark passes it. */
+  /** Unreadable bytes, which are reported to waiting fetches when the high watermark passes them. */
   readonly #unread = new WrittenBytes()
-  /** The last append that its producer is to send again. */
+  /** The last retriable refusal. */
   #refused = { atMs: -Infinity, errorCode: ErrorCode.NONE as number }
   /** When a new producer was last refused for lack of memory. */
   #noRoomAtMs = -Infinity
@@ -114,13 +114,13 @@ export class Partition implements ReplicaEvents {
   #hasWarnedOfSeconds = false
   readonly #observer: LeadershipObserver | null
   #hasLeaderRole = false
-  /** When it lost that role. */
+  /** When it lost the leader role. */
   #ledUntilMs = -Infinity
   #closed = false
-  /** What those who wait are told when it is closed. */
+  /** Error code for pending requests once the partition is closed. */
   #closedWith: number | null = null
 
-  /** `start` has to follow. */
+  /** Call `start` next. */
   constructor(options: PartitionOptions) {
     this.topic = options.topic
     this.topicId = options.topicId
@@ -134,7 +134,7 @@ export class Partition implements ReplicaEvents {
     const { replicas, stagedWrites, waitingBytes } = options.dependencies
     this.#validationQueue = new ValidationQueue(waitingBytes, (append, batch, verdict) => {
       this.#onVerdict(append, batch, verdict)
-      // No read of a connection comes after this that would have it written.
+      // This runs outside of a connection's read, so nothing else would write the batch.
       stagedWrites.writeSoon()
     })
     this.#early = new EarlyAppends(replicas.deadlines, waitingBytes, (append) =>
@@ -154,7 +154,7 @@ export class Partition implements ReplicaEvents {
     this.replica.start()
   }
 
-  /** As the metadata has it. */
+  /** The partition's state in the metadata. */
   get image(): PartitionImage {
     return this.#image
   }
@@ -178,7 +178,7 @@ export class Partition implements ReplicaEvents {
     return this.replica.highWatermark
   }
 
-  /** A new leader may not know yet what the one before it has shown (KIP-207). */
+  /** False while a new leader's high watermark may be below one that its predecessor reported (KIP-207). */
   get isHighWatermarkCurrent(): boolean {
     return this.replica.isHighWatermarkCurrent
   }
@@ -188,17 +188,17 @@ export class Partition implements ReplicaEvents {
     return this.#image.replicas.length === 1
   }
 
-  /** Producers were told of records behind the high watermark that they are stored. */
+  /** Whether records above the high watermark have been acknowledged to producers. */
   get isAheadOfReaders(): boolean {
     return this.#acknowledged.endOffset > this.highWatermark
   }
 
   /**
-   * For requests that depend on where the partition ends: their answer comes after what producers were told before.
-   * @returns resolves soon, whatever happens; null when there is nothing to wait for
+   * Waits until all acknowledged records are readable. For requests that depend on the partition's end.
+   * @returns a promise that always resolves soon; null if there is nothing to wait for
    */
   whenReadable(): Promise<void> | null {
-    // What came in by the same read of a connection, before this request.
+    // Include batches that arrived earlier in the same read of the connection.
     this.writeStaged()
     return this.isAheadOfReaders ? this.#acknowledged.whenReadable() : null
   }
@@ -253,9 +253,9 @@ export class Partition implements ReplicaEvents {
   }
 
   /**
-   * Appends a batch that this broker makes itself, at once and without the checks for those of clients.
-   * @param onWritten gets the offset behind the batch. It returns who waits until the batch is committed
-   * @returns null when it was written
+   * Writes one of the broker's own batches at once, without the checks for clients' batches.
+   * @param onWritten gets the batch's end offset, and returns the waiters for its commit
+   * @returns null if the batch was written
    */
   appendOwn(
     batch: Buffer,
@@ -289,7 +289,7 @@ export class Partition implements ReplicaEvents {
     return this.#settings.batchLimits.maxBatchBytes
   }
 
-  /** Tells the waiter when everything that is in the log now is committed, or that it may never be. */
+  /** Notifies the waiter when everything now in the log is committed, or may never be. */
   whenCommitted(waiter: CommitWaiter): void {
     this.writeStaged()
     if (this.replica.isLeader && this.isLed) this.#awaitCommit([waiter])
@@ -297,7 +297,7 @@ export class Partition implements ReplicaEvents {
   }
 
   #awaitCommit(waiters: readonly CommitWaiter[]): void {
-    // Waits come in the order of the log, so each waits for its end.
+    // Waits must be in log order, so each waits for the log's end.
     const endOffset = this.log.logEndOffset
     this.replica.appended(
       waiters.map((waiter) => ({
@@ -308,7 +308,7 @@ export class Partition implements ReplicaEvents {
     )
   }
 
-  /** One write for everything staged; its failure is the answer of every append in it. */
+  /** Writes all staged batches in one call. If that fails, all of their appends fail. */
   writeStaged(): void {
     if (this.#closed || this.#staged.length === 0) return
     const staged = this.#staged
@@ -337,8 +337,8 @@ export class Partition implements ReplicaEvents {
   }
 
   /**
-   * The partition's replicas, its ISR or its leadership changed.
-   * @param settings that came with it, to be told to `reconfigure` as well; null: they are as they were
+   * The partition's replicas, ISR or leader changed.
+   * @param settings new settings from the same update, which must also go to `reconfigure`; null if unchanged
    */
   update(image: PartitionImage, settings: TopicSettings | null = null): void {
     this.writeStaged()
@@ -356,8 +356,11 @@ export class Partition implements ReplicaEvents {
   }
 
   /**
-   * Drops what the topic's retention allows. Followers drop what their leader dropped; its files go here, too. An old segment
-   * that is still written to ends with a later record, as in Kafka: ended here, each import of old records would leave one.
+   * Deletes what the topic's retention allows. A follower deletes only segments below the log start that its leader gave
+   * it.
+   *
+   * As in Kafka, an old active segment rolls on the next append and not here. Rolling it here would leave one segment
+   * behind for each import of old records.
    */
   applyRetention(): void {
     const nowWallMs = this.#dependencies.clock.wallMs()
@@ -373,7 +376,7 @@ export class Partition implements ReplicaEvents {
 
   /**
    * @param timeoutMs how long to wait for the other replicas
-   * @returns an error code, when neither a crash nor another leader can bring the old start back
+   * @returns an error code; NONE once neither a crash nor a new leader can bring the old start back
    */
   async deleteRecords(before: Offset, timeoutMs: number): Promise<number> {
     const stored = new Promise<DiskError | null>((resolve) => this.log.advanceLogStart(before, resolve))
@@ -395,7 +398,7 @@ export class Partition implements ReplicaEvents {
     for (const wait of this.fetchWaits) wait.complete()
   }
 
-  /** Gives up what waits, because this shard no longer has the partition; `errorCode` says why. */
+  /** Fails all pending requests with `errorCode`, because this shard no longer has the partition. */
   close(errorCode: number): void {
     if (this.#closed) return
     this.writeStaged()
@@ -408,7 +411,7 @@ export class Partition implements ReplicaEvents {
     this.wakeFetches()
   }
 
-  /* ------------------------------------------------ what the replica says */
+  /* ------------------------------------------------ events of the replica */
 
   onRole(role: ReplicaRole): void {
     const { clock } = this.#dependencies
@@ -451,15 +454,15 @@ export class Partition implements ReplicaEvents {
     return this.#dependencies.replicas.nodeId
   }
 
-  /** It can be elected, or is already and has not begun, and its clients are none of those that it had as leader. */
+  /** It can be elected or just was, and has not led so recently that clients still come with old metadata. */
   get #mayLeadSoon(): boolean {
     if (this.#closed || this.log.failure !== null || !this.#image.isr.includes(this.#nodeId)) return false
     return this.#dependencies.clock.monoMs() - this.#ledUntilMs > FORMER_LEADER_MS
   }
 
   /**
-   * What is missing before a batch was refused here a moment ago, when this replica did not lead yet, had not enough others
-   * or no room on its disk, and will come again, this batch after it. OUT_OF_ORDER_SEQUENCE_NUMBER would be the end of
+   * Whether a sequence gap is our own doing: we refused a batch less than `PIPELINE_MS` ago, for lack of leadership,
+   * replicas or disk space. Its producer resends both, in order. OUT_OF_ORDER_SEQUENCE_NUMBER would be fatal for
    * librdkafka's producer.
    */
   get #isGapOfRefused(): boolean {
@@ -471,7 +474,7 @@ export class Partition implements ReplicaEvents {
     append.fail(errorCode, message)
   }
 
-  /** Nothing that comes later may be appended before. */
+  /** Appends the held batches first, so that later ones can't overtake them. */
   #releaseEarly(): void {
     if (this.#early.isEmpty) return
     this.#early.release((batch, append) => this.append(batch, append))
@@ -489,10 +492,11 @@ export class Partition implements ReplicaEvents {
     if (verdict.kind === 'refused') {
       const nowMs = this.#dependencies.clock.monoMs()
       if (verdict.refusal === 'no-room') this.#noRoomAtMs = nowMs
-      // This batch may follow a first one that found no room. Known producers still hear of their gaps.
+      // The producer's first batch may have been refused for lack of memory. Known producers still get errors for their
+      // gaps.
       if (verdict.refusal === 'unknown-producer-id' && nowMs - this.#noRoomAtMs < PIPELINE_MS)
         return append.fail(COME_AGAIN, verdict.message)
-      // Not a refusal that others could be explained by: a gap that stays shows in the end.
+      // Use `fail`, not `#refuse`: this must not extend the grace period, so that a real gap is reported in the end.
       if (verdict.refusal !== 'invalid-producer-epoch' && this.#isGapOfRefused)
         return append.fail(this.#refused.errorCode, verdict.message)
       return refuseProducer(append, verdict)
@@ -511,17 +515,20 @@ export class Partition implements ReplicaEvents {
     this.#stagedBytes += batch.length
   }
 
-  /** Once: the producer that does it does so with every batch. */
+  /** Warns only once, because such a producer does it in every batch. */
   #warnOfSeconds(timestamp: number): void {
     if (this.#hasWarnedOfSeconds) return
     this.#hasWarnedOfSeconds = true
     this.#dependencies.logger.warn(
       { topic: this.topic, partition: this.index, timestamp },
-      'a producer sends timestamps that look like seconds, and not like milliseconds: retention.ms takes its records for decades old',
+      'a producer sends timestamps that look like seconds instead of milliseconds: retention.ms treats its records as decades old',
     )
   }
 
-  /** Answered as the batch that is there already, once that is: waits come in the order of the log, so with its end. */
+  /**
+   * Answers with the original batch's offset once that is committed. Waits must be in log order, so it waits for the log's
+   * end.
+   */
   #stageDuplicate(append: Append, { baseOffset, lastOffset, timestamp }: Duplicate): void {
     append.baseOffset = baseOffset
     append.endOffset = this.log.logEndOffset

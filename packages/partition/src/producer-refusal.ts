@@ -1,4 +1,4 @@
-/** What a client is told about a batch whose sequence or epoch does not fit: the log's reasons in the protocol's numbers. */
+/** Maps the log's sequence and epoch errors to protocol error codes. */
 import { ErrorCode } from '@millrace/protocol'
 import type { ProducerRefusal, ProducerVerdict } from '@millrace/storage'
 import type { Append } from './append.ts'
@@ -15,7 +15,7 @@ export function refuseProducer(
   append: Append,
   { refusal, message }: ProducerVerdict & { readonly kind: 'refused' },
 ): void {
-  // As Kafka: with these, too, the answer says where the log starts.
+  // As in Kafka, these errors include the log start offset.
   append.tellsLogStart = true
   append.fail(CODES[refusal], message)
 }

@@ -7,7 +7,7 @@
 import type { Timers } from '@millrace/base'
 
 interface Writable {
-  /** Never throws: a failed write is an answer to whoever waits. */
+  /** Never throws: a failed write is reported to the waiting appends. */
   writeStaged(): void
 }
 
@@ -36,7 +36,7 @@ export class StagedWrites {
     this.#spare = partitions
   }
 
-  /** For appends that no read of a connection brought: their memory is their own. */
+  /** Writes at the end of the turn. For appends that own their memory and are staged outside of a connection's read. */
   writeSoon(): void {
     if (this.#scheduled) return
     this.#scheduled = true

@@ -17,27 +17,27 @@ export interface TopicSettings {
   readonly flushPolicy: FlushPolicy
   readonly flushMs: number
   readonly minInsyncReplicas: number
-  /** Without the limits of time, which move. */
+  /** Batch limits without the timestamp bounds, which depend on the current time. */
   readonly batchLimits: BatchLimits
   /** How far from the broker's clock timestamps may lie; null: not checked. */
   readonly timestampBeforeMaxMs: number | null
   readonly timestampAfterMaxMs: number | null
   readonly logConfig: LogConfig
-  /** Partitions whose replica on this broker keeps to the quota of its side (KIP-73). */
+  /** The partitions that are throttled on this broker, as leader and as follower (KIP-73). */
   readonly throttledAsLeader: ThrottledPartitions
   readonly throttledAsFollower: ThrottledPartitions
 }
 
-/** What one compressed batch may unpack to, or more where the topic takes more without compression: it is unpacked in memory. */
+/** Limit on a decompressed batch, which is held in memory. A larger `max.message.bytes` raises it. */
 const DECOMPRESSED_BYTES_MAX = 64 * 1024 * 1024
 
 /** For `interval` when no interval is set. */
 const DEFAULT_FLUSH_MS = 1000
 
-/** @param brokerId on which they hold */
+/** @param brokerId the broker that uses the settings */
 export function topicSettings(config: TopicConfig, brokerId: NodeId): TopicSettings {
   const flushMs = config['flush.ms']
-  // The producer's times are replaced anyway.
+  // With LogAppendTime the producer's timestamps are replaced anyway.
   const checksTimes = config['message.timestamp.type'] === 'CreateTime'
   const isCompacted = config['cleanup.policy'].includes('compact')
   return {
@@ -53,7 +53,7 @@ export function topicSettings(config: TopicConfig, brokerId: NodeId): TopicSetti
     timestampAfterMaxMs: checksTimes ? limitOrNull(config['message.timestamp.after.max.ms']) : null,
     logConfig: {
       segmentBytes: config['segment.bytes'],
-      // What is compacted is never in the last segment.
+      // The active segment is never compacted, so it must roll within the compaction lag.
       segmentMs: isCompacted
         ? Math.min(config['segment.ms'], config['max.compaction.lag.ms'])
         : config['segment.ms'],
@@ -75,11 +75,11 @@ export function topicSettings(config: TopicConfig, brokerId: NodeId): TopicSetti
   }
 }
 
-/** What a batch that arrives now must keep to. */
+/** The limits for a batch that arrives now. */
 export function batchLimitsAt(settings: TopicSettings, nowWallMs: number): BatchLimits {
   const { batchLimits, timestampBeforeMaxMs, timestampAfterMaxMs } = settings
   if (timestampBeforeMaxMs === null && timestampAfterMaxMs === null) return batchLimits
-  // Left out rather than set to something that always holds: each of them makes the validation look at every record.
+  // Omit unset bounds instead of using extreme values, because any bound makes the validation check every record.
   return {
     ...batchLimits,
     ...(timestampBeforeMaxMs !== null && { minTimestamp: (nowWallMs - timestampBeforeMaxMs) as TimestampMs }),

@@ -1,9 +1,9 @@
-/** What went through the partitions of one topic that a shard has, counted since it started. Cloneable. */
+/** Traffic counters for one topic's partitions on a shard, since the shard started. Cloneable. */
 export class TopicTraffic {
   recordsIn = 0
   bytesIn = 0
   bytesOut = 0
-  /** Batches that producers sent in vain. */
+  /** Batches that were answered with an error. */
   failedAppends = 0
   replicationBytesIn = 0
   replicationBytesOut = 0

@@ -1,6 +1,6 @@
 /**
- * Batches of one partition that were sent to the codec pool for validation, and those that arrived behind them: what
- * arrived first is appended first, however long its validation takes.
+ * Queues one partition's batches while the codec pool validates them, along with those that arrive behind them. Batches are
+ * appended in order of arrival, however long each validation takes.
  *
  * Owns: copies of the queued batches. Must not know: the log.
  * Invariant: `onVerdict` runs in the order of `push`, never within it.
@@ -10,7 +10,7 @@ import type { BatchError } from '@millrace/record'
 import type { Append } from './append.ts'
 import type { WaitingBytes } from './waiting-bytes.ts'
 
-/** null: valid; an `Error`: the pool could not say (a validating thread died). */
+/** Null if the batch is valid. An `Error` means that the validation itself failed, because its thread died. */
 export type Verdict = BatchError | Error | null
 
 interface QueuedBatch {
@@ -37,7 +37,7 @@ export class ValidationQueue {
     return this.#queue.length === 0
   }
 
-  /** @returns whether it waits; the batch is copied then */
+  /** @returns whether the batch was queued; if so, it was copied */
   push(append: Append, batch: Buffer, validate: (copy: Buffer) => Promise<BatchError | null>): boolean {
     if (!this.#shardBytes.take(batch.length)) return false
     const copy = ownedCopy(batch)

@@ -1,6 +1,6 @@
 /**
- * Bytes of the batches that wait in all partitions of a shard, for an election or for their validation: each is a copy,
- * and one client may send to every partition at once.
+ * Limits the bytes of batches that wait for an election or for validation, over all partitions of a shard. Each batch is a
+ * copy, and one client may send to every partition at once.
  */
 const BYTES_MAX = 128 * 1024 * 1024
 
@@ -12,7 +12,7 @@ export class WaitingBytes {
     this.#bytesMax = bytesMax
   }
 
-  /** @returns whether there is room for them; `give` has to follow then */
+  /** @returns whether there is room; if so, call `give` later */
   take(bytes: number): boolean {
     if (this.#bytes + bytes > this.#bytesMax) return false
     this.#bytes += bytes

@@ -1,9 +1,9 @@
 /**
- * Bytes that were written and can't be read yet, by the offsets at which writes ended: so that a fetch that waits for so many
- * bytes knows how many a new high watermark brings.
+ * Tracks written but unreadable bytes by end offset, so that a fetch that waits for `minBytes` learns how many bytes a new
+ * high watermark brings.
  *
- * Invariant: so many writes are told apart at most; those behind count with the last of them. While too few replicas are in
- * sync nothing may be read, for hours perhaps, and producers that wait for the leader only write on.
+ * Invariant: at most `WRITES_MAX` writes are tracked; further ones are merged into the last. While the ISR is too small
+ * nothing becomes readable, perhaps for hours, but acks=1 producers keep writing.
  */
 import type { Offset } from '@millrace/base'
 
@@ -33,7 +33,7 @@ export class WrittenBytes {
     last.bytes += bytes
   }
 
-  /** @returns bytes of the writes that end at or below `offset`, which count no more; at least 1: something is new */
+  /** Removes the writes that end at or below `offset`. @returns their bytes, but at least 1, because something is new */
   takeBelow(offset: Offset): number {
     const writes = this.#writes
     let bytes = 0

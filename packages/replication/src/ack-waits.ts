@@ -18,7 +18,7 @@ export class AckWaits {
     this.#waits.push(wait)
   }
 
-  /** @returns those that end at or below `highWatermark` */
+  /** Removes and returns the waits that end at or below `highWatermark`. */
   takeBelow(highWatermark: Offset): readonly AckWait[] {
     const waits = this.#waits
     let count = 0

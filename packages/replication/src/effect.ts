@@ -1,8 +1,10 @@
 /**
- * Everything that a replica can want. The driver carries effects out strictly in order, and decides nothing. What must be
- * durable before something else happens is asked for with a generation, and the core waits for the event that carries it:
- * an epoch's start before the epoch's first ack, fetched records before the fetch that acknowledges them, a truncation
- * before the next fetch.
+ * Everything that a replica can ask its driver to do. The driver carries out effects strictly in order, and decides
+ * nothing.
+ *
+ * If something must be durable first, its effect has a generation, and the core waits for the event with that generation.
+ * This puts an epoch's start before its first ack, fetched records before the fetch that acknowledges them, and a
+ * truncation before the next fetch.
  */
 import type { LeaderEpoch, NodeId, Offset } from '@millrace/base'
 import type {
@@ -19,15 +21,18 @@ import type {
 export type ReplicaRole = 'leader' | 'follower' | 'offline' | 'stopped'
 
 /**
- * `divergence`: the leader's log is another. `empty-epoch`: this replica began an epoch at the log's end and wrote nothing
- * in it; no record goes. `damage`: from here on it is fetched again. `unclean`: what counted as committed goes, because an
- * operator chose a leader without it: to be logged and counted.
+ * - `divergence`: the leader's log differs.
+ * - `empty-epoch`: this replica began an epoch at the log's end and wrote nothing in it. No record is removed.
+ * - `damage`: the records are damaged and will be fetched again.
+ * - `unclean`: committed records are removed, because an operator chose a leader without them. This must be logged and
+ *   counted.
  */
 export type TruncationReason = 'divergence' | 'empty-epoch' | 'damage' | 'unclean'
 
 /**
- * `records-deleted`: the leader's log begins behind the end of this one. `deletions-missed`: this one may have what compaction has
- * deleted for good elsewhere. `unclean`: as with truncations.
+ * - `records-deleted`: the leader's log starts after the end of this one.
+ * - `deletions-missed`: this log may have keys that the leader has deleted, and their tombstones are compacted away.
+ * - `unclean`: as for truncations.
  */
 export type RestartReason = 'records-deleted' | 'deletions-missed' | 'unclean'
 
@@ -42,9 +47,9 @@ export type LeadershipRefusal =
   | 'log-failed'
   | 'disk-full'
 
-/** What the leader says to a fetch; the driver reads the records. */
+/** The leader's reply to a fetch. The driver reads the records. */
 export type FetchReply =
-  /** Whole batches from `offset` up to `endOffset`, at least one where there is one. */
+  /** Whole batches from `offset` up to `endOffset`; at least one if the range is not empty. */
   | {
       readonly kind: 'records'
       readonly offset: Offset
@@ -56,7 +61,7 @@ export type FetchReply =
   | { readonly kind: 'error'; readonly error: FetchError; readonly logStartOffset: Offset }
 
 export type ReplicationEffect =
-  /** Role, leader or leader epoch changed. A leader takes appends once `assign-epoch-start` was told. */
+  /** Role, leader or leader epoch changed. A leader takes appends after its `assign-epoch-start`. */
   | {
       readonly kind: 'role'
       readonly role: ReplicaRole
@@ -69,25 +74,26 @@ export type ReplicationEffect =
       readonly leaderEpoch: LeaderEpoch
       readonly reason: LeadershipRefusal
     }
-  /** The partition stops here rather than lie: something happened that must not. */
+  /** An invariant was violated. The replica goes offline rather than serve wrong data. */
   | { readonly kind: 'fault'; readonly why: string }
 
   // The log
 
-  /** The led epoch begins here, before its first record. Later flushes carry the new generation. */
+  /** The new leader epoch begins here, before its first record. Later flushes carry the new generation. */
   | {
       readonly kind: 'assign-epoch-start'
       readonly generation: number
       readonly leaderEpoch: LeaderEpoch
       readonly startOffset: Offset
     }
-  /** Make what is written durable, and tell `flushed` with this generation. */
+  /** Flush the log, then report `flushed` with this generation. */
   | { readonly kind: 'flush'; readonly generation: number }
-  /** Append, and write, what was fetched, offsets and epochs as they are. */
+  /** Append and write the fetched records, keeping their offsets and epochs. */
   | { readonly kind: 'append-fetched'; readonly records: FetchedRecords }
   /**
-   * Everything from `offset` on goes, epoch entries that begin there included; make it durable, then tell `truncated`. With
-   * `damage`, `owedEndOffset` is made durable before: it keeps a restarted replica from leading without what went.
+   * Remove everything from `offset` on, including epoch entries that begin there. Make that durable, then report
+   * `truncated`. For `damage`, save `owedEndOffset` first, so that a restarted replica can't lead without the removed
+   * records.
    */
   | {
       readonly kind: 'truncate'
@@ -95,30 +101,30 @@ export type ReplicationEffect =
       readonly offset: Offset
       readonly reason: TruncationReason
     }
-  /** Drop the whole log, begin an empty one at `offset`, make it durable, then tell `truncated`. */
+  /** Drop the whole log and begin an empty one at `offset`. Make that durable, then report `truncated`. */
   | {
       readonly kind: 'restart-log'
       readonly generation: number
       readonly offset: Offset
       readonly reason: RestartReason
     }
-  /** As the leader's log begins. Make it durable, then tell `log-start-flushed`. */
+  /** Move the log start to the leader's. Make that durable, then report `log-start-flushed`. */
   | { readonly kind: 'advance-log-start'; readonly offset: Offset }
 
   // What others may see
 
-  /** Readable up to here. Never falls within a leader epoch; below only where committed records go. */
+  /** The log is readable up to here. This never falls within a leader epoch, unless committed records are removed. */
   | { readonly kind: 'high-watermark'; readonly offset: Offset }
-  /** Held by every in-sync replica: answer them. */
+  /** Every in-sync replica has these appends: answer them. */
   | { readonly kind: 'release'; readonly waits: readonly AckWait[] }
-  /** What becomes of them nobody knows yet. */
+  /** Fail these appends. Their outcome is unknown. */
   | { readonly kind: 'fail'; readonly waits: readonly AckWait[]; readonly error: AckError }
 
   // Messages
 
-  /** Fetch this; replaces an earlier one of this replica. */
+  /** Send this fetch. It replaces this replica's earlier one. */
   | { readonly kind: 'fetch'; readonly leaderId: NodeId; readonly fetch: FollowerFetch }
-  /** What was to be fetched is of no use any more. */
+  /** The pending fetch is obsolete. */
   | { readonly kind: 'cancel-fetch' }
   | {
       readonly kind: 'respond-fetch'
@@ -126,7 +132,7 @@ export type ReplicationEffect =
       readonly fetchId: number
       readonly reply: FetchReply
     }
-  /** One at a time. */
+  /** Propose an ISR to the controller. Only one proposal is in flight at a time. */
   | {
       readonly kind: 'alter-partition'
       readonly requestId: number

@@ -1,8 +1,8 @@
 /**
- * Where the leader's log ended, and when, for the part of it that one follower still lacks. It tells how old that follower's
- * copy is, however many fetches it is behind.
+ * The times at which the leader's log reached its end offsets, for the part that one follower still lacks. This gives the
+ * age of the follower's copy, however many fetches it is behind.
  *
- * Invariants: the marks rise in offset and in time; thinning them can make a copy look older, never newer.
+ * Invariants: the marks rise in offset and in time. Thinning them can make a copy look older, never newer.
  */
 import type { Offset } from '@millrace/base'
 

@@ -1,7 +1,7 @@
 /**
  * One follower as its leader sees it, in the current leader epoch.
  *
- * Invariants: what it acknowledged in another epoch, or in a fetch that was overtaken, is not in here.
+ * Invariant: acknowledgements from other epochs, or from overtaken fetches, don't count.
  */
 import { NO_OFFSET } from '@millrace/base'
 import type { NodeId, Offset } from '@millrace/base'
@@ -12,19 +12,19 @@ const NO_EPOCH = -1
 
 export class FollowerProgress {
   readonly id: NodeId
-  /** Its acknowledgement; NO_OFFSET: it has not fetched in this epoch. May fall: a damaged log is cut below what it held. */
+  /** The offset that it acknowledged; NO_OFFSET before its first fetch in this epoch. It can fall after damage. */
   endOffset: Offset = NO_OFFSET
-  /** The process that fetched; −1: none has. */
+  /** Broker epoch of the process that fetched; −1 before the first fetch. */
   brokerEpoch = NO_EPOCH
   logStartOffset: Offset = NO_OFFSET
-  /** As it said, or as it was told since. */
+  /** The high watermark that it reported, or was sent since. */
   highWatermark: Offset = NO_OFFSET
-  /** Waits until there is something to tell. */
+  /** Its parked fetch. */
   waiting: FollowerFetch | null = null
-  /** As its last fetch said. */
+  /** From its last fetch. */
   isDiskFull = false
   #fetchId = -1
-  /** The last time at which the leader had nothing that this follower lacks now. */
+  /** The latest time at which the leader had only records that this follower has now. */
   #caughtUpAtMs: number
   readonly #leaderEnds = new EndHistory()
   #fetchedAtMs = -Infinity
@@ -36,13 +36,13 @@ export class FollowerProgress {
     this.#caughtUpAtMs = caughtUpAtMs
   }
 
-  /** @returns whether the fetch was not overtaken by another, or by another process */
+  /** @returns false if a newer fetch, or a fetch from a newer process, has overtaken this one */
   isNews({ brokerEpoch, fetchId }: FollowerFetch): boolean {
     if (brokerEpoch !== this.brokerEpoch) return brokerEpoch > this.brokerEpoch
     return fetchId > this.#fetchId
   }
 
-  /** The fetch arrived; what it acknowledges is not believed yet. */
+  /** A fetch arrived. Its offset does not count until `acknowledged`. */
   arrived({ brokerEpoch, fetchId, isDiskFull = false }: FollowerFetch): void {
     this.isDiskFull = isDiskFull
     this.waiting = null
@@ -51,14 +51,14 @@ export class FollowerProgress {
     this.#fetchId = fetchId
   }
 
-  /** Its log is a beginning of the leader's. */
+  /** The fetch shows that the follower's log is a prefix of the leader's. */
   acknowledged(fetch: FollowerFetch, leaderEndOffset: Offset, nowMs: number): void {
     this.endOffset = fetch.fetchOffset
     this.logStartOffset = fetch.logStartOffset
     // A log that can't grow has no use for a high watermark beyond its end.
     const knowsEnough = this.isDiskFull && fetch.highWatermark >= fetch.fetchOffset
     this.highWatermark = knowsEnough ? (Number.MAX_SAFE_INTEGER as Offset) : fetch.highWatermark
-    // Never at the end while appends go on, yet it has all that was there when it fetched before: it keeps up.
+    // Under steady appends a follower is never at the end. It keeps up if it has all that existed at its previous fetch.
     if (fetch.fetchOffset >= leaderEndOffset) this.#caughtUpAtMs = nowMs
     else if (fetch.fetchOffset >= this.#leaderEndAtFetch && this.#fetchedAtMs > this.#caughtUpAtMs) {
       this.#caughtUpAtMs = this.#fetchedAtMs
@@ -70,7 +70,7 @@ export class FollowerProgress {
     this.#leaderEndAtFetch = leaderEndOffset
   }
 
-  /** The leader is about to append: who waits at the end may have fetched long ago, because there was nothing to fetch. */
+  /** The leader is about to append. A follower that waits at the end is caught up, however long ago it fetched. */
   endMoves(leaderEndOffset: Offset, nowMs: number): void {
     if (this.endOffset === leaderEndOffset) this.#caughtUpAtMs = nowMs
   }

@@ -1,12 +1,11 @@
 /**
- * The ISR as the leader has to assume it: as the controller last confirmed it, and every proposal that may have been, or
- * may yet be, carried out. Their union is the *maximal* ISR, over which the high watermark is taken: whatever the
- * controller has decided, each member that it may elect holds everything that is committed.
+ * The ISR as the leader must assume it: the one that the controller last confirmed, plus every proposal that may have been
+ * applied or still may be. Their union is the *maximal* ISR, and the high watermark is taken over it. So whatever the
+ * controller has decided, every replica that it may elect has all committed records.
  *
  * Owns: the one proposal in flight. Must not know: why anything is proposed.
- * Invariants: a proposal is for one partition epoch and can be carried out in no other, so it counts until the confirmed
- * partition epoch is a later one, whatever was answered: the request that an answer was lost for may arrive after its
- * repetition has been refused.
+ * Invariant: a proposal can be applied only in its own partition epoch. It counts until a later partition epoch is
+ * confirmed, whatever the answer was, because a delayed request may still arrive after its retry was refused.
  */
 import type { NodeId } from '@millrace/base'
 import type { PartitionState } from './partition-state.ts'
@@ -16,13 +15,13 @@ export class InSyncReplicas {
   #partitionEpoch: number
   /** Members of proposals for this partition epoch that are not in the confirmed ISR. */
   readonly #proposed = new Set<NodeId>()
-  /** Who may be in proposals of a leader of before, which knew later partition epochs perhaps. */
+  /** Replicas that this leader may have proposed before its restart, perhaps in later partition epochs. */
   readonly #maybeProposed: readonly NodeId[]
-  /** From this partition epoch on, what it had proposed can't be carried out any more. */
+  /** From this partition epoch on, proposals from before the restart can no longer be applied. */
   #isCertainFrom = Infinity
   #requestId: number | null = null
 
-  /** @param maybeProposed who may be in a proposal that is not known here, of whoever led this leader epoch before */
+  /** @param maybeProposed replicas that may be in unknown proposals from an earlier run of this leader epoch */
   constructor(
     { isr, partitionEpoch }: Pick<PartitionState, 'isr' | 'partitionEpoch'>,
     maybeProposed: readonly NodeId[] = [],
@@ -45,7 +44,7 @@ export class InSyncReplicas {
     return this.#requestId !== null
   }
 
-  /** A proposal may still be carried out that would make the ISR larger. */
+  /** Whether a proposal that expands the ISR may still be applied. */
   get hasOpenExpansion(): boolean {
     return this.#proposed.size > 0
   }
@@ -62,7 +61,7 @@ export class InSyncReplicas {
     return this.#confirmed.includes(id) || this.#proposed.has(id)
   }
 
-  /** By an answer, or by the metadata log, whichever is first. @returns whether it is news */
+  /** Takes the ISR from an answer or from the metadata log, whichever comes first. @returns whether it is newer */
   confirm({ isr, partitionEpoch }: Pick<PartitionState, 'isr' | 'partitionEpoch'>): boolean {
     if (partitionEpoch <= this.#partitionEpoch) return false
     this.#confirmed = isr
@@ -73,7 +72,7 @@ export class InSyncReplicas {
     return true
   }
 
-  /** A proposal led to this partition epoch: nothing that was proposed before it leads to a later one. */
+  /** A proposal led to this partition epoch, so no earlier proposal can lead to a later one. */
   carriedOut(partitionEpoch: number): void {
     this.#isCertainFrom = Math.min(this.#isCertainFrom, partitionEpoch)
   }
@@ -83,7 +82,7 @@ export class InSyncReplicas {
     this.#requestId = requestId
   }
 
-  /** @returns whether it is the answer to the proposal in flight, which is so no more */
+  /** Ends the proposal in flight. @returns false if the answer is for another proposal */
   answered(requestId: number): boolean {
     if (requestId !== this.#requestId) return false
     this.#requestId = null

@@ -7,27 +7,27 @@ export interface EpochStart {
   readonly startOffset: Offset
 }
 
-/** The greatest epoch of a log at or below an asked one, and the first offset that does not belong to it. */
+/** The log's greatest epoch at or below a requested one, and the first offset after that epoch. */
 export interface EpochEnd {
   /** −1: the log knows none. */
   readonly epoch: LeaderEpoch
   readonly endOffset: Offset
 }
 
-/** A follower's share of a Fetch request. */
+/** One partition's part of a follower's Fetch request. */
 export interface FollowerFetch {
   readonly replicaId: NodeId
-  /** Of the follower's process, as it registered (KIP-903). */
+  /** The follower's broker epoch (KIP-903). */
   readonly brokerEpoch: number
-  /** Rises from fetch to fetch of a process: one that was overtaken on another connection says nothing any more. */
+  /** Rises with each fetch of a process, so that a fetch that was overtaken on another connection can be ignored. */
   readonly fetchId: number
   readonly leaderEpoch: LeaderEpoch
-  /** The follower's acknowledgement: what is below is on its disk (`commit`), or written. */
+  /** The follower's acknowledgement: records below it are on its disk (under `commit`), or written. */
   readonly fetchOffset: Offset
-  /** Of the record before `fetchOffset`; −1: the log has none. */
+  /** Epoch of the record before `fetchOffset`; −1 if there is none. */
   readonly lastFetchedEpoch: LeaderEpoch
   readonly logStartOffset: Offset
-  /** As far as the follower knows it (KIP-1166). */
+  /** The follower's high watermark (KIP-1166). */
   readonly highWatermark: Offset
   /** The follower can store no records. It still follows the log start, which makes room. */
   readonly isDiskFull?: boolean
@@ -35,11 +35,11 @@ export interface FollowerFetch {
 
 /** What was fetched: whole batches one after another. */
 export interface FetchedRecords {
-  /** The driver's own: checked batches. */
+  /** Checked batches. Only the driver looks inside. */
   readonly data: unknown
   readonly baseOffset: Offset
   readonly endOffset: Offset
-  /** Of each run of batches of one epoch, the first at `baseOffset`. */
+  /** The start of each run of batches with one epoch. The first is at `baseOffset`. */
   readonly epochs: readonly EpochStart[]
 }
 
@@ -50,11 +50,11 @@ export type FetchError =
   | 'OFFSET_OUT_OF_RANGE'
   | 'KAFKA_STORAGE_ERROR'
 
-/** As it arrives at the follower; `respond-fetch` is the leader's side of it. */
+/** A reply as it arrives at the follower. The leader's side is `respond-fetch`. */
 export type FetchAnswer =
   | {
       readonly kind: 'records'
-      /** Null: nothing new but the high watermark, or the log's start. */
+      /** Null if only the high watermark or the log start is new. */
       readonly records: FetchedRecords | null
       /** NO_OFFSET: the leader has been restarted in its epoch, and has yet to learn what was committed. */
       readonly highWatermark: Offset
@@ -62,30 +62,32 @@ export type FetchAnswer =
       /** Compaction has dropped tombstones from the leader's log, all below this offset. Default 0. */
       readonly droppedTombstonesEnd?: Offset
     }
-  /** The logs part where this epoch ends in the leader's log, or before. */
+  /** The logs diverge at or before the end of this epoch in the leader's log. */
   | { readonly kind: 'diverging'; readonly end: EpochEnd; readonly logStartOffset: Offset }
   /**
-   * Compaction has dropped deletions from the leader's log that this one never got: what they delete may be here. As far as the
-   * leader's log goes, this one begins anew.
+   * The leader has compacted away tombstones that this replica never got, so it may still have the deleted keys. Its log
+   * must restart from the leader's log start.
    */
   | { readonly kind: 'deletions-missed'; readonly logStartOffset: Offset }
   /** `logStartOffset` is the leader's with OFFSET_OUT_OF_RANGE, else −1. */
   | { readonly kind: 'error'; readonly error: FetchError; readonly logStartOffset: Offset }
 
-/** A member of a proposed ISR, with the process that the leader means (KIP-903); −1: it has not fetched in this epoch. */
+/**
+ * A member of a proposed ISR, with its broker epoch (KIP-903). The epoch is −1 if it has not fetched in this leader epoch.
+ */
 export interface IsrMember {
   readonly id: NodeId
   readonly brokerEpoch: number
 }
 
-/** INELIGIBLE_REPLICA: fenced, stopping, or a newer process. INVALID_UPDATE_VERSION: the partition epoch is another. */
+/** INELIGIBLE_REPLICA: a member is fenced, stopping or restarted. INVALID_UPDATE_VERSION: the partition epoch is stale. */
 export type AlterPartitionError =
   | 'INELIGIBLE_REPLICA'
   | 'INVALID_UPDATE_VERSION'
   | 'FENCED_LEADER_EPOCH'
   | 'NEW_LEADER_ELECTED'
   | 'UNKNOWN_TOPIC_OR_PARTITION'
-  /** Anything that may pass: no controller, time-out, a stale broker epoch. */
+  /** Any transient error: no controller, a timeout, a stale broker epoch. */
   | 'RETRIABLE'
 
 export type AlterPartitionAnswer =
@@ -99,15 +101,15 @@ export type AlterPartitionAnswer =
   | { readonly error: AlterPartitionError }
 
 /**
- * An append that waits for all in-sync replicas; the driver's own object. It comes back once, in `release` or `fail`; one whose
- * client has gone, or whose time is up, comes back all the same.
+ * An append that waits for all in-sync replicas. The driver creates it, and gets it back exactly once in `release` or
+ * `fail`, even if its client has gone or timed out.
  */
 export interface AckWait {
   /** Released when the high watermark is here. */
   readonly endOffset: Offset
 }
 
-/** What may have been appended is indefinite for the client with each of these: NOT_LEADER after an append is no "no". */
+/** Errors after the append. With each of them, even NOT_LEADER_OR_FOLLOWER, the records may or may not be committed. */
 export type AckError = 'NOT_LEADER_OR_FOLLOWER' | 'NOT_ENOUGH_REPLICAS_AFTER_APPEND' | 'KAFKA_STORAGE_ERROR'
 
 /** Before the append: nothing was written. */

@@ -1,10 +1,10 @@
 /**
- * One replica of one partition, leader or follower: events in, effects out, everything else is `event.ts` and `effect.ts`.
- * This file fences and dispatches; what a replica does is in `roles/`.
+ * One replica of one partition, leader or follower. It takes the events of `event.ts` and returns the effects of
+ * `effect.ts`. This file fences and dispatches; the behaviour is in `roles/`.
  *
  * Must not know: time (it comes with each event), sockets, files, records.
- * Invariants: what belongs to an older leader epoch, an earlier truncation or another process has no effect; a log that
- * lacks committed records never leads, unless an operator has chosen it.
+ * Invariants: events from an older leader epoch, an earlier truncation or another process have no effect. A log that lacks
+ * committed records never leads, unless an operator has chosen it.
  */
 import { assert, NO_LEADER_EPOCH, NO_NODE } from '@millrace/base'
 import type { LeaderEpoch, NodeId, Offset } from '@millrace/base'
@@ -40,13 +40,13 @@ export class PartitionReplica {
 
   /**
    * Handles one event to the end.
-   * @param nowMs of a monotonic clock
-   * @returns what is to be done about it, in this order
+   * @param nowMs from a monotonic clock
+   * @returns the effects, in the order in which to carry them out
    */
   step(nowMs: number, event: ReplicationEvent): readonly ReplicationEffect[] {
     this.#replica.nowMs = nowMs
     if (!this.#isStopped) this.#dispatch(event)
-    // Its follower would wait for an answer for ever, and the replica may begin anew.
+    // Even a stopped replica refuses fetches. It may be restarted, and the follower would otherwise wait for ever.
     else if (event.kind === 'fetch') this.#refuseFetch(event.fetch, 'NOT_LEADER_OR_FOLLOWER')
     return this.#replica.drain()
   }
@@ -56,7 +56,7 @@ export class PartitionReplica {
     return this.#role?.kind ?? 'offline'
   }
 
-  /** As the metadata has it; −1 before. */
+  /** From the metadata; −1 before the first `metadata` event. */
   get leaderEpoch(): LeaderEpoch {
     return this.#partition?.leaderEpoch ?? NO_LEADER_EPOCH
   }
@@ -71,19 +71,19 @@ export class PartitionReplica {
   }
 
   /**
-   * Up to where records that may be committed have to be fetched again, after damage; null: it lacks nothing. Kept in a
-   * checkpoint, so that a restarted process does not lead without them.
+   * After damage: the offset up to which possibly committed records must be fetched again; null if none are missing. It is
+   * checkpointed, so that a restarted process does not lead without them.
    */
   get owedEndOffset(): Offset | null {
     return this.#replica.owedEndOffset
   }
 
-  /** On a leader: no former leader has shown a higher one. Otherwise ListOffsets answers OFFSET_NOT_AVAILABLE (KIP-207). */
+  /** True on a leader once no former leader can have reported a higher one. Until then ListOffsets fails (KIP-207). */
   get isHighWatermarkCurrent(): boolean {
     return this.#leader?.isHighWatermarkCurrent ?? false
   }
 
-  /** It leads as far as it knows, and most likely does not any more: see `Leader`. */
+  /** It is the leader but has most likely been replaced: see `Leader`. */
   get isDoubted(): boolean {
     return this.#leader?.isDoubted ?? false
   }
@@ -109,7 +109,7 @@ export class PartitionReplica {
     return this.#replica.log.epochs
   }
 
-  /** On the leader as the controller last confirmed it; elsewhere as the metadata has it. */
+  /** On the leader, the ISR that the controller last confirmed; on others, the metadata's. */
   get isr(): readonly NodeId[] {
     return this.#leader?.isr.confirmed ?? this.#partition?.isr ?? []
   }
@@ -119,14 +119,14 @@ export class PartitionReplica {
     return this.#leader?.isr.maximal ?? null
   }
 
-  /** Whether a `tick` may change anything: to be looked at after each step. */
+  /** Whether a `tick` may change anything. Check it after each step. */
   get wantsTick(): boolean {
     const role = this.#role
     if (role === null) return false
     return role.kind === 'leader' ? role.wantsTick : role.isPausing
   }
 
-  /** Whether a `tell-high-watermark` would be heard. */
+  /** Whether a `tell-high-watermark` would reach any follower. */
   get hasUntoldHighWatermark(): boolean {
     const { highWatermark } = this.#replica.log
     return (
@@ -140,14 +140,14 @@ export class PartitionReplica {
     return this.#leader?.followers.map(({ id, endOffset }) => ({ id, endOffset })) ?? []
   }
 
-  /** Asked before each append. @returns null: go on */
+  /** Call before each append. @returns null if the append may proceed */
   appendRefusal(requiredAcks: number): AppendRefusal | null {
     return this.#leader === null ? 'NOT_LEADER_OR_FOLLOWER' : this.#leader.appendRefusal(requiredAcks)
   }
 
   /**
-   * Asked before a client is served from the leader's log (KIP-320).
-   * @param currentLeaderEpoch as the client knows it; −1: it does not say
+   * Call before serving a client from the leader's log (KIP-320).
+   * @param currentLeaderEpoch the client's leader epoch; −1 if it sent none
    */
   leaderRefusal(currentLeaderEpoch: LeaderEpoch): FetchError | null {
     const { leaderEpoch } = this
@@ -264,7 +264,7 @@ export class PartitionReplica {
     const isBegun = log.latestEpoch === leaderEpoch && !resumesEpochs
     if (isBegun || log.latestEpoch > leaderEpoch) return 'epoch-of-another-process'
     if (owedEndOffset === null || leaderRecoveryState === LeaderRecoveryState.recovering) return null
-    // Where a crash may take what nobody else has, what is left is all there is.
+    // A single replica without `commit` may lose records in any crash, so it leads with what is left.
     return replicas.length === 1 && !isFlushedToAck ? null : 'incomplete'
   }
 

@@ -1,4 +1,4 @@
-/** A partition as the metadata log has it: the part that its replicas act on. A `PartitionImage` is one. */
+/** The part of a partition's metadata that its replicas act on. `PartitionImage` satisfies it. */
 import type { LeaderEpoch, NodeId } from '@millrace/base'
 
 export interface PartitionState {

@@ -1,11 +1,11 @@
 /**
- * The log as the core sees it: where it begins and ends, how far it is on disk, where epochs begin, what is committed.
+ * The core's model of the log: its start and end, the flushed end, the epochs' starts, and the high watermark.
  *
- * Owns: every change of these, and the generation that tells flushes of the log as it is from flushes of a log that has
- * been cut, or been given an epoch, since.
+ * Owns: every change of these, and the generation. The generation rises with each cut and each new epoch, so that flushes
+ * from before can be ignored.
  * Must not know: records, roles, messages.
- * Invariants: logStartOffset ≤ highWatermark ≤ logEndOffset; flushedEndOffset ≤ logEndOffset; the high watermark falls
- * only for damage, an unclean election, deletions that were missed, or in an empty log; the generation only rises.
+ * Invariants: logStartOffset ≤ highWatermark ≤ logEndOffset; flushedEndOffset ≤ logEndOffset. The high watermark falls only
+ * after damage, an unclean election or missed deletions, or in an empty log. The generation only rises.
  */
 import { assert, NO_LEADER_EPOCH, NO_OFFSET } from '@millrace/base'
 import type { LeaderEpoch, Offset } from '@millrace/base'
@@ -20,18 +20,19 @@ export class ReplicaLog {
   #highWatermark: Offset
   #damagedFrom: Offset | null
   /**
-   * The highest high watermark that was known here; of a damaged log its end, all of which may have been acknowledged, and
-   * committed without this replica having heard of it. A log that ends below it lacks what others count on.
+   * The highest high watermark that this replica has known. After damage it is the log's end, because all of that may have
+   * been acknowledged and committed without this replica's knowledge. A log that ends below it lacks records that others
+   * rely on.
    */
   #owedEndOffset: Offset
   #generation = 0
   #isCutting = false
-  /** Until it is on disk, a crash may bring back what was deleted. */
+  /** The new log start, until it is on disk. A crash before that may bring deleted records back. */
   #unflushedStartOffset: Offset | null = null
 
   /**
-   * @param isFlushedToAck what the checkpoint calls committed is on disk. Otherwise a power cut may have brought back other
-   * records than those it spoke of, so the high watermark is learnt anew
+   * @param isFlushedToAck whether records below the checkpointed high watermark are surely on disk. If not, a power cut may
+   *   have left other records at those offsets, so the high watermark must be learned again.
    */
   constructor(summary: LogSummary, isFlushedToAck: boolean) {
     const { logStartOffset, logEndOffset, flushedEndOffset, highWatermark, epochs } = summary
@@ -42,7 +43,7 @@ export class ReplicaLog {
     this.#logEndOffset = logEndOffset
     this.#flushedEndOffset = clamp(flushedEndOffset, logStartOffset, logEndOffset)
     this.#highWatermark = isFlushedToAck ? clamp(highWatermark, logStartOffset, logEndOffset) : logStartOffset
-    // Present is good enough: that the recovery point is behind does not mean that anything is missing.
+    // Compare with the log's end, not the recovery point: an old recovery point does not mean that records are missing.
     const isShort = logEndOffset < highWatermark
     this.#owedEndOffset = later(summary.owedEndOffset ?? NO_OFFSET, isShort ? highWatermark : NO_OFFSET)
     if (summary.damagedFrom !== null) this.#owedEndOffset = later(this.#owedEndOffset, logEndOffset)
@@ -88,7 +89,7 @@ export class ReplicaLog {
     return this.#damagedFrom
   }
 
-  /** A log that is not acknowledgeable up to here lacks what was committed, or may have been with its help. */
+  /** Until it can acknowledge this offset, the replica lacks records that were or may have been committed. */
   get owedEndOffset(): Offset {
     return this.#owedEndOffset
   }
@@ -107,7 +108,7 @@ export class ReplicaLog {
     return last !== undefined && last.startOffset === this.#logEndOffset
   }
 
-  /** Of the last record; −1: the log has none, or none that it knows the epoch of. */
+  /** Epoch of the last record; −1 if there is no record, or its epoch is unknown. */
   get lastRecordEpoch(): LeaderEpoch {
     for (let index = this.#epochs.length - 1; index >= 0; index -= 1) {
       const { epoch, startOffset } = this.#epochs[index]!
@@ -116,7 +117,7 @@ export class ReplicaLog {
     return NO_LEADER_EPOCH
   }
 
-  /** KIP-101, KIP-279; below all that is known, an epoch ends where the log begins. */
+  /** KIP-101, KIP-279. An epoch older than all known ones ends at the log's start. */
   endOffsetForEpoch(epoch: LeaderEpoch): EpochEnd {
     if (epoch === this.latestEpoch) return { epoch, endOffset: this.#logEndOffset }
     if (epoch < 0 || epoch > this.latestEpoch) return { epoch: NO_LEADER_EPOCH, endOffset: NO_OFFSET }
@@ -129,7 +130,7 @@ export class ReplicaLog {
     return this.#epochs.find((entry) => entry.epoch === epoch)?.startOffset ?? this.#logStartOffset
   }
 
-  /** @returns null when a log that ends at `offset` with a record of `epoch` is a beginning of this one */
+  /** @returns null if a log that ends at `offset` with a record of `epoch` is a prefix of this one */
   divergence(offset: Offset, epoch: LeaderEpoch): EpochEnd | null {
     if (epoch === this.latestEpoch && offset <= this.#logEndOffset) return null
     if (epoch < 0) {
@@ -139,7 +140,9 @@ export class ReplicaLog {
     return end.epoch === epoch && end.endOffset >= offset ? null : end
   }
 
-  /** Where the logs part at the latest, given where the leader's ends in an epoch (KIP-279: it may take more rounds). */
+  /**
+   * The latest offset at which the logs can diverge, given the leader's end of an epoch. More rounds may follow (KIP-279).
+   */
   truncationOffset(leaderEnd: EpochEnd): Offset {
     const { epoch, endOffset } = leaderEnd
     if (epoch < 0 || this.#epochs.length === 0) return clamp(endOffset, 0 as Offset, this.#logEndOffset)
@@ -168,7 +171,7 @@ export class ReplicaLog {
     return this.#generation
   }
 
-  /** The one place where late flushes end. @returns whether it was a flush of the log as it is */
+  /** The only place that drops stale flushes. @returns whether the flush is of the current generation */
   flushed(generation: number, endOffset: Offset): boolean {
     if (generation !== this.#generation || this.#isCutting) return false
     assert(endOffset <= this.#logEndOffset, 'what is not in the log was flushed')
@@ -176,7 +179,7 @@ export class ReplicaLog {
     return true
   }
 
-  /** @returns the generation of its completion */
+  /** @returns the generation that its `truncated` event will carry */
   beginTruncation(offset: Offset, mayCutCommitted: boolean): number {
     assert(!this.#isCutting, 'one truncation at a time')
     assert(
@@ -187,7 +190,7 @@ export class ReplicaLog {
     return this.#beginCut(this.#logStartOffset, offset)
   }
 
-  /** Nothing is lost when an empty log begins elsewhere. */
+  /** An empty log may restart at any offset, because it loses nothing. */
   beginRestart(offset: Offset, mayCutCommitted: boolean): number {
     const isEmpty = this.#logStartOffset === this.#logEndOffset
     assert(
@@ -202,7 +205,7 @@ export class ReplicaLog {
   endTruncation(generation: number, logStartOffset: Offset, logEndOffset: Offset): boolean {
     if (generation !== this.#generation || !this.#isCutting) return false
     assert(logEndOffset <= this.#logEndOffset, 'a truncation left more than was to be left')
-    // It may have been advanced since the truncation began.
+    // The log start may have advanced since the truncation began.
     this.#logStartOffset = later(this.#logStartOffset, logStartOffset)
     this.#cutTo(logEndOffset)
     this.#flushedEndOffset = logEndOffset
@@ -210,7 +213,7 @@ export class ReplicaLog {
     return true
   }
 
-  /** What is missing from here on was never committed, or counts as such by an operator's choice. */
+  /** Stops owing records from `endOffset` on: they were never committed, or an operator has accepted their loss. */
   forgiveLoss(endOffset: Offset): void {
     if (this.#owedEndOffset > endOffset) this.#owedEndOffset = later(endOffset, this.#highWatermark)
   }
@@ -268,7 +271,7 @@ export class ReplicaLog {
     this.#epochs = this.#epochs.filter(({ startOffset }) => startOffset < logEndOffset)
   }
 
-  /** Entries that contradict it never had a record that counts. */
+  /** Adds an epoch. Entries that start at or after it never had a valid record, and are dropped. */
   #assign(epoch: LeaderEpoch, startOffset: Offset): void {
     if (epoch <= this.latestEpoch) return
     while (this.#epochs.length > 0 && this.#epochs.at(-1)!.startOffset >= startOffset) this.#epochs.pop()

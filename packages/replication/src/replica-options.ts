@@ -1,11 +1,11 @@
-/** What a replica begins with, and what it may ask. */
+/** A replica's initial state and dependencies. */
 import type { NodeId, Offset } from '@millrace/base'
 import type { EpochStart } from './message.ts'
 
 /** What recovery found on disk. */
 export interface LogSummary {
   readonly logStartOffset: Offset
-  /** False: the start is on its way to the disk, and `log-start-flushed` will tell. Default true. */
+  /** False if the log start is still being saved; `log-start-flushed` will follow. Default true. */
   readonly isStartFlushed?: boolean
   readonly logEndOffset: Offset
   /** The recovery point. */
@@ -14,47 +14,48 @@ export interface LogSummary {
   readonly epochs: readonly EpochStart[]
   /** From the checkpoint; may be above the log's end after a loss. */
   readonly highWatermark: Offset
-  /** From the checkpoint of what a damaged log owes; null: nothing. */
+  /** From the checkpoint: a damaged log must be refilled up to here. Null if nothing is missing. */
   readonly owedEndOffset: Offset | null
-  /** From here on the log is damaged; null: it is sound. */
+  /** The first damaged offset; null if the log is intact. */
   readonly damagedFrom: Offset | null
 }
 
 export interface ReplicationConfig {
   /** This broker can store no records for now: as a follower it asks for none, as a leader it hands over. */
   readonly isDiskFull?: boolean
-  /** What an acknowledgement says: that it is on disk (`commit`), or written. `interval` counts as `os`. */
+  /** Under `commit` an acknowledgement means flushed; under the others it means written. */
   readonly flushPolicy: 'commit' | 'interval' | 'os'
   /** A topic with fewer replicas needs all that it has. */
   readonly minInsyncReplicas: number
-  /** A follower that has not been at the log's end for so long leaves the ISR. */
+  /** A follower that has not reached the log's end for this long leaves the ISR. */
   readonly replicaLagTimeMaxMs: number
-  /** Between proposals to the controller, when one failed. */
+  /** Pause after a failed proposal to the controller. */
   readonly proposalBackoffMs: number
 }
 
-/** Other brokers as the metadata has them now. Asked only during a step; a change needs no event. */
+/** The current metadata of other brokers. It is read only during a step, and a change needs no event. */
 export interface BrokerLiveness {
-  /** The current process of a broker that is neither fenced nor in controlled shutdown (KIP-841); null otherwise. */
+  /** A broker's epoch; null if it is fenced or in controlled shutdown (KIP-841). */
   eligibleEpoch(id: NodeId): number | null
-  /** The current process, in whatever state; null: not registered. */
+  /** A broker's epoch, whatever its state; null if it is not registered. */
   brokerEpoch(id: NodeId): number | null
-  /** This broker has heard from no controller for so long that its session has ended: it may have been replaced. */
+  /** No controller has answered this broker for a whole session, so its leaders may have been replaced. */
   isOwnSessionOver(): boolean
 }
 
 export interface ReplicaOptions {
   readonly id: NodeId
-  /** Of this process. */
+  /** This process's broker epoch. */
   readonly brokerEpoch: number
   readonly log: LogSummary
   readonly config: ReplicationConfig
   readonly brokers: BrokerLiveness
-  /** Above every one that this process has used for the partition, be it of a fetch or of a proposal. */
+  /** Must exceed every fetch id and proposal id that this process has used for the partition. */
   readonly firstFetchId: number
   /**
-   * This replica was in this process before (its shard was restarted), so nothing written was lost, and an epoch that the
-   * log has begun may be led on. Otherwise such an epoch was that of another process, whose last records may be elsewhere.
+   * The replica has run in this process before (its shard was restarted). No write was lost, so it may keep leading an
+   * epoch that its log has begun. Otherwise such an epoch belongs to another process, and its last records may exist only
+   * on other replicas.
    */
   readonly resumesEpochs: boolean
 }

@@ -1,5 +1,5 @@
 /**
- * What both roles of a replica work on: its log, what it knows of the partition, and the effects that it has asked for.
+ * The state that both roles of a replica share: the log, the configuration, and the effects of the current step.
  *
  * Must not know: what a leader or a follower does.
  */
@@ -18,7 +18,7 @@ export class Replica {
   readonly log: ReplicaLog
   readonly resumesEpochs: boolean
   config: ReplicationConfig
-  /** Of the event at hand: any monotonic clock. */
+  /** Time of the current event, from any monotonic clock. */
   nowMs = 0
   #nextFetchId: number
   #requests: number
@@ -39,7 +39,7 @@ export class Replica {
     return this.config.flushPolicy === 'commit'
   }
 
-  /** Up to where this replica counts: on disk, or written. */
+  /** The offset that this replica can acknowledge: its flushed end under `commit`, otherwise its written end. */
   get acknowledgedEndOffset(): Offset {
     return this.isFlushedToAck ? this.log.flushedEndOffset : this.log.logEndOffset
   }
@@ -55,7 +55,7 @@ export class Replica {
     return this.#nextFetchId
   }
 
-  /** Of a proposal; no later leadership takes the answer for its own, also when the replica has begun anew meanwhile. */
+  /** The next proposal id. Ids never repeat, even with a new core, so a later leadership can't mistake an old answer. */
   nextRequestId(): number {
     this.#requests += 1
     return this.#requests

@@ -92,7 +92,7 @@ export class SingleReplica {
     return this.step({ kind: 'metadata', partition: state(changes) })
   }
 
-  /** Of this generation, up to the end of the log. */
+  /** Reports a flush of this generation, up to the end of the log. */
   flushed(generation = this.replica.generation, endOffset: Offset = this.replica.logEndOffset) {
     return this.step({ kind: 'flushed', generation, endOffset })
   }
@@ -107,7 +107,7 @@ export class SingleReplica {
     })
   }
 
-  /** By replica `id`, whose log is a beginning of this one unless told otherwise. */
+  /** A fetch by replica `id`. By default its log is a prefix of this one. */
   fetch(id: number, fetchOffset: number, changes: Partial<FollowerFetch> = {}): readonly ReplicationEffect[] {
     this.#fetchIds += 1
     const last = this.replica.epochs.findLast(({ startOffset }) => startOffset < fetchOffset)

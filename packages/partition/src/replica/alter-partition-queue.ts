@@ -1,9 +1,9 @@
 /**
- * What the leaders of this shard ask of the controller: changes of their ISR, and not to lead. One request at a time takes
- * everything that has come together meanwhile (KIP-497, KIP-704).
+ * Sends the AlterPartition requests of this shard's leaders: ISR changes and leadership refusals (KIP-497, KIP-704). One
+ * request is in flight at a time, and the next one batches everything that was queued meanwhile.
  *
- * Owns: the request under way. Must not know: why anything is proposed, and when it is tried again: that is the core's.
- * Invariant: each proposal is answered at most once; one whose fate is unknown is answered null.
+ * Owns: the request in flight. Must not know: why a change is proposed, or when it is retried; the core decides that.
+ * Invariant: each proposal is answered at most once, with null if its outcome is unknown.
  */
 import type { LeaderEpoch, Logger, NodeId, Timers, Uuid } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
@@ -21,7 +21,7 @@ export interface AlterPartitionQueueOptions {
   brokerEpoch(): number
   readonly timers: Timers
   readonly log: Logger
-  /** To the active controller; rejects, or answers with an error code, when there is none. */
+  /** Sends to the active controller. If there is none, it rejects or answers with an error code. */
   ask(request: RequestOf<'AlterPartition'>): Promise<ResponseInputOf<'AlterPartition'>>
 }
 
@@ -33,12 +33,12 @@ type PartitionResponse = NonNullable<
 
 interface Asked {
   readonly replica: ProposingReplica
-  /** Null: a refusal, which nobody waits for. */
+  /** Null for a leadership refusal, which expects no answer. */
   readonly requestId: number | null
   readonly request: PartitionRequest
 }
 
-/** As `leadershipRefusal` of the request says it; 0: none. */
+/** Values of the request's `leadershipRefusal` field; 0 means none. */
 const REFUSAL = {
   damaged: 1,
   incomplete: 2,
@@ -46,7 +46,7 @@ const REFUSAL = {
   'log-failed': 4,
   'disk-full': 5,
 } as const
-/** A refusal that could not be told is told again, or the partition would stay without a leader. */
+/** A refusal that was not delivered is sent again after this pause, or the partition would stay without a leader. */
 const REFUSAL_RETRY_MS = 100
 /** Keeps a request within the entries that the controller always accepts. */
 const REQUEST_PARTITIONS_MAX = 5000
@@ -88,7 +88,7 @@ export class AlterPartitionQueue implements PartitionProposals {
     })
   }
 
-  /** Nothing is asked any more. */
+  /** Stops sending requests. */
   close(): void {
     this.#isClosed = true
     this.#waiting = []
@@ -99,7 +99,7 @@ export class AlterPartitionQueue implements PartitionProposals {
     this.#schedule()
   }
 
-  /** What the other partitions of this turn ask goes along. */
+  /** Sends at the end of the turn, so that other partitions' proposals go into the same request. */
   #schedule(): void {
     if (this.#isScheduled || this.#isAsking) return
     this.#isScheduled = true
@@ -140,7 +140,7 @@ export class AlterPartitionQueue implements PartitionProposals {
 
   #refuseAgain(item: Asked): void {
     this.#options.timers.after(REFUSAL_RETRY_MS, () => {
-      // Once another leader epoch has come it is no news any more.
+      // A new leader epoch makes the refusal obsolete.
       if (this.#isClosed || item.replica.leaderEpoch !== item.request.leaderEpoch) return
       this.#add(item.replica, null, item.request)
     })

@@ -1,10 +1,10 @@
 /**
- * Cuts one replica's log where the replication core wants it cut: at its end, or all of it. What goes is written to the
- * logger where somebody may miss it.
+ * Truncates or empties one replica's log, as the replication core orders. It logs any loss of records that may matter to an
+ * operator.
  *
  * Must not know: why a log is cut.
- * Invariants: what a damaged log owes is on disk before anything of it goes; a cut of records is told when it is on disk; one
- * that finds no space waits for it.
+ * Invariants: a damaged log's `owedEndOffset` is on disk before any record is removed. A cut of records is reported once it
+ * is on disk. On a full disk a cut waits for space.
  */
 import { DiskError } from '@millrace/base'
 import type { Logger, Offset } from '@millrace/base'
@@ -18,9 +18,9 @@ export interface LogCutsOptions {
   readonly name: { readonly topic: string; readonly partition: number }
   readonly logger: Logger
   readonly deadlines: Deadlines
-  /** Makes what the checkpoints say of the replica durable. */
+  /** Durably saves the replica's checkpoint. */
   saveCheckpoint(): Promise<void>
-  /** @returns whether what follows from a cut is still wanted when it is made */
+  /** Called when a cut begins. @returns a function that says whether the cut is still wanted */
   begins(): () => boolean
   onCut(cut: {
     readonly generation: number
@@ -34,7 +34,7 @@ export interface LogCutsOptions {
 type Truncate = ReplicationEffect & { readonly kind: 'truncate' }
 type RestartLog = ReplicationEffect & { readonly kind: 'restart-log' }
 
-/** How soon a full disk is tried again. */
+/** Pause between retries on a full disk. */
 const SPACE_RETRY_MS = 1000
 
 export class LogCuts {
@@ -45,7 +45,7 @@ export class LogCuts {
     this.#options = options
   }
 
-  /** Nothing may be appended before it is on disk. */
+  /** Whether a cut is not on disk yet. Nothing may be appended until it is. */
   get isUnderWay(): boolean {
     return this.#isUnderWay
   }
@@ -65,9 +65,12 @@ export class LogCuts {
   restart({ generation, offset, reason }: RestartLog): void {
     const { log, logger, name } = this.#options
     const facts = { ...name, offset, logEndOffset: log.logEndOffset }
-    if (reason === 'unclean') logger.warn(facts, 'the log begins anew after an unclean election')
+    if (reason === 'unclean') logger.warn(facts, 'the log is emptied after an unclean election')
     if (reason === 'deletions-missed')
-      logger.info(facts, 'the log begins anew: its new leader has compacted deletions away that it never got')
+      logger.info(
+        facts,
+        'the log is emptied and fetched again: it missed tombstones that its leader has compacted away',
+      )
     this.#cut(generation, () => log.truncateFullyAndStartAt(offset))
   }
 
@@ -78,9 +81,8 @@ export class LogCuts {
   }
 
   /**
-   * Only epochs without a record go, as in most partitions when a cluster starts. Nothing needs to be durable for that:
-   * after a crash that brings them back they are dropped again, and records that take their place are flushed together
-   * with the epochs.
+   * Drops only epochs without records, as in most partitions when a cluster starts. This needs no flush. If a crash brings
+   * them back they are dropped again, and later records are flushed together with the epochs.
    */
   #dropEpochsAtEnd(generation: number, offset: Offset): void {
     const { log, onCut } = this.#options
@@ -128,7 +130,7 @@ export class LogCuts {
     log.flush((error) => {
       if (!isWanted()) return
       if (error !== null) {
-        logger.error({ ...name, error }, 'a truncation is not on disk')
+        logger.error({ ...name, error }, 'a truncation could not be flushed')
         return this.#onFailed(error, isWanted, () => this.#flush(generation, isWanted))
       }
       this.#isUnderWay = false
@@ -136,7 +138,7 @@ export class LogCuts {
     })
   }
 
-  /** @param again for a full disk, which is no failure */
+  /** @param again the retry for a full disk, which does not count as a failure */
   #onFailed(error: unknown, isWanted: () => boolean, again: () => void): void {
     const { log, deadlines, onLogFailed } = this.#options
     if (isOutOfSpace(error as DiskError) && log.failure === null) {

@@ -1,10 +1,12 @@
-/** What a replica begins with: its log as recovery found it, and what the checkpoints say of it. */
+/** A replica's initial state: its log as recovery found it, plus its checkpoint. */
 import type { LeaderEpoch } from '@millrace/base'
 import type { LogSummary } from '@millrace/replication'
 import type { Log } from '@millrace/storage'
 import type { ReplicaCheckpoint } from './replica-dependencies.ts'
 
-/** @param hasPeers without others, nobody has what a damaged log lacks, and what is sound of it is all there is */
+/**
+ * @param hasPeers without peers, lost records can't be fetched again, so the intact part of a damaged log is all there is
+ */
 export function summaryOf(log: Log, checkpoint: ReplicaCheckpoint, hasPeers: boolean): LogSummary {
   const { logStartOffset, logEndOffset, recoveryPoint, corruption } = log
   const { highWatermark, owedEndOffset } = checkpoint
@@ -14,7 +16,7 @@ export function summaryOf(log: Log, checkpoint: ReplicaCheckpoint, hasPeers: boo
     logStartOffset,
     logEndOffset,
     flushedEndOffset: recoveryPoint,
-    // Damage can have taken the epochs with the batches that they were of.
+    // Damage may have destroyed the epochs along with their batches.
     epochs: isUnknown ? [{ epoch: 0 as LeaderEpoch, startOffset: logStartOffset }] : found,
     highWatermark,
     owedEndOffset: hasPeers ? owedEndOffset : null,

@@ -1,17 +1,17 @@
 /**
- * Wakes replicas: leaders whose followers may be falling behind, followers whose fetch failed, leaders whose followers have
- * not heard how far the high watermark has come.
+ * Sends ticks to the replicas that need them: leaders with followers that may be falling behind or don't know the high
+ * watermark yet, and followers with a failed fetch.
  *
- * Owns: one timer, which runs only while there is somebody to wake, so that idle replicas cost nothing.
+ * Owns: one timer. It runs only while some replica needs it, so idle replicas cost nothing.
  */
 import type { TimerId, Timers } from '@millrace/base'
 import type { ReplicaTicks, TickedReplica } from './replica-dependencies.ts'
 
-/** A fetch that failed is tried again within so long: most of a failover that is not detection. */
+/** A failed fetch is retried within this time. Apart from detection, this is most of a failover's duration. */
 const TICK_MS = 20
 /**
- * How long a high watermark may wait for records to travel with. Told at once, it would cost each append of a quiet
- * partition a second round trip.
+ * How many ticks a new high watermark may wait for records to carry it to the followers. Sending it at once would cost each
+ * append to a quiet partition a second round trip.
  */
 const TELL_TICKS = 5
 

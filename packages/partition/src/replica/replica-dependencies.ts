@@ -1,7 +1,4 @@
-/**
- * What one replica is surrounded by: what all replicas of a shard share, whom they ask, whom they tell. The driver's whole
- * outside but for its log.
- */
+/** Everything that a replica's driver talks to, apart from its log. */
 import type { Clock, DurationHistogram, LeaderEpoch, Logger, NodeId, Offset, Uuid } from '@millrace/base'
 import type {
   AckError,
@@ -19,28 +16,28 @@ import type { ReplicaFetches } from './replica-fetch.ts'
 /** What all replicas of a shard share. */
 export interface ReplicaDependencies {
   readonly nodeId: NodeId
-  /** Of this process, as the metadata has it now. */
+  /** This process's broker epoch in the current metadata. */
   brokerEpoch(): number
   readonly brokers: BrokerLiveness
   readonly clock: Clock
   readonly deadlines: Deadlines
   readonly logger: Logger
-  /** Of flushes. Left out: nobody wants to know. */
+  /** Durations of flushes. Default: not measured. */
   readonly flushTimes?: DurationHistogram
   readonly fetches: ReplicaFetches
   readonly proposals: PartitionProposals
   readonly ticks: ReplicaTicks
   /** `replica.lag.time.max.ms` */
   readonly replicaLagTimeMaxMs: number
-  /** Left out: it never is. */
+  /** Default: never full. */
   isDiskFull?(): boolean
-  /** A replica leads as far as it knows, and most likely does not any more: told again and again. */
+  /** Called repeatedly while a leader suspects that it has been replaced. */
   onDoubted(): void
-  /** Makes what the checkpoints say of this replica durable. */
+  /** Durably saves this replica's checkpoint. */
   saveCheckpoint(replica: ReplicaDriver): Promise<void>
 }
 
-/** A leader, as whoever carries its proposals sees it. */
+/** What `PartitionProposals` needs from a leader. */
 export interface ProposingReplica {
   readonly topic: string
   readonly topicId: Uuid
@@ -59,7 +56,7 @@ export interface PartitionProposals {
   refuseLeadership(replica: ProposingReplica, leaderEpoch: LeaderEpoch, reason: LeadershipRefusal): void
 }
 
-/** A replica, as whoever wakes it sees it. */
+/** What `ReplicaTicks` needs from a replica. */
 export interface TickedReplica {
   readonly wantsTick: boolean
   readonly hasUntoldHighWatermark: boolean
@@ -67,20 +64,20 @@ export interface TickedReplica {
   tellHighWatermark(): void
 }
 
-/** Who has to be woken now and then. */
+/** Tracks the replicas that need ticks. */
 export interface ReplicaTicks {
   /** `wantsTick` and `hasUntoldHighWatermark` of a replica may have changed. */
   consider(replica: TickedReplica): void
   forget(replica: TickedReplica): void
 }
 
-/** What a replica tells the partition that it belongs to. */
+/** The events that a replica reports to its partition. */
 export interface ReplicaEvents {
   onRole(role: ReplicaRole): void
-  /** The epoch that it leads has begun: it takes appends. Once for each `onRole` with the leader's role. */
+  /** The leader epoch has begun, and the replica takes appends. Called once after each `onRole('leader')`. */
   onServing(): void
   onHighWatermark(offset: Offset): void
-  /** Records of the leader were written. */
+  /** Records fetched from the leader were written. */
   onFetched(endOffset: Offset, bytes: number): void
   onReleased(waits: readonly AckWait[]): void
   onFailed(waits: readonly AckWait[], error: AckError): void

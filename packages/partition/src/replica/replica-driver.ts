@@ -1,10 +1,9 @@
 /**
- * The hands of one replica: carries out on its log, and through its dependencies, what the replication core decides, and
- * tells the core what happened.
+ * Drives one replica: feeds events to the replication core, and carries out its effects on the log and the dependencies.
  *
- * Owns: the core, and the order of what happens to it. Must not know: requests, connections, records.
- * Invariants: effects are carried out in their order, and one event's before the next event; a flush counts for the
- * generation that was current when it began; nothing happens after `stop`.
+ * Owns: the core, and the order of its events. Must not know: requests, connections, records.
+ * Invariants: effects are carried out in order, and before the next event. A flush counts for the generation that was
+ * current when it began. Nothing happens after `stop`.
  */
 import { DiskError, NO_LEADER_EPOCH } from '@millrace/base'
 import type { BufferPool, LeaderEpoch, NodeId, Offset, Uuid } from '@millrace/base'
@@ -38,7 +37,7 @@ import type { ReplicaCheckpoint, ReplicaEvents, ReplicaDependencies } from './re
 import { type ReadRange, SharedReads } from './shared-reads.ts'
 import { WaitingFetches } from './waiting-fetches.ts'
 
-/** What the core acts on, and who of the replicas is new. */
+/** The core's partition state, plus the replicas that are being added. */
 export type ReplicaImage = PartitionState & Pick<PartitionImage, 'addingReplicas'>
 
 export interface ReplicaDriverOptions {
@@ -58,9 +57,11 @@ export interface ReplicaDriverOptions {
 
 const PROPOSAL_BACKOFF_MS = 50
 const NO_TOMBSTONES = 0 as Offset
-/** A follower whose disk was full tries again. */
+/** Pause before a follower retries after a full disk. */
 const REOPEN_PAUSE_MS = 1000
-/** Fetch ids rise over all replicas of a process, restarted shards included: more than one can use in between. */
+/**
+ * Fetch ids must keep rising within a process, even across shard restarts. So they start from the clock, times this factor.
+ */
 const FETCH_IDS_PER_MS = 1000
 
 export class ReplicaDriver implements FetchingReplica, ServingReplica {
@@ -81,13 +82,13 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   readonly #queue: ReplicationEvent[] = []
   #isStepping = false
   #isStopped = false
-  /** It was elected, and has not told yet that it serves. */
+  /** It was elected, and has not called `onServing` yet. */
   #isToServe = false
   #reopening: Deadline | null = null
   #reopensAfterCut = false
-  /** A flush was asked for since there are records. */
+  /** A flush has been requested since the first records were written. */
   #isClaimed = false
-  /** Not on disk yet, whichever core has heard of it. */
+  /** A log start offset that is not on disk yet. It outlives a replaced core. */
   #unflushedStartOffset: Offset | null = null
   readonly #waiting = new WaitingFetches()
 
@@ -110,7 +111,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
 
   /** Takes the role that the metadata gives it. */
   start(): void {
-    // A core that takes the place of another has not heard of it.
+    // A replacement core does not know of an earlier log failure.
     if (this.log.failure !== null) this.logFailed()
     this.#step({ kind: 'metadata', partition: this.#image })
   }
@@ -123,12 +124,12 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     return this.#core.role === 'leader'
   }
 
-  /** It leads, and its epoch has begun; or it is the only replica there is, and what is sound of its log can be read. */
+  /** It leads and its epoch has begun, or it is stranded and still serves the intact part of its log. */
   get isServing(): boolean {
     return this.#core.leaderRefusal(NO_LEADER_EPOCH) === null || this.isStranded
   }
 
-  /** The only replica, whose log has failed: nobody else could lead. */
+  /** It is the only replica and its log has failed, so no other replica could lead. */
   get isStranded(): boolean {
     const { nodeId } = this.#dependencies
     return this.log.failure !== null && !this.#hasPeers && this.#image.leader === nodeId && !this.#isStopped
@@ -162,7 +163,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     return this.#core.isHighWatermarkCurrent || this.isStranded
   }
 
-  /** As their leader sees them; none elsewhere. */
+  /** The followers as this leader sees them; empty if it does not lead. */
   followers(): FollowerDescription[] {
     return this.#core.followers()
   }
@@ -180,14 +181,14 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   }
 
   /**
-   * The metadata has another state of the partition. What is staged must have been written.
-   * @param settings that came with it, to be told to `reconfigure` as well; null: they are as they were
+   * The partition's metadata changed. Staged batches must have been written.
+   * @param settings new settings from the same update, which must also go to `reconfigure`; null if unchanged
    */
   update(image: ReplicaImage, settings: TopicSettings | null = null): void {
     const hadPeers = this.#hasPeers
     this.#image = image
     if (settings !== null) this.#settings = settings
-    // Nobody has what is damaged here any more.
+    // The last peer is gone, so the damaged records can't be fetched again.
     if (hadPeers && !this.#hasPeers && this.log.corruption !== null) return this.reopen()
     this.#step({ kind: 'metadata', partition: image, ...(settings !== null && { config: this.#config() }) })
   }
@@ -196,7 +197,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     this.#settings = settings
     this.log.updateConfig(settings.logConfig)
     this.#step({ kind: 'config', config: this.#config() })
-    // What came under another policy may not be due at all.
+    // Records written under the old flush policy may have no flush scheduled.
     if (this.log.recoveryPoint < this.log.logEndOffset) this.#flushByPolicy()
   }
 
@@ -212,11 +213,11 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     this.#flushByPolicy()
   }
 
-  /** @param waits for all that are in sync to follow */
+  /** @param waits released when all in-sync replicas have the new start */
   logStartAdvanced(waits: readonly AckWait[] = []): void {
     const { logStartOffset } = this.log
     this.#step({ kind: 'log-start-advanced', logStartOffset, waits })
-    // It is on its way to the disk: this tells when it is there.
+    // The new start is already being saved. This call only reports when it is on disk.
     this.#advanceLogStart(logStartOffset)
   }
 
@@ -224,7 +225,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     this.#step({ kind: 'log-failed' })
   }
 
-  /** A read found damage. An only replica has nobody to get it from again, and goes on with what is sound. */
+  /** A read found damage. A replica without peers can't fetch the records again, and carries on with the intact ones. */
   damaged(offset: Offset): void {
     if (this.#hasPeers) this.#step({ kind: 'damaged', offset })
   }
@@ -272,7 +273,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
         return { kind: 'ok', records: read.records, droppedTombstonesEnd, release: () => read.release() }
       }
       if (read.kind === 'out-of-range') return { kind: 'failed', errorCode: ErrorCode.OFFSET_OUT_OF_RANGE }
-      // A new replica of a damaged one asks again and again.
+      // Log it only once: a new replica keeps fetching the same damaged range.
       if (read.corruption !== known)
         this.#dependencies.logger.error({ ...read.corruption }, 'corrupt batch, not replicated')
       this.damaged(read.corruption.offset)
@@ -283,10 +284,10 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     return { kind: 'failed', errorCode: ErrorCode.KAFKA_STORAGE_ERROR }
   }
 
-  /** Another process of this broker has its place in the cluster, by its epoch: the replica begins anew with its log. */
+  /** Restarts the replica with a new core on the same log, for example because the broker has a new epoch. */
   reopen(): void {
     if (this.#isStopped) return
-    // Nothing can be appended before the cut is on disk, and only this core knows of it.
+    // Wait for a pending cut: nothing may be appended before it is on disk, and a new core would not know of it.
     this.#reopensAfterCut = this.#cuts.isUnderWay
     if (this.#reopensAfterCut) return
     this.#quit()
@@ -316,7 +317,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     return { topic: this.topic, partition: this.index }
   }
 
-  /** Others may have what this log lacks: not those that are being added, before they are in sync. */
+  /** Whether other replicas may have what this log lacks. Those that are being added count only once they are in sync. */
   get #hasPeers(): boolean {
     const { replicas, isr, addingReplicas } = this.#image
     const { nodeId } = this.#dependencies
@@ -398,7 +399,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
 
   /* ------------------------------------------------ events and effects */
 
-  /** What an effect leads to while it is carried out waits for its turn. */
+  /** Events that an effect causes are queued until the current event is finished. */
   #step(event: ReplicationEvent): void {
     if (this.#isStopped) return
     if (this.#isStepping) {
@@ -434,7 +435,10 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
           logger.error({ ...this.#name, reason: effect.reason }, 'this replica must not lead')
         return proposals.refuseLeadership(this, effect.leaderEpoch, effect.reason)
       case 'fault':
-        return logger.error({ ...this.#name, why: effect.why }, 'the replica stops rather than lies')
+        return logger.error(
+          { ...this.#name, why: effect.why },
+          'the replica goes offline to avoid serving wrong data',
+        )
       case 'assign-epoch-start':
         return this.log.assignEpochStart(effect.leaderEpoch)
       case 'flush':
@@ -446,7 +450,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
       case 'restart-log':
         return this.#cuts.restart(effect)
       case 'advance-log-start':
-        // Else the records in which it lies could not be written.
+        // The offset is past the log's end if the records that contain it could not be written.
         if (effect.offset <= this.log.logEndOffset) this.#advanceLogStart(effect.offset)
         return
       case 'high-watermark':
@@ -481,13 +485,13 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     this.#flushByPolicy()
   }
 
-  /** Those that are flushed to be acknowledged the core sees to. */
+  /** Flushes for `interval` and `os`. Under `commit` the core asks for them itself. */
   #flushByPolicy(): void {
     const { flushPolicy, flushMs } = this.#settings
     if (flushPolicy === 'interval') this.#flusher.flushWithin(flushMs)
     if (flushPolicy !== 'os' || (this.#isClaimed && !this.log.hasUnflushedSegments)) return
-    // By any policy: records in a folder that does not say durably whose they are nobody believes after a power cut, and a
-    // broker that was killed reads all again that was not flushed.
+    // Even `os` flushes twice. First after the first write, because after a power cut records are not trusted without a
+    // durable topic id. Then after each full segment, because a killed broker must scan everything that was not flushed.
     this.#isClaimed = true
     this.#flusher.flush()
   }
@@ -502,15 +506,15 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
         return this.#step({ kind: 'log-start-flushed', logStartOffset })
       }
       this.#dependencies.deadlines.after(REOPEN_PAUSE_MS, () => {
-        // Meanwhile the log may have begun anew.
+        // Read the start again: the log may have been restarted meanwhile.
         if (isLatest()) this.#advanceLogStart(this.log.logStartOffset)
       })
     })
   }
 
-  /** The core counts on what could not be written, so it begins anew with what is there. */
+  /** The core assumes that the records were written, so it must restart from the log's real state. */
   #onAppendFailed(error: DiskError): void {
-    this.#dependencies.logger.error({ ...this.#name, error }, 'what was fetched could not be written')
+    this.#dependencies.logger.error({ ...this.#name, error }, 'fetched records could not be written')
     if (this.log.failure !== null) return this.logFailed()
     this.#step({ kind: 'stop' })
     this.#reopening ??= this.#dependencies.deadlines.after(REOPEN_PAUSE_MS, () => {

@@ -1,4 +1,4 @@
-/** What replication calls an error, and what the protocol does. */
+/** Maps the replication core's error names to protocol error codes. */
 import { assert } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import type { AckError, AppendRefusal, FetchError } from '@millrace/replication'

@@ -1,16 +1,16 @@
-/** What moves fetches of followers between brokers and the replicas that want or answer them: both sides of the seam. */
+/** The interfaces between replicas and the code that carries followers' fetches from broker to broker. */
 import type { BufferPool, LeaderEpoch, NodeId, Offset, Uuid } from '@millrace/base'
 import type { FetchAnswer, FetchReply, FollowerFetch } from '@millrace/replication'
 import type { MetadataImage } from '@millrace/metadata'
 import type { ReadRange } from './shared-reads.ts'
 
-/** A follower, as whoever carries its fetches sees it. */
+/** What the fetcher needs from a follower. */
 export interface FetchingReplica {
   readonly topicId: Uuid
   readonly index: number
   /** Whether `follower.replication.throttled.replicas` names it. */
   readonly isThrottledAsFollower: boolean
-  /** As far as the metadata says. */
+  /** Whether it is in the ISR, according to the metadata. */
   readonly isInSync: boolean
   /**
    * Never throws. `answer.records.data` is a `Buffer` of checked batches that may be used only during the call.
@@ -21,7 +21,7 @@ export interface FetchingReplica {
 
 /** Carries the fetches of this shard's followers to their leaders. */
 export interface ReplicaFetches {
-  /** Replaces an earlier one of this replica. */
+  /** Replaces this replica's earlier fetch. */
   fetch(replica: FetchingReplica, leaderId: NodeId, fetch: FollowerFetch): void
   cancel(replica: FetchingReplica): void
   /** Brokers may have come, gone or moved. */
@@ -39,7 +39,7 @@ export type ReplicaRead =
     }
   | { readonly kind: 'failed'; readonly errorCode: number }
 
-/** A leader, as whoever serves fetches of followers sees it. */
+/** What the Fetch handler needs from a leader. */
 export interface ServingReplica {
   readonly topicId: Uuid
   readonly index: number
@@ -49,8 +49,8 @@ export interface ServingReplica {
   onReplicaFetch(fetch: FollowerFetch, waiter: ReplicaFetchWaiter): void
   onReplicaFetchDropped(replicaId: NodeId, fetchId: number): void
   /**
-   * Whole batches in [offset, endOffset), the first whatever its size.
-   * @param leaderEpoch in which the reply was given: nothing is read for a leader that has gone since
+   * Reads whole batches in [offset, endOffset); the first one even if it exceeds the limit.
+   * @param leaderEpoch the epoch of the reply. The read fails if that leadership has ended.
    */
   readForReplica(leaderEpoch: LeaderEpoch, range: ReadRange, pool: BufferPool): ReplicaRead
 }

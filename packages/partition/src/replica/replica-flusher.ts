@@ -1,9 +1,9 @@
 /**
- * Makes what is written to one replica's log durable: one flush at a time, which serves everything that was asked for before
- * it began; later, or again, where the policy or a full disk wants it so.
+ * Flushes one replica's log. One flush runs at a time, and serves all requests that were made before it began. A flush can
+ * be delayed by the policy, and is retried on a full disk.
  *
- * Owns: the flush under way, and the one that is to follow. Must not know: what waits for a flush.
- * Invariant: what a flush is told to have made durable is what was written when it began.
+ * Owns: the running flush and the next one. Must not know: what waits for a flush.
+ * Invariant: a flush is reported to cover only what was written before it began.
  */
 import type { DiskError, Logger } from '@millrace/base'
 import type { Log } from '@millrace/storage'
@@ -14,13 +14,13 @@ export interface ReplicaFlusherOptions {
   readonly name: { readonly topic: string; readonly partition: number }
   readonly deadlines: Deadlines
   readonly logger: Logger
-  /** A flush begins. @returns what to do when that is on disk */
+  /** Called when a flush begins. @returns the callback for its success */
   readonly begins: () => () => void
   /** The log takes no more appends. */
   readonly onLogFailed: () => void
 }
 
-/** A flush that found no space is asked for again. */
+/** Pause before a flush is retried on a full disk. */
 const FLUSH_RETRY_MS = 100
 
 export class ReplicaFlusher {
@@ -28,7 +28,7 @@ export class ReplicaFlusher {
   #isFlushing = false
   #flushesAgain = false
   #deadline: Deadline | null = null
-  /** Of the deadline, when it was set. */
+  /** The delay with which `#deadline` was set. */
   #delayMs = 0
   #isStopped = false
 
@@ -36,7 +36,7 @@ export class ReplicaFlusher {
     this.#options = options
   }
 
-  /** Now, or right after the flush that is under way. */
+  /** Flushes now, or right after the running flush. */
   flush(): void {
     if (this.#isFlushing) {
       this.#flushesAgain = true
@@ -58,9 +58,9 @@ export class ReplicaFlusher {
     })
   }
 
-  /** At the latest then. */
+  /** Flushes within `delayMs`. */
   flushWithin(delayMs: number): void {
-    // Asked for by each append: one that is due is only replaced when the interval has become shorter.
+    // Every append calls this. Keep the scheduled flush unless the interval has become shorter.
     if (this.#deadline !== null && this.#delayMs <= delayMs) return
     this.#cancelLater()
     this.#delayMs = delayMs
@@ -70,7 +70,7 @@ export class ReplicaFlusher {
     })
   }
 
-  /** Whatever is under way has no consequences any more. */
+  /** The result of a running flush is ignored from now on. */
   stop(): void {
     this.#cancelLater()
     this.#isStopped = true

@@ -1,43 +1,43 @@
 /**
- * How much the throttled replicas of one broker may be sent, or fetch, in bytes a second: one side of KIP-73. Replicas in sync
- * count, as in Kafka, and never ask whether they may go, because producers wait for them.
+ * One side of a broker's replication throttle (KIP-73): the bytes per second that throttled replicas may send, or fetch. As
+ * in Kafka, in-sync replicas count against it but are never held back, because producers wait for them.
  *
- * One budget for all shards rather than a share for each: what is moved may be on a single shard, and would then move at a
- * fraction of the rate that somebody has asked for. It is one number, the time from which on something may go again, in memory
- * that all shards see, on the clock that all threads of a process share.
+ * All shards share one budget. With a part for each, a reassignment on a single shard would move at a fraction of the
+ * configured rate. The state is one number in shared memory: the time when the next bytes may go, on the clock that all
+ * threads share.
  *
- * Owns: when the next bytes may go. Must not know: who gets them.
+ * Owns: that time. Must not know: which replica gets the bytes.
  */
 import { assert } from '@millrace/base'
 import type { Clock } from '@millrace/base'
 
-/** Time that was left unused counts for so long (`replication.quota.window.size.seconds`, Kafka's default). */
+/** Unused time is credited up to this limit (`replication.quota.window.size.seconds`, Kafka's default). */
 const WINDOW_MS = 1000
-/** So far ahead at most what replicas in sync got holds the others up: it ends soon after the burst that it came from. */
+/** Traffic of in-sync replicas delays the others by at most this, so the effect of a burst ends soon after it. */
 const COUNTED_AHEAD_MS = 1000
 const US_PER_MS = 1000
 
 export class ReplicationQuota {
   readonly #clock: Clock
-  /** Of all shards: one number, µs of the clock. */
+  /** The time when the next bytes may go, in µs. Shared by all shards. */
   readonly #freeAtUs: BigInt64Array<SharedArrayBuffer>
   #bytesPerSecond = Infinity
 
-  /** @param shared one element, zero at first, that all shards of the broker have */
+  /** @param shared one element, initially zero, that all shards of the broker share */
   constructor(clock: Clock, shared: BigInt64Array<SharedArrayBuffer>) {
     assert(shared.length === 1, `a quota has one number, not ${shared.length}`)
     this.#clock = clock
     this.#freeAtUs = shared
   }
 
-  /** @param bytesPerSecond Infinity: no limit; 0: nothing goes. Another one forgets what was overdrawn under the one before. */
+  /** @param bytesPerSecond Infinity for no limit, 0 to block everything. A new rate cancels the old rate's overdraft. */
   setRate(bytesPerSecond: number): void {
     if (bytesPerSecond === this.#bytesPerSecond) return
     this.#bytesPerSecond = bytesPerSecond
     this.#change((freeAtUs, nowUs) => Math.min(freeAtUs, nowUs))
   }
 
-  /** Until something may go; 0: now; Infinity: not before the rate is another. */
+  /** Time until bytes may go: 0 for now, Infinity until the rate changes. */
   get waitMs(): number {
     if (this.#bytesPerSecond === Infinity) return 0
     if (this.#bytesPerSecond === 0) return Infinity
@@ -45,21 +45,21 @@ export class ReplicationQuota {
     return Math.max(0, Math.ceil(leftUs / US_PER_MS))
   }
 
-  /** Most that may go at once: what a window has. */
+  /** The most that may go at once: one window's worth. */
   get bytesMax(): number {
     return Math.max(1, Math.floor((this.#bytesPerSecond * WINDOW_MS) / 1000))
   }
 
   /**
-   * A batch goes whole, whatever its size: the rest of it is waited out afterwards.
-   * @param bytes below zero: so much of what was spent before did not go
+   * Spends quota. A batch always goes whole, and any overdraft is waited out afterwards.
+   * @param bytes negative to refund bytes that were reserved but not used
    */
   spend(bytes: number): void {
     if (!this.#hasRate) return
     this.#change((freeAtUs, nowUs) => fromUs(freeAtUs, nowUs) + this.#costUs(bytes))
   }
 
-  /** What went without asking, to replicas in sync. */
+  /** Counts the traffic of in-sync replicas, which never wait for the quota. */
   count(bytes: number): void {
     if (!this.#hasRate) return
     this.#change((freeAtUs, nowUs) => {
@@ -80,7 +80,7 @@ export class ReplicationQuota {
     return Math.ceil((bytes * 1000 * US_PER_MS) / this.#bytesPerSecond)
   }
 
-  /** Another shard may spend in between: then it is looked at again. */
+  /** Compare and swap: retries if another shard changed the value meanwhile. */
   #change(next: (freeAtUs: number, nowUs: number) => number): void {
     const nowUs = this.#nowUs
     for (;;) {

@@ -1,4 +1,4 @@
-/** Both sides of a broker's replication quota, as one shard has them, with the rates that the metadata sets. */
+/** One shard's view of the broker's leader and follower quotas, with the rates from the metadata. */
 import type { Clock, NodeId } from '@millrace/base'
 import { brokerConfigSources, NO_LIMIT, replicationThrottleTable } from '@millrace/metadata'
 import type { ConfigEntries, MetadataImage } from '@millrace/metadata'
@@ -7,7 +7,7 @@ import { ReplicationQuota } from './replication-quota.ts'
 const BYTES_PER_QUOTA = BigInt64Array.BYTES_PER_ELEMENT
 const QUOTAS = 2
 
-/** What the shards of a broker share; it reaches other threads as it is. */
+/** Allocates the memory that all shards of a broker share for their quotas. */
 export function newQuotaMemory(): SharedArrayBuffer {
   return new SharedArrayBuffer(QUOTAS * BYTES_PER_QUOTA)
 }

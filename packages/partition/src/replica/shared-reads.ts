@@ -1,9 +1,9 @@
 /**
  * A leader's reads for its followers. An append wakes all of them at the same offset, so they share one read.
  *
- * Owns: the last read, for as long as some answer holds it. Must not know: followers, connections.
- * Invariants: a read is shared only within one leader epoch, in which the log is never cut; its memory goes back to the pool with the
- * last release.
+ * Owns: the last read, as long as some response holds it. Must not know: followers, connections.
+ * Invariants: a read is shared only within one leader epoch, in which the log is never cut. Its memory goes back to the
+ * pool with the last release.
  */
 import type { BufferPool, LeaderEpoch, Offset } from '@millrace/base'
 import type { Log, LogRead } from '@millrace/storage'
@@ -33,7 +33,7 @@ export class SharedReads {
     this.#log = log
   }
 
-  /** Whole batches of the range, the first whatever its size; perhaps fewer than would fit. @throws DiskError */
+  /** Reads whole batches of the range: at least one of any size, but perhaps fewer than would fit. @throws DiskError */
   read(leaderEpoch: LeaderEpoch, range: ReadRange, pool: BufferPool): LogRead {
     const last = this.#last
     if (last !== null && this.#serves(last, leaderEpoch, range)) return this.#hold(last)

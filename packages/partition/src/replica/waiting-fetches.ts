@@ -1,9 +1,9 @@
 /**
- * Fetches of followers that the core of a leader has not answered, and who waits for the answers.
+ * Followers' fetches that a leader's core has not answered yet, with their waiters.
  *
- * Must not know: what they are answered.
- * Invariant: of one follower at most one waits, the youngest that has arrived: fetches of two connections, or of two
- * processes, may overtake each other on their way.
+ * Must not know: the replies.
+ * Invariant: only the newest fetch of each follower waits. Fetches from two connections or processes can arrive out of
+ * order.
  */
 import type { NodeId } from '@millrace/base'
 import type { FollowerFetch } from '@millrace/replication'
@@ -18,7 +18,7 @@ interface Waiting {
 export class WaitingFetches {
   readonly #byFollower = new Map<NodeId, Waiting>()
 
-  /** Replaces an earlier one of the same follower. @returns whether it was not overtaken by a later one */
+  /** Replaces the follower's earlier fetch. @returns false if a newer one is already waiting */
   add(fetch: FollowerFetch, waiter: ReplicaFetchWaiter): boolean {
     const { replicaId, brokerEpoch, fetchId } = fetch
     const known = this.#byFollower.get(replicaId)
@@ -27,7 +27,7 @@ export class WaitingFetches {
     return true
   }
 
-  /** @returns who waits for it; null: nobody, for it was replaced, answered or dropped */
+  /** @returns the fetch's waiter; null if it was replaced, answered or dropped */
   take(replicaId: NodeId, fetchId: number): ReplicaFetchWaiter | null {
     const waiting = this.#byFollower.get(replicaId)
     if (waiting?.fetchId !== fetchId) return null

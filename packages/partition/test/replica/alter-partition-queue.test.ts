@@ -143,7 +143,7 @@ describe('proposals of leaders', () => {
     expect(leaders.map(({ answers }) => answers)).toEqual([
       [[5, { error: 'NONE', ...DONE }]],
       [[5, { error: 'INELIGIBLE_REPLICA' }]],
-      // Of this one the answer says nothing: nobody knows.
+      // The answer leaves this one out, so its outcome is unknown.
       [[5, null]],
     ])
   })

@@ -1,4 +1,4 @@
-/** Replicas of one partition on simulated disks, whose fetches and proposals a test carries from one to the other. */
+/** Replicas of one partition on simulated disks. The test carries their fetches and proposals between them. */
 import { BufferPool, nodeId, offset, seededRng } from '@millrace/base'
 import type { DiskError, LeaderEpoch, NodeId, Uuid } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
@@ -55,7 +55,7 @@ export class ReplicaRig implements ReplicaFetchWaiter {
   checkpoints = 0
   doubts = 0
   isOwnSessionOver = false
-  /** Of the log's start. */
+  /** The error with which saving the log's start fails. */
   checkpointError: DiskError | null = null
 
   constructor(id: number, image = partitionState(), configs: Readonly<Record<string, string>> = {}) {

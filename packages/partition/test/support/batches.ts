@@ -3,7 +3,7 @@ import { RecordBatchBuilder, readRecords } from '@millrace/record'
 import type { BuildOptions } from '@millrace/record'
 
 export interface BatchOptions extends BuildOptions {
-  /** Of the first record; each further one is a millisecond later. */
+  /** Timestamp of the first record; each further one is a millisecond later. */
   readonly timestamp?: number
 }
 

@@ -1,11 +1,10 @@
 /**
- * Follower side of one partition in one leader epoch: always fetches from the end of what it acknowledges, cuts its log
- * where the leader's is another, and follows the leader's high watermark and log start.
+ * Follower side of one partition in one leader epoch. It fetches from its acknowledged end, truncates where its log
+ * diverges from the leader's, and follows the leader's high watermark and log start.
  *
- * Owns: the one fetch under way. Must not know: other followers, the ISR.
- * Invariants: nothing is fetched while what came before is not acknowledgeable; nothing below the high watermark is cut, but
- * for damage and reported unclean elections; an answer that orders a truncation never raises the high watermark
- * (KAFKA-14704).
+ * Owns: the one fetch in flight. Must not know: other followers, the ISR.
+ * Invariants: it fetches only when it can acknowledge all earlier records. It cuts below the high watermark only after
+ * damage or a reported unclean election. An answer that orders a truncation never raises the high watermark (KAFKA-14704).
  */
 import { NO_NODE, NO_OFFSET } from '@millrace/base'
 import type { LeaderEpoch, NodeId, Offset } from '@millrace/base'
@@ -23,18 +22,18 @@ export class Follower {
   readonly #stop: (why: string) => void
   #isUnclean: boolean
   #fetchId: number | null = null
-  /** What the last fetch said about the disk. */
+  /** Whether the last fetch reported a full disk. */
   #saidDiskFull = false
   /** The last fetch failed: the next tick tries again. */
   #isPausing = false
   #hasStopped = false
-  /** As the leader knows them; this replica's own follow as far as its log has come. */
+  /** The leader's values. This replica's own follow them as far as its log reaches. */
   #leaderHighWatermark: Offset = NO_OFFSET
   #leaderLogStartOffset: Offset = NO_OFFSET
-  /** The leader's log starts inside the batch with which this empty one is to begin: where to ask for it. */
+  /** The offset to fetch from when this log is empty and the leader's log starts inside a batch. */
   #startInsideBatch: Offset | null = null
 
-  /** @param stop the partition must not go on in this epoch */
+  /** @param stop takes the partition offline for this epoch */
   constructor(replica: Replica, partition: PartitionState, stop: (why: string) => void) {
     this.#replica = replica
     this.leaderEpoch = partition.leaderEpoch
@@ -49,7 +48,7 @@ export class Follower {
 
   onEnter(): void {
     const { log } = this.#replica
-    // What was written under another role or policy is not on its way to the disk.
+    // Records written under another role or policy have no flush scheduled.
     if (this.#replica.isFlushedToAck && !log.isFlushed && !log.isCutting) this.#replica.flush()
     this.#maybeFetch()
   }
@@ -59,7 +58,7 @@ export class Follower {
   }
 
   onConfig(): void {
-    // A fetch may wait at the leader for ever, so a new one takes its place.
+    // The pending fetch may wait at the leader for ever, so replace it to report the disk's new state.
     if (this.#saidDiskFull !== (this.#replica.config.isDiskFull ?? false)) this.#fetchId = null
     this.onEnter()
   }
@@ -86,7 +85,7 @@ export class Follower {
     this.#maybeFetch()
   }
 
-  /** What was fetched for the log behind the damage is of no use. */
+  /** Cancels the pending fetch, which would continue the log after the damage. */
   onDamaged(): void {
     this.onLeave()
     this.#fetchId = null
@@ -128,7 +127,7 @@ export class Follower {
       log.isCutting
     )
       return
-    // Only with a leader at hand: what is damaged may be all there is.
+    // Cut the damage only when there is a leader to fetch from. Otherwise this may be the only copy.
     if (log.damagedFrom !== null) return this.#cutDamage(log.damagedFrom)
     if (log.endsWithEmptyEpoch) return this.#truncate(log.logEndOffset, 'empty-epoch')
     if (replica.isFlushedToAck && !log.isStartFlushed) return
@@ -172,8 +171,8 @@ export class Follower {
   }
 
   /**
-   * As far as this log has come (KIP-392: what is below may be read here). The log's start goes first: what is below the
-   * leader's could not be compared, and may be other records than those that were committed.
+   * Follows the leader's log start and high watermark as far as this log reaches (KIP-392). The log start moves first:
+   * records below the leader's start were never compared, and may differ from the committed ones.
    */
   #follow(): void {
     const replica = this.#replica
@@ -187,8 +186,8 @@ export class Follower {
   }
 
   /**
-   * This leader counts on nothing that went with damage: it said so, with its high watermark, after a fetch from there. Nor
-   * does an earlier leader, beyond where this epoch began. So a log that has both lacks nothing.
+   * Clears the debt of a damaged log once it has reached two points. At the leader's high watermark, reported after the
+   * cut, it has all that this leader relies on. Past the start of this epoch, it has all that earlier leaders relied on.
    */
   #settle(highWatermark: Offset): void {
     const { log, acknowledgedEndOffset } = this.#replica
@@ -198,7 +197,7 @@ export class Follower {
     if (isPastEpochStart) log.forgiveLoss(highWatermark)
   }
 
-  /** What comes over the wire is checked, not asserted: it continues the log, in epochs that don't fall. */
+  /** Whether the records continue the log in valid epochs. Network input is checked, not asserted. */
   #fits({ baseOffset, endOffset, epochs }: FetchedRecords): boolean {
     const { log } = this.#replica
     let lastEpoch: number = log.lastRecordEpoch
@@ -218,7 +217,7 @@ export class Follower {
     const offset = log.truncationOffset(end)
     if (offset < log.highWatermark && !this.#isUnclean) {
       this.#hasStopped = true
-      this.#stop(`the leader's log parts from this one below the high watermark ${log.highWatermark}`)
+      this.#stop(`the leader's log diverges from this one below the high watermark ${log.highWatermark}`)
     } else if (offset >= log.logEndOffset) {
       this.#isPausing = true
     } else if (offset < log.logStartOffset) {
@@ -229,8 +228,8 @@ export class Follower {
   }
 
   /**
-   * Records were deleted up to the middle of a batch (DeleteRecords), which is kept and fetched as a whole. This log is empty,
-   * or all that it has is below the leader's start: nobody can tell any more that the two had parted there.
+   * Whether the fetched batch begins before this log's end, because DeleteRecords put the leader's start inside it. This is
+   * accepted if the log is empty, or lies wholly below the leader's start, where a divergence can no longer be detected.
    */
   #beginsBelow({ baseOffset, endOffset }: FetchedRecords, leaderLogStartOffset: Offset): boolean {
     const { logStartOffset, logEndOffset, highWatermark } = this.#replica.log
@@ -239,14 +238,17 @@ export class Follower {
     return isAcross && (logStartOffset === logEndOffset || isDeleted)
   }
 
-  /** The leader answers only from its log's start on, so that this is where the batch is asked for once more. */
+  /**
+   * Restarts the log at the batch's base. The next fetch uses the old end, because the leader refuses offsets below its
+   * start.
+   */
   #restartBelow(baseOffset: Offset): void {
     const { logEndOffset } = this.#replica.log
     this.#restartLog(baseOffset)
     this.#startInsideBatch = logEndOffset
   }
 
-  /** The leader has dropped what comes next, so this log has nothing to be continued with: it begins anew. */
+  /** If the leader has deleted the records that come next, this log restarts at the leader's start. */
   #onOutOfRange(leaderLogStartOffset: Offset): void {
     if (leaderLogStartOffset > this.#replica.log.logEndOffset) this.#restartLog(leaderLogStartOffset)
     else this.#isPausing = true
@@ -263,7 +265,7 @@ export class Follower {
     const mayCutCommitted = reason === 'damage' || reason === 'unclean'
     const { highWatermark } = log
     const generation = log.beginTruncation(offset, mayCutCommitted)
-    // The leader has everything that is committed, and not this.
+    // The leader has all committed records and lacks these, so they are not owed.
     if (reason === 'unclean' || reason === 'divergence') log.forgiveLoss(offset)
     this.#replica.emit({ kind: 'truncate', generation, offset, reason })
     if (log.highWatermark !== highWatermark) {

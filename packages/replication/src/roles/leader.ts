@@ -1,6 +1,6 @@
 /**
- * Leader side of one partition in one leader epoch: how far each follower is, who is in sync, where the high watermark
- * stands, and which appends may be answered.
+ * Leader side of one partition in one leader epoch: each follower's progress, the ISR, the high watermark, and which
+ * appends may be answered.
  *
  * Owns: follower progress, the ISR and its proposals, waiting appends and waiting fetches.
  * Must not know: sockets, files, record bytes, wall time.
@@ -28,7 +28,7 @@ import { leastIsrSize } from '../replica.ts'
 import type { Replica } from '../replica.ts'
 
 const UNKNOWN_PROCESS = -1
-/** Appends that wait for so long without any getting further: the followers are not there. */
+/** If appends wait this long without progress, the followers are considered gone. */
 const STALL_MS = 500
 
 export class Leader {
@@ -38,26 +38,26 @@ export class Leader {
   readonly #replica: Replica
   readonly #isResumed: boolean
   readonly #waits = new AckWaits()
-  /** They wait for the start of the followers' logs. */
+  /** DeleteRecords requests that wait for the followers' log starts. */
   readonly #deletions = new AckWaits()
   #partition: PartitionState
   #followers: FollowerProgress[] = []
   /**
-   * The end of the log when this leadership began: what lies before may be committed. Null: a truncation of before is not on
-   * disk yet, so nobody knows where that is.
+   * The log's end when this leadership began; records before it may be committed. Null while an earlier truncation is not
+   * on disk, because the end is not known yet.
    */
   #startOffset: Offset | null = null
   #isEpochStartFlushed = false
-  /** The controller has gone on without this leader; the metadata will say how. */
+  /** The controller has replaced this leader. The metadata will bring the details. */
   #isSuperseded = false
   #proposesAgainAtMs = -Infinity
-  /** Since when appends wait without any getting further; Infinity: none waits. */
+  /** Since when appends have waited without progress; Infinity if none wait. */
   #stalledSinceMs = Infinity
   #hasStalled = false
   /** The partition epoch in which it last asked to hand over. */
   #askedToLeaveIn: number | null = null
 
-  /** @param isResumed it may have led this epoch before, and proposed what may be carried out yet */
+  /** @param isResumed it may have led this epoch before, with proposals that may still be applied */
   constructor(replica: Replica, partition: PartitionState, isResumed: boolean) {
     this.#replica = replica
     this.#partition = partition
@@ -72,7 +72,7 @@ export class Leader {
     return this.#startOffset
   }
 
-  /** The high watermark may be below what was shown before, until it has reached this leadership (KIP-207). */
+  /** Until the high watermark reaches this leadership's start, it may be below one that was reported before (KIP-207). */
   get isHighWatermarkCurrent(): boolean {
     return this.#startOffset !== null && this.#replica.log.highWatermark >= this.#startOffset
   }
@@ -82,8 +82,8 @@ export class Leader {
   }
 
   /**
-   * Neither controllers nor followers are there: most likely others have gone on without this leader, and whoever waits here
-   * had better ask them. One that can still commit leads on without controllers.
+   * Neither controllers nor followers respond, so most likely another leader was elected, and clients should look for it. A
+   * leader that can still commit keeps leading without controllers.
    */
   get isDoubted(): boolean {
     return this.#hasStalled && this.#replica.brokers.isOwnSessionOver()
@@ -133,7 +133,7 @@ export class Leader {
   onTick(): void {
     this.#maybeDoubt()
     this.#maybePropose()
-    // A replica that was waited for to join the ISR may not keep up any more.
+    // A replica that was about to join the ISR may have fallen behind, and no longer holds the high watermark back.
     this.#maybeRaiseHighWatermark()
   }
 
@@ -174,7 +174,7 @@ export class Leader {
   onFetch(fetch: FollowerFetch): void {
     const { log, brokers, nowMs } = this.#replica
     const follower = this.#followers.find(({ id }) => id === fetch.replicaId)
-    // It knows of an assignment that has not arrived here.
+    // The follower knows of an assignment that this leader has not seen yet.
     if (follower === undefined) return this.#refuse(fetch, 'UNKNOWN_LEADER_EPOCH')
     if (this.#startOffset === null) return this.#refuse(fetch, 'NOT_LEADER_OR_FOLLOWER')
     if (fetch.brokerEpoch < (brokers.brokerEpoch(fetch.replicaId) ?? UNKNOWN_PROCESS)) {
@@ -216,7 +216,7 @@ export class Leader {
     }
   }
 
-  /** By retention or DeleteRecords. */
+  /** Retention or DeleteRecords moved the log start. */
   onLogStartAdvanced(waits: readonly AckWait[]): void {
     for (const wait of waits) this.#deletions.add(wait)
     this.#tellRecords()
@@ -225,8 +225,8 @@ export class Leader {
   }
 
   /**
-   * Whoever may lead next has to have deleted it, too, or it would be there again (KIP-107). While the ISR is smaller than
-   * `min.insync.replicas`, that may be a replica outside of it (KIP-966).
+   * Every possible next leader must have deleted the records too, or they would reappear (KIP-107). While the ISR is
+   * smaller than `min.insync.replicas`, that may be a replica outside the ISR (KIP-966).
    */
   #maybeReleaseDeletions(): void {
     if (this.#deletions.isEmpty || !this.#hasEnoughReplicas) return
@@ -255,9 +255,9 @@ export class Leader {
     follower.waiting = null
     follower.highWatermark = highWatermark
     const offset = fetch.fetchOffset
-    // The follower's log would begin behind its end.
+    // The new log start is past the follower's end.
     if (offset < logStartOffset) return this.#reply(fetch, outOfRange(logStartOffset))
-    // Below what was committed in this epoch before, it would have a damaged follower believe that it lacks nothing.
+    // A resumed leader's high watermark may be too low. A damaged follower would conclude from it that it lacks nothing.
     const told = this.#isResumed && !this.isHighWatermarkCurrent ? NO_OFFSET : highWatermark
     this.#reply(fetch, {
       kind: 'records',
@@ -293,7 +293,7 @@ export class Leader {
     this.#hasStalled = false
   }
 
-  /** Without waiting for it, a leader that is alone in its ISR would run away from it forever. */
+  /** The high watermark waits for such a follower. Otherwise a leader alone in its ISR would always stay ahead of it. */
   #isAboutToJoin(follower: FollowerProgress): boolean {
     const { log, config, nowMs } = this.#replica
     return (
@@ -303,7 +303,9 @@ export class Leader {
     )
   }
 
-  /** A leader with a full disk makes way for a follower that has room. Without one it leads on, for reads and deletions. */
+  /**
+   * A leader with a full disk hands over to a follower with space. Without one it keeps leading, for reads and deletions.
+   */
   #maybeHandOver(): void {
     const { partitionEpoch } = this.isr
     if (this.#replica.config.isDiskFull !== true || this.#askedToLeaveIn === partitionEpoch) return
@@ -331,8 +333,9 @@ export class Leader {
   // The ISR
 
   /**
-   * A smaller ISR counts when the metadata log tells of it, and is in flight until then: the answer may overtake a higher
-   * `min.insync.replicas`, under which those that left are eligible, and nothing may be committed without them (KIP-966).
+   * A smaller ISR counts only once it arrives in the metadata log, and the proposal stays in flight until then. The answer
+   * could overtake a raise of `min.insync.replicas`. The replicas that left would then be eligible leaders, and nothing may
+   * be committed without them (KIP-966).
    */
   onAlterPartitionAnswer(requestId: number, answer: AlterPartitionAnswer | null): void {
     if (answer?.error === 'NONE' && answer.leaderEpoch === this.leaderEpoch)
@@ -392,8 +395,8 @@ export class Leader {
   }
 
   /**
-   * An expansion that was refused, or is not wanted any more, may be carried out yet, and holds the high watermark back: the
-   * ISR as it is, proposed again, raises the partition epoch, which ends that.
+   * An expansion that was refused or is no longer wanted may still be applied, and so holds the high watermark back.
+   * Proposing the unchanged ISR raises the partition epoch, which rules that out.
    */
   #propose(wanted: readonly NodeId[]): void {
     const endsRecovery = this.#endsRecoveryWith(wanted)
@@ -434,18 +437,22 @@ export class Leader {
     return wanted
   }
 
-  /** Damage cut its log below what is committed. */
+  /** Whether damage has cut the follower's log below the high watermark. */
   #hasLost({ endOffset }: FollowerProgress): boolean {
     return endOffset >= 0 && endOffset < this.#replica.log.highWatermark
   }
 
   /**
-   * At the high watermark, in this epoch (KIP-101), alive (KIP-841), and the process that fetched (KIP-903); keeping up, or
-   * it would leave again at once; and without what was deleted here, or it would bring that back as leader (KIP-107).
+   * A follower may join the ISR if:
+   *
+   * - it has reached the high watermark and this epoch (KIP-101);
+   * - its broker is alive (KIP-841) and is still the process that fetched (KIP-903);
+   * - it keeps up, or it would leave again at once;
+   * - it has deleted what the leader has, or it would bring that back as leader (KIP-107).
    */
   #canJoin(follower: FollowerProgress): boolean {
     if (follower.logStartOffset < this.#replica.log.logStartOffset) return false
-    // It would leave with the next record. Beside a full leader there is none, and deletions need an ISR.
+    // A full follower would leave with the next record. But a full leader appends none, and its deletions need an ISR.
     if (follower.isDiskFull && this.#replica.config.isDiskFull !== true) return false
     return follower.endOffset >= this.#startOffset! && this.#isAboutToJoin(follower)
   }
@@ -467,7 +474,7 @@ export class Leader {
 
   #beginEpoch(): void {
     const { log } = this.#replica
-    // Also where the epoch is led on: the checkpoint of the high watermark is older than what was committed.
+    // Also for a resumed epoch, because the checkpointed high watermark is behind what was committed.
     this.#startOffset = log.logEndOffset
     if (log.latestEpoch !== this.leaderEpoch) {
       const generation = log.beginEpoch(this.leaderEpoch)
@@ -478,13 +485,15 @@ export class Leader {
         startOffset: log.logEndOffset,
       })
     }
-    // In an empty log there is no earlier epoch that a crash could leave in its place.
+    // An empty log needs no flush: it has no earlier epoch that a crash could bring back.
     if (log.logEndOffset > 0) this.#replica.flush()
     else this.#isEpochStartFlushed = true
     this.#maybePropose()
   }
 
-  /** Progress is kept for who stays assigned. A replica that was taken away and given back comes with a new leader epoch. */
+  /**
+   * Keeps the progress of replicas that stay assigned. One that is removed and added again comes with a new leader epoch.
+   */
   #track(): void {
     const { id: self, nowMs } = this.#replica
     const { replicas, isr } = this.#partition

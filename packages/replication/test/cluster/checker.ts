@@ -20,7 +20,7 @@ export class Checker {
   readonly #drivers: ReadonlyMap<NodeId, Driver>
   readonly #isCommit: boolean
   readonly #losers: ReadonlySet<NodeId>
-  /** By value: who has ever had it, a bit each. */
+  /** By value: the replicas that have ever had it, one bit each. */
   readonly #holders = new Map<number, number>()
   readonly #placed = new Map<number, number>()
   readonly #leaderOfEpoch = new Map<number, string>()
@@ -214,7 +214,7 @@ export class Checker {
     this.acknowledged += 1
   }
 
-  /** Who is neither in sync nor eligible may follow a leader that has been replaced, by one that committed more. */
+  /** A replica that is neither in sync nor eligible may still follow an old leader, while the new one commits more. */
   #cutsNothingCommitted({ id, disk }: Driver, offset: number): void {
     const { partition, elr } = this.#controller
     if (!partition.isr.includes(id) && !elr.includes(id)) return

@@ -121,7 +121,7 @@ export class Controller {
     this.#publish()
   }
 
-  /** `min.insync.replicas`: who is eligible changes with it. */
+  /** `min.insync.replicas`: the eligible replicas change with it. */
   configure(minInsyncReplicas: number): void {
     this.#minInsyncReplicas = minInsyncReplicas
     this.#change({})

@@ -1,5 +1,5 @@
 /**
- * A disk whose contents are numbers: what is in memory, and what a power cut would leave. Batches stay whole, as in a real log:
+ * A disk that holds numbers: what is in memory, and what a power cut would leave. Batches stay whole, as in a real log:
  * it may begin within one, and what lies below its start is still there.
  */
 import { leaderEpoch, type Offset, offset as toOffset } from '@millrace/base'
@@ -22,7 +22,7 @@ interface Image {
 const EMPTY: Image = { baseOffset: 0, entries: [], emptyEpoch: null }
 
 export class Disk {
-  /** Of the first batch. */
+  /** Base offset of the first batch. */
   baseOffset = 0
   startOffset = 0
   entries: Entry[] = []

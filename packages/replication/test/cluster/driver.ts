@@ -52,9 +52,9 @@ export class Driver {
   replica: PartitionReplica | null = null
   brokerEpoch = -1
   version: Version | null = null
-  /** Of the current process: what an earlier one had begun does not end. */
+  /** Identifies the current process. Work that an earlier one began never completes. */
   #process = 0
-  /** Of the current replica, of which a process may have several, one after another. */
+  /** Identifies the current replica. A process may have several, one after another. */
   #generation = 0
   /** Nothing may be appended before it is on disk, and only the replica that cuts knows of it. */
   isCutting = false

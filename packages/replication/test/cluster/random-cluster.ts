@@ -1,7 +1,7 @@
 /**
  * A cluster under faults that a seed chooses: lost, late and repeated messages, late metadata, brokers that crash with or
- * without what is not on disk, that are fenced though alive, that stop, whose shard dies, whose disk is full or fails, whose log
- * is damaged or reassigned; another `min.insync.replicas`. Then the faults end, and all replicas must come to agree.
+ * without their unflushed data, are fenced while alive, or stop; dead shards, full or failing disks, damaged or reassigned
+ * logs; another `min.insync.replicas`. Then the faults end, and all replicas must come to agree.
  */
 import { nodeId, type NodeId, type Rng, seededRng, offset as toOffset } from '@millrace/base'
 import type {

@@ -75,7 +75,7 @@ describe('a leader’s epoch', () => {
       single.metadata({ isr: [1, 2] })
       single.flushed()
       single.metadata({ isr: [1], partitionEpoch: 2 })
-      // Whom it may have proposed before can't join any more once this is carried out.
+      // Once this is applied, replicas that it may have proposed earlier can no longer join.
       const { requestId, newIsr } = single.the('alter-partition')
       const isr = newIsr.map(({ id }) => id)
       const answer = { leaderEpoch: leaderEpoch(1), partitionEpoch: 3, isr, leaderRecoveryState: 0 }

@@ -1,4 +1,4 @@
-/** What arrived from a leader, checked before anything of it reaches a log. */
+/** Checks the records from a leader before they reach a log. */
 import type { LeaderEpoch, Offset } from '@millrace/base'
 import { checkBatch, RecordBatchView } from '@millrace/record'
 import type { FetchedRecords } from '@millrace/replication'
@@ -6,7 +6,7 @@ import type { FetchedRecords } from '@millrace/replication'
 /** Shared, because each call is done with it before it returns. */
 const view = new RecordBatchView(Buffer.alloc(0))
 
-/** @returns what is wrong with them, or null for no bytes at all */
+/** @returns the records, a description of their fault, or null if there are no bytes */
 export function fetchedRecords(data: Buffer): FetchedRecords | string | null {
   if (data.length === 0) return null
   const epochs: { epoch: LeaderEpoch; startOffset: Offset }[] = []
@@ -16,7 +16,7 @@ export function fetchedRecords(data: Buffer): FetchedRecords | string | null {
     if (problem !== null) return problem.message
     const { baseOffset, lastOffset, partitionLeaderEpoch: epoch } = view.at(data, position)
     if (baseOffset < endOffset)
-      return `a batch begins at ${baseOffset}, before the end of the one in front, ${endOffset}`
+      return `a batch begins at ${baseOffset}, but the previous one ends at ${endOffset}`
     if (epochs.at(-1)?.epoch !== epoch) epochs.push({ epoch, startOffset: baseOffset })
     endOffset = lastOffset + 1
   }

@@ -1,11 +1,9 @@
 /**
- * Fetches of throttled followers that wait until the broker may fetch more (KIP-73), and how much those that were let go may
- * bring.
+ * Holds back the fetches of throttled followers until the broker's quota allows more (KIP-73).
  *
- * Owns: who waits, in which order; the bytes taken from the quota for fetches that are under way. Must not know: leaders,
- * connections.
- * Invariants: what is in sync, or not throttled, never waits; at most one fetch of a replica waits. Each that was let go has
- * taken from the quota what it may bring before the next one goes, so that a thousand that wait do not all go at once.
+ * Owns: the queue of held fetches, and the quota bytes reserved for fetches in flight. Must not know: leaders, connections.
+ * Invariants: a replica that is in sync or not throttled never waits. At most one fetch per replica waits. Each released
+ * fetch reserves its largest possible response before the next is released, so that a thousand don't all go at once.
  */
 import type { TimerId, Timers } from '@millrace/base'
 import type { FetchAnswer, FollowerFetch } from '@millrace/replication'
@@ -15,16 +13,16 @@ import type { ReplicationQuota } from '../replication-quota.ts'
 export interface HeldFetchesOptions {
   readonly timers: Timers
   readonly quota: ReplicationQuota
-  /** Most that the leader answers to one fetch. */
+  /** The most bytes that the leader returns for one fetch. */
   readonly answerBytesMax: number
 }
 
 export class HeldFetches {
   readonly #options: HeldFetchesOptions
   readonly #held = new Map<FetchingReplica, () => void>()
-  /** Taken from the quota for fetches under way. */
+  /** Quota bytes reserved for fetches in flight. */
   readonly #taken = new Map<FetchingReplica, number>()
-  /** They had all that was committed when their leader answered last, whether or not the ISR says so yet. */
+  /** Replicas that had all committed records at their last response, even if they are not in the ISR yet. */
   readonly #caughtUp = new WeakSet<FetchingReplica>()
   #timer: TimerId | null = null
 
@@ -32,7 +30,7 @@ export class HeldFetches {
     this.#options = options
   }
 
-  /** Runs `send` now, or when the fetch may go; replaces what waits of this replica. */
+  /** Runs `send` now, or when the quota allows. Replaces this replica's held fetch. */
   pass(replica: FetchingReplica, send: () => void): void {
     this.#held.delete(replica)
     if (this.#mayGo(replica)) return this.#letGo(replica, send)
@@ -40,7 +38,7 @@ export class HeldFetches {
     this.#arm()
   }
 
-  /** Its fetch is cancelled, wherever it is. */
+  /** Cancels the replica's fetch, whether it is held or in flight. */
   remove(replica: FetchingReplica): void {
     this.#held.delete(replica)
     this.#giveBack(replica)
@@ -48,7 +46,7 @@ export class HeldFetches {
 
   /** The rate, the list of throttled replicas or the ISR may have changed, or time has passed. */
   reconsider(): void {
-    // Who is in sync waits at its leader for what is written next, for hours perhaps: that comes whatever the quota says.
+    // An in-sync replica's fetch may wait at the leader for hours and is exempt from the quota, so free its reservation.
     for (const replica of this.#taken.keys()) if (!this.#keepsToQuota(replica)) this.#giveBack(replica)
     if (this.#held.size === 0) return
     if (this.#timer !== null) this.#options.timers.cancel(this.#timer)

@@ -1,10 +1,10 @@
 /**
- * The way to one shard that leads partitions which this shard follows: one connection, whose requests carry what is new of
- * all their fetches together.
+ * The link to one leader shard: a single connection that carries the new fetches of all partitions that this shard follows
+ * there.
  *
- * Owns: the connection and its back-off, the fetches that wait for an answer of this leader. Must not know: replicas.
- * Invariants: each fetch is answered at most once, with null when the connection ends; while fetches wait at the leader a
- * request of this side waits there, too; only answers of the connection that is in use count.
+ * Owns: the connection and its backoff, the fetches that wait for this leader. Must not know: replicas.
+ * Invariants: each fetch is answered at most once, with null if the connection ends. While fetches wait at the leader, a
+ * request is parked there too. Only responses on the current connection count.
  */
 import type { BufferPool, Endpoint, Env, NodeId, TimerId } from '@millrace/base'
 import { connect, ConnectionError, RequestTimeoutError } from '@millrace/net'
@@ -19,33 +19,35 @@ export type PartitionResponse = ResponseOf<'Fetch'>['responses'][number]['partit
 export interface LeaderLinkOptions {
   readonly env: Pick<Env, 'net' | 'timers' | 'clock' | 'log'>
   readonly nodeId: NodeId
-  /** Tells a leader of another cluster, which may listen where ours did, that it is not meant. */
+  /** Lets a broker of another cluster, which may now have our leader's address, refuse the request. */
   readonly clusterId: string
   readonly leaderId: NodeId
   readonly pool: BufferPool
-  /** Where the leader listens, as far as is known now; null: nowhere. */
+  /** The leader's current address; null if it has none. */
   endpoint(): Endpoint | null
-  /** `response` null: none came. May be used only during the call. */
+  /** `response` is null if none arrived, and valid only during the call. */
   onAnswer(sent: SentFetch, response: PartitionResponse | null): void
-  /** `lostAtMs` is another one, or the connection is there again. */
+  /** Called when `lostAtMs` changes, including on a reconnect. */
   onLostChanged(): void
 }
 
-/** How long the leader keeps a request that it has nothing to tell for. */
+/** How long the leader parks a request while it has nothing to send. */
 const MAX_WAIT_MS = 500
-/** No answer for so long, nor any part of one: the connection is cut somewhere, or the leader stands still. */
+/** After this long without a byte of a response, the connection is cut or the leader is stalled. */
 const SILENCE_MAX_MS = MAX_WAIT_MS + 1500
 const CONNECT_TIMEOUT_MS = 1000
 const BACKOFF_FIRST_MS = 10
 const BACKOFF_MAX_MS = 500
 /**
- * Limits for one partition in an answer (`replica.fetch.max.bytes`), and for all. A MiB takes the leader 0.1 ms to read and send,
- * and the follower 0.35 ms to check and write, so an answer makes no turn of the event loop longer than 3 ms. A partition's limit
- * holds several of the largest batches: otherwise each costs a round trip, and the leader reads the start of the next one in vain.
+ * Response limits for one partition (`replica.fetch.max.bytes`) and in total. A MiB takes the leader 0.1 ms to read and
+ * send, and the follower 0.35 ms to check and write, so a response blocks the event loop for 3 ms at most.
+ *
+ * The partition limit fits several of the largest batches. Otherwise each batch would cost a round trip, and the leader
+ * would read the start of the next one for nothing.
  */
 const PARTITION_BYTES_MAX = 4 * 1024 * 1024
 const RESPONSE_BYTES_MAX = 8 * 1024 * 1024
-/** Where the network is so slow that answers take longer than that, smaller ones are asked for. */
+/** On a slow network the response limit shrinks, but not below this. */
 const RESPONSE_BYTES_LEAST = 64 * 1024
 
 export class LeaderLink {
@@ -60,7 +62,7 @@ export class LeaderLink {
   #lastRequestMs = 0
   #responseBytesMax = RESPONSE_BYTES_MAX
   #lastUsedMs: number
-  /** When the leader's side ended the connection; null: it has been reached since, or nobody can tell. */
+  /** When the leader closed the connection; null if it has been reached since, or its state is unknown. */
   #lostAtMs: number | null = null
   #isScheduled = false
   #isClosed = false
@@ -71,7 +73,7 @@ export class LeaderLink {
     this.#lastUsedMs = options.env.clock.monoMs()
   }
 
-  /** For how long nothing has been asked of this leader. */
+  /** How long this link has had no fetches. */
   get idleMs(): number {
     return this.#fetches.isEmpty ? this.#options.env.clock.monoMs() - this.#lastUsedMs : 0
   }
@@ -81,8 +83,8 @@ export class LeaderLink {
   }
 
   /**
-   * When the leader's side ended the connection, if whoever dials it is refused since: its process is most likely gone, and
-   * the cluster about to say so. Null otherwise.
+   * When the leader closed the connection, provided that all dials since were refused; otherwise null. Its process is then
+   * most likely dead, and the metadata will soon say so.
    */
   get lostAtMs(): number | null {
     return this.#lostAtMs
@@ -98,7 +100,7 @@ export class LeaderLink {
     this.#schedule()
   }
 
-  /** The leader may be somewhere else by now. @param isNewProcess it has registered since: no reason to wait any longer */
+  /** The leader's address may have changed. @param isNewProcess it has registered again, which ends the backoff */
   onImage(isNewProcess: boolean): void {
     const endpoint = this.#options.endpoint()
     const current = this.#connection?.endpoint ?? this.#dialling?.endpoint
@@ -111,7 +113,7 @@ export class LeaderLink {
     if (hasMoved || isNewProcess) this.#endBackoff()
   }
 
-  /** What waits is not answered. */
+  /** Pending fetches are dropped without an answer. */
   close(): void {
     this.#isClosed = true
     if (this.#backoff !== null) this.#options.env.timers.cancel(this.#backoff)
@@ -120,7 +122,7 @@ export class LeaderLink {
     this.#connection?.close()
   }
 
-  /** What else is asked in this turn goes along. */
+  /** Sends at the end of the turn, so that other partitions' fetches go into the same request. */
   #schedule(): void {
     if (this.#isScheduled || this.#isClosed) return
     this.#isScheduled = true
@@ -161,7 +163,7 @@ export class LeaderLink {
       (connection) => this.#onConnected(connection),
       (error: unknown) => {
         this.#dialling = null
-        // Whatever else it is says nothing about the process.
+        // Only a refused connection suggests that the process is dead.
         if (!(error instanceof ConnectionError && error.reason === 'refused')) this.#lost(null)
         if (!this.#isClosed) this.#giveUp(String(error))
       },
@@ -188,7 +190,7 @@ export class LeaderLink {
     if (!this.#isClosed) this.#options.onLostChanged()
   }
 
-  /** All fetches come back unanswered; the next dial waits. */
+  /** Answers all fetches with null, and backs off before the next dial. */
   #giveUp(reason: string): void {
     const { env } = this.#options
     env.log.debug({ leader: this.leaderId, reason }, 'no connection to a leader')
@@ -209,7 +211,7 @@ export class LeaderLink {
     this.#schedule()
   }
 
-  /** An answer takes long to arrive. The leader, which hears nothing meanwhile, would take this side for gone. */
+  /** Sends a keep-alive while a slow response arrives. Otherwise the leader would consider this follower gone. */
   #giveSignOfLife(connection: ClientConnection): void {
     const { clock } = this.#options.env
     if (connection !== this.#connection || clock.monoMs() - this.#lastRequestMs < SILENCE_MAX_MS / 2) return
@@ -240,7 +242,7 @@ export class LeaderLink {
       )
       .then(
         ({ body, release }) => {
-          // Its fetches have been given up if the connection ended in between.
+          // If the connection has ended meanwhile, its fetches were already given up.
           if (connection === this.#connection) {
             if (maxBytes > 0) this.#adapt(sentAtMs)
             this.#onResponse(connection, body)
@@ -251,7 +253,7 @@ export class LeaderLink {
       )
   }
 
-  /** Whatever it is, the connection is of no use any more; its end says so to all who wait. */
+  /** Any failure closes the connection, which answers all pending fetches with null. */
   #onFailed(connection: ClientConnection, error: unknown): void {
     if (connection === this.#connection && error instanceof RequestTimeoutError) {
       this.#askForLess()
@@ -263,7 +265,7 @@ export class LeaderLink {
     connection.close()
   }
 
-  /** Asks for as much at a time as arrives soon: whatever else there is to tell waits behind it. */
+  /** Adapts the response limit to the network's speed, because a slow response delays everything behind it. */
   #adapt(sentAtMs: number): void {
     if (this.#options.env.clock.monoMs() - sentAtMs > SILENCE_MAX_MS) this.#askForLess()
     else this.#responseBytesMax = Math.min(RESPONSE_BYTES_MAX, this.#responseBytesMax * 2)

@@ -1,22 +1,22 @@
 /**
- * The fetches that wait for an answer of one leading shard, and what of them it has yet to hear: a request says only what is
- * new since the one before.
+ * The fetches that wait for one leader shard, and which of them are still unsent. A request carries only the changes since
+ * the previous one.
  *
- * Owns: at most one fetch per partition. Must not know: connections, answers' contents.
- * Invariant: what the leader holds of this side is either wanted still, or named as forgotten by the next request.
+ * Owns: at most one fetch per partition. Must not know: connections, the contents of responses.
+ * Invariant: every fetch that the leader holds is either still wanted, or listed as forgotten in the next request.
  */
 import type { Uuid } from '@millrace/base'
 import type { RequestInputOf } from '@millrace/protocol'
 import type { FollowerFetch } from '@millrace/replication'
 import type { FetchingReplica } from '../replica-fetch.ts'
 
-/** A replica that is out of sync asks for no more at a time: a throttle can only hold back whole fetches. */
+/** The fetch size of an out-of-sync replica. It is small because a throttle can only hold back whole fetches. */
 export const CATCH_UP_BYTES_MAX = 1024 * 1024
 
 export interface SentFetch {
   readonly replica: FetchingReplica
   readonly fetch: FollowerFetch
-  /** Another shard of the leader has named this one. */
+  /** Another shard of the leader redirected the fetch here. */
   readonly isRedirected: boolean
 }
 
@@ -24,20 +24,20 @@ type FetchRequest = RequestInputOf<'Fetch'>
 type TopicRequest = FetchRequest['topics'][number]
 type ForgottenTopic = NonNullable<FetchRequest['forgottenTopicsData']>[number]
 
-/** For one request, which speaks for one process of this broker. */
+/** The content of one request. All of its fetches have the same broker epoch. */
 export interface FetchNews {
   readonly brokerEpoch: number
   readonly topics: TopicRequest[]
   readonly forgottenTopicsData: ForgottenTopic[]
 }
 
-/** Keeps a request waiting at the leader. */
+/** An empty request, which only parks at the leader. */
 export const NO_NEWS: FetchNews = { brokerEpoch: -1, topics: [], forgottenTopicsData: [] }
 
 export class PendingFetches {
   readonly #fetches = new Map<string, SentFetch>()
   readonly #unsent = new Set<string>()
-  /** Partitions of which the leader has a fetch, perhaps an older one. */
+  /** Partitions for which the leader holds a fetch, perhaps an outdated one. */
   readonly #atLeader = new Set<string>()
   readonly #forgotten = new Map<string, FetchingReplica>()
 
@@ -49,7 +49,7 @@ export class PendingFetches {
     return this.#unsent.size > 0
   }
 
-  /** Takes the place of an earlier one of the same partition. */
+  /** Replaces any earlier fetch of the same partition. */
   add(sent: SentFetch): void {
     const key = keyOf(sent.replica.topicId, sent.replica.index)
     this.#fetches.set(key, sent)
@@ -64,7 +64,7 @@ export class PendingFetches {
     if (this.#atLeader.delete(key)) this.#forgotten.set(key, replica)
   }
 
-  /** What the leader has to hear now, all at once; nothing of it is said again. */
+  /** Takes all unsent changes, and marks them as sent. */
   takeNews(partitionMaxBytes: number): FetchNews[] {
     const byEpoch = new Map<number, Map<Uuid, TopicRequest['partitions'][number][]>>()
     for (const key of this.#unsent) {
@@ -95,12 +95,12 @@ export class PendingFetches {
     }))
   }
 
-  /** The fetch that is answered; null for one that nobody waits for any more. */
+  /** Takes the fetch that a response answers; null if it was cancelled or replaced. */
   takeAnswered(topicId: Uuid, index: number, fetchId: number): SentFetch | null {
     const key = keyOf(topicId, index)
     const sent = this.#fetches.get(key)
     if (sent?.fetch.fetchId !== fetchId) {
-      // The leader has only what was sent, and that it has answered, unless a newer one crossed the answer.
+      // The leader now holds no fetch for this partition, unless a newer one was sent while this response was on its way.
       if (sent === undefined || this.#unsent.has(key)) this.#atLeader.delete(key)
       return null
     }
@@ -109,7 +109,7 @@ export class PendingFetches {
     return sent
   }
 
-  /** All, because the leader has forgotten them. */
+  /** Takes all fetches, because the leader has lost them. */
   takeAll(): SentFetch[] {
     const all = [...this.#fetches.values()]
     this.clear()

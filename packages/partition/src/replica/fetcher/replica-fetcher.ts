@@ -1,10 +1,4 @@
-/**
- * Carries the fetches of this shard's followers to the shards that lead their partitions, and what these answer back,
- * checked.
- *
- * Owns: a link per leading shard, the fetches that the quota holds up. Must not know: logs, roles.
- * Invariant: a fetch is answered at most once, and never after it was cancelled or replaced.
- */
+/** Carries the fetches of this shard's followers to the leaders' shards, checks the responses, and hands them back. */
 import { assert, NO_NODE } from '@millrace/base'
 import type { BufferPool, Endpoint, Env, NodeId } from '@millrace/base'
 import { MetadataImage } from '@millrace/metadata'
@@ -22,27 +16,27 @@ export interface ReplicaFetcherOptions {
   readonly nodeId: NodeId
   readonly clusterId: string
   readonly pool: BufferPool
-  /** Of what this broker fetches. */
+  /** The broker's quota for fetching. */
   readonly quota: ReplicationQuota
-  /** A leader's process is most likely gone, or there after all. */
+  /** Called when a leader is most likely dead, or turns out to be alive. */
   readonly onLostChanged: (leaderId: NodeId, isLost: boolean) => void
 }
 
 /** Where a partition is to be fetched from. */
 interface Route {
   readonly leaderId: NodeId
-  /** Of the leading shard, once another has named it; 0: the broker's own. */
+  /** The leader shard's own port, once a redirect has named it; 0 for the broker's port. */
   readonly port: number
 }
 
-/** A connection over which nobody has fetched for so long is closed with the next change of the metadata. */
+/** A connection that was idle for this long is closed on the next metadata change. */
 const LINK_IDLE_MAX_MS = 30_000
 
 export class ReplicaFetcher implements ReplicaFetches {
   readonly #options: ReplicaFetcherOptions
   /** By leader and port. */
   readonly #links = new Map<string, LeaderLink>()
-  /** Weak: a replica that was flushing when it went does not say so. */
+  /** A weak map, because a replica that stops during a flush has no fetch to cancel, and so is never removed. */
   #routes = new WeakMap<FetchingReplica, Route>()
   readonly #held: HeldFetches
   #image = MetadataImage.empty('')
@@ -80,7 +74,7 @@ export class ReplicaFetcher implements ReplicaFetches {
     }
   }
 
-  /** What is throttled, or how much, may be something else. */
+  /** The throttled replicas or the rates may have changed. */
   onThrottlesChanged(): void {
     this.#held.reconsider()
   }
@@ -90,10 +84,7 @@ export class ReplicaFetcher implements ReplicaFetches {
     return false
   }
 
-  /**
-   * Since when its process has most likely been gone; null: it is not. Where one of its shards can still be reached only the
-   * others are gone.
-   */
+  /** Since when the leader has been presumed dead; null if it is not. It is alive if any of its shards is connected. */
   lostAtMs(leaderId: NodeId): number | null {
     let lostAtMs: number | null = null
     for (const link of this.#links.values()) {
@@ -146,7 +137,7 @@ export class ReplicaFetcher implements ReplicaFetches {
       return this.#send({ ...sent, isRedirected: true }, there)
     }
     if (response === null || isElsewhere) {
-      // The leader may have come back with other shards. Where they send fetches in a circle the replica's pause ends that.
+      // Forget the route: the leader may have restarted with other shards. The replica's retry pause stops redirect loops.
       this.#routes.delete(replica)
       return this.#tell(sent, null)
     }
@@ -181,7 +172,7 @@ function asBuffer(records: Uint8Array | null): Buffer {
   return Buffer.isBuffer(records) ? records : Buffer.from(records.buffer, records.byteOffset, records.length)
 }
 
-/** What a replica has no other reaction to means: not this leader, not now. */
+/** Any error without special handling is treated as NOT_LEADER_OR_FOLLOWER, so the replica retries later. */
 function errorOf(code: number): FetchError {
   switch (code) {
     case ErrorCode.FENCED_LEADER_EPOCH:

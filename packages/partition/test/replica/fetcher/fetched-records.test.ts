@@ -36,7 +36,7 @@ describe('records from a leader', () => {
 
   it('are refused when they are not in order, or not whole', () => {
     expect(fetchedRecords(Buffer.concat([stamped(['a', 'b'], 0, 1), stamped(['c'], 1, 1)]))).toMatch(
-      /before the end/,
+      /but the previous one ends/,
     )
     expect(fetchedRecords(stamped(['a'], 0, 1).subarray(0, 70))).toMatch(/bytes/)
   })

@@ -15,7 +15,7 @@ class HeldRig {
   readonly time = new VirtualTime()
   readonly quota: ReplicationQuota
   readonly held: HeldFetches
-  /** Partitions whose fetches left, in order. */
+  /** The partitions of the sent fetches, in order. */
   readonly sent: number[] = []
 
   constructor(bytesPerSecond: number) {

@@ -154,7 +154,7 @@ describe('answers to followers', () => {
         },
       ],
     ])
-    // Fetched again, by whoever wants them.
+    // The replica fetches them again if it still wants them.
     expect(damaged.answers).toEqual([[ids[1], null]])
     expect(cut.answers).toEqual([[ids[2], null]])
   })
