@@ -41,9 +41,9 @@ export const replicationMutants: readonly Mutant[] = [
     edits: [
       {
         file: FOLLOWER,
-        find: 'const { log } = this.#replica\n    // What was written',
+        find: 'onEnter(): void {\n    const { log } = this.#replica\n',
         replace:
-          "const { log } = this.#replica\n    if (!log.isCutting && log.highWatermark < log.logEndOffset) this.#truncate(log.highWatermark, 'divergence')\n    // What was written",
+          "onEnter(): void {\n    const { log } = this.#replica\n    if (!log.isCutting && log.highWatermark < log.logEndOffset) this.#truncate(log.highWatermark, 'divergence')\n",
       },
     ],
   },
