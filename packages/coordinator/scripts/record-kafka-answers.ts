@@ -1,5 +1,6 @@
 /**
- * Has the dialogue of `test/kafka/dialogue.ts` with Apache Kafka and writes its answers beside it:
+ * Runs the requests of `test/kafka/dialogue.ts` against Apache Kafka and saves the responses beside that
+ * file:
  *
  *     scripts/kafka up
  *     node --conditions=source packages/coordinator/scripts/record-kafka-answers.ts HOST:PORT
@@ -78,7 +79,7 @@ const normalizer = new Normalizer()
 await talk({
   async ask(about, api, version, body, connection = 0) {
     const answer = request(await socketOf(connection), api, version, body)
-    // Who waits for others has to be heard before them.
+    // A request that waits for other members must reach the broker before theirs do.
     await Promise.race([answer, delay(300)])
     return {
       answer: async () => {

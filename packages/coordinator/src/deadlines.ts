@@ -1,6 +1,6 @@
 /**
- * When to look at which group. A group is looked at no later than its earliest deadline, possibly earlier: a heartbeat moves a
- * deadline back without a word here, and whoever looks at the group then says when to come again.
+ * Schedules when each group is checked. A check comes no later than the group's earliest deadline, but may come
+ * earlier: a heartbeat extends a deadline without updating this queue, and the early check then schedules the next one.
  */
 const OUTDATED_MAX = 1000
 
@@ -10,11 +10,11 @@ interface Entry {
 }
 
 export class Deadlines {
-  /** A binary heap by time. Entries that `#next` does not confirm are out of date. */
+  /** A binary heap by time. An entry that differs from `#next` is out of date. */
   #heap: Entry[] = []
   readonly #next = new Map<string, number>()
 
-  /** Groups that will be looked at. */
+  /** Number of groups with a scheduled check. */
   get size(): number {
     return this.#next.size
   }
@@ -25,7 +25,7 @@ export class Deadlines {
     return this.#heap[0]?.atMonoMs ?? null
   }
 
-  /** The group has a deadline then, beside those that it may have already. */
+  /** Schedules a check of the group, unless an earlier one is scheduled already. */
   add(groupId: string, atMonoMs: number): void {
     const next = this.#next.get(groupId)
     if (next !== undefined && next <= atMonoMs) return
@@ -34,7 +34,7 @@ export class Deadlines {
     if (this.#heap.length > 2 * this.#next.size + OUTDATED_MAX) this.#rebuild()
   }
 
-  /** Groups that come and go would leave entries behind until their time comes. */
+  /** Drops outdated entries. Short-lived groups would otherwise leave them in the heap until they are due. */
   #rebuild(): void {
     this.#heap = [...this.#next]
       .map(([groupId, atMonoMs]) => ({ groupId, atMonoMs }))
@@ -45,7 +45,7 @@ export class Deadlines {
     this.#next.delete(groupId)
   }
 
-  /** Takes out the groups whose time has come. */
+  /** Removes and returns the groups that are due. */
   due(nowMonoMs: number): string[] {
     const groupIds: string[] = []
     for (;;) {

@@ -1,17 +1,20 @@
-/** Everything that the core can want. The driver carries effects out strictly in order, and decides nothing. */
+/**
+ * Everything that the core can ask its driver to do. The driver carries effects out strictly in order, and decides
+ * nothing.
+ */
 import type { Offset } from '@millrace/base'
 import type { CoordinatorRecord } from '@millrace/protocol'
 import type { GroupResponse } from './message.ts'
 
 export type CoordinatorEffect =
   /**
-   * Append these at once, in one batch if `isAtomic`, and tell `appended` or `append-failed` before any other event. Always the last effect
-   * of its step.
+   * Append these records now, in one batch if `isAtomic`, and report `appended` or `append-failed` before any other
+   * event. Always the last effect of its step.
    */
   | { readonly kind: 'append'; readonly records: readonly CoordinatorRecord[]; readonly isAtomic?: boolean }
   /**
-   * Answer the request when everything below `committedOffset` is committed; 0: at once. If that fails or takes too long,
-   * `refusal(request, coordinatorError(…))` is the answer, and the core needn't know: the records stay.
+   * Send the response once the log is committed up to `committedOffset` (0: at once). If that fails or times out, send
+   * `refusal(request, coordinatorError(…))` instead. The core is not notified, and the records stay.
    */
   | {
       readonly kind: 'respond'
@@ -19,7 +22,7 @@ export type CoordinatorEffect =
       readonly response: GroupResponse
       readonly committedOffset: Offset
     }
-  /** Tell `timer` at this monotonic time; replaces the earlier one. Null: there is nothing to wait for. */
+  /** Send a `timer` event at this monotonic time, replacing the earlier timer. Null cancels it. */
   | { readonly kind: 'timer'; readonly atMonoMs: number | null }
-  /** The state may differ from the log. Drop this core and load another; all that waited has been answered. */
+  /** The state may differ from the log. Drop this core and load another; all parked requests have been answered. */
   | { readonly kind: 'reload' }

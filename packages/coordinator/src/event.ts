@@ -1,7 +1,7 @@
 /**
- * Everything that can happen to the coordinator of the groups of one partition of `__consumer_offsets`. With `effect.ts`, the
- * whole outside of the core. A core lives for one leader epoch; it begins by loading, and answers
- * COORDINATOR_LOAD_IN_PROGRESS until the last record that was there at the start is in.
+ * The inputs of the coordinator for one partition of `__consumer_offsets`. With `effect.ts`, this is the core's whole
+ * interface. A core lives for one leader epoch. It first loads the log, and answers COORDINATOR_LOAD_IN_PROGRESS until
+ * it has every record that existed at its start.
  */
 import type { Offset } from '@millrace/base'
 import type { CoordinatorRecord, ErrorCode } from '@millrace/protocol'
@@ -23,8 +23,8 @@ export interface LoadedRecord {
 
 export type CoordinatorEvent =
   /**
-   * The next records of the log, in their order. Records of unknown types are left out; one that can't be read must fail the
-   * load, so that part of a state is never served.
+   * The next records of the log, in order, without those of unknown types. An unreadable record must fail the load, so
+   * that partial state is never served.
    */
   | { readonly kind: 'loaded'; readonly records: readonly LoadedRecord[]; readonly isLast: boolean }
   /** Answered by exactly one `respond`, sooner or later, unless its connection closes. */
@@ -36,19 +36,22 @@ export type CoordinatorEvent =
       /** Random, new for each JoinGroup: a new member's id ends with it. Empty for other requests. */
       readonly memberUuid: string
     }
-  /** The connection is gone, and with it whoever waited for an answer on it. */
+  /** The connection closed. Its parked requests get no response. */
   | { readonly kind: 'connection-closed'; readonly connectionId: number }
-  /** The deadline of the newest `timer` has passed. Too early does no harm. */
+  /** The deadline of the latest `timer` effect has passed. An early event is harmless. */
   | { readonly kind: 'timer' }
   /** Topics were created, deleted or got more partitions. */
   | { readonly kind: 'metadata'; readonly topics: TopicsView }
   | { readonly kind: 'config'; readonly config: GroupCoordinatorConfig }
-  /** The partition isn't led any more: what waits is answered NOT_COORDINATOR, as is every later request. */
+  /** This broker no longer leads the partition. Parked and later requests get NOT_COORDINATOR. */
   | { readonly kind: 'resign' }
 
-  // Answers to an `append`. No other event may come before one of them.
+  // The two results of an `append`. One of them must be the next event after it.
 
-  /** The records are in the log, not yet committed. `endOffset` is the offset behind the last of them. */
+  /** The records are in the log, not yet committed. `endOffset` is the offset after the last of them. */
   | { readonly kind: 'appended'; readonly endOffset: Offset }
-  /** With `isRefused` nothing was written, and the core goes on. Else nobody knows, and it asks for a `reload`. */
+  /**
+   * With `isRefused`, nothing was written and the core continues. Otherwise the outcome is unknown, and it asks for a
+   * `reload`.
+   */
   | { readonly kind: 'append-failed'; readonly errorCode: ErrorCode; readonly isRefused: boolean }

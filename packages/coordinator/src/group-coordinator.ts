@@ -1,12 +1,12 @@
 /**
- * The coordinator of the groups of one partition of `__consumer_offsets`, for one leader epoch: loads them, answers requests, and
- * writes what must outlive it.
+ * The coordinator of the groups of one partition of `__consumer_offsets`, for one leader epoch: loads them, answers
+ * requests, and writes what must outlive it.
  *
  * Owns: the cycle of a write (append, replay, answer) and the one timer. Must not know: the log, the network, clocks.
  * Invariant: `store` is what a replay of the log yields. Nothing but `replay` changes it.
  *
- * Groups of the new protocol (KIP-848), transactions' offsets and their markers are further handlers and records beside those of
- * classic groups; the cycle is the same for them.
+ * The new group protocol (KIP-848) and transactional offsets will add handlers and record types, and use the same
+ * cycle.
  */
 import { assert, type Offset } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
@@ -27,16 +27,16 @@ import { AT_ONCE, Turn, type Write } from './turn.ts'
 export interface GroupCoordinatorOptions {
   readonly config: GroupCoordinatorConfig
   readonly topics: TopicsView
-  /** The used part of the memory that the shard's coordinators share; 1: all of it. Left out: there is no such limit. */
+  /** The used fraction of the memory that the shard's coordinators share (1: full). Omit it for no limit. */
   readonly shardFill?: () => number
 }
 
-/** A timer that comes later than this says more of the process than of the groups. */
+/** A timer that fires later than this means that the process stalled, not that members are silent. */
 const LATE_MS = 1000
 
 type EventOf<Kind extends CoordinatorEvent['kind']> = Extract<CoordinatorEvent, { readonly kind: Kind }>
 
-/** What there is once the log is loaded. */
+/** State that exists once the log is loaded. */
 interface Active {
   readonly live: LiveGroups
   readonly expiry: OffsetExpiry
@@ -53,13 +53,13 @@ export class GroupCoordinator {
   readonly #shardFill: () => number
   #config: GroupCoordinatorConfig
   #topics: TopicsView
-  /** Null while the log is loaded. */
+  /** Null until the log is loaded. */
   #active: Active | null = null
   #hasEnded = false
-  /** In the order of their records, until the append is answered. */
+  /** The writes of the append in flight, in record order. */
   #writes: readonly Write[] = []
   #timerAtMonoMs: number | null = null
-  /** No deadline is looked at before; null: nothing is postponed. */
+  /** No deadline is checked before this time; null if nothing is postponed. */
   #postponedToMonoMs: number | null = null
 
   constructor({ config, topics, shardFill = () => 0 }: GroupCoordinatorOptions) {
@@ -78,7 +78,7 @@ export class GroupCoordinator {
     return this.#active?.live ?? null
   }
 
-  /** As the log has them; none before it is loaded. */
+  /** The groups stored in the log; none until it is loaded. */
   groups(): Iterable<StoredGroup> {
     return this.#active === null ? [] : this.store.groups()
   }
@@ -126,7 +126,7 @@ export class GroupCoordinator {
   }
 
   #load(turn: Turn, { records, isLast }: EventOf<'loaded'>): void {
-    assert(this.#active === null, 'records come to be loaded after the last')
+    assert(this.#active === null, 'records were loaded after the last slice')
     for (const { offset, record } of records) this.store.replay(offset, record)
     if (!isLast) return
     const { monoMs } = turn.now
@@ -139,7 +139,7 @@ export class GroupCoordinator {
     const lateMs = turn.now.monoMs - (this.#timerAtMonoMs ?? turn.now.monoMs)
     this.#timerAtMonoMs = null
     if (this.#active === null) return
-    // This process stood still, and heartbeats wait in its sockets: they are read first, once.
+    // The process stalled, so heartbeats may be waiting in its sockets. Postpone expiry once to read them.
     const isPostponed = lateMs > LATE_MS && this.#postponedToMonoMs === null
     this.#postponedToMonoMs = isPostponed ? turn.now.monoMs + LATE_MS : null
     if (isPostponed) return
@@ -148,7 +148,7 @@ export class GroupCoordinator {
     this.#active.expiry.run(turn, this.#topics)
   }
 
-  /** All records are replayed before anybody hears of the first: answers tell of the state behind the batch. */
+  /** Replays all records before the first callback runs, so that responses reflect the whole batch. */
   #appended(turn: Turn, endOffset: Offset): void {
     const writes = this.#writes
     this.#writes = []
@@ -164,7 +164,7 @@ export class GroupCoordinator {
       onRefused(turn, isRefused ? errorCode : ErrorCode.NOT_LEADER_OR_FOLLOWER)
     }
     if (isRefused) return
-    // The records may be in the log or not: only the log can tell.
+    // The records may or may not be in the log, so the state must be loaded again.
     this.#end(turn)
     turn.effects.push({ kind: 'reload' })
   }

@@ -1,8 +1,8 @@
 /**
- * The hard state: what the log says of groups and committed offsets.
+ * The hard state: the groups and committed offsets that are in the log.
  *
- * `replay` is the only thing that changes it, for records that were loaded and for those just written alike, so that it always is
- * what a new leader would load. It takes any record in any order that compaction can leave: a deletion without what it deletes, a
+ * Only `replay` changes it, both for loaded and for newly written records, so it always equals what a new leader would
+ * load. It accepts any sequence that compaction can leave, such as a tombstone without the record it deletes, or a
  * commit before its group.
  */
 import { NO_LEADER_EPOCH, NO_TIMESTAMP, type Offset, ZERO_UUID } from '@millrace/base'
@@ -30,7 +30,7 @@ export class GroupStore {
     return this.#bytes
   }
 
-  /** Behind the last record. */
+  /** The offset after the last replayed record. */
   get endOffset(): Offset {
     return this.#endOffset
   }
@@ -52,7 +52,7 @@ export class GroupStore {
     return this.#groups.get(groupId)?.offsets.get(topic)?.get(partition)
   }
 
-  /** Topics of which any group has committed offsets. */
+  /** Topics for which any group has committed offsets. */
   topics(): IterableIterator<string> {
     return this.#groupsOfTopic.keys()
   }
@@ -71,7 +71,7 @@ export class GroupStore {
       case 'GroupMetadata':
         return this.#replayMetadata(record.key.group, record.value)
       case 'ConsumerGroupMetadata':
-        // Groups of the new protocol (KIP-848) are not coordinated yet, and nobody writes their records.
+        // Groups of the new protocol (KIP-848) are not coordinated yet, and nothing writes their records.
         return
     }
   }
@@ -150,5 +150,5 @@ export class GroupStore {
   }
 }
 
-/** What records of before Kafka 0.9.1 lack. */
+/** Defaults for the fields that records from before Kafka 0.9.1 lack. */
 const LATER_FIELDS = { leaderEpoch: NO_LEADER_EPOCH, expireTimestamp: NO_TIMESTAMP, topicId: ZERO_UUID }

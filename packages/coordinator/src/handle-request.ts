@@ -1,4 +1,6 @@
-/** Which handler takes which request. Handlers that may write answer for themselves; the others return the response. */
+/**
+ * Dispatches each request to its handler. Handlers that may write respond themselves; the others return the response.
+ */
 import { ErrorCode } from '@millrace/protocol'
 import { handleHeartbeat } from './classic/heartbeat.ts'
 import { handleJoinGroup } from './classic/join-group.ts'

@@ -1,4 +1,4 @@
-/** What clients ask of a group's coordinator, and what the driver knows about them. */
+/** The requests that a group coordinator serves, and what the driver knows about their senders. */
 import type { Uuid } from '@millrace/base'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 
@@ -14,7 +14,7 @@ export type GroupApiName =
   | 'DescribeGroups'
   | 'DeleteGroups'
 
-/** Discriminated by `api`. Of requests for several groups it has those of this partition only. */
+/** Discriminated by `api`. A request for several groups contains only this partition's groups. */
 export type GroupRequest = {
   readonly [N in GroupApiName]: {
     readonly api: N
@@ -26,19 +26,22 @@ export type GroupRequest = {
 
 export type GroupResponse = { readonly [N in GroupApiName]: ResponseInputOf<N> }[GroupApiName]
 
-/** Who sent a request. */
+/** The sender of a request. */
 export interface Requester {
-  /** Null: the client said none. */
+  /** Null if the client sent none. */
   readonly clientId: string | null
   /** As Kafka writes it: `/10.0.0.1`. */
   readonly clientHost: string
-  /** No two connections of a broker's life have the same, whichever shard they belong to. */
+  /** Unique across all shards for the life of the broker. */
   readonly connectionId: number
-  /** True if the client's library is known to send heartbeats whatever its application does, and to reconnect by itself. */
+  /**
+   * True if the client's library is known to send heartbeats even while the application is busy, and to reconnect by
+   * itself.
+   */
   readonly heartbeatsInBackground?: boolean
 }
 
-/** The topics that exist. Those of a metadata image fit. */
+/** The existing topics. A metadata image's topics satisfy this interface. */
 export interface TopicsView {
   byName(name: string): TopicView | undefined
   byId(id: Uuid): TopicView | undefined

@@ -1,6 +1,7 @@
 /**
- * Which groups without members nothing has happened to for a while, by the monotonic clock. Retention is measured by the wall
- * clock, which may jump by years and back: an offset expires only if its group was quiet long enough for that to be noticed.
+ * Tracks, by the monotonic clock, how long each group without members has been idle. Retention uses the wall clock,
+ * which may jump by years and back. So an offset expires only if its group was also idle long enough for such a jump to
+ * be noticed.
  */
 const QUIET_MS_MAX = 3_600_000
 
@@ -8,7 +9,7 @@ export class QuietGroups {
   readonly #disturbed = new Map<string, number>()
   readonly #sinceMonoMs: number
 
-  /** @param sinceMonoMs what happened before is not known */
+  /** @param sinceMonoMs start of tracking; earlier activity is unknown */
   constructor(sinceMonoMs: number) {
     this.#sinceMonoMs = sinceMonoMs
   }
@@ -31,7 +32,7 @@ export class QuietGroups {
     return isLongAgo(this.#disturbed.get(groupId) ?? this.#sinceMonoMs, nowMonoMs, retentionMs)
   }
 
-  /** Forgets what makes no difference any more. */
+  /** Drops entries that are too old to matter. */
   forget(nowMonoMs: number): void {
     for (const [groupId, atMonoMs] of this.#disturbed) {
       if (nowMonoMs - atMonoMs >= QUIET_MS_MAX) this.#disturbed.delete(groupId)

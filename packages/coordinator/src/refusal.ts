@@ -1,6 +1,6 @@
 /**
- * Answers that consist of an error only: from the core, and from the driver where there is no core or the records of an answer
- * were not committed.
+ * Error-only responses. The core uses them, and so does the driver if there is no core or if a response's records were
+ * not committed.
  */
 import { ErrorCode, refuse, type ResponseInputOf } from '@millrace/protocol'
 import type { GroupApiName, GroupRequest, GroupResponse } from './message.ts'
@@ -9,11 +9,11 @@ const NO_BYTES = new Uint8Array(0)
 
 /** @returns the response to a request that failed as a whole */
 export function refusal({ api, body }: GroupRequest, errorCode: ErrorCode): GroupResponse {
-  // One of the union's requests, with its own API: more than the compiler can follow.
+  // The compiler can't see that `body` belongs to `api`.
   return refuse(api, body as never, { errorCode }) as GroupResponse
 }
 
-/** To a member whose request is no longer at hand. */
+/** A JoinGroup error for a parked request, of which only the version is kept. */
 export function refusedJoin(
   version: number,
   memberId: string,
@@ -27,7 +27,7 @@ export function refusedSync(errorCode: ErrorCode): ResponseInputOf<'SyncGroup'> 
 }
 
 /**
- * How a failed append, or a failed wait until it is committed, reads in a coordinator's answer, as in Kafka. OffsetFetch is the
+ * Maps the error of a failed append or commit wait to the coordinator's error code, as Kafka does. OffsetFetch is the
  * exception: consumers before 3.9 don't retry COORDINATOR_NOT_AVAILABLE.
  */
 export function coordinatorError(api: GroupApiName, appendError: ErrorCode): ErrorCode {

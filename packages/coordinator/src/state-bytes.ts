@@ -1,10 +1,13 @@
-/** What state takes in memory, roughly: engines don't tell, and the limits only have to stop what would grow for ever. */
+/**
+ * Rough estimates of the state's size in memory. Engines don't report it, and the limits only have to stop unbounded
+ * growth.
+ */
 import type { ClassicMember } from './classic/classic-member.ts'
 import type { CommittedOffset, GroupMetadataValue } from './stored-group.ts'
 
 /** An object, its place in a map, and a few numbers. */
 const ENTRY_BYTES = 120
-/** A committed offset with its timestamps, and the topic id that each has a copy of after loading. */
+/** A committed offset with its timestamps and topic id. After loading, each offset has its own copy of the id. */
 const OFFSET_BYTES = 200
 
 function textBytes(text: string | null): number {
@@ -27,7 +30,7 @@ export function pendingBytes(memberId: string): number {
   return 3 * ENTRY_BYTES + textBytes(memberId)
 }
 
-/** A member with what it says of itself; its assignment is the log's. */
+/** Size of a member with its protocols. Its assignment is counted with the stored record. */
 export function memberBytes({
   memberId,
   groupInstanceId,

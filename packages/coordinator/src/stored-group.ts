@@ -1,4 +1,4 @@
-/** A group as the log has it. Only `GroupStore` changes it, and only by replaying records. */
+/** A group as it is stored in the log. Only `GroupStore` changes it, and only by replaying records. */
 import type { Offset } from '@millrace/base'
 import type { CoordinatorRecordOf } from '@millrace/protocol'
 
@@ -18,10 +18,13 @@ export type CommittedOffset = NonNullable<CoordinatorRecordOf<'OffsetCommit'>['v
 
 export interface StoredGroup {
   readonly groupId: string
-  /** Null: a group that only commits offsets, and never had members. */
+  /** Null for a group that only commits offsets and never had members. */
   readonly metadata: GroupMetadataValue | null
   /** By topic and partition; topics without any have no map. */
   readonly offsets: ReadonlyMap<string, ReadonlyMap<number, CommittedOffset>>
-  /** Behind the last record that changed the group. What an answer tells of it must be committed up to here. */
+  /**
+   * The offset after the last record that changed the group. A response about the group waits until this is
+   * committed.
+   */
   readonly endOffset: Offset
 }

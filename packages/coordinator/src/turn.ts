@@ -1,6 +1,6 @@
 /**
- * What one event leads to: answers, and records to write. Handlers decide on the state as it is and write; what a record changes
- * happens when it is in the log, in `onAppended`, so that a refused write has changed nothing.
+ * Collects the results of one event: responses, and records to write. Handlers decide on the current state. They change
+ * it only in `onAppended`, once the record is in the log, so a refused write changes nothing.
  */
 import { assert, type Offset } from '@millrace/base'
 import type { CoordinatorRecord, ErrorCode } from '@millrace/protocol'
@@ -8,14 +8,14 @@ import type { CoordinatorEffect } from './effect.ts'
 import type { Now } from './event.ts'
 import type { GroupResponse } from './message.ts'
 
-/** For answers that tell of nothing that could be lost. */
+/** For responses that don't depend on uncommitted records. */
 export const AT_ONCE = 0 as Offset
 
 export interface Write {
   readonly records: readonly CoordinatorRecord[]
   /** The records must be in one batch. Otherwise they may be split, and a crash may leave only the first of them. */
   readonly isAtomic?: boolean
-  /** The records are in the log and replayed. @param endOffset answers that tell of them wait until this is committed */
+  /** The records are in the log and replayed. Responses that depend on them wait until `endOffset` is committed. */
   readonly onAppended: (turn: Turn, endOffset: Offset) => void
   /** Nothing was written. */
   readonly onRefused: (turn: Turn, errorCode: ErrorCode) => void
@@ -37,7 +37,7 @@ export class Turn {
   }
 
   write(write: Write): void {
-    assert(this.#mayWrite, 'the answer to a write leads to another write')
+    assert(this.#mayWrite, 'a write was started while handling the result of another')
     this.writes.push(write)
   }
 }

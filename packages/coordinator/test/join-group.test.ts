@@ -1,4 +1,4 @@
-/** JoinGroup: who may join, and what a member hears. */
+/** JoinGroup: which members may join, and the responses that they get. */
 import { ErrorCode } from '@millrace/protocol'
 import { describe, expect, it } from 'vitest'
 import { GroupDriver } from './group-driver.ts'

@@ -1,4 +1,4 @@
-/** The same dialogue with the coordinator as with Apache Kafka 4.2.0, whose answers are recorded. */
+/** Compares the coordinator's responses with the recorded responses of Apache Kafka 4.2.0. */
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { GroupDriver } from './group-driver.ts'

@@ -61,7 +61,7 @@ describe('tombstones that are too many for one turn', () => {
   const groupId = 'g'.repeat(30_000)
   const names = Array.from({ length: 50 }, (_, i) => `t${i}`)
 
-  /** 200 offsets, whose tombstones take 6 MB. */
+  /** Commits 200 offsets; their tombstones take 6 MB. */
   function filled(): GroupDriver {
     const driver = new GroupDriver({}, topicsNamed(names))
     for (const topic of names)

@@ -117,7 +117,7 @@ export function stableGroup(
     const from = { connectionId: i + 1, clientId: `c${i}` }
     return { from, ...joinWithId(driver, { ...options, ...from }) }
   })
-  // Whoever joined an earlier generation joins the last.
+  // Members that joined an earlier generation rejoin the last one.
   for (const member of members) {
     if (member.sent.response === null) continue
     member.sent = join(driver, { ...options, ...member.from, memberId: member.memberId })

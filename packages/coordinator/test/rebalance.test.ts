@@ -1,4 +1,4 @@
-/** From one generation to the next, and whom it waits for. */
+/** Rebalances, and which members they wait for. */
 import { ErrorCode } from '@millrace/protocol'
 import { describe, expect, it } from 'vitest'
 import { GroupDriver } from './group-driver.ts'

@@ -1,9 +1,10 @@
 /**
- * The members of one classic group and what they agree on. Its states and their order are Kafka's: Empty → PreparingRebalance (all
- * join) → CompletingRebalance (the leader assigns) → Stable. `rebalance.ts` moves it from one to the next.
+ * The members of one classic group and the generation that they share. The states are Kafka's: Empty →
+ * PreparingRebalance (all join) → CompletingRebalance (the leader assigns) → Stable. The transitions are in
+ * `rebalance.ts`.
  *
- * Soft state: it dies with the leadership. In Stable, `metadata()` is what the log has of the group; a group without members and
- * without ids that were given out has no such object.
+ * This is soft state: it is lost when the partition's leader changes. In Stable, `metadata()` equals the group's record
+ * in the log. The object exists only while the group has members or pending member ids.
  */
 import { type TimestampMs } from '@millrace/base'
 import { subscribedTopics } from '@millrace/protocol'
@@ -12,16 +13,16 @@ import { type ClassicMember, metadataFor, type Protocol } from './classic-member
 
 export type ClassicGroupState = 'Empty' | 'PreparingRebalance' | 'CompletingRebalance' | 'Stable'
 
-/** The protocol type of consumers, whose metadata the coordinator can read. */
+/** Protocol type of consumers. The coordinator can decode their metadata. */
 const CONSUMER = 'consumer'
 
 /** A member id that was given out by MEMBER_ID_REQUIRED, and has not joined yet (KIP-394). */
 export interface PendingMember {
   readonly groupId: string
   readonly memberId: string
-  /** The connection that asked for it. */
+  /** The connection that requested the id. */
   readonly connectionIds: readonly [number]
-  /** It is forgotten then. */
+  /** When the id expires. */
   sessionDeadlineMonoMs: number
 }
 
@@ -32,23 +33,23 @@ export class ClassicGroup {
   protocolType: string | null
   /** Chosen for this generation; null before the first. */
   protocolName: string | null = null
-  /** Member id. */
+  /** Member id of the group's leader. */
   leaderId: string | null = null
-  /** By member id, in the order in which they came. */
+  /** By member id, in join order. */
   readonly members = new Map<string, ClassicMember>()
   /** Member ids by group.instance.id. */
   readonly staticMembers = new Map<string, string>()
   readonly pendingMembers = new Map<string, PendingMember>()
 
-  /** In PreparingRebalance: who has not joined by then is removed. */
+  /** In PreparingRebalance: members that have not joined by this time are removed. */
   joinDeadlineMonoMs = Infinity
-  /** The rebalance began in an empty group: it waits a little for members that nobody knows yet. Until when at the latest. */
+  /** Latest end of an empty group's first rebalance, which waits briefly for more members; otherwise null. */
   initialRebalanceEndMonoMs: number | null = null
-  /** Since CompletingRebalance: who has not sent SyncGroup by then is removed. */
+  /** Set in CompletingRebalance: members that have not sent SyncGroup by this time are removed. */
   syncDeadlineMonoMs = Infinity
-  /** The group is empty, and the log doesn't know it: when to try to write it again. */
+  /** When to retry the failed write that marks the group as empty. */
   retryWriteMonoMs = Infinity
-  /** Since when the group has been in its state. */
+  /** When the group entered its current state. */
   stateSinceMonoMs = 0
 
   constructor(groupId: string, stored: Pick<GroupMetadataValue, 'generation' | 'protocolType'> | null) {
@@ -57,7 +58,7 @@ export class ClassicGroup {
     this.protocolType = stored === null || stored.protocolType === '' ? null : stored.protocolType
   }
 
-  /** The longest that any member may take to join. */
+  /** The longest rebalance timeout of any member. */
   get rebalanceTimeoutMs(): number {
     let longest = 0
     for (const member of this.members.values()) longest = Math.max(longest, member.rebalanceTimeoutMs)
@@ -84,7 +85,7 @@ export class ClassicGroup {
     if (this.leaderId === memberId) this.leaderId = this.members.keys().next().value ?? null
   }
 
-  /** Puts a static member that came back in the place of its former self, as the leader if it was that. */
+  /** Replaces a static member with its restarted instance, which also inherits the leadership. */
   replace(former: ClassicMember, member: ClassicMember): void {
     const members = [...this.members.values()]
     if (this.leaderId === former.memberId) this.leaderId = member.memberId
@@ -92,7 +93,7 @@ export class ClassicGroup {
     for (const each of members) this.add(each === former ? member : each)
   }
 
-  /** Whether a member with these protocols would have one in common with all others. @param memberId empty: a new one */
+  /** Whether these protocols include one that all other members support. `memberId` is empty for a new member. */
   supports(memberId: string, protocolType: string, protocols: readonly { readonly name: string }[]): boolean {
     if (protocolType === '' || protocols.length === 0) return false
     const others = [...this.members.values()].filter((member) => member.memberId !== memberId)
@@ -103,7 +104,7 @@ export class ClassicGroup {
     return common.size > 0
   }
 
-  /** Each member votes for the first of its protocols that all know; the most votes win, and of equals the first. */
+  /** Each member votes for the first of its protocols that all support. Most votes win; ties go to the first. */
   chooseProtocol(members: Iterable<Pick<ClassicMember, 'protocols'>> = this.members.values()): string | null {
     const all = [...members]
     const known = new Map<string, number>()
@@ -120,7 +121,7 @@ export class ClassicGroup {
     return winner?.[0] ?? null
   }
 
-  /** Topics that a member subscribes to; null: the coordinator can't know. */
+  /** All topics that any member subscribes to; null if the subscriptions can't be decoded. */
   subscribedTopics(): ReadonlySet<string> | null {
     if (this.protocolType !== CONSUMER) return null
     const topics = new Set<string>()
@@ -133,9 +134,9 @@ export class ClassicGroup {
   }
 
   /**
-   * What the log has to say of the group in this generation.
+   * The group's log record for this generation.
    *
-   * @param replaced a static member with its new self, which has its assignment
+   * @param replaced a static member and its restarted instance, which keeps the assignment
    */
   metadata(
     nowMs: TimestampMs,
@@ -163,7 +164,7 @@ export class ClassicGroup {
   }
 }
 
-/** All of a member's protocols name the same topics; the first tells. */
+/** All of a member's protocols name the same topics, so reading the first is enough. */
 export function topicsOf(protocols: readonly Protocol[]): readonly string[] | null {
   return protocols.length === 0 ? null : subscribedTopics(protocols[0]!.metadata)
 }

@@ -1,16 +1,16 @@
-/** A member of a classic group, as far as this leader epoch knows it. Its session, timers and waiting requests are not in the log. */
+/** A member of a classic group, in this leader epoch. Its session, timers and parked requests are not in the log. */
 import type { Offset } from '@millrace/base'
 import type { RequestOf } from '@millrace/protocol'
 import type { Requester } from '../message.ts'
 import type { StoredMember } from '../stored-group.ts'
 
-/** A way to assign partitions that the member knows, with what its leader needs to know of the member. */
+/** An assignment strategy that the member supports, with the metadata that the group's leader needs. */
 export interface Protocol {
   readonly name: string
   readonly metadata: Uint8Array
 }
 
-/** A JoinGroup or SyncGroup whose answer waits for others. */
+/** A JoinGroup or SyncGroup that is waiting for other members. */
 interface ParkedRequest {
   readonly requestId: number
   readonly version: number
@@ -18,7 +18,7 @@ interface ParkedRequest {
 }
 
 interface ParkedJoin extends ParkedRequest {
-  /** Everything below has to be committed before the member hears its id. */
+  /** The log must be committed up to this offset before the member gets its id. */
   readonly committedOffset: Offset
 }
 
@@ -32,21 +32,21 @@ export interface ClassicMember {
   sessionTimeoutMs: number
   /** In the member's order of preference; never empty. */
   protocols: readonly Protocol[]
-  /** Empty until the leader has given it one. */
+  /** Empty until the group's leader has assigned partitions. */
   assignment: Uint8Array
   parkedJoin: ParkedJoin | null
   parkedSync: ParkedRequest | null
   /** It has sent SyncGroup in this generation. */
   hasSynced: boolean
-  /** Else it can't come back when its connection closes before the answer to its first JoinGroup. */
+  /** Without its id, the member can't return if its connection closes before its first JoinGroup is answered. */
   readonly knowsItsId: boolean
-  /** No answer to any JoinGroup yet: nothing is heard of it while it waits. */
+  /** No JoinGroup has been answered yet, so the member sends no heartbeats while it waits. */
   isNew: boolean
-  /** It is removed then, unless it waits for an answer. */
+  /** When the member is removed, unless it has a parked request. */
   sessionDeadlineMonoMs: number
   /** The open connections that its requests came over, oldest first. Empty after loading. */
   connectionIds: readonly number[]
-  /** One of its connections came from a client library that sends heartbeats whatever its application does. */
+  /** One of its connections came from a client library that sends heartbeats even while the application is busy. */
   heartbeatsInBackground: boolean
   /** Time of its last heartbeat or SyncGroup; null: none in this generation. */
   lastHeartbeatMonoMs: number | null
@@ -58,7 +58,7 @@ type JoinRequest = RequestOf<'JoinGroup'>
 
 export const NO_ASSIGNMENT = new Uint8Array(0)
 
-/** @param knowsItsId the client was told the member id before, or has a group.instance.id to come back with */
+/** @param knowsItsId the client already has the member id, or can return with its group.instance.id */
 export function newMember(
   memberId: string,
   request: Pick<
@@ -89,7 +89,7 @@ export function newMember(
   }
 }
 
-/** A member as the log has it, of which nothing was heard yet. */
+/** A member loaded from the log, before its first request. */
 export function loadedMember(groupId: string, stored: StoredMember, protocol: string | null): ClassicMember {
   const { memberId, groupInstanceId, clientId, clientHost, sessionTimeout, rebalanceTimeout } = stored
   return {
@@ -115,7 +115,7 @@ export function loadedMember(groupId: string, stored: StoredMember, protocol: st
   }
 }
 
-/** The part of a member that each of its JoinGroups says anew. */
+/** The member's fields that every JoinGroup overwrites. */
 export function whatMemberSays({
   protocols,
   sessionTimeoutMs,
@@ -125,7 +125,7 @@ export function whatMemberSays({
   'protocols' | 'sessionTimeoutMs' | 'rebalanceTimeoutMs'
 > {
   return {
-    // The request's bytes are views of a frame.
+    // Copied, because the request's bytes are views of a network frame.
     protocols: protocols.map(({ name, metadata }) => ({ name, metadata: new Uint8Array(metadata) })),
     sessionTimeoutMs,
     rebalanceTimeoutMs: rebalanceTimeoutMs > 0 ? rebalanceTimeoutMs : sessionTimeoutMs,
@@ -136,7 +136,7 @@ export function metadataFor(member: Pick<ClassicMember, 'protocols'>, protocolNa
   return member.protocols.find(({ name }) => name === protocolName)?.metadata ?? NO_ASSIGNMENT
 }
 
-/** Whether a JoinGroup says the same as the one before. */
+/** Whether a JoinGroup repeats the member's current protocols. */
 export function hasSameProtocols(
   member: Pick<ClassicMember, 'protocols'>,
   protocols: readonly Protocol[],

@@ -1,5 +1,6 @@
 /**
- * Members that are gone without a word: their session ends, they don't join or don't sync in time, or their connection closes.
+ * Removes members that disappear without leaving: the session expires, JoinGroup or SyncGroup comes too late, or the
+ * connection closes.
  */
 import { ErrorCode } from '@millrace/protocol'
 import type { Turn } from '../turn.ts'
@@ -15,7 +16,7 @@ const RETURN_MS_MIN = 3000
 /** The default heartbeat interval of most clients. */
 const USUAL_HEARTBEAT_MS = 3000
 
-/** Looks at the groups whose time has come. */
+/** Checks the groups that have a deadline due. */
 export function expireMembers(live: LiveGroups, turn: Turn): void {
   for (const groupId of live.deadlines.due(turn.now.monoMs)) {
     const group = live.get(groupId)
@@ -46,13 +47,13 @@ function expireIn(live: LiveGroups, group: ClassicGroup, turn: Turn): void {
   if (isChanged && group.state !== 'Empty') onMembersChanged(live, group, turn)
 }
 
-/** Who waits for an answer is alive, unless it is new and nothing can be heard of it. */
+/** A member with a parked request counts as alive. A new member is the exception: it has a join timeout. */
 function sessionEnd({ isNew, parkedJoin, parkedSync, sessionDeadlineMonoMs }: ClassicMember): number {
   const isWaiting = !isNew && (parkedJoin !== null || parkedSync !== null)
   return isWaiting ? Infinity : sessionDeadlineMonoMs
 }
 
-/** Members that have not asked for their assignment don't take part. */
+/** Removes the members that have not asked for their assignment. */
 function expireSync(live: LiveGroups, group: ClassicGroup, turn: Turn, isChanged: boolean): void {
   group.syncDeadlineMonoMs = Infinity
   let isMissing = isChanged
@@ -73,15 +74,15 @@ function nextDeadline(group: ClassicGroup): number {
 }
 
 /**
- * A closed connection doesn't say that a member is dead: it may have others, or a proxy may have restarted. Its session is
- * shortened only if it has no connection left and its client would be heard again soon. Static members keep their session, because
- * they may be restarted without a rebalance.
+ * A closed connection doesn't prove that a member is dead: it may have others, or a proxy may have restarted. Its
+ * session is shortened only if it has no connection left and its client would soon send another heartbeat. Static
+ * members keep their session, because they may be restarted without a rebalance.
  */
 export function onConnectionClosed(live: LiveGroups, turn: Turn, connectionId: number): void {
   for (const contact of live.takeContacts(connectionId)) {
     const group = live.get(contact.groupId)
     const member = group?.members.get(contact.memberId)
-    // A rebalance that one of them ended may have removed the next.
+    // Handling an earlier contact may have completed a rebalance that removed this one.
     if (member === contact) loseConnection(live, group!, turn, member, connectionId)
     else if (group?.pendingMembers.get(contact.memberId) === contact) {
       live.shortenSession(contact, turn.now.monoMs + RETURN_MS_MIN)
@@ -117,7 +118,10 @@ function loseConnection(
   )
 }
 
-/** Clients don't tell their interval. One pause alone can be shorter: the first after SyncGroup, or one between two threads. */
+/**
+ * Estimated, because clients don't report it. A single gap can be too short: the first after SyncGroup, or one between
+ * two threads.
+ */
 function heartbeatIntervalMs({ heartbeatGapsMs, sessionTimeoutMs }: ClassicMember): number {
   // Kafka's documentation allows a third of the session.
   if (heartbeatGapsMs.length === 0) return Math.ceil(sessionTimeoutMs / 3)

@@ -1,4 +1,4 @@
-/** Heartbeat v0–4: a member is alive, and hears whether it has to join again. */
+/** Heartbeat v0–4: renews the member's session and tells it whether to rejoin. */
 import { ErrorCode, type RequestOf } from '@millrace/protocol'
 import type { Requester } from '../message.ts'
 import type { Turn } from '../turn.ts'

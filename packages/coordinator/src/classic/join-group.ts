@@ -1,9 +1,11 @@
 /**
  * JoinGroup v0–9. The answer waits until the generation is complete, except where nothing changes.
  *
- * - v4+: a first join without a group.instance.id gets a member id and MEMBER_ID_REQUIRED, and joins again with it (KIP-394).
- * - v5+: a static member that comes back without its member id takes its former place. If its group is stable and would not
- *   assign otherwise, there is no rebalance (KIP-345); from v9 on a leader is told to keep the assignment (KIP-814).
+ * - v4+: a first join without a group.instance.id gets a member id and MEMBER_ID_REQUIRED, and joins again with it
+ *   (KIP-394).
+ * - v5+: a static member that comes back without its member id takes its former place. If its group is stable and the
+ *   assignment would not change, there is no rebalance (KIP-345); from v9 on a leader is told to keep the assignment
+ *   (KIP-814).
  */
 import type { Offset, TimestampMs } from '@millrace/base'
 import { coordinatorRecord, ErrorCode, type RequestOf } from '@millrace/protocol'
@@ -18,19 +20,19 @@ import type { LiveGroups } from './live-groups.ts'
 import { awaitNewMembers, joinResponse, membersForLeader, onMembersChanged } from './rebalance.ts'
 import { memberOf } from './validate-member.ts'
 
-/** Unused member ids of one connection. Beyond it that connection is told to retry, and others are not affected. */
+/** Most unused member ids per connection. Past this limit only that connection is told to retry. */
 const CONNECTION_PENDING_MAX = 1000
 
 /** Clients offer a handful. Each takes far more memory here than in the request. */
 const PROTOCOLS_MAX = 100
 
-/** A known member's protocols may always grow to this size: they name the partitions that it owns. */
+/** A known member's protocols may always grow to this size, because they list the partitions that it owns. */
 const SMALL_MEMBER_BYTES = 4096
 
 /** Longer names are left out of member ids, which have to fit a string of the protocol. */
 const NAME_CHARS_MAX = 1000
 
-/** A JoinGroup with what its handling needs. */
+/** A JoinGroup request and its context. */
 export interface Join {
   readonly live: LiveGroups
   readonly turn: Turn
@@ -51,7 +53,7 @@ export function handleJoinGroup(join: Join): void {
   if (request.protocols.length > PROTOCOLS_MAX) return refuse(join, ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
   const known = live.get(request.groupId)
   if (known === undefined && request.memberId !== '') return refuse(join, ErrorCode.UNKNOWN_MEMBER_ID)
-  // A static member that was restarted has a place, too.
+  // A restarted static member already has a place in the group.
   const memberId = request.memberId || known?.staticMembers.get(request.groupInstanceId ?? '') || ''
   if (!hasRoom(live, request, known, memberId)) return turnAway(join, known, memberId)
   const group = live.getOrCreate(request.groupId)
@@ -73,7 +75,10 @@ function refuse(
   turn.respond(requestId, refusedJoin(version, memberId, errorCode))
 }
 
-/** While members join, those count that have: so the last to join again are refused when group.max.size was lowered. */
+/**
+ * During a rebalance only members that have rejoined count. If group.max.size was lowered, the last to rejoin are
+ * refused.
+ */
 function hasRoom(
   live: LiveGroups,
   { groupId, protocols }: Join['request'],
@@ -97,7 +102,7 @@ function hasRoom(
   return joined < groupMaxSize
 }
 
-/** Nobody waits for a member that may not come. */
+/** Refuses the member and removes it, so that the rebalance does not wait for it. */
 function turnAway(join: Join, group: ClassicGroup | undefined, memberId: string): void {
   refuse(join, ErrorCode.GROUP_MAX_SIZE_REACHED, '')
   const member = group?.members.get(memberId)
@@ -106,7 +111,7 @@ function turnAway(join: Join, group: ClassicGroup | undefined, memberId: string)
   onMembersChanged(join.live, group!, join.turn)
 }
 
-/** Without a member id. */
+/** Handles a JoinGroup without a member id. */
 function joinAnew(join: Join, group: ClassicGroup): void {
   const { live, turn, request, requester, version } = join
   const { groupInstanceId } = request
@@ -116,7 +121,7 @@ function joinAnew(join: Join, group: ClassicGroup): void {
     const former = group.members.get(group.staticMembers.get(groupInstanceId) ?? '')
     if (former !== undefined) return comeBack(join, group, former, memberId)
     const member = newMember(memberId, request, requester, true)
-    // A group without members is forgotten meanwhile.
+    // A group without members is dropped during the write, so it may have to be created again.
     return writeMemberId(join, member, (written, endOffset) =>
       addMember(written, live.getOrCreate(request.groupId), member, endOffset),
     )
@@ -138,9 +143,9 @@ function joinAnew(join: Join, group: ClassicGroup): void {
 }
 
 /**
- * A static member is told its new id only when the log has it for good. Otherwise the next coordinator, or one that has replaced
- * this one already, may know the member by another id and answer FENCED_INSTANCE_ID, after which clients give up. Kafka writes
- * the id only if there is no rebalance.
+ * A static member gets its new id only after the id is committed. Otherwise the next coordinator, or one that has
+ * replaced this one already, may know the member by another id and answer FENCED_INSTANCE_ID, after which clients give
+ * up. Kafka writes the id only if there is no rebalance.
  */
 function writeMemberId(
   join: Join,
@@ -157,7 +162,7 @@ function writeMemberId(
   })
 }
 
-/** A group whose first generation has no assignment yet. */
+/** The record of a group that has never had an assignment. */
 function neverAssigned(nowMs: TimestampMs): GroupMetadataValue {
   return {
     protocolType: '',
@@ -169,7 +174,7 @@ function neverAssigned(nowMs: TimestampMs): GroupMetadataValue {
   }
 }
 
-/** The last generation that has an assignment, which belongs to the former subscription: only the member's id is new. */
+/** The stored generation with only the member's id replaced. Its assignment still belongs to the old subscription. */
 function withMemberId(stored: GroupMetadataValue, member: ClassicMember): GroupMetadataValue {
   const { memberId, groupInstanceId } = member
   const former = stored.members.find((each) => each.groupInstanceId === groupInstanceId)
@@ -181,7 +186,7 @@ function withMemberId(stored: GroupMetadataValue, member: ClassicMember): GroupM
   }
 }
 
-/** @param committedOffset the answer waits until everything below is committed */
+/** @param committedOffset the response waits until the log is committed up to this offset */
 function addMember(
   join: Join,
   group: ClassicGroup,
@@ -201,14 +206,14 @@ function park(
   member: ClassicMember,
   committedOffset: Offset = AT_ONCE,
 ): void {
-  // The client has given up its earlier request, yet answers on a connection keep their order.
+  // The client has given up its earlier request, but responses on a connection must stay in order.
   live.refuseParked(turn, member, ErrorCode.REBALANCE_IN_PROGRESS)
   member.parkedJoin = { requestId, version, connectionId: requester.connectionId, committedOffset }
   live.heardOver(member, requester)
   live.renewSession(member, turn.now.monoMs)
 }
 
-/** With a member id that the coordinator gave out. */
+/** Handles a JoinGroup with a member id that the coordinator gave out. */
 function joinAgain(join: Join, group: ClassicGroup): void {
   const { live, turn, requestId, request, requester } = join
   if (live.removePending(group, request.memberId)) {
@@ -218,7 +223,7 @@ function joinAgain(join: Join, group: ClassicGroup): void {
   }
   const member = memberOf(group, request.memberId, request.groupInstanceId)
   if (typeof member === 'number') return refuse(join, member)
-  // The answer to its JoinGroup got lost, or it asks for the assignment of its generation again.
+  // The member lost the JoinGroup response, or wants the assignment of its generation again.
   const isUnchanged = hasSameProtocols(member, request.protocols)
   const isLeader = group.leaderId === member.memberId
   if (isUnchanged && (group.state === 'CompletingRebalance' || (group.state === 'Stable' && !isLeader))) {
@@ -231,7 +236,7 @@ function joinAgain(join: Join, group: ClassicGroup): void {
   onMembersChanged(live, group, turn)
 }
 
-/** A static member without its member id: it was restarted. */
+/** Handles a restarted static member, which joins without its member id. */
 function comeBack(join: Join, group: ClassicGroup, former: ClassicMember, memberId: string): void {
   const { live, request, requester } = join
   const member: ClassicMember = {
@@ -251,7 +256,9 @@ function comeBack(join: Join, group: ClassicGroup, former: ClassicMember, member
   })
 }
 
-/** Kafka looks at the protocol only, and leaves a member that subscribes to other topics after its restart without them. */
+/**
+ * Also compares the topics. Kafka compares only the protocol, so a member restarted with new topics never gets them.
+ */
 function changesAssignment(group: ClassicGroup, former: ClassicMember, member: ClassicMember): boolean {
   const members = [...group.members.values()].map((each) => (each === former ? member : each))
   if (group.chooseProtocol(members) !== group.protocolName) return true

@@ -1,6 +1,7 @@
 /**
- * LeaveGroup v0–5. Several members from v3 on, each with its own error; administrators name static members by their
- * group.instance.id alone. Older versions have one member, and its error is the answer's.
+ * LeaveGroup v0–5. From v3 on, a request names several members and each gets its own error code. Administrators
+ * name static members by group.instance.id alone. Older versions name one member and return its error as the
+ * top-level one.
  */
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import type { Turn } from '../turn.ts'

@@ -1,8 +1,8 @@
 /**
- * The classic groups that have members, or have given out ids to join with: their sessions, deadlines and connections. What a
- * rebalance does is in `rebalance.ts`.
+ * The classic groups that have members or pending member ids, with their sessions, deadlines and connections.
+ * Rebalancing is in `rebalance.ts`.
  *
- * Soft state: it begins anew with each leadership, from the groups that the log has, with whole sessions.
+ * This is soft state: each new leader rebuilds it from the groups in the log, and starts all sessions afresh.
  */
 import { ErrorCode } from '@millrace/protocol'
 import type { GroupCoordinatorConfig } from '../coordinator-config.ts'
@@ -17,7 +17,7 @@ import type { Turn } from '../turn.ts'
 import { ClassicGroup, type PendingMember } from './classic-group.ts'
 import { type ClassicMember, loadedMember, whatMemberSays } from './classic-member.ts'
 
-/** As Kafka's group.new.member.join.timeout: nothing is heard of a new member while its JoinGroup waits. */
+/** Like Kafka's group.new.member.join.timeout. A new member sends no heartbeats while its JoinGroup waits. */
 const NEW_MEMBER_JOIN_TIMEOUT_MS = 5 * 60_000
 
 /** Connections that are remembered for one member. Clients use three at most. */
@@ -36,7 +36,7 @@ export class LiveGroups {
   readonly deadlines = new Deadlines()
   readonly quiet: QuietGroups
   readonly #groups = new Map<string, ClassicGroup>()
-  /** Members and unused ids, by the connections that they were heard over. */
+  /** Members and unused ids, by the connections that their requests came over. */
   readonly #contacts = new Map<number, Set<Contact>>()
   /** Unused member ids, oldest first. */
   readonly #pending = new Set<PendingMember>()
@@ -79,7 +79,7 @@ export class LiveGroups {
     return this.#groups.values()
   }
 
-  /** @returns the group with the generation that the log knows, if it knows one */
+  /** @returns the live group; a new one continues from the generation in the log, if there is one */
   getOrCreate(groupId: string): ClassicGroup {
     const known = this.#groups.get(groupId)
     if (known !== undefined) return known
@@ -89,7 +89,7 @@ export class LiveGroups {
     return group
   }
 
-  /** The members of a stable group begin new sessions. */
+  /** Restores a stable group from the log, with a fresh session for each member. */
   load({ groupId, metadata }: StoredGroup, nowMonoMs: number): void {
     if (metadata === null || metadata.members.length === 0) return
     const group = this.getOrCreate(groupId)
@@ -104,7 +104,7 @@ export class LiveGroups {
     group.leaderId = metadata.leader
   }
 
-  /** Forgets a group that nobody is in; the log still has it. */
+  /** Drops an empty group from memory. Its records stay in the log. */
   maybeForget(group: ClassicGroup): void {
     if (group.members.size > 0 || group.pendingMembers.size > 0 || group.retryWriteMonoMs < Infinity) return
     if (!this.#groups.delete(group.groupId)) return
@@ -157,7 +157,7 @@ export class LiveGroups {
     if (this.#pending.size >= PENDING_MEMBERS_MAX) {
       const { groupId, memberId } = this.#pending.values().next().value!
       this.removePending(this.#groups.get(groupId)!, memberId)
-      // Its group may have waited for it, or have nothing else.
+      // Check its group now: a rebalance may have been waiting for this id, or the group may be empty.
       this.deadlines.add(groupId, nowMonoMs)
     }
     group.pendingMembers.set(pending.memberId, pending)
@@ -187,7 +187,7 @@ export class LiveGroups {
 
   // Sessions and connections
 
-  /** The member was heard of. */
+  /** Restarts the session timeout after a request of the member. */
   renewSession(member: ClassicMember, nowMonoMs: number): void {
     const isWaitingNew = member.isNew && member.parkedJoin !== null
     this.#setDeadline(
@@ -196,7 +196,7 @@ export class LiveGroups {
     )
   }
 
-  /** The member, or who got the id, is given up earlier than it would be. */
+  /** Moves the session deadline of a member or pending id forward; never extends it. */
   shortenSession(contact: Contact, deadlineMonoMs: number): void {
     if (deadlineMonoMs < contact.sessionDeadlineMonoMs) this.#setDeadline(contact, deadlineMonoMs)
   }
@@ -206,12 +206,12 @@ export class LiveGroups {
     this.deadlines.add(contact.groupId, deadlineMonoMs)
   }
 
-  /** A request of the member came over this connection. */
+  /** Records that a request of the member came over this connection. */
   heardOver(member: ClassicMember, { connectionId, heartbeatsInBackground }: Requester): void {
     if (heartbeatsInBackground === true) member.heartbeatsInBackground = true
     if (member.connectionIds.includes(connectionId)) return
     this.#disconnect(member)
-    // The connection of a request that waits is never dropped: its end must be noticed.
+    // Never drop the connection of a parked request: we must notice when it closes.
     const parkedOn = (member.parkedJoin ?? member.parkedSync)?.connectionId
     const isFull = member.connectionIds.length >= MEMBER_CONNECTIONS_MAX
     const dropped = isFull ? member.connectionIds.find((id) => id !== parkedOn) : undefined
@@ -219,7 +219,7 @@ export class LiveGroups {
     this.#connect(member)
   }
 
-  /** @returns the members and unused ids that were heard over the connection, which is forgotten */
+  /** Forgets the connection. @returns the members and unused ids that used it */
   takeContacts(connectionId: number): Iterable<Contact> {
     const contacts = this.#contacts.get(connectionId) ?? []
     this.#contacts.delete(connectionId)
@@ -242,9 +242,9 @@ export class LiveGroups {
     }
   }
 
-  // Requests that wait
+  // Parked requests
 
-  /** Answers whatever the member waits for with an error. */
+  /** Answers the member's parked requests with an error. */
   refuseParked(turn: Turn, member: ClassicMember, errorCode: ErrorCode): void {
     const { parkedJoin, parkedSync } = member
     member.parkedJoin = null

@@ -1,6 +1,6 @@
 /**
- * How a classic group gets from one generation to the next: all members join, their leader assigns, all get their assignment.
- * The log hears of a generation when it has its assignment, and of a group that became empty.
+ * How a classic group gets from one generation to the next: all members join, their leader assigns, all get their
+ * assignment. A record is written when a generation gets its assignment, and when the group becomes empty.
  */
 import { type TimestampMs } from '@millrace/base'
 import { coordinatorRecord, ErrorCode, type ResponseInputOf } from '@millrace/protocol'
@@ -9,18 +9,18 @@ import type { ClassicGroup, ClassicGroupState } from './classic-group.ts'
 import { type ClassicMember, metadataFor, NO_ASSIGNMENT } from './classic-member.ts'
 import type { LiveGroups } from './live-groups.ts'
 
-/** The first rebalance of an empty group goes on when nobody new has joined for this long. */
+/** The first rebalance of an empty group completes once no new member has joined for this long. */
 const QUIET_MS = 500
-/** Until the next try to write that a group is empty. */
+/** Pause before retrying the write that marks a group as empty. */
 const RETRY_WRITE_MS = 1000
 
-/** Members came, went, or say something else: a rebalance begins, or the one that runs may go on. */
+/** Members joined, left or changed their protocols: starts a rebalance, or tries to complete the running one. */
 export function onMembersChanged(live: LiveGroups, group: ClassicGroup, turn: Turn): void {
   if (group.state === 'PreparingRebalance') maybeCompleteJoin(live, group, turn)
   else prepareRebalance(live, group, turn)
 }
 
-/** Everybody has to join again. Who waits for an assignment hears so at once, the others from their next heartbeat. */
+/** Makes all members rejoin. Members with a parked SyncGroup are told at once, the others at their next heartbeat. */
 export function prepareRebalance(live: LiveGroups, group: ClassicGroup, turn: Turn): void {
   const { monoMs } = turn.now
   const isInitial = group.state === 'Empty'
@@ -42,7 +42,7 @@ export function prepareRebalance(live: LiveGroups, group: ClassicGroup, turn: Tu
   maybeCompleteJoin(live, group, turn)
 }
 
-/** In the first rebalance of an empty group: somebody joined, so others may be on their way. */
+/** Extends an empty group's first rebalance after a join, because more members may be starting. */
 export function awaitNewMembers(live: LiveGroups, group: ClassicGroup, nowMonoMs: number): void {
   if (group.initialRebalanceEndMonoMs === null) return
   setJoinDeadline(live, group, Math.min(group.initialRebalanceEndMonoMs, nowMonoMs + QUIET_MS))
@@ -53,7 +53,7 @@ function setJoinDeadline(live: LiveGroups, group: ClassicGroup, atMonoMs: number
   live.deadlines.add(group.groupId, atMonoMs)
 }
 
-/** Ends the joining if nobody is missing, or no longer waited for. */
+/** Completes the join phase once all members have joined or the deadline has passed. */
 export function maybeCompleteJoin(live: LiveGroups, group: ClassicGroup, turn: Turn): void {
   if (group.state !== 'PreparingRebalance') return
   const isOver = turn.now.monoMs >= group.joinDeadlineMonoMs
@@ -101,7 +101,7 @@ function answerJoin(live: LiveGroups, group: ClassicGroup, member: ClassicMember
   live.renewSession(member, turn.now.monoMs)
 }
 
-/** The current generation, as a member that has joined it hears of it. */
+/** The JoinGroup response for the current generation. */
 export function joinResponse(group: ClassicGroup, member: ClassicMember): ResponseInputOf<'JoinGroup'> {
   return {
     errorCode: ErrorCode.NONE,
@@ -125,7 +125,7 @@ export function membersForLeader({
   }))
 }
 
-/** The last member is gone. Offsets expire from now on, so the log has to know. */
+/** Called when the last member is gone. This is written to the log, because offset retention starts now. */
 function becomeEmpty(live: LiveGroups, group: ClassicGroup, turn: Turn): void {
   group.generationId++
   group.protocolName = null
@@ -136,7 +136,7 @@ function becomeEmpty(live: LiveGroups, group: ClassicGroup, turn: Turn): void {
   writeEmpty(live, group, turn)
 }
 
-/** A refused write is tried again: else the members would be back after a failover, and waited for. */
+/** A refused write is retried. Otherwise a failover would restore the old members and wait for them. */
 export function writeEmpty(live: LiveGroups, group: ClassicGroup, turn: Turn): void {
   const metadata = group.metadata(turn.now.wallMs as TimestampMs, ({ assignment }) => assignment)
   group.retryWriteMonoMs = turn.now.monoMs + RETRY_WRITE_MS

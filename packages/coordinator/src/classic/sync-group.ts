@@ -1,4 +1,7 @@
-/** SyncGroup v0–5: members wait for the assignment that the leader brings. It is in the log before anybody gets it. */
+/**
+ * SyncGroup v0–5: members wait for the assignment that the group's leader sends. It is written to the log before any
+ * member gets it.
+ */
 import type { TimestampMs } from '@millrace/base'
 import { coordinatorRecord, ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import type { Requester } from '../message.ts'
@@ -49,7 +52,7 @@ function validate(
   request: RequestOf<'SyncGroup'>,
 ): ClassicMember | ErrorCode {
   if (request.groupId === '') return ErrorCode.INVALID_GROUP_ID
-  // From version 5 on, members have to say what they take the group's protocol for (KIP-559).
+  // From version 5 on, members must name the protocol that they expect (KIP-559).
   if (version >= 5 && (request.protocolType === null || request.protocolName === null)) {
     return ErrorCode.INCONSISTENT_GROUP_PROTOCOL
   }

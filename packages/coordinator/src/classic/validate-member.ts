@@ -2,7 +2,7 @@ import { ErrorCode } from '@millrace/protocol'
 import type { ClassicGroup } from './classic-group.ts'
 import type { ClassicMember } from './classic-member.ts'
 
-/** @returns the member that a request names, or why there is none: unknown, or replaced by another with its instance id */
+/** @returns the member that a request names, or an error if it is unknown or another member took its instance id */
 export function memberOf(
   group: ClassicGroup | undefined,
   memberId: string,

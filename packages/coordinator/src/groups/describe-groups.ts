@@ -1,6 +1,7 @@
 /**
- * DescribeGroups v0–6. A group that doesn't exist is Dead up to v5, and GROUP_ID_NOT_FOUND from v6 on (KIP-1043). Metadata is
- * told of stable groups only. Of a rebalance, v6 says whom it waits for, in the place of an error message.
+ * DescribeGroups v0–6. A group that doesn't exist is Dead up to v5, and GROUP_ID_NOT_FOUND from v6 on (KIP-1043).
+ * Member metadata is returned only for stable groups. During a rebalance, v6 uses the error message to name the members
+ * that the group waits for.
  */
 import type { Offset } from '@millrace/base'
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
@@ -11,7 +12,7 @@ import type { Turn } from '../turn.ts'
 
 type DescribedGroup = ResponseInputOf<'DescribeGroups'>['groups'][number]
 
-/** Ids are long, and a string has at most 32767 bytes. */
+/** Most member ids in that message. Ids are long, and a protocol string has at most 32767 bytes. */
 const NAMED_MAX = 10
 
 const NO_BYTES = new Uint8Array(0)

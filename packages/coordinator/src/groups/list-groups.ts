@@ -1,4 +1,6 @@
-/** ListGroups v0–5: the groups of this partition; the driver puts those of all partitions together. Filters ignore case. */
+/**
+ * ListGroups v0–5: the groups of this partition; the driver merges the lists of all partitions. Filters ignore case.
+ */
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import type { ClassicGroup } from '../classic/classic-group.ts'
 import type { LiveGroups } from '../classic/live-groups.ts'
@@ -15,7 +17,9 @@ const FILTER_WORDS: ReadonlySet<string> = new Set([
   CLASSIC,
 ])
 
-/** The same request with filters of a few words at most. Every partition gets a copy, and compares each group with them. */
+/**
+ * Reduces the request's filters to a few words, because every partition gets a copy and matches each group against it.
+ */
 export function withShortFilters(request: RequestOf<'ListGroups'>): RequestOf<'ListGroups'> {
   const shorten = (filter: readonly string[]): string[] => {
     const words = new Set<string>()
@@ -43,7 +47,7 @@ function* listed(live: LiveGroups) {
   for (const { groupId, metadata } of live.store.groups()) {
     yield listedGroup(groupId, live.get(groupId), metadata)
   }
-  // Their first generation has no assignment yet.
+  // New groups are not in the store until their first assignment.
   for (const group of live.all()) {
     const isNew = live.store.get(group.groupId) === undefined && group.members.size > 0
     if (isNew) yield listedGroup(group.groupId, group, null)

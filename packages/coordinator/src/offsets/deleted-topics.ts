@@ -1,4 +1,4 @@
-/** A deleted topic takes its committed offsets with it, so that another one of the same name begins without any. */
+/** Deletes the committed offsets of deleted topics, so that a new topic of the same name starts without any. */
 import { type Uuid, ZERO_UUID } from '@millrace/base'
 import type { GroupStore } from '../group-store.ts'
 import type { TopicsView } from '../message.ts'
@@ -9,7 +9,7 @@ import { Tombstones } from './tombstones.ts'
 
 const NEXT_SLICE_MS = 10
 
-/** A deleted topic whose offsets were too many for one turn. */
+/** A deleted topic with too many offsets for one turn. */
 interface Deletion {
   readonly topic: string
   readonly topicId: Uuid
@@ -17,8 +17,8 @@ interface Deletion {
 }
 
 /**
- * Handles only topics that are seen to go or to be replaced: a broker that has just begun to lead may not have heard of all yet.
- * `OffsetExpiry` finds what went while nobody looked, and what could not be written here.
+ * Handles only topics that it sees being deleted or replaced, because a new leader may not know all topics yet.
+ * `OffsetExpiry` catches deletions that were missed, and tombstones that could not be written here.
  */
 export class DeletedTopics {
   /** When to call `run` next. */

@@ -1,8 +1,8 @@
 /**
- * OffsetCommit v0–10. Each partition has an error of its own; the others are written as one batch.
+ * OffsetCommit v0–10. Each partition gets its own error code; the accepted offsets are written as one batch.
  *
- * An offset that is committed again unchanged is written once a minute only: many clients commit on a timer, whether they have
- * consumed anything or not.
+ * An offset that is committed again unchanged is written only once a minute, because many clients commit on a timer,
+ * whether they have consumed anything or not.
  */
 import {
   NO_LEADER_EPOCH,
@@ -48,7 +48,7 @@ export function handleOffsetCommit(commit: Commit): void {
   if (errorCode !== ErrorCode.NONE) {
     return turn.respond(requestId, refusal({ api: 'OffsetCommit', version, body: request }, errorCode))
   }
-  // One for each partition, however often it is named: every later load of the log would read the repetitions.
+  // One record per partition, even if the request repeats it. Every later load would have to read the duplicates.
   const records = new Map<string, CoordinatorRecord>()
   const hasRoom = live.hasRoomForState()
   const topics = request.topics.map((topic) => {
@@ -79,7 +79,9 @@ function hasMembers(live: LiveGroups, groupId: string): boolean {
   return (live.get(groupId)?.members.size ?? 0) > 0
 }
 
-/** Commits of members keep their session. Without member and generation they are for groups that have no members. */
+/**
+ * A member's commit renews its session. A commit without member and generation is allowed only for an empty group.
+ */
 function validate(live: LiveGroups, turn: Turn, version: number, request: Request): ErrorCode {
   const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch: generationId } = request
   const group = live.get(groupId)
@@ -97,7 +99,7 @@ function validate(live: LiveGroups, turn: Turn, version: number, request: Reques
   return ErrorCode.NONE
 }
 
-/** @returns the partition's error; without one there is a record, unless the log has the same already */
+/** @returns the partition's error code. On success a record is added, unless the same offset is stored already. */
 function commitPartition(
   { live, turn, version, request }: Commit,
   topic: TopicView | undefined,
@@ -146,7 +148,7 @@ function valueOf(
     topicId,
   }
   if (retentionTimeMs < 0) return value
-  // The version of the record that has this time lacks epoch and topic id: a new leader would not know them.
+  // The record version with an expiry time has no epoch or topic id, so a new leader would not know them.
   const expireTimestamp = Math.min(nowMs + retentionTimeMs, Number.MAX_SAFE_INTEGER) as TimestampMs
   return { ...value, expireTimestamp, leaderEpoch: NO_LEADER_EPOCH, topicId: ZERO_UUID }
 }

@@ -1,4 +1,7 @@
-/** OffsetDelete v0: offsets of partitions that no member subscribes to (KIP-496). A partition without an offset is no error. */
+/**
+ * OffsetDelete v0: deletes offsets of partitions that no member subscribes to (KIP-496). A partition without an offset
+ * is not an error.
+ */
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import type { LiveGroups } from '../classic/live-groups.ts'
 import type { TopicsView } from '../message.ts'

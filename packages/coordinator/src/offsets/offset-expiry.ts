@@ -1,14 +1,12 @@
 /**
- * Deletes committed offsets that nobody needs any more, and groups of which nothing is left.
+ * Deletes expired committed offsets, and groups that have nothing left. An offset's retention starts:
  *
- * | group | an offset expires when the retention has passed since |
- * |---|---|
- * | without members | the last one left |
- * | that never had members | its commit |
- * | stable, and no member subscribes to the topic | its commit |
- * | rebalancing | never |
+ * - in a group that became empty: when the last member left;
+ * - in a group that never had members: at its commit;
+ * - in a stable group, if no member subscribes to the topic: at its commit.
  *
- * A commit that brought a time of its own (OffsetCommit v2–4) goes by that.
+ * Nothing expires during a rebalance. A commit with its own retention time (OffsetCommit v2–4) uses that
+ * time.
  */
 import type { LiveGroups } from '../classic/live-groups.ts'
 import type { TopicsView } from '../message.ts'
@@ -18,11 +16,11 @@ import { isLongAgo } from '../quiet-groups.ts'
 import { isOfTopic } from './offset-fetch.ts'
 import { Tombstones } from './tombstones.ts'
 
-/** Committed offsets that are looked at before others get their turn. */
+/** Committed offsets checked in one turn, before other work may run. */
 const SLICE_OFFSETS = 10_000
 const NEXT_SLICE_MS = 10
 
-/** Since when the retention of an offset runs; null: it doesn't expire. */
+/** When an offset's retention started; null if it doesn't expire. */
 type RetentionStart = (topic: string, offset: CommittedOffset) => number | null
 
 export class OffsetExpiry {
@@ -55,7 +53,7 @@ export class OffsetExpiry {
     this.#nextMonoMs =
       monoMs + (isRoundOver ? this.#live.config.offsetsRetentionCheckIntervalMs : NEXT_SLICE_MS)
     if (tombstones.records.length === 0) return
-    // The next round finds again what could not be written.
+    // If the write is refused, the next round finds these offsets again.
     turn.write({
       records: tombstones.records,
       onAppended: () => {},
@@ -90,7 +88,7 @@ export class OffsetExpiry {
       for (const [partition, offset] of partitions) {
         const since = start(topic, offset)
         const endMs = offset.expireTimestamp >= 0 ? offset.expireTimestamp : (since ?? 0) + offsetsRetentionMs
-        // Deletions of topics delete their offsets; what they missed is made up for here.
+        // Deleting a topic deletes its offsets. This catches any that were missed.
         const isOrphan = topicId === undefined || !isOfTopic(offset, topicId)
         if (!isOrphan && (since === null || wallMs < endMs)) kept++
         else if (!tombstones.addOffset(group.groupId, topic, partition)) return false
@@ -100,7 +98,7 @@ export class OffsetExpiry {
     return true
   }
 
-  /** @returns null while nothing of the group may expire */
+  /** @returns null while none of the group's offsets may expire */
   #retentionStart({ groupId, metadata }: StoredGroup, monoMs: number): RetentionStart | null {
     const { offsetsRetentionMs } = this.#live.config
     const group = this.#live.get(groupId)

@@ -1,10 +1,10 @@
 /**
- * OffsetFetch v1–10: the newest committed offsets in the log. It doesn't wait until they are committed in the sense of
- * replication: what the offset covers was processed, and a new leader's high watermark may still lie below commits that were
- * acknowledged. A failover can have records read again, but none skipped.
+ * OffsetFetch v1–10: the newest committed offsets in the log. It doesn't wait for their records to be replicated: the
+ * work that an offset covers was done, and a new leader's high watermark may still be below acknowledged commits. A
+ * failover can cause records to be read again, but never skipped.
  *
- * A group or partition without one has −1 and no error. One group up to v7, a list of them from v8 on.
- * An offset with metadata, and all offsets of a group, are answered once however often the request names them.
+ * A group or partition without an offset gets −1 and no error. Requests name one group up to v7, and a list from v8 on.
+ * An offset with metadata, or a whole group, is returned only once, even if the request repeats it.
  */
 import { NO_LEADER_EPOCH, NO_OFFSET, type Uuid, ZERO_UUID } from '@millrace/base'
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
@@ -73,7 +73,7 @@ function allOffsets(store: GroupStore, topics: TopicsView, groupId: string, vers
   })
 }
 
-/** Not if it was committed for a deleted topic whose name was given to another since. */
+/** False if the offset was committed for a deleted topic of the same name. */
 export function isOfTopic({ topicId }: CommittedOffset, currentId: Uuid | undefined): boolean {
   return topicId === ZERO_UUID || currentId === undefined || topicId === currentId
 }

@@ -1,13 +1,16 @@
-/** Records that delete. */
+/** Collects the records that delete offsets and groups. */
 import { coordinatorRecord, type CoordinatorRecord } from '@millrace/protocol'
 import type { StoredGroup } from '../stored-group.ts'
 
 /** Each tombstone repeats its group id, so many offsets with a long id would be gigabytes of records. */
 const TURN_BYTES_MAX = 4 * 1024 * 1024
-/** What a tombstone takes beside its names, while it is encoded and replayed. */
+/** Memory that a tombstone needs besides its names, while it is encoded and replayed. */
 const RECORD_BYTES = 100
 
-/** The tombstones of one turn: as many as can be written without a pause. The caller deletes the rest later. */
+/**
+ * The tombstones of one turn: as many as can be written without stalling the shard. The caller deletes the rest
+ * later.
+ */
 export class Tombstones {
   readonly records: CoordinatorRecord[] = []
   #bytes = 0
@@ -31,7 +34,7 @@ export class Tombstones {
     this.#bytes += RECORD_BYTES + groupId.length
   }
 
-  /** Deletes everything that the log has of the group. @returns false if there was no room for all of it */
+  /** Deletes all records of the group. @returns false if there was no room for all of it */
   addGroup(group: StoredGroup): boolean {
     if (this.isFull) return false
     for (const [topic, partitions] of group.offsets) {

@@ -13,7 +13,7 @@ export class Ledger {
   /** The highest position that was acknowledged, by group and partition. */
   readonly acknowledged = new Map<string, number>()
   #pending: PendingCommit[] = []
-  /** Who owns a partition in a generation, as its members were told. */
+  /** The owner of each partition in each generation, as the members were told. */
   readonly #owners = new Map<string, string>()
   commits = 0
 

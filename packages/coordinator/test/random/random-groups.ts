@@ -1,6 +1,7 @@
 /**
- * Groups of random clients on one partition of `__consumer_offsets`, whose leader changes, loses what was not committed, loads
- * what compaction left, refuses writes, and whose clock jumps. Then all faults end, and every group has to be whole.
+ * Runs groups of random clients on one partition of `__consumer_offsets`. Its leader changes, loses uncommitted
+ * records, loads compacted logs and refuses writes, and the clock jumps. Then all faults end, and every group must
+ * recover.
  */
 import { type Rng, seededRng } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
@@ -122,7 +123,7 @@ export class RandomGroups {
     checkCore(driver.core, driver.log)
   }
 
-  /** Time enough for who is away to come back, for who is gone to be noticed, and for a rebalance after that. */
+  /** Runs long enough for absent members to return, for dead ones to expire, and for a rebalance after that. */
   #heal(): void {
     this.#driver.appendError = null
     const ms = 20_000 + SESSION_MS + 2 * REBALANCE_MS
