@@ -1,4 +1,4 @@
-/** Who waits until certain replicas have applied an offset. */
+/** Callers that wait until certain replicas have applied an offset. */
 import type { NodeId, Offset, TimerId, Timers } from '@millrace/base'
 
 interface AppliedWait {
@@ -8,7 +8,7 @@ interface AppliedWait {
   readonly resolve: (isApplied: boolean) => void
 }
 
-/** Up to where each replica has applied what is committed, exclusive. */
+/** The end (exclusive) of the committed records that each replica has applied. */
 export type AppliedOffsets = ReadonlyMap<NodeId, Offset>
 
 export class AppliedWaits {
@@ -23,7 +23,7 @@ export class AppliedWaits {
     return this.#waits.size === 0
   }
 
-  /** @returns true once all nodes have applied the record at `offset`; false when they have not in time */
+  /** @returns true once all nodes have applied the record at `offset`; false on timeout */
   wait(offset: Offset, nodes: readonly NodeId[], timeoutMs: number, now: AppliedOffsets): Promise<boolean> {
     if (haveApplied(nodes, offset, now)) return Promise.resolve(true)
     return new Promise((resolve) => {
@@ -37,7 +37,7 @@ export class AppliedWaits {
     for (const wait of this.#waits) if (haveApplied(wait.nodes, wait.offset, now)) this.#end(wait, true)
   }
 
-  /** Nobody reports to this replica any more. */
+  /** Ends all waits with false, because replicas no longer report to this one. */
   giveUp(): void {
     for (const wait of this.#waits) this.#end(wait, false)
   }

@@ -1,10 +1,11 @@
 /**
- * Turns committed offsets into images: from the leader's own appends where they are in memory, else from the log on disk.
+ * Turns committed offsets into images. It uses the leader's own appends if they are in memory, and otherwise reads the
+ * log from disk.
  *
- * Owns: how far the log has been applied, appends that wait for their commit, the voter set at that point.
- * Must not know: how offsets come to be committed, who listens.
- * Invariants: nothing at or above the high watermark is applied; offsets are applied in order, each once; an append is
- * resolved after its update was published, or rejected when it is no longer this replica that decides.
+ * Owns: the applied offset, appends that wait for their commit, the voter set at the applied offset.
+ * Must not know: how offsets get committed, the listeners.
+ * Invariants: nothing at or above the high watermark is applied; offsets are applied in order, each once; an append
+ * resolves after its update was published, or is rejected when this replica stops leading.
  */
 import { assert, type Offset, type Timers } from '@millrace/base'
 import { imageDifferenceRecords, MetadataDelta, type MetadataImage } from '@millrace/metadata'
@@ -29,11 +30,11 @@ export interface CommitApplierOptions {
   readonly store: LogStore
   readonly timers: Timers
   readonly publisher: ImagePublisher
-  /** In force at the end of the publisher's image. */
+  /** The voter set at the end of the publisher's image. */
   readonly voters: VoterSet | null
-  /** After each step forward. */
+  /** Called after each applied update. */
   onProgress(appliedBytes: number): void
-  /** What is committed can't be read. */
+  /** Called if committed records can't be read. */
   onUnreadable(error: unknown): void
 }
 
@@ -44,7 +45,7 @@ export class CommitApplier {
   #voters: VoterSet | null
   /** In the order of their offsets. */
   #pending: PendingAppend[] = []
-  /** Listeners may cause the next commit: it waits until all have heard of this one. */
+  /** A listener may cause the next commit. That one waits until all listeners have seen this one. */
   #isAdvancing = false
   #isPaused = false
   #isClosed = false
@@ -69,7 +70,7 @@ export class CommitApplier {
     this.#pending.push(append)
   }
 
-  /** They may be committed all the same, by another leader. */
+  /** Rejects the pending appends. Another leader may still commit them. */
   rejectPending(error: Error): void {
     const lost = this.#pending
     this.#pending = []
@@ -82,7 +83,7 @@ export class CommitApplier {
     if (!this.#isPaused && !this.#isAdvancing) this.#advance()
   }
 
-  /** A snapshot of another replica takes the place of everything before its end. */
+  /** Replaces everything before the snapshot's end with a snapshot fetched from another replica. */
   install({ image: installed, voters }: SnapshotContent): void {
     const { image: before } = this.#publisher
     const image = installed.with({ controllerId: before.controllerId })
@@ -116,7 +117,7 @@ export class CommitApplier {
     this.#options.onProgress(sizeInBytes)
   }
 
-  /** One read becomes one update. @returns whether there is more: others run first */
+  /** Applies one read as one update. @returns whether more is left; the caller then lets other work run first */
   #applyFromDisk(limit: Offset): boolean {
     const { store, onUnreadable } = this.#options
     const { image, endOffset: from } = this.#publisher

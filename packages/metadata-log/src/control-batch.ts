@@ -1,7 +1,7 @@
 /**
- * Control batches: what the quorum writes about itself, beside the metadata, in the log and in snapshots.
+ * Control batches: the records that the quorum writes about itself, in the log and in snapshots.
  *
- * Must not know: offsets and epochs of a log, which the log stamps.
+ * Must not know: offsets and epochs; the log stamps them.
  */
 import type { TimestampMs } from '@millrace/base'
 import {
@@ -15,7 +15,7 @@ import {
 import { type LeaderEntry, type Voter, VoterSet } from '@millrace/raft'
 import { type BuildOptions, RecordBatchBuilder, type RecordReader } from '@millrace/record'
 
-/** Name under which a voter's address stands in a Voters record. */
+/** The listener name of a voter's address in a Voters record. */
 export const CONTROLLER_LISTENER = 'CONTROLLER'
 const KRAFT_VERSION = 1
 const KRAFT_VERSION_FEATURE = { minSupportedVersion: 0, maxSupportedVersion: KRAFT_VERSION }
@@ -65,15 +65,15 @@ export function votersRecord(voters: VoterSet): QuorumRecord {
   })
 }
 
-/** A control record that must be understood, and is not. */
+/** A control record that is required but can't be decoded. */
 export interface BadControlRecord {
   readonly kind: 'bad-control-record'
   readonly reason: string
 }
 
 /**
- * @param reader of a control batch
- * @returns its records, those of types that nobody here needs left out
+ * @param reader reads a control batch
+ * @returns its records, without the types that are not needed here
  */
 export function readControlRecords(reader: RecordReader): QuorumRecord[] | BadControlRecord {
   const records: QuorumRecord[] = []

@@ -1,4 +1,4 @@
-/** DescribeQuorum (KIP-836): how far each replica has got, and when it was last heard from, as the leader saw it. */
+/** DescribeQuorum (KIP-836): each replica's log end and last fetch time, as the leader saw them. */
 import {
   type Clock,
   type LeaderEpoch,
@@ -20,15 +20,15 @@ import { METADATA_PARTITION, METADATA_TOPIC } from './metadata-topic.ts'
 
 interface FetchTimes {
   readonly lastFetchMs: number
-  /** The leader's log end at that time: having fetched it, the replica is as current as the leader was then. */
+  /** The leader's log end at that fetch. A replica that reaches this offset was caught up at that time. */
   readonly leaderEndOffset: Offset
   readonly lastCaughtUpMs: number
 }
 
-/** Replicas remembered: observers come and go under ever new directory ids. */
+/** Most replicas to remember. Observers come and go, each with a new directory id. */
 const REPLICAS_MAX = 1000
 
-/** When the replicas of this leader's epoch fetched. */
+/** The fetch times of the replicas in this leader's epoch. */
 export class FetchTimeTable {
   readonly #clock: Clock
   readonly #times = new Map<string, FetchTimes>()
@@ -66,7 +66,7 @@ export interface DescribedQuorum {
   readonly nowMs: number
 }
 
-/** @param quorum null where this replica does not lead */
+/** @param quorum null if this replica does not lead */
 export function describeQuorum(
   { topics }: RequestOf<'DescribeQuorum'>,
   quorum: DescribedQuorum | null,

@@ -1,10 +1,10 @@
 /**
- * Carries the core's effects out, strictly in order, and decides nothing.
+ * Carries out the core's effects, strictly in order, and decides nothing.
  *
  * Owns: effects that wait for the disk, timers, messages that wait for a vote to be durable.
  * Must not know: roles, what messages mean.
- * Invariants: while a truncation or an installation is not durable, no later effect begins, timers aside; a message leaves
- * only after the `persist` that it names; after `stop` nothing is carried out and nothing reported.
+ * Invariants: until a truncation or snapshot installation is durable, no later effect starts (except timers); a message
+ * is sent only after the `persist` that it names; after `stop` nothing is carried out or reported.
  */
 import {
   assert,
@@ -41,7 +41,7 @@ export interface EffectRunnerOptions {
   readonly applier: CommitApplier
   dispatch(...events: readonly RaftEvent[]): void
   onLeadership(effect: Effect<'leadership'>): void
-  /** Going on would be wrong. */
+  /** Called after a failure that the replica can't safely continue from. */
   onFailed(problem: string, error: unknown): void
 }
 
@@ -50,7 +50,7 @@ export class EffectRunner {
   readonly #timers = new Map<RaftTimer, TimerId>()
   readonly #queue: RaftEffect[] = []
   readonly #persisting = new Set<number>()
-  /** By the `persist` that they wait for. */
+  /** Held messages, by the `persist` that they wait for. */
   readonly #held = new Map<number, (() => void)[]>()
   #latestState: QuorumState | null = null
   #spaceTimers = new Set<TimerId>()
@@ -64,7 +64,7 @@ export class EffectRunner {
     this.#options = options
   }
 
-  /** Nothing is waiting, so that the log is as the core sees it. */
+  /** No effect is waiting, so the log matches the core's view of it. */
   get isIdle(): boolean {
     return this.#queue.length === 0 && !this.#isDraining && !this.#isBlocked
   }
@@ -80,7 +80,7 @@ export class EffectRunner {
     this.#drain()
   }
 
-  /** Runs `callback` when no voter is still to be told that this leader resigns. */
+  /** Runs `callback` once every message about this leader's resignation has been answered or has failed. */
   whenResignationTold(callback: () => void): void {
     if (this.#resigning === 0) callback()
     else this.#onResigned.push(callback)
@@ -120,9 +120,12 @@ export class EffectRunner {
     }
   }
 
-  /** Everything behind it waits: nothing that was written is lost, and nothing is said that isn't. */
+  /**
+   * Retries the effect later and blocks all that follow it, so no write is lost and no message announces an unwritten
+   * record.
+   */
   #retryLater(effect: RaftEffect, error: DiskError): void {
-    this.#options.logger.error({ error }, 'no space for the metadata log: it goes on when there is some')
+    this.#options.logger.error({ error }, 'no space for the metadata log: retrying until there is')
     this.#isBlocked = true
     this.#queue.unshift(effect)
     this.#afterPause(() => this.#unblock())
@@ -208,7 +211,10 @@ export class EffectRunner {
     this.#writeState(op)
   }
 
-  /** A later state serves an earlier `persist` as well, and must not be overwritten by it. */
+  /**
+   * Always writes the latest state. It also satisfies an earlier `persist`, and a retry must not overwrite it with an
+   * older one.
+   */
   #writeState(op: number): void {
     this.#options.stateFile.write(this.#latestState!, (error) => {
       if (this.#isStopped) return
@@ -216,7 +222,7 @@ export class EffectRunner {
       if (!isOutOfSpace(error)) return this.#options.onFailed('the vote could not be written', error)
       this.#options.logger.error(
         { error },
-        'no space for the vote of this node: it takes part in no election',
+        'no space to store the vote of this node: it stays out of elections until there is',
       )
       this.#afterPause(() => this.#writeState(op))
     })
@@ -296,7 +302,7 @@ export class EffectRunner {
   #warnOfRival({ voter }: Effect<'voter-is-alive'>): void {
     this.#options.logger.warn(
       { nodeId: voter.id, voterDirectoryId: voter.directoryId },
-      'another replica with the id of this node votes in the metadata quorum, and is alive: this one only observes. ' +
+      'a running voter of the metadata quorum has the same id as this node, so this node only observes. ' +
         'Stop the process that is not meant to run, or give this one another node.id',
     )
   }
@@ -306,7 +312,7 @@ export class EffectRunner {
   #append(effect: Effect<'append'>): void {
     const { env, store } = this.#options
     const { entry, epoch, baseOffset, generation } = effect
-    // Records of the controller are in the log already, so that a full disk could refuse them.
+    // The controller's records were written before the proposal, so that a full disk could still refuse them.
     if (entry.kind === 'proposal')
       assert(entry.proposal === baseOffset, 'the core and the log disagree on their end')
     else {
@@ -318,7 +324,7 @@ export class EffectRunner {
   }
 
   #truncate({ generation, offset }: Effect<'truncate'>): void {
-    this.#options.logger.info({ offset }, 'the metadata log differs from its leader and is cut')
+    this.#options.logger.info({ offset }, 'the metadata log has diverged from the leader and is truncated')
     this.#options.store.truncate(generation, offset, () => this.#unblock())
     this.#isBlocked = true
   }
@@ -347,7 +353,7 @@ export class EffectRunner {
         snapshots.removeBelow(snapshotId.endOffset)
         this.#isBlocked = false
         const { voters } = outcome
-        // The core hears of it first: what is applied then is committed for it, too.
+        // Notify the core first, so that it also counts the applied records as committed.
         dispatch({ kind: 'snapshot-installed', snapshotId, voters })
         applier.install(outcome)
         this.#drain()
@@ -361,7 +367,7 @@ export class EffectRunner {
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       if (!isOutOfSpace(error)) return this.#options.onFailed('the metadata log could not be emptied', error)
-      this.#options.logger.error({ error }, 'no space for the metadata log: it goes on when there is some')
+      this.#options.logger.error({ error }, 'no space for the metadata log: retrying until there is')
       this.#afterPause(() => this.#restartLog(generation, endOffset, done))
     }
   }
@@ -369,7 +375,7 @@ export class EffectRunner {
   #prune({ logStartOffset }: Effect<'prune-log'>): void {
     const { store, snapshots, env } = this.#options
     store.prune(logStartOffset, env.clock.wallMs(), (error) => {
-      // The older snapshot is needed by a log that may begin before this one.
+      // If pruning failed, the log may still start before this snapshot and needs the older one.
       if (error === null && !this.#isStopped) snapshots.removeBelow(logStartOffset)
     })
   }

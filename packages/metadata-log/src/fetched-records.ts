@@ -1,4 +1,4 @@
-/** Record batches that a peer sent: verified before the core or the log hears of them. */
+/** Verifies the record batches that a peer sent, before they reach the core or the log. */
 import type { Offset } from '@millrace/base'
 import type { BatchSummary, FetchedRecords } from '@millrace/raft'
 import { checkBatch, CorruptRecordError, isBatchError, readRecords, RecordBatchView } from '@millrace/record'
@@ -10,9 +10,10 @@ export interface BadRecords {
 }
 
 /**
- * @param bytes batches one after another, owned by the caller from now on
- * @param fetchOffset what was asked for: the first batch begins there
- * @returns the batches' summaries with `bytes` as their data, null when there is none, or why they are refused
+ * @param bytes consecutive batches, owned by the caller from now on
+ * @param fetchOffset the requested offset; the first batch must start there
+ * @returns the batches' summaries with `bytes` as their data, null if there are none, or the reason for
+ * refusing them
  */
 export function readFetchedRecords(bytes: Buffer, fetchOffset: Offset): FetchedRecords | BadRecords | null {
   if (bytes.length === 0) return null
@@ -35,7 +36,7 @@ export function readFetchedRecords(bytes: Buffer, fetchOffset: Offset): FetchedR
   return { batches, data: bytes }
 }
 
-/** The bytes behind a `FetchedRecords` of this module. */
+/** The bytes of a `FetchedRecords` that this module created. */
 export function bytesOf(records: FetchedRecords): Buffer {
   return records.data as Buffer
 }
@@ -47,7 +48,7 @@ function votersAt(bytes: Buffer, position: number): BatchSummary['voters'] | Bad
     const control = readControlRecords(reader)
     return 'kind' in control ? bad(control.reason) : (votersIn(control)?.voters ?? null)
   } catch (error) {
-    // The checksum is right, the record is not: a peer of another kind.
+    // The checksum matches but the record is malformed, so the peer is a different implementation.
     if (error instanceof CorruptRecordError) return bad(error.message)
     throw error
   }

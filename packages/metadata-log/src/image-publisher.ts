@@ -1,9 +1,9 @@
 /**
- * The image of what is committed, and those who follow it.
+ * The committed image and its listeners.
  *
- * Owns: the image, listeners, how far all of them have applied it. Must not know: logs, who leads.
- * Invariants: updates are told in order, each exactly once; `appliedEndOffset` never passes an update that a listener is
- * still applying.
+ * Owns: the image, the listeners, how far all of them have applied it. Must not know: logs, leadership.
+ * Invariants: updates are published in order, each exactly once; `appliedEndOffset` never passes an update that a
+ * listener is still applying.
  */
 import type { NodeId, Offset } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
@@ -13,9 +13,9 @@ export type UpdateListener = (update: MetadataUpdate) => void | Promise<void>
 
 export interface ImagePublisherOptions {
   readonly image: MetadataImage
-  /** Everything below has been applied by all listeners. */
+  /** Called when all listeners have applied everything below `endOffset`. */
   onApplied(endOffset: Offset): void
-  /** A listener could not apply what is committed. */
+  /** Called if a listener fails to apply an update. */
   onListenerFailed(error: unknown): void
 }
 
@@ -29,7 +29,7 @@ export class ImagePublisher {
   readonly #listeners = new Set<UpdateListener>()
   #image: MetadataImage
   #appliedEndOffset: Offset
-  /** Updates that were told and not applied by everybody, in order. */
+  /** Published updates that some listener is still applying, in order. */
   #applying: Applying[] = []
 
   constructor(options: ImagePublisherOptions) {
@@ -42,7 +42,7 @@ export class ImagePublisher {
     return this.#image
   }
 
-  /** Of what the image contains. */
+  /** The offset after the image's last record. */
   get endOffset(): Offset {
     return (this.#image.position.lastOffset + 1) as Offset
   }
@@ -56,7 +56,7 @@ export class ImagePublisher {
     return () => this.#listeners.delete(listener)
   }
 
-  /** No update of its own: the first record of each leader brings one soon. */
+  /** Publishes no update: each new leader's first record causes one soon. */
   setController(controllerId: NodeId): void {
     this.#image = this.#image.with({ controllerId })
   }

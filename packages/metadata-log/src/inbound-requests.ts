@@ -1,9 +1,9 @@
 /**
- * Requests of other replicas between their arrival and the core's answer.
+ * Requests from other replicas, from their arrival until the core answers.
  *
- * Owns: which of them wait, under the ids by which the core answers. Must not know: what is asked.
- * Invariants: each id is answered once, or dropped once when its connection ends; requests of another cluster, or about
- * another topic, never reach the core; whoever asks a replica that does not run (yet, or any more) is told to ask another.
+ * Owns: the waiting requests, by the id that the core answers with. Must not know: what they ask for.
+ * Invariants: each id is answered once, or dropped once when its connection ends; requests for another cluster or topic
+ * never reach the core; a replica that is not running tells the sender to ask another one.
  */
 import type { RequestContext } from '@millrace/net'
 import { ErrorCode, LateAnswer, type NoResponse, type ResponseInputOf } from '@millrace/protocol'
@@ -13,7 +13,7 @@ import { toWireResponse, wireRefusal } from './wire-response.ts'
 
 export interface InboundRequestsOptions {
   readonly clusterId: string
-  /** The answer of a replica that does not take part. */
+  /** The response to give while this replica is not running. */
   refusalOf(request: RaftRequest): RaftResponse
   onRequest(id: number, request: RaftRequest): void
   onDropped(id: number): void
@@ -39,7 +39,7 @@ export class InboundRequests {
     this.#isOpen = true
   }
 
-  /** @param request null: it is not about the metadata log */
+  /** @param request null if it is not about the metadata log */
   ask<N extends RaftApi>(
     api: N,
     clusterId: string | null,
@@ -52,11 +52,11 @@ export class InboundRequests {
     else if (request === null) answer.give(wireRefusal(api, ErrorCode.INVALID_REQUEST))
     else if (!this.#isOpen) answer.give(toWireResponse(this.#options.refusalOf(request)))
     else this.#wait({ request, context, answer })
-    // What is given belongs to the API that was asked.
+    // The response always belongs to the requested API.
     return answer as LateAnswer<unknown> as LateAnswer<ResponseInputOf<N> | NoResponse>
   }
 
-  /** @param afterWritten runs when the memory under the response may be reused, also when nobody waits for it any more */
+  /** @param afterWritten runs when the response's memory may be reused, even if the request was dropped */
   answer(id: number, response: RaftResponse, afterWritten?: () => void): void {
     const inbound = this.#waiting.get(id)
     if (inbound === undefined) return afterWritten?.()
@@ -65,7 +65,7 @@ export class InboundRequests {
     inbound.answer.give(toWireResponse(response))
   }
 
-  /** The core answers nobody any more. */
+  /** Refuses all waiting and future requests. */
   close(): void {
     this.#isOpen = false
     const waiting = [...this.#waiting.values()]

@@ -1,10 +1,10 @@
 /**
- * What the active controller appends, from the decision to the write.
+ * The active controller's appends, from the decision to the write.
  *
  * Owns: the image with everything appended in this epoch, appends that can't be written yet. Must not know: commits.
- * Invariants: each decision is replayed on the one before it, and what contradicts it never reaches the disk; a batch is
- * written before the core hears of it, and only while the core has nothing under way: the end of the log that the core
- * knows is the real one then, and a full disk refuses the append with nothing changed.
+ * Invariants: each decision is replayed on top of the previous one, and a contradictory one never reaches the disk. A
+ * batch is written before the core is notified, and only while the core is idle. The core's log end is then the real
+ * one, and a full disk can refuse the append without changing anything.
  */
 import { assert, type Clock, DiskError, type Offset, timestampMs } from '@millrace/base'
 import {
@@ -24,13 +24,13 @@ export interface LeaderAppendsOptions {
   readonly store: LogStore
   readonly applier: CommitApplier
   committedImage(): MetadataImage
-  /** Of the leader. */
+  /** The leader's epoch. */
   epoch(): number
-  /** The core has nothing under way. */
+  /** Whether the core has no event or effect in progress. */
   isAtRest(): boolean
-  /** The records are in the log from this offset on. */
+  /** Notifies the core that the records are in the log, starting at `baseOffset`. */
   propose(recordCount: number, baseOffset: Offset): void
-  /** The disk is full; it takes appends again when there is space. */
+  /** Called if the disk is full. Appends work again once there is space. */
   onNoSpace(): void
   onDiskFailed(error: DiskError): void
 }
@@ -39,16 +39,16 @@ interface WaitingAppend {
   readonly records: readonly MetadataRecord[]
   readonly batch: Buffer
   readonly delta: MetadataDelta
-  /** Of the latest image: where the records will lie if the quorum appends nothing before them. */
+  /** The expected position of the last record, if the quorum appends nothing of its own first. */
   readonly position: ImagePosition
-  /** With them there. */
+  /** The image with the records at that position. */
   readonly image: MetadataImage
   readonly committed: PromiseWithResolvers<Offset>
 }
 
 /**
- * Largest batch that one append may become. What belongs together is never split: a broker is fenced, or registers, together
- * with all of its partitions, some 70 bytes each. So this is far above what any cluster needs, and below what a peer accepts.
+ * Size limit of one append. An append is never split: a broker is fenced or registered together with all of its
+ * partitions, at about 70 bytes each. The limit is far above what any cluster needs, and below what a peer accepts.
  */
 const BATCH_BYTES_MAX = 128 * 1024 * 1024
 
@@ -62,14 +62,14 @@ export class LeaderAppends {
     this.#options = options
   }
 
-  /** Only of the active leader. */
+  /** Valid only on the active leader. */
   get latestImage(): MetadataImage {
     this.#latestImage ??= this.#options.committedImage()
     return this.#latestImage
   }
 
   /**
-   * The next decision builds on it at once. To be followed by `writeWaiting`.
+   * Queues an append; the next decision builds on it at once. Call `writeWaiting` afterwards.
    * @throws AssertionError when the records contradict the image, or its feature level does not allow them
    */
   add(records: readonly MetadataRecord[], committed: PromiseWithResolvers<Offset>): void {
@@ -102,12 +102,12 @@ export class LeaderAppends {
     }
   }
 
-  /** @throws as the appends, when what was appended so far will not be committed */
+  /** Waits until all appends so far are committed. @throws their error if they fail */
   async settled(): Promise<void> {
     await (this.#waiting.at(-1) ?? this.#options.applier.lastPending)?.committed.promise
   }
 
-  /** This replica does not decide (any more). What is written may be committed all the same, by another leader. */
+  /** Rejects all appends when this replica stops leading. Another leader may still commit those already written. */
   end(reason: Error): void {
     this.#latestImage = null
     this.#options.applier.rejectPending(reason)
@@ -119,7 +119,7 @@ export class LeaderAppends {
     const { records, batch, delta, position, committed } = waiting
     const { store, applier, propose } = this.#options
     const { baseOffset, lastOffset } = store.append(batch, position.epoch)
-    // A change of thousands of partitions is not made twice.
+    // Reuse the image if possible: a change may touch thousands of partitions.
     const isAsExpected = lastOffset === position.lastOffset
     const image = isAsExpected ? waiting.image : delta.apply({ ...position, lastOffset })
     if (this.#waiting.length === 0) this.#latestImage = image
@@ -128,7 +128,7 @@ export class LeaderAppends {
     propose(records.length, baseOffset)
   }
 
-  /** Those behind it were decided as if it were there. */
+  /** Also rejects the later appends, because they were decided on top of this one. */
   #onRefused({ committed }: WaitingAppend, error: DiskError): void {
     committed.reject(error)
     this.#rejectWaiting(error)

@@ -1,9 +1,9 @@
 /**
- * The metadata log on disk as the core's effects change it.
+ * The metadata log on disk, changed by the core's effects.
  *
- * Owns: the log, the flush that is due. Must not know: roles, images.
- * Invariants: everything appended in one go shares a flush; a flush reports the end that was written when it began, under
- * the generation of the log of that moment; after a failure nothing is reported any more.
+ * Owns: the log, the pending flush. Must not know: roles, images.
+ * Invariants: appends of one turn share a flush; a flush reports the log end and generation from the moment it began;
+ * nothing is reported after a failure.
  */
 import {
   BufferPool,
@@ -24,7 +24,7 @@ export interface LogStoreOptions {
   readonly recoveryPoint: RecoveryPoint
   readonly timers: Timers
   readonly logger: Logger
-  /** A voter: others count on what this replica has flushed. */
+  /** True for a voter. Other replicas rely on what it has flushed. */
   readonly canVote: boolean
   onFlushed(generation: number, endOffset: Offset): void
   /** A sync failed: what is on disk is unknown. */
@@ -36,11 +36,11 @@ export interface FetchRead {
   release(): void
 }
 
-/** How soon a full disk is tried again. */
+/** Pause before retrying on a full disk. */
 export const SPACE_RETRY_MS = 1000
-/** What a crash together with damage may cost a voter, beside the time of the write. */
+/** If a crash and disk damage coincide, a voter can lose what it flushed in this time, plus the time of the write. */
 const VOTER_RECOVERY_POINT_PAUSE_MS = 100
-/** An observer fetches again what is damaged: here it only bounds what a start has to scan. */
+/** An observer refetches damaged records, so its recovery point only limits how much a start has to scan. */
 const OBSERVER_RECOVERY_POINT_PAUSE_MS = 10_000
 const POOLED_BYTES_MAX = 8 * 1024 * 1024
 const NOTHING: FetchRead = { records: Buffer.alloc(0), release: () => {} }
@@ -64,7 +64,7 @@ export class LogStore {
   }
 
   /**
-   * Writes a batch of the leader; to be followed by `flushSoon`.
+   * Writes a batch of the leader. Call `flushSoon` afterwards.
    * @throws DiskError with nothing changed; after ENOSPC it may be tried again
    */
   append(batch: Buffer, epoch: number): AppendInfo {
@@ -73,13 +73,13 @@ export class LogStore {
     return appended
   }
 
-  /** Writes what was fetched; as `append`. */
+  /** Like `append`, for fetched batches. */
   appendFetched(batches: Buffer): void {
     this.log.appendAsFollower(batches)
     this.log.writeStaged()
   }
 
-  /** Everything appended by the end of this turn's promises is flushed as one. */
+  /** Schedules one flush for everything that is appended before the next microtask. */
   flushSoon(generation: number): void {
     this.#generation = generation
     if (this.#flushDue) return
@@ -89,31 +89,31 @@ export class LogStore {
     })
   }
 
-  /** @param done runs when the cut is durable: nothing may be appended before. @throws DiskError */
+  /** @param done runs when the truncation is durable; don't append before that. @throws DiskError */
   truncate(generation: number, offset: Offset, done: () => void): void {
     this.#generation = generation
     this.log.truncateTo(offset)
     this.#flush(done)
   }
 
-  /** Empties the log; it goes on at `offset`. As `truncate`. @throws DiskError */
+  /** Like `truncate`, but empties the log and continues at `offset`. @throws DiskError */
   restartAt(generation: number, offset: Offset, done: () => void): void {
     this.#generation = generation
     this.log.truncateFullyAndStartAt(offset)
     this.#flush(done)
   }
 
-  /** Drops what a snapshot holds. @param done runs when a crash can't bring it back. @throws DiskError */
+  /** Drops the records that a snapshot covers. @param done runs when that is durable. @throws DiskError */
   prune(logStartOffset: Offset, nowWallMs: number, done: DiskDone): void {
     this.log.advanceLogStart(logStartOffset, (error) => {
       if (this.#isClosed) return
-      // Files of segments that were dropped now or earlier go.
+      // Deletes the files of segments that were dropped now or earlier.
       const failure = error ?? diskErrorOf(() => this.log.applyRetention(nowWallMs, logStartOffset))
       done(failure)
     })
   }
 
-  /** Batches for a replica, in pooled memory. @returns null where the log is damaged. @throws DiskError */
+  /** Batches for a replica, in pooled memory. @returns null if the log is damaged. @throws DiskError */
   readForFetch(offset: Offset, endOffset: Offset, maxBytes: number): FetchRead | null {
     const options = { offset, endOffset, maxBytes, atLeastOneBatch: true, pool: this.pool }
     const read = this.log.read({ ...options, verifyChecksums: true })
@@ -121,7 +121,7 @@ export class LogStore {
     return read.kind === 'ok' ? read : NOTHING
   }
 
-  /** Makes durable what is written, whatever waits. @throws DiskError */
+  /** Flushes everything written so far, without waiting for a scheduled flush. @throws DiskError */
   async flushNow(): Promise<void> {
     if (this.#flushDue) this.#flush()
     await new Promise<void>((resolve, reject) =>
@@ -129,14 +129,14 @@ export class LogStore {
     )
   }
 
-  /** The replica takes part in nothing any more; to be followed by `close`, unless the disk failed. */
+  /** Stops all timers. Call `close` afterwards, unless the disk failed. */
   stop(): void {
     this.#recoveryPointWriter.close()
     for (const timer of this.#spaceTimers) this.#options.timers.cancel(timer)
     this.#spaceTimers.clear()
   }
 
-  /** @throws DiskError when it can't count as cleanly closed: the next start only scans more */
+  /** @throws DiskError if the close was not clean; the next start then only has to scan more */
   async close(): Promise<void> {
     this.#isClosed = true
     this.stop()
@@ -162,11 +162,11 @@ export class LogStore {
     })
   }
 
-  /** Nothing is lost for want of space, and nothing told durable. */
+  /** On a full disk the flush is retried: nothing is lost, and nothing is reported as durable. */
   #onFlushFailed(error: DiskError, then?: () => void): void {
     const { timers, logger, onFailed } = this.#options
     if (!isOutOfSpace(error) || this.log.failure !== null) return onFailed(error)
-    logger.error({ error }, 'no space to flush the metadata log: it goes on when there is some')
+    logger.error({ error }, 'no space to flush the metadata log: retrying until there is')
     const timer = timers.after(SPACE_RETRY_MS, () => {
       this.#spaceTimers.delete(timer)
       this.#flush(then)

@@ -1,4 +1,4 @@
-/** What the core has to know of a recovered log: epochs, ends, voter sets. */
+/** Reads what the core needs from a recovered log: epochs, start and end, voter sets. */
 import { BufferPool } from '@millrace/base'
 import type { LogSummary, VoterSetEntry } from '@millrace/raft'
 import { isBatchError, readRecords, RecordBatchView } from '@millrace/record'
@@ -10,12 +10,12 @@ import type { SnapshotContent } from './snapshot-reader.ts'
 const POOLED_BYTES_MAX = 1024 * 1024
 
 /**
- * Looks at every header of the log, and into its control batches. Everything in the log must be flushed.
- * @throws MetadataLogError where it is damaged
+ * Reads every batch header and all control batches. Everything in the log must be flushed.
+ * @throws MetadataLogError if the log is damaged
  */
 export function readLogSummary(log: Log, snapshot: SnapshotContent | null): LogSummary {
   const voterSets = [...voterSetsInLog(log)]
-  // Where the log still has the records below the snapshot's end, it says the same itself.
+  // If the log still has a voter set below the snapshot's end, the snapshot adds nothing.
   if (snapshot !== null && snapshot.voters !== null) {
     const { endOffset } = snapshot.snapshotId
     const isInLog = voterSets.some(({ offset }) => offset < endOffset)

@@ -19,24 +19,24 @@ import { readControlRecords } from './control-batch.ts'
 export interface MetadataBatch {
   readonly baseOffset: Offset
   readonly lastOffset: Offset
-  /** Of the controller that wrote it. */
+  /** Epoch of the controller that wrote the batch. */
   readonly epoch: LeaderEpoch
   readonly timestampMs: TimestampMs
-  /** None for a control batch of the quorum: it takes an offset and changes no metadata. */
+  /** Empty for a control batch, which takes an offset but changes no metadata. */
   readonly records: readonly MetadataRecord[]
-  /** What a control batch says; none for any other batch. */
+  /** The records of a control batch; empty for any other batch. */
   readonly control: readonly QuorumRecord[]
   readonly sizeInBytes: number
 }
 
-/** What was read can't be understood: damaged, or written by a newer version. */
+/** A batch that can't be decoded: it is damaged, or a newer version wrote it. */
 export interface BadMetadataBatch {
   readonly kind: 'bad-batch'
   readonly offset: Offset
   readonly reason: string
 }
 
-/** Metadata batches are never compressed; the bound only has to be one. */
+/** Metadata batches are never compressed, so any limit will do. */
 const DECOMPRESSED_BYTES_MAX = 64 * 1024 * 1024
 
 /** @returns a batch that owns its memory, without base offset and epoch: the log stamps them */
@@ -46,7 +46,7 @@ export function encodeMetadataBatch(records: readonly MetadataRecord[], timestam
   return builder.build()
 }
 
-/** Decodes whole batches that lie one after another; ends after the first bad one. */
+/** Decodes consecutive whole batches, and stops after the first bad one. */
 export function* decodeMetadataBatches(bytes: Buffer): Generator<MetadataBatch | BadMetadataBatch> {
   for (let position = 0; position < bytes.length;) {
     const size = batchSizeAt(bytes, position)
@@ -64,7 +64,7 @@ function decodeBatch(bytes: Buffer, position: number): MetadataBatch | BadMetada
   try {
     return readBatch(reader)
   } catch (error) {
-    // The checksum is right, the records are not: written by something else.
+    // The checksum matches but the records are malformed, so other software wrote them.
     if (error instanceof CorruptRecordError) return { kind: 'bad-batch', offset, reason: error.message }
     throw error
   }

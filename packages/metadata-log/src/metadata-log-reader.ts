@@ -7,10 +7,10 @@ import { MetadataLogError } from './metadata-log-error.ts'
 const READ_BYTES = 256 * 1024
 
 /**
- * @param fromOffset where to start; a batch that contains it is given whole
+ * @param fromOffset where to start; a batch that contains it is returned whole
  * @param endOffset only batches below it
  * @returns whole batches, in pieces: each is valid until the next is asked for
- * @throws MetadataLogError where the log is damaged
+ * @throws MetadataLogError if the log is damaged
  */
 export function* readMetadataBytes(
   log: Log,
@@ -44,7 +44,7 @@ export function unreadable(log: Log, offset: Offset, reason: string): MetadataLo
   )
 }
 
-/** The log has looked at the headers of what it returns. */
+/** The offset after the last batch. The log has already checked these headers. */
 function endOf(batches: Buffer): Offset {
   const view = new RecordBatchView(batches)
   while (view.end < batches.length) view.at(batches, view.end)

@@ -1,43 +1,43 @@
-/** What a replica of the metadata quorum is opened with. */
+/** Options for opening a replica of the metadata quorum. */
 import type { Endpoint, Env, NodeId, Uuid } from '@millrace/base'
 
 export type QuorumEnv = Pick<Env, 'clock' | 'timers' | 'rng' | 'entropy' | 'net' | 'disk' | 'log' | 'host'>
 
 export interface QuorumConfig {
-  /** Without an answer of the leader for this long, a follower looks for another one. */
+  /** A follower looks for a new leader if its leader has not answered for this long. */
   readonly fetchTimeoutMs: number
-  /** An election without an outcome is tried again after this, and up to as much again. */
+  /** An undecided election is retried after one to two times this long. */
   readonly electionTimeoutMs: number
-  /** After a lost election at most this long is waited. */
+  /** Longest pause after a lost election. */
   readonly electionBackoffMaxMs: number
-  /** A peer that has not answered by then has not answered. Fetches may take `fetchMaxWaitMs` longer. */
+  /** Timeout of a request to a peer. Fetches may take `fetchMaxWaitMs` longer. */
   readonly requestTimeoutMs: number
-  /** How long the leader keeps a fetch that has nothing to give yet. */
+  /** How long the leader holds a fetch while it has no new records. */
   readonly fetchMaxWaitMs: number
   /** Log bytes since the last snapshot after which the next is written. */
   readonly snapshotBytes: number
-  /** Time after which a snapshot is written when there is anything new. */
+  /** Time after which a snapshot is written if there are new records. */
   readonly snapshotIntervalMs: number
   /** Size of a segment of the metadata log. */
   readonly segmentBytes: number
-  /** A controller that is no voter asks to become one (KIP-853). */
+  /** Whether a controller that is not a voter asks to become one (KIP-853). */
   readonly autoJoin: boolean
 }
 
-/** A voter as configured: genesis member, and where it is first looked for. */
+/** A configured voter: a founding member of the quorum, and the address to try first. */
 export interface BootstrapVoter extends Endpoint {
   readonly id: NodeId
 }
 
 export interface MetadataQuorumOptions {
   readonly env: QuorumEnv
-  /** Data folder; the log lies in `__cluster_metadata-0` in it. */
+  /** Data folder; the log is in its subfolder `__cluster_metadata-0`. */
   readonly dataDirectory: string
   readonly clusterId: string
   readonly nodeId: NodeId
-  /** Of the data folder. */
+  /** Id of the data folder. */
   readonly directoryId: Uuid
-  /** Controllers; brokers only observe. */
+  /** True for controllers; brokers only observe. */
   readonly canVote: boolean
   readonly bootstrapVoters: readonly BootstrapVoter[]
   /** Where others reach this controller; null for observers. */
@@ -45,7 +45,7 @@ export interface MetadataQuorumOptions {
   readonly config: QuorumConfig
 }
 
-/** Of `leader`. */
+/** The quorum's leader, as far as this replica knows. */
 export interface QuorumLeader {
   /** NO_NODE while unknown. */
   readonly id: NodeId

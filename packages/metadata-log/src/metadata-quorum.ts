@@ -1,12 +1,12 @@
 /**
- * A replica of the cluster's metadata under the quorum: the hands of the core in `@millrace/raft`.
+ * A replica of the metadata log: the driver of the core in `@millrace/raft`.
  *
- * Owns: what a process has of the metadata log: its folder, its connections to other replicas, the image of what is
- * committed, and on the leader the image with what is not committed yet.
- * Must not know: who decides the records, who reads the images.
- * Invariants: an image is published only when its records are committed; images are published in the order of their
- * records, each exactly once; events reach the core one at a time, and each is handled to the end; after a failed write or
- * sync this replica takes part in nothing, because what is on disk is unknown.
+ * Owns: the log's folder, the connections to other replicas, the committed image, and on the leader the image that
+ * includes uncommitted records.
+ * Must not know: how records are decided, how images are used.
+ * Invariants: an image is published only when its records are committed; images are published in record order, each
+ * exactly once; the core handles one event at a time, to the end; after a failed write or sync this replica stops,
+ * because the state of the disk is unknown.
  */
 import { assert, messageOf, NO_NODE, type NodeId, type Offset } from '@millrace/base'
 import { MetadataImage, type MetadataRecord } from '@millrace/metadata'
@@ -43,12 +43,12 @@ const FETCH_BYTES_MAX = 8 * 1024 * 1024
 const SNAPSHOT_CHUNK_BYTES = 1024 * 1024
 
 const CHECK_DISK = 'Whether the last changes are stored is unknown. Check the disk and restart.'
-const RESTART = 'Going on would let this node drift away from the others: it stops.'
+const RESTART = 'This node stops, because its metadata would diverge from the others.'
 
 type Leadership = Omit<Extract<RaftEffect, { readonly kind: 'leadership' }>, 'kind'>
 
 export class MetadataQuorum {
-  /** For the listener of the controllers. */
+  /** Request handlers for the controller listener. */
   readonly handlers: QuorumHandlers
   readonly #options: MetadataQuorumOptions
   readonly #node: RaftNode
@@ -64,7 +64,7 @@ export class MetadataQuorum {
   readonly #fetchTimes: FetchTimeTable
   readonly #leaderListeners = new Set<() => void>()
   #leadership: Leadership
-  /** What leadership listeners were told last. */
+  /** The leadership state last reported to listeners. */
   #toldLeadership = ''
   readonly #events: RaftEvent[] = []
   #isStepping = false
@@ -125,7 +125,7 @@ export class MetadataQuorum {
       clusterId,
       nodeId,
       requestTimeoutMs: config.requestTimeoutMs,
-      // A leader that loses its voters has to know as well.
+      // A leader must also notice at once when it loses voters.
       isWatched: (id) => id === this.leader.id || this.#leadership.role === 'leader',
       onGone: (id) => this.#dispatch({ kind: 'peer-gone', id }),
     })
@@ -153,8 +153,8 @@ export class MetadataQuorum {
   }
 
   /**
-   * Recovers log and snapshot. The image has what the snapshot holds: what is behind it in the log may not be committed.
-   * @throws MetadataLogError where the log is damaged, or written by a newer version; DamagedFileError, DiskError
+   * Recovers log and snapshot. The image starts at the snapshot, because later records may not be committed.
+   * @throws MetadataLogError if the log is damaged, or written by a newer version; DamagedFileError, DiskError
    */
   static async open(options: MetadataQuorumOptions): Promise<MetadataQuorum> {
     const { env, dataDirectory, clusterId, canVote, config } = options
@@ -171,7 +171,7 @@ export class MetadataQuorum {
     return new MetadataQuorum(options, recovered, empty)
   }
 
-  /** Takes part from now on. */
+  /** Starts taking part in the quorum. */
   start(): void {
     assert(!this.#isStarted && !this.#isClosing, 'a replica of the metadata log is started once')
     this.#isStarted = true
@@ -182,9 +182,9 @@ export class MetadataQuorum {
     this.#dispatch()
   }
 
-  /* ------------------------------------------------------------ what it knows */
+  /* ------------------------------------------------------------ state */
 
-  /** What is committed and applied here; `controllerId` is the leader as far as known. */
+  /** The committed image, as applied here. Its `controllerId` is the last known leader. */
   get image(): MetadataImage {
     return this.#publisher.image
   }
@@ -199,33 +199,33 @@ export class MetadataQuorum {
     return { id, epoch, endpoint }
   }
 
-  /** As of the newest voter set in the log; the configured ones while it names none. */
+  /** The newest voter set in the log, or the configured voters if the log has none. */
   get voters(): VoterSet {
     return this.#node.voters
   }
 
-  /** Leads, and has applied what earlier leaders left: may decide. */
+  /** Whether this replica leads and has applied all records of earlier leaders, so that it may decide. */
   get isActive(): boolean {
     const { role, epochStartOffset } = this.#leadership
     const isReady = role === 'leader' && this.#failure === null && !this.#isClosing
     return isReady && epochStartOffset !== null && this.#publisher.endOffset > epochStartOffset
   }
 
-  /** Of the active leader: with everything appended in this epoch, committed or not: what the next decision builds on. */
+  /** The image that the next decision builds on, including uncommitted appends. Only the active leader has one. */
   get latestImage(): MetadataImage {
     assert(this.isActive, 'only the active leader has a latest image')
     return this.#appends.latestImage
   }
 
   /**
-   * Tells of every later commit, in order, each exactly once. A promise that the listener returns delays what this
-   * replica reports as applied; it must not be rejected. @returns a function that ends the subscription
+   * Calls the listener for every later commit, in order, exactly once. If the listener returns a promise, the commit
+   * counts as applied when it resolves; it must not reject. @returns a function that unsubscribes
    */
   subscribe(listener: UpdateListener): () => void {
     return this.#publisher.subscribe(listener)
   }
 
-  /** Tells of every change of leader, epoch or `isActive`. @returns a function that ends it */
+  /** Calls the listener when leader, epoch or `isActive` changes. @returns a function that unsubscribes */
   onLeaderChange(listener: () => void): () => void {
     this.#leaderListeners.add(listener)
     return () => this.#leaderListeners.delete(listener)
@@ -234,12 +234,12 @@ export class MetadataQuorum {
   /* ------------------------------------------------------------ deciding */
 
   /**
-   * Appends records that stand or fall together, decided on `latestImage`. The image with them is published before the
-   * promise resolves.
-   * @returns the offset of the last of them, once they are committed
-   * @throws NotControllerError when this replica is not active, or stopped leading before the outcome was known: the
-   * records may be committed by the next leader all the same. DiskError when there was no space, with nothing changed.
-   * MetadataLogError when the disk failed, and at every later call
+   * Atomically appends records that were decided on `latestImage`. The resulting image is published before the promise
+   * resolves.
+   * @returns the offset of the last record, once all are committed
+   * @throws NotControllerError if this replica is not active, or stopped leading before the outcome was known (the
+   * next leader may still commit the records). DiskError if there was no space, with nothing changed. MetadataLogError
+   * if the disk failed, and at every later call
    */
   append(records: readonly MetadataRecord[]): Promise<Offset> {
     const committed = Promise.withResolvers<Offset>()
@@ -255,8 +255,8 @@ export class MetadataQuorum {
   }
 
   /**
-   * Waits until everything that was appended so far is committed: for answers that were found in `latestImage`.
-   * @throws as `append`, when it never will be
+   * Waits until all appends so far are committed. Use it before answering from `latestImage`.
+   * @throws like `append`, if they will never be committed
    */
   settled(): Promise<void> {
     return this.#appends.settled()
@@ -264,16 +264,16 @@ export class MetadataQuorum {
 
   /**
    * On the leader: waits until all of these replicas have applied the record at `offset`.
-   * @returns false when they have not within `timeoutMs`, or this replica does not lead (any more)
+   * @returns false after `timeoutMs`, or if this replica is not the leader or stops leading
    */
   whenApplied(offset: Offset, nodes: readonly NodeId[], timeoutMs: number): Promise<boolean> {
     if (this.#leadership.role !== 'leader' || this.#failure !== null) return Promise.resolve(false)
     return this.#appliedWaits.wait(offset, nodes, timeoutMs, this.#node.appliedOffsets())
   }
 
-  /* ------------------------------------------------------------ the end */
+  /* ------------------------------------------------------------ shutdown */
 
-  /** Hands leadership over, and stands for no election any more. Resolves when the voters know, or had time to. */
+  /** Hands over leadership and stops running in elections. Resolves when the voters were notified or timed out. */
   async resign(): Promise<void> {
     if (!this.#isStarted || this.#isClosing || this.#failure !== null) return
     this.#dispatch({ kind: 'resign' })
@@ -281,8 +281,8 @@ export class MetadataQuorum {
   }
 
   /**
-   * Waits for what is being flushed, then lets go of everything. Appends whose outcome is not known are rejected.
-   * @throws DiskError when something could not be made durable
+   * Waits for the pending flush, then releases everything. Appends with an unknown outcome are rejected.
+   * @throws DiskError if something could not be made durable
    */
   async close(): Promise<void> {
     if (this.#isClosing) return
@@ -298,7 +298,7 @@ export class MetadataQuorum {
     if (failure !== null) throw failure
   }
 
-  /** Nothing happens from here on; who waits hears `reason`. */
+  /** Stops all activity, and rejects pending appends with `reason`. */
   #stop(reason: MetadataLogError): void {
     this.#failure = reason
     this.#events.length = 0
@@ -313,7 +313,9 @@ export class MetadataQuorum {
     this.#tellLeadership()
   }
 
-  /** What is on disk is unknown: whoever has promised something by it must not go on. A restart recovers. */
+  /**
+   * Halts the node: the state of the disk is unknown, so it may not be able to keep its promises. A restart recovers.
+   */
   #fail(problem: string, error: unknown, advice = CHECK_DISK): void {
     if (this.#failure !== null) return
     const cause = messageOf(error)
@@ -339,7 +341,7 @@ export class MetadataQuorum {
     this.#afterEvents()
   }
 
-  /** The core is at rest: what had to wait for that. */
+  /** Runs the work that had to wait until the core is idle. */
   #afterEvents(): void {
     this.#appends.writeWaiting()
     this.#tellLeadership()
@@ -417,7 +419,9 @@ export class MetadataQuorum {
     })
   }
 
-  /** Of a replica that does not run: its epoch, so that the others need not wait for it, and no leader. */
+  /**
+   * The response of a replica that is not running: no leader, and its epoch, so that the others need not wait for it.
+   */
   #refusalOf(request: RaftRequest): RaftResponse {
     const { nodeId: id, directoryId } = this.#options
     const claim = { epoch: this.#node.epoch, leaderId: NO_NODE, leaderEndpoint: null }

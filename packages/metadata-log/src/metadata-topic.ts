@@ -1,8 +1,8 @@
-/** What Kafka calls the topic that the metadata log is, and where it lies. */
+/** Kafka's names for the metadata log's topic and folder. */
 import type { Uuid } from '@millrace/base'
 
 export const METADATA_TOPIC = '__cluster_metadata'
 export const METADATA_TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAQ' as Uuid
 export const METADATA_PARTITION = 0
-/** In the data folder. */
+/** Relative to the data folder. */
 export const METADATA_FOLDER = '__cluster_metadata-0'

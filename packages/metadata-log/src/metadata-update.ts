@@ -1,4 +1,4 @@
-/** One step of the metadata, as listeners hear of it. */
+/** One change of the metadata, as listeners receive it. */
 import type { Offset } from '@millrace/base'
 import type { MetadataDelta, MetadataImage, MetadataRecord } from '@millrace/metadata'
 

@@ -1,4 +1,4 @@
-/** This node does not lead the metadata quorum (any more). */
+/** This node does not lead the metadata quorum, or no longer does. */
 export class NotControllerError extends Error {
   override readonly name = 'NotControllerError'
 }

@@ -1,5 +1,5 @@
 /**
- * The way to one other replica of the metadata log: one connection, opened when there is something to say.
+ * The connection to one other replica of the metadata log, opened on demand.
  *
  * Owns: the connection, requests that wait for one, the pause before the next attempt. Must not know: roles, epochs.
  * Invariants: each request is answered exactly once, with null when there is no answer; nothing is called back after
@@ -24,13 +24,13 @@ export interface PeerOptions {
   readonly env: ConnectOptions['env']
   readonly log: Logger
   readonly pool: BufferPool
-  /** By which the peer's log knows us. */
+  /** Identifies this node in the peer's log. */
   readonly clientId: string
   readonly clusterId: string
   readonly requestTimeoutMs: number
-  /** Whether to find out at once if the peer is gone, when its connection ends. */
+  /** Whether to probe the peer at once when its connection ends. */
   isWatched(): boolean
-  /** Its connection was lost, and it refuses new ones. */
+  /** Called if the connection was lost and the peer refuses new ones. */
   onGone(): void
 }
 
@@ -47,14 +47,14 @@ const BACKOFF_MS_MAX = 250
 const REFUSALS_NEEDED = 2
 const PROBE_PAUSE_MS = 30
 /**
- * A process that is killed closes its sockets one after another: while its port still accepts, the next connection is
- * reset, too, and says nothing yet. On a machine with too much to do that takes a while; whoever hangs up for longer is
- * something else, such as a proxy.
+ * A killed process closes its sockets one by one. While its port still accepts, new connections are reset too, which
+ * proves nothing. On a busy machine that takes a while. A peer that keeps resetting for longer is something else, such
+ * as a proxy.
  */
 const PROBES_MAX = 30
 /** Unanswered requests in a row after which the connection is given up. */
 const MISSES_MAX = 3
-/** Where the network is so slow that answers come too late, less is asked for at a time. */
+/** Lower limit of a request's `maxBytes`, which shrinks when responses time out on a slow network. */
 const ANSWER_BYTES_LEAST = 64 * 1024
 
 export class PeerConnection {
@@ -68,7 +68,7 @@ export class PeerConnection {
   #waiting: Waiting[] = []
   #failures = 0
   #notBeforeMs = 0
-  /** Attempts that may still be made to find out whether the peer is gone; 0: nobody asks. */
+  /** Remaining attempts to find out whether the peer is gone; 0 when not probing. */
   #probesLeft = 0
   #refusals = 0
   #misses = 0
@@ -88,11 +88,11 @@ export class PeerConnection {
     this.#maybeDial()
   }
 
-  /** The peer has moved: what was asked here gets no answer. */
+  /** Called when the peer's address has changed. Waiting requests are answered with null. */
   retire(): void {
     const waiting = this.#takeWaiting()
     for (const { answered } of waiting) this.#options.env.timers.endOfTurn(() => answered(null))
-    // Requests in flight hear of the end as of any other; a connection that is being opened finds nobody waiting.
+    // Requests in flight fail as on any other close. A dial in progress finds no waiting requests.
     this.#connection?.close()
     this.#cancelRedial()
     this.#isRetired = true
@@ -170,12 +170,12 @@ export class PeerConnection {
     this.#failures += 1
     this.#notBeforeMs = this.#options.env.clock.monoMs() + backoffMs
     const isGone = this.#wasLastProbe(this.#explained(error))
-    // Who asks need not wait until it is certain: that nobody answers is an answer.
+    // Fail the waiting requests now; they need not wait for the probes to finish.
     for (const { answered } of this.#takeWaiting()) answered(null)
     if (isGone && !this.#isClosed) this.#options.onGone()
   }
 
-  /** @param reason of a failed dial. @returns whether the peer is gone; else the next attempt may be under way */
+  /** @param reason why the dial failed. @returns whether the peer is gone; if not, another probe may be scheduled */
   #wasLastProbe(reason: ConnectionErrorReason | null): boolean {
     if (this.#probesLeft === 0) return false
     this.#refusals = reason === 'refused' ? this.#refusals + 1 : 0
@@ -187,7 +187,7 @@ export class PeerConnection {
     return isGone
   }
 
-  /** Whatever a dial fails with, this peer is not reached; what nobody foresaw is a defect that others must hear of. */
+  /** Logs a failed dial and returns its reason. An unexpected error is a defect, so it is logged as a warning. */
   #explained(error: unknown): ConnectionErrorReason | null {
     if (error instanceof ConnectionError) {
       this.#problems.onSilence(error.message)
@@ -228,7 +228,7 @@ export class PeerConnection {
     connection.request(raftApis[request.kind], body, { timeoutMs }).then(
       (answer) => {
         if (this.#isClosed) return
-        // Twice as much is still in time then.
+        // The response was fast enough that twice the size would still arrive in time.
         if ('maxBytes' in sized && env.clock.monoMs() - sentAtMs < timeoutMs / 4) this.#answerBytesMax *= 2
         const response = fromWireResponse(request, answer)
         if (response === null || 'reason' in response || 'errorCode' in response) {
@@ -258,22 +258,22 @@ export class PeerConnection {
     if (error instanceof RequestTimeoutError) {
       this.#misses += 1
       if (this.#misses < MISSES_MAX) return
-      // Half-open, or stuck: a new connection tells.
+      // The connection is half-open or the peer is stuck. A new connection will show which.
       this.#problems.onSilence(error.message)
       this.#connection = null
       connection.close()
     } else if (error instanceof ConnectionError) this.#problems.onSilence(error.message)
-    // It speaks no version of what is asked, or this is a defect of ours: either way somebody has to see to it.
+    // The peer supports no version of the request, or this is our defect. Either needs an operator's attention.
     else this.#problems.onWrongAnswer(String(error))
   }
 
   #onBadAnswer(answer: { readonly reason: string } | { readonly errorCode: number } | null): void {
-    if (answer === null) this.#problems.onWrongAnswer('an answer that fits no request')
+    if (answer === null) this.#problems.onWrongAnswer('a response that does not match the request')
     else if ('reason' in answer) this.#problems.onWrongAnswer(`damaged records: ${answer.reason}`)
     else if (answer.errorCode === ErrorCode.INCONSISTENT_CLUSTER_ID) {
       this.#problems.onWrongAnswer(
-        `this node belongs to cluster ${this.#options.clusterId}, and the one that listens there to another: if it should ` +
-          'not, check controller.quorum.voters and cluster.id of both',
+        `this node belongs to cluster ${this.#options.clusterId}, but the peer belongs to another one: ` +
+          'check controller.quorum.voters and cluster.id of both',
       )
     } else this.#problems.onWrongAnswer(`error ${errorInfo(answer.errorCode).name}`)
   }

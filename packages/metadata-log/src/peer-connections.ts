@@ -1,4 +1,4 @@
-/** The ways to all other replicas of the metadata log, by node. */
+/** The connections to all other replicas of the metadata log, by node id. */
 import { BufferPool, type Logger, type NodeId } from '@millrace/base'
 import type { ConnectOptions } from '@millrace/net'
 import type { RaftEffect } from '@millrace/raft'
@@ -10,7 +10,7 @@ export interface PeerConnectionsOptions {
   readonly clusterId: string
   readonly nodeId: NodeId
   readonly requestTimeoutMs: number
-  /** Whose end must be noticed at once: the leader. */
+  /** Whether this peer's death must be noticed at once, as the leader's must. */
   isWatched(id: NodeId): boolean
   onGone(id: NodeId): void
 }

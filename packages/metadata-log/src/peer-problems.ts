@@ -1,9 +1,9 @@
 /**
- * What is said in the log about a peer that gives no answer.
+ * Logs the problems of a peer that does not answer.
  *
- * Owns: since when it gives none, what was said last. Must not know: connections, requests.
- * Invariants: peers that are away for a moment, as in every start and stop of a cluster, are no warning; a peer that stays
- * away is one, and again only after a long while.
+ * Owns: when the silence began, the last logged problem. Must not know: connections, requests.
+ * Invariants: a short absence, as in every start and stop of a cluster, causes no warning; a long one does, and the
+ * warning is repeated only rarely.
  */
 import type { Clock, Endpoint, Logger } from '@millrace/base'
 
@@ -32,10 +32,10 @@ export class PeerProblems {
     this.#lastWrongAnswer = ''
   }
 
-  /** It could not be reached, or did not answer in time. */
+  /** The peer could not be reached, or did not answer in time. */
   onSilence(problem: string): void {
     const nowMs = this.#options.clock.monoMs()
-    // Nobody asked in between: nothing is known of that time.
+    // A long gap without requests starts a new run of failures: the peer may have been up meanwhile.
     const isInRow = this.#silence !== null && nowMs - this.#silence.lastMs < WARN_AFTER_MS
     const silence = isInRow && this.#silence !== null ? this.#silence : { sinceMs: nowMs, lastMs: nowMs }
     silence.lastMs = nowMs
@@ -46,7 +46,9 @@ export class PeerProblems {
     this.#say(isWarning ? 'warn' : 'debug', { problem, silentMs })
   }
 
-  /** It answered, and can't be understood or belongs elsewhere: somebody has to see to that. Once for the same in a row. */
+  /**
+   * Warns that the peer's response is unreadable or from another cluster. Repeats of the same problem are not logged.
+   */
   onWrongAnswer(problem: string): void {
     if (problem === this.#lastWrongAnswer) return
     this.#lastWrongAnswer = problem

@@ -1,4 +1,4 @@
-/** The APIs by which replicas of the metadata log, and those who look after them, talk to this one. */
+/** Handlers for the APIs that other replicas and administrators call on this replica. */
 import type { RequestContext } from '@millrace/net'
 import type { Handler, RequestOf } from '@millrace/protocol'
 import type { RaftRequest } from '@millrace/raft'
@@ -20,7 +20,7 @@ export type QuorumHandlers = { readonly [N in QuorumApi]: Handler<N, RequestCont
 
 export interface QuorumHandlersOptions {
   readonly inbound: InboundRequests
-  /** For RemoveRaftVoter, which says none. */
+  /** Timeout for RemoveRaftVoter, which has none in its request. */
   readonly requestTimeoutMs: number
   readonly describe: QuorumHandlers['DescribeQuorum']
 }

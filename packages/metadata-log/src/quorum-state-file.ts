@@ -1,6 +1,6 @@
 /**
- * The durable vote: epoch, leader and vote of this replica, in Kafka's file `quorum-state` beside the log, with a checksum
- * in a field of its own, which Kafka passes over.
+ * The durable vote: epoch, leader and vote of this replica, in Kafka's file `quorum-state` beside the log, with an
+ * extra checksum field that Kafka ignores.
  *
  * Owns: the file, replaced as a whole. Must not know: what a vote is for.
  * Invariants: one replacement at a time, in the order of the calls; each `done` runs when its own state, or a later
@@ -11,7 +11,7 @@ import type { QuorumState } from '@millrace/raft'
 import { DamagedFileError, type DiskDone, readFile, replaceFile } from '@millrace/storage'
 
 const FILE_NAME = 'quorum-state'
-/** Of the file's layout: 1 has directory ids (KIP-853). */
+/** Version of the file's format. Version 1 has directory ids (KIP-853). */
 const DATA_VERSION = 1
 
 export class QuorumStateFile {
@@ -25,7 +25,7 @@ export class QuorumStateFile {
     this.#directory = directory
   }
 
-  /** Null when there is none. @throws DamagedFileError: a vote may be lost; DiskError */
+  /** @returns null if there is no file. @throws DamagedFileError if a vote may be lost; DiskError */
   read(): QuorumState | null {
     const path = `${this.#directory}/${FILE_NAME}`
     const bytes = readFile(this.#disk, path)
@@ -33,17 +33,17 @@ export class QuorumStateFile {
     const state = parseQuorumState(bytes)
     if (state !== null) return state
     const advice =
-      'Without it this node might vote twice: restore it, or give the node an empty data folder and add it anew.'
+      'Without it this node might vote twice: restore it, or give the node an empty data folder and add it again.'
     throw new DamagedFileError(path, advice)
   }
 
-  /** @param done runs later, when the state is durable, or can't be */
+  /** @param done runs later, when the state is durable, or the write has failed */
   write(state: QuorumState, done: DiskDone): void {
     this.#waiting.push({ state, done })
     if (!this.#running) this.#replace()
   }
 
-  /** What waits is served by one replacement with the latest state: who votes after a later one has not voted before. */
+  /** Writes only the latest state, for all waiting calls. It supersedes the earlier ones. */
   #replace(): void {
     this.#running = true
     const served = this.#waiting
@@ -72,18 +72,18 @@ function checksumOf(fields: object): number {
   return crc32c(Buffer.from(JSON.stringify(fields)))
 }
 
-/** @returns null for anything that is not such a state */
+/** @returns null for an invalid file */
 function parseQuorumState(bytes: Buffer): QuorumState | null {
   let parsed: unknown
   try {
     parsed = JSON.parse(bytes.toString('utf8'))
   } catch {
-    // Not JSON: damaged, as the caller says with the file's name.
+    // Not JSON. The caller reports the file as damaged.
     return null
   }
   if (typeof parsed !== 'object' || parsed === null) return null
   const { crc32c: checksum, ...fields } = parsed as Readonly<Record<string, unknown>>
-  // Kafka writes none.
+  // Kafka writes no checksum.
   if (checksum !== undefined && checksum !== checksumOf(fields)) return null
   const epoch = numberOf(fields['leaderEpoch'])
   const leaderId = numberOf(fields['leaderId'])

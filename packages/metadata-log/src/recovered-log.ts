@@ -1,8 +1,8 @@
 /**
- * What the folder of the metadata log holds after a stop: the log, the latest snapshot, the vote.
+ * Recovers the metadata log's folder after a stop: the log, the latest snapshot and the vote.
  *
- * Invariant: what is returned is durable: a killed process may have left bytes that were written and never flushed, and one
- * whose disk failed bytes and names that only look as if they were on it (`storage/src/flush/failed-sync.ts`).
+ * Invariant: everything returned is durable. That takes work: a killed process may have left unflushed bytes, and after
+ * a failed sync, bytes and file names may be visible without being on disk (`storage/src/flush/failed-sync.ts`).
  */
 import { BufferPool, type Clock, type Disk, DiskError, type Logger, type Offset } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
@@ -31,12 +31,12 @@ export interface RecoveryOptions {
   readonly disk: Disk
   readonly clock: Clock
   readonly logger: Logger
-  /** Of the log; made when missing. */
+  /** The log's folder; created if missing. */
   readonly directory: string
   readonly segmentBytes: number
-  /** To load a snapshot into. */
+  /** The empty image that a snapshot is loaded into. */
   readonly empty: MetadataImage
-  /** A voter has promised what is in its log: it can't forget a damaged part, as an observer can. */
+  /** A voter must not drop a damaged part of its log, because others rely on it. An observer may. */
   readonly canVote: boolean
 }
 
@@ -51,7 +51,7 @@ export interface RecoveredLog {
 
 const VERIFY_BYTES = 1024 * 1024
 
-/** Snapshots say what may go, nothing else does. */
+/** Turns retention off: only snapshots allow records to be deleted. */
 function logConfig(segmentBytes: number): LogConfig {
   return {
     ...DEFAULT_LOG_CONFIG,
@@ -63,13 +63,13 @@ function logConfig(segmentBytes: number): LogConfig {
   }
 }
 
-/** @throws MetadataLogError where it is damaged, or written by a newer version; DamagedFileError, DiskError */
+/** @throws MetadataLogError if the log is damaged, or written by a newer version; DamagedFileError, DiskError */
 export async function recoverMetadataLog(options: RecoveryOptions): Promise<RecoveredLog> {
   const { disk, clock, logger, directory, segmentBytes } = options
   disk.mkdir(directory)
   takeNamesBack(disk, directory)
   const recoveryPoint = new RecoveryPoint(disk, directory)
-  // The log drops what lies below its start.
+  // Make the checkpoints durable first, because the log deletes everything below its start offset.
   if (failedSyncs(disk, directory) > 0) await completion((done) => recoveryPoint.renew(done))
   const stateFile = new QuorumStateFile(disk, directory)
   const quorumState = readQuorumState(stateFile, options)
@@ -92,7 +92,7 @@ export async function recoverMetadataLog(options: RecoveryOptions): Promise<Reco
     const snapshot = reconcile(options, log)
     await completion((done) => log.flush(done))
     await completion((done) => recoveryPoint.persistRecoveryPoint(log, done))
-    // Others count on this vote, and the mark of a failed sync may be missing.
+    // Write the vote again: others rely on it, and an earlier sync may have failed without leaving its mark.
     if (quorumState !== null) await completion((done) => stateFile.write(quorumState, done))
     const summary = readLogSummary(log, snapshot)
     return { log, recoveryPoint, stateFile, quorumState, snapshot, summary }
@@ -102,18 +102,21 @@ export async function recoverMetadataLog(options: RecoveryOptions): Promise<Reco
   }
 }
 
-/** @returns null where there is none, or where it is damaged and nothing depends on it: an observer has no vote to forget */
+/** @returns null if there is no file, or if an observer's file is damaged (an observer has no vote to lose) */
 function readQuorumState(file: QuorumStateFile, { canVote, logger }: RecoveryOptions): QuorumState | null {
   try {
     return file.read()
   } catch (error) {
     if (canVote || !(error instanceof DamagedFileError)) throw error
-    logger.error({ error }, 'who leads the metadata quorum is asked anew')
+    logger.error({ error }, 'the quorum state file is damaged: this observer looks for the leader again')
     return null
   }
 }
 
-/** Brings log and snapshot together. @returns the snapshot that the log continues, null when it begins at 0 */
+/**
+ * Makes the log consistent with the latest snapshot. @returns the snapshot that the log continues, null when it begins
+ * at 0
+ */
 function reconcile(options: RecoveryOptions, log: Log): SnapshotContent | null {
   const { disk, directory, canVote, logger } = options
   const snapshot = loadLatestSnapshot(options, listSnapshots(disk, directory))
@@ -121,12 +124,14 @@ function reconcile(options: RecoveryOptions, log: Log): SnapshotContent | null {
   const { corruption } = log
   if (corruption !== null && canVote)
     throw unreadable(log, corruption.offset, `${corruption.path}: ${corruption.reason}`)
-  // Of what is not sound nothing counts, and one cut brings the log in order: the next would have to wait for it.
+  // Ignore everything after the first damage, and truncate only once: a second truncation would have to wait for the
+  // first.
   const soundEnd = Math.min(corruption?.offset ?? log.logEndOffset, log.logEndOffset) as Offset
   if (corruption !== null)
     logger.error({ ...corruption }, 'the metadata log is damaged: its end is fetched again from the leader')
   if (snapshot !== null && isBehind(log, soundEnd, snapshot)) {
-    // It was fetched, and the process stopped before the log was emptied for it; or what it holds was damaged in the log.
+    // Either the process stopped after fetching the snapshot and before emptying the log, or the log is damaged below
+    // the snapshot's end.
     log.truncateFullyAndStartAt(snapshot.snapshotId.endOffset)
     return snapshot
   }
@@ -142,7 +147,9 @@ function reconcile(options: RecoveryOptions, log: Log): SnapshotContent | null {
   return null
 }
 
-/** Recovery trusts what was durable; here a flipped bit must not get any further. The log remembers what is found. */
+/**
+ * Checks every checksum, because recovery trusts flushed data and a flipped bit must not spread. Sets `log.corruption`.
+ */
 function verify(log: Log): void {
   const pool = new BufferPool({ maxPooledBytes: VERIFY_BYTES })
   const view = new RecordBatchView(Buffer.alloc(0))
@@ -159,14 +166,16 @@ function verify(log: Log): void {
   }
 }
 
-/** As in Kafka: the log, which is sound below `soundEnd`, lacks what is in the snapshot, or parts from it. */
+/** Whether the intact log (below `soundEnd`) ends before the snapshot or diverges from it. Kafka has the same rule. */
 function isBehind(log: Log, soundEnd: Offset, { snapshotId }: SnapshotContent): boolean {
   if (soundEnd < snapshotId.endOffset) return true
   const last = log.leaderEpochs.findLast(({ startOffset }) => startOffset < soundEnd)
   return last !== undefined && last.epoch < snapshotId.epoch
 }
 
-/** Only a failure that was foreseen leaves a log that can be closed. That it can't be closed cleanly is known already. */
+/**
+ * Closes the log after an expected kind of error. A failure to close is ignored, because the first error explains it.
+ */
 async function closeAfter(error: unknown, log: Log): Promise<void> {
   if (!(error instanceof MetadataLogError || error instanceof DiskError)) return
   await new Promise<void>((resolve) => log.close(() => resolve()))

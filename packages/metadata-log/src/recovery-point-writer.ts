@@ -1,13 +1,14 @@
 /**
- * Keeps the recovery point of a running replica close to what is flushed: a little after each flush, never on the way of a
- * commit.
+ * Keeps a running replica's recovery point close to its flushed offset. It is written shortly after each flush, and
+ * never delays a commit.
  *
- * Owns: the write that is due. Must not know: what is in the log.
- * Invariants: at most one write at a time, and a pause before each; what is written is only ever what was flushed before.
- * What that guarantees: a record that was flushed longer ago than the pause and the time of two writes lies below the
- * recovery point on disk. If it is found damaged after a crash, that is reported, and a voter does not start without it.
- * What was flushed later can't be told from the torn tail of the crash and is cut: a voter that is hit by a crash and by
- * damage of those very bytes forgets them, and they are lost if all others of the majority that had them do so as well.
+ * Owns: the pending write. Must not know: what is in the log.
+ * Invariants: at most one write at a time, each after a pause; only flushed offsets are written.
+ *
+ * So a record that was flushed longer ago than the pause plus two writes is below the recovery point on disk. If such a
+ * record is damaged after a crash, that is reported and a voter refuses to start. Damage to a more recent record looks
+ * like a torn tail and is truncated. The voter then forgets the record, which is lost only if the same happens to all
+ * other voters that had it.
  */
 import type { Logger, TimerId, Timers } from '@millrace/base'
 import type { Log } from '@millrace/storage'
@@ -18,7 +19,7 @@ export interface RecoveryPointWriterOptions {
   readonly recoveryPoint: RecoveryPoint
   readonly timers: Timers
   readonly logger: Logger
-  /** From a flush to the write, so that flushes that follow each other share one. */
+  /** Delay between a flush and the write, so that consecutive flushes share one write. */
   readonly pauseMs: number
 }
 
@@ -61,7 +62,7 @@ export class RecoveryPointWriter {
     this.#isWriting = true
     recoveryPoint.persistRecoveryPoint(log, (error) => {
       this.#isWriting = false
-      // The older recovery point stays: the next start scans more, and can tell less of it from a torn tail.
+      // The older recovery point stays: the next start scans more, and may mistake more damage for a torn tail.
       if (error !== null) logger.warn({ error }, 'the recovery point of the metadata log was not written')
       if (this.#isDue) this.#arm()
     })

@@ -1,7 +1,7 @@
 /**
- * Up to which offset the metadata log is known to be on disk, and where it starts, kept beside it. A batch that is damaged
- * above the recovery point is the torn tail of a crash and is cut; below it, it is a loss that must be reported. How far it
- * lags behind what is flushed: `recovery-point-writer.ts`.
+ * The metadata log's checkpoints: the offset up to which it is known to be on disk, and its start offset. A damaged
+ * batch above the recovery point is a torn tail and is truncated. Below it, damage is data loss and must be reported.
+ * `recovery-point-writer.ts` explains how far the recovery point can lag.
  */
 import { type Disk, type DiskError, offset, type Offset } from '@millrace/base'
 import { type Log, type LogCheckpoints, OffsetCheckpoint } from '@millrace/storage'
@@ -29,12 +29,12 @@ export class RecoveryPoint implements LogCheckpoints {
     return this.#recoveryPoint.get(PARTITION) ?? offset(0)
   }
 
-  /** Null while the log was never shortened at its start. */
+  /** Null if the log's start has never moved. */
   get logStartOffset(): Offset | null {
     return this.#logStart.get(PARTITION) ?? null
   }
 
-  /** Writes what was read, which is seen and may not be stored. @param done runs later */
+  /** Writes both files again. After a failed sync they may be readable but not on disk. @param done runs later */
   renew(done: Done): void {
     this.#recoveryPoint.save((error) => (error === null ? this.#logStart.save(done) : done(error)))
   }

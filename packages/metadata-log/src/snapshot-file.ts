@@ -1,6 +1,6 @@
 /**
- * Names of snapshots beside the log, as Kafka gives them: `<end offset>-<epoch>.checkpoint`, and `.part` behind it while
- * one is being written or fetched.
+ * Snapshot file names, as in Kafka: `<end offset>-<epoch>.checkpoint`, with the suffix `.part` while the snapshot is
+ * being written or fetched.
  */
 import type { Disk, Offset } from '@millrace/base'
 import type { SnapshotId } from '@millrace/raft'
@@ -8,7 +8,7 @@ import type { SnapshotId } from '@millrace/raft'
 const SNAPSHOT_FILE = /^(\d{20})-(\d{10})\.checkpoint$/
 const UNFINISHED_FILE = /^\d{20}-\d{10}\.checkpoint\.part$/
 export const UNFINISHED_SUFFIX = '.part'
-/** A snapshot that can't be read keeps its bytes under this name, for people. */
+/** An unreadable snapshot is kept with this suffix, for inspection. */
 const DAMAGED_SUFFIX = '.damaged'
 
 /** `00000000000000000042-0000000003.checkpoint` */
@@ -40,7 +40,7 @@ export function listSnapshots(disk: Disk, directory: string): SnapshotId[] {
     .toSorted((a, b) => compareSnapshots(b, a))
 }
 
-/** What a stopped process left half way counts for nothing. @throws DiskError */
+/** Deletes the partial snapshots that a stopped process left. @throws DiskError */
 export function removeUnfinishedSnapshots(disk: Disk, directory: string): void {
   for (const { name } of disk.list(directory)) {
     if (UNFINISHED_FILE.test(name)) disk.unlink(`${directory}/${name}`)
@@ -54,7 +54,7 @@ export function removeSnapshotsBelow(disk: Disk, directory: string, endOffset: O
   }
 }
 
-/** Takes a snapshot that can't be read out of the way. @throws DiskError */
+/** Renames an unreadable snapshot, so that it is not loaded again. @throws DiskError */
 export function setSnapshotAside(disk: Disk, directory: string, snapshotId: SnapshotId): void {
   const path = `${directory}/${snapshotFileName(snapshotId)}`
   disk.rename(path, path + DAMAGED_SUFFIX)

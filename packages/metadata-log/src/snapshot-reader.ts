@@ -16,7 +16,7 @@ import { decodeMetadataBatches, type MetadataBatch } from './metadata-batch.ts'
 export interface SnapshotContent {
   readonly snapshotId: SnapshotId
   readonly image: MetadataImage
-  /** In force at its end; null when the quorum had none yet. */
+  /** The voter set at the snapshot's end; null if the quorum had none yet. */
   readonly voters: VoterSet | null
 }
 
@@ -28,7 +28,7 @@ export class DamagedSnapshotError extends Error {
 const READ_BYTES = 256 * 1024
 
 /**
- * Pauses after each piece that it has read, so that the caller can let others run.
+ * Yields after each piece that it reads, so that the caller can let other work run.
  * @throws DamagedSnapshotError, DiskError
  */
 export function* readSnapshot(

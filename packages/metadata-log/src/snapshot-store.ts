@@ -1,9 +1,10 @@
 /**
- * The snapshots beside the log: the one that is being fetched, the one that is being written, those that are served.
+ * Writes, fetches and serves the snapshots beside the log.
  *
- * Owns: unfinished files, and when the next own snapshot is due. Must not know: where chunks come from, what the log does.
- * Invariants: a snapshot gets its final name only verified and durable; one of either kind is under way at a time; after
- * `close` nothing is called back.
+ * Owns: unfinished files, and when the next local snapshot is due. Must not know: where chunks come from, what the log
+ * does.
+ * Invariants: a snapshot gets its final name only when it is verified and durable; only one snapshot is written or
+ * fetched at a time; after `close` nothing is called back.
  */
 import {
   assert,
@@ -35,11 +36,11 @@ export interface SnapshotStoreOptions {
   readonly timers: Timers
   readonly logger: Logger
   readonly directory: string
-  /** To load snapshots into. */
+  /** The empty image that snapshots are loaded into. */
   readonly empty: MetadataImage
   readonly snapshotBytes: number
   readonly snapshotIntervalMs: number
-  /** What a snapshot made now holds; null: there is nothing to hold. */
+  /** The content of a snapshot taken now; null if there is none. */
   current(): { readonly image: MetadataImage; readonly voters: VoterSet | null } | null
   onCreated(snapshotId: SnapshotId): void
 }
@@ -72,7 +73,7 @@ export class SnapshotStore {
 
   /* ------------------------------------------------------------ own snapshots */
 
-  /** What was applied since the last call; begins a snapshot when one is due. */
+  /** Counts newly applied bytes, and starts a snapshot when one is due. */
   onApplied(bytes: number): void {
     this.#bytesSinceLast += bytes
     const { snapshotBytes, snapshotIntervalMs, timers } = this.#options
@@ -89,7 +90,7 @@ export class SnapshotStore {
     const content = this.#writer === null ? current() : null
     if (content === null) return
     if (this.#download !== null) {
-      // The log has brought what it holds: the leader that was sending it is gone, and nobody asks for the rest.
+      // If the log has caught up with the download, the download was abandoned: its leader is gone.
       const isAbandoned = this.#download.snapshotId.endOffset <= content.image.position.lastOffset + 1
       if (!isAbandoned) return
       this.#dropDownload()
@@ -100,7 +101,7 @@ export class SnapshotStore {
       this.#writer = null
       const { snapshotId } = writer
       if (error !== null) {
-        // The log stays as long as it is; the next one is tried when as much again has been applied.
+        // The log is not pruned. The next attempt comes when the next snapshot is due.
         logger.error({ error, ...snapshotId }, 'a snapshot of the metadata could not be written')
         return
       }
@@ -116,7 +117,7 @@ export class SnapshotStore {
     this.#intervalTimer = null
   }
 
-  /** Those that nobody needs any more. */
+  /** Deletes the snapshots that end below `endOffset`. */
   removeBelow(endOffset: Offset): void {
     const { disk, directory, logger } = this.#options
     try {
@@ -164,7 +165,7 @@ export class SnapshotStore {
     writeFully(disk, download.file, download.path, bytes, position)
   }
 
-  /** Makes what was fetched a snapshot, and loads it. @param done runs later; a damaged one is gone by then */
+  /** Verifies, renames and loads the download. @param done runs later; a damaged download is deleted by then */
   install(snapshotId: SnapshotId, done: (outcome: InstallOutcome) => void): void {
     const { disk } = this.#options
     const download = this.#download
@@ -224,7 +225,7 @@ export class SnapshotStore {
     }
   }
 
-  /** Removes what is unfinished, once it is not in use. */
+  /** Removes unfinished files as soon as they are not in use. */
   close(): void {
     this.#isClosed = true
     this.#writer?.cancel()

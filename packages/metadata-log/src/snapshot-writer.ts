@@ -20,11 +20,11 @@ export interface SnapshotWriterOptions {
   readonly timers: Timers
   readonly directory: string
   readonly image: MetadataImage
-  /** In force at the image's offset; null: the quorum has none yet. */
+  /** The voter set at the image's offset; null if the quorum has none yet. */
   readonly voters: VoterSet | null
 }
 
-/** Of one batch, and so of one write. */
+/** Size of one batch, which is also one write. */
 const BATCH_BYTES = 64 * 1024
 
 export class SnapshotWriter {
@@ -37,12 +37,12 @@ export class SnapshotWriter {
   #file: FileId | null = null
   #position = 0
   #nextOffset = 0
-  /** Taken from `#records`, and too much for the last batch. */
+  /** A record taken from `#records` that did not fit into the last batch. */
   #carried: MetadataRecord | null = null
   #isSyncing = false
   #isCancelled = false
 
-  /** Begins at once. @param done runs later, when the snapshot is durable, name included, or can't be */
+  /** Starts writing at once. @param done runs later, when the snapshot and its name are durable, or on failure */
   constructor(options: SnapshotWriterOptions, done: DiskDone) {
     const { lastOffset, epoch } = options.image.position
     this.#options = options
@@ -53,7 +53,7 @@ export class SnapshotWriter {
     this.#atTurnEnd(() => this.#begin())
   }
 
-  /** Stops, and removes what there is. */
+  /** Stops writing and removes the unfinished file. */
   cancel(): void {
     if (this.#isCancelled) return
     this.#isCancelled = true

@@ -1,7 +1,7 @@
 /**
- * Requests between replicas of the metadata log, as the core says them and as the wire carries them.
+ * Converts requests between replicas of the metadata log from the core's form to the wire's, and back.
  *
- * Must not know: connections, who decides. Requests about another topic or another cluster never reach the core.
+ * Must not know: connections, leadership. Requests about another topic or another cluster never reach the core.
  */
 import {
   NO_LEADER_EPOCH,
@@ -50,7 +50,7 @@ export type RequestOfApi<N extends RaftApi> = Extract<
   }
 >
 
-/** Where a Fetch has no highWatermark: the largest number, as the schema says. */
+/** The schema's default for a Fetch without a highWatermark. */
 const UNKNOWN_HIGH_WATERMARK = Number.MAX_SAFE_INTEGER as Offset
 const KRAFT_VERSIONS = { minSupportedVersion: 0, maxSupportedVersion: 1 }
 
@@ -266,7 +266,7 @@ export function fromAddRaftVoterRequest(request: RequestOf<'AddRaftVoter'>): Add
   return voter === null ? null : { kind: 'add-voter', voter, timeoutMs: Math.max(0, request.timeoutMs) }
 }
 
-/** @param timeoutMs the request has none */
+/** @param timeoutMs passed in, because the request has no timeout field */
 export function fromRemoveRaftVoterRequest(
   { voterId, voterDirectoryId, onlyIfSilent }: RequestOf<'RemoveRaftVoter'>,
   timeoutMs: number,
@@ -297,7 +297,7 @@ function voterOf(request: {
   return { id: request.voterId, directoryId: request.voterDirectoryId, endpoint }
 }
 
-/** The listener of the controllers, or the only one, under whatever name. */
+/** The controller listener, or the first listener if none has that name. */
 function controllerEndpoint(listeners: readonly ListenerFields[]): Voter['endpoint'] | null {
   const found = listeners.find(({ name }) => name === CONTROLLER_LISTENER) ?? listeners[0]
   return found === undefined ? null : { host: found.host, port: found.port }

@@ -1,4 +1,4 @@
-/** Answers between replicas of the metadata log, as the core says them and as the wire carries them. */
+/** Converts responses between replicas of the metadata log from the core's form to the wire's, and back. */
 import { NO_LEADER_EPOCH, NO_NODE, NO_OFFSET, type LeaderEpoch, type NodeId } from '@millrace/base'
 import { ErrorCode, errorInfo, type ResponseInputOf, type ResponseOf } from '@millrace/protocol'
 import type {
@@ -16,7 +16,7 @@ import { METADATA_PARTITION, METADATA_TOPIC, METADATA_TOPIC_ID } from './metadat
 import { type RaftApi, raftApis, type RequestOfApi } from './wire-request.ts'
 
 const NO_BYTES = Buffer.alloc(0)
-/** Where an answer has no room for it. */
+/** For responses that have no leader fields. */
 const UNKNOWN_LEADERSHIP: LeadershipClaim = { epoch: -1, leaderId: NO_NODE, leaderEndpoint: null }
 
 /* ------------------------------------------------------------ to the wire */
@@ -44,7 +44,7 @@ export function toWireResponse(response: RaftResponse): ResponseInputOf<RaftApi>
   }
 }
 
-/** Says no without asking the core: another cluster, another topic. */
+/** Refuses a request for another cluster or topic without asking the core. */
 export function wireRefusal(api: RaftApi, errorCode: number): ResponseInputOf<RaftApi> {
   const emptyBodies = {
     Vote: { errorCode, topics: [] },
@@ -132,7 +132,10 @@ function nodeEndpoints({ leaderId, leaderEndpoint }: LeadershipClaim) {
 
 /* ------------------------------------------------------------ from the wire */
 
-/** No answer of the core at the other end: it is of another cluster, or speaks something else. */
+/**
+ * A response that did not come from the peer's core: the peer is in another cluster, or did not understand
+ * the request.
+ */
 export interface RefusedResponse {
   readonly kind: 'refused'
   readonly errorCode: number
@@ -200,7 +203,7 @@ const decoders: Decoders = {
   },
 }
 
-/** @returns null for a body that answers nothing that was asked */
+/** @returns null if the body does not match the request */
 export function fromWireResponse(
   request: RaftRequest,
   body: ResponseOf<RaftApi>,

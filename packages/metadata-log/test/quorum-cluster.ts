@@ -193,7 +193,7 @@ export class QuorumCluster {
     return node
   }
 
-  /** Of this node, whether or not it runs. */
+  /** This node's disk, even while the node is stopped. */
   disk(id: number): SimDisk {
     const existing = this.#disks.get(id)
     if (existing !== undefined) return existing
@@ -275,7 +275,7 @@ export class QuorumCluster {
     this.nodes.delete(id)
   }
 
-  /** A connection of somebody who is not part of the quorum. */
+  /** A connection from a client outside the quorum. */
   connect(id: number): Promise<ClientConnection> {
     const { clock, timers } = this.world
     return this.settled(

@@ -1,4 +1,4 @@
-/** An observer whose disk has lost or damaged something starts all the same, and shows what its leader shows. */
+/** An observer with lost or damaged files still starts, and ends up with its leader's metadata. */
 import { DiskError } from '@millrace/base'
 import type { SimDisk } from '@millrace/sim'
 import { describe, expect, test } from 'vitest'

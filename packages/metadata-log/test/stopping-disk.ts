@@ -25,7 +25,7 @@ export function stoppingDisk(disk: SimDisk): Disk {
   })
 }
 
-/** @returns the disk; of files whose path matches it never tells that they are synced */
+/** @returns a disk that never completes a sync of the files that match `path` */
 export function diskSilentOn(path: RegExp): (disk: SimDisk) => Disk {
   return (disk) => {
     const silent = new Set<FileId>()
