@@ -1,6 +1,6 @@
 import type { BrokerDescription } from '@millrace/client'
 
-/** The word for a broker in tables. */
+/** A broker's state, as tables show it. */
 export function brokerState({ isFenced, isDiskFull }: BrokerDescription): 'fenced' | 'full' | 'up' {
   if (isFenced) return 'fenced'
   return isDiskFull ? 'full' : 'up'

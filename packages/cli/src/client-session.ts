@@ -6,9 +6,11 @@ import { interruptSignalIfAny } from './interrupt.ts'
 import type { ConnectionOptions } from './options.ts'
 
 const CONNECT_TIMEOUT_MS = 5000
-/** A person who mistyped a name wants to hear of it; a topic that was just created appears within this everywhere. */
+/**
+ * Short, so that a mistyped name fails quickly. A topic that was just created appears on all brokers within this time.
+ */
 const UNKNOWN_TOPIC_TIMEOUT_MS = 1000
-/** Longer than an election takes, shorter than a person takes a command to be stuck. */
+/** Longer than an election, but short enough that the command does not look stuck. */
 const NO_CONTROLLER_TIMEOUT_MS = 5000
 
 export function clientOptions({ bootstrap, wire, timeout, tls, sasl }: ConnectionOptions) {
@@ -32,14 +34,14 @@ export async function withAdmin<Result>(
 ): Promise<Result> {
   const { connectTimeoutMs, ...client } = clientOptions(options)
   await using admin = await withClientErrors(options, async () => new Admin({ ...client, connectTimeoutMs }))
-  // By itself, so that a wrong address is an error after seconds, whatever the command's own patience is.
+  // Connect first, so that a wrong address fails within seconds, whatever the command's timeout is.
   await withClientErrors(options, () =>
     admin.connect({ timeoutMs: connectTimeoutMs, signal: interruptSignalIfAny() }),
   )
   return await withClusterErrors(options, () => work(admin))
 }
 
-/** The same as `withClientErrors` for what is asked after connecting: a broker was there, so that nothing is wrong with the address. */
+/** Like `withClientErrors`, for calls after connecting. A timeout is then not blamed on the address. */
 export async function withClusterErrors<Result>(
   options: ConnectionOptions,
   work: () => Promise<Result>,
@@ -66,11 +68,11 @@ export async function withClientErrors<Result>(
 }
 
 const LEADERLESS_HINT =
-  'Start controllers until a majority of controller.quorum.voters runs, and check that they reach each other: their logs say who does not answer.'
+  'Start controllers until a majority of controller.quorum.voters runs, and check that they reach each other: their logs name the ones that do not answer.'
 const DISK_HINT =
   'The disk of that broker is full or broken: its log says which. `millrace topic delete` makes room, and so does a shorter retention.ms.'
 const UNANSWERED_HINT =
-  'The cluster was reached. `millrace cluster describe` shows who is up, `millrace partition list --leaderless` what has no leader because of who is not.'
+  'The cluster was reached. `millrace cluster describe` shows which brokers are up, and `millrace partition list --leaderless` which partitions have no leader.'
 
 const HINTS: ReadonlyMap<string, string> = new Map([
   [
@@ -82,19 +84,19 @@ const HINTS: ReadonlyMap<string, string> = new Map([
   ['BROKER_ID_NOT_REGISTERED', 'List the brokers with `millrace broker list`.'],
   [
     'UNSUPPORTED_VERSION',
-    'This cluster does not offer that. With Apache Kafka, it takes KRaft of version 3.9 or newer.',
+    'This cluster does not support that. Apache Kafka needs version 3.9 or newer, with KRaft.',
   ],
   [
     'INVALID_REPLICA_ASSIGNMENT',
-    'Name brokers of `millrace broker list`, each once, and leave one that is in sync.',
+    'Name brokers from `millrace broker list`, each once, and keep at least one in-sync replica.',
   ],
   [
     'PREFERRED_LEADER_NOT_AVAILABLE',
-    'The first of the replicas must run and be in sync: `millrace partition list` shows who is.',
+    'The first replica must be running and in sync: check with `millrace partition list`.',
   ],
   [
     'ELIGIBLE_LEADERS_NOT_AVAILABLE',
-    'At least one replica must run: `millrace partition list` shows where they are, `millrace broker list` who runs.',
+    'At least one replica must run: `millrace partition list` shows where they are, and `millrace broker list` which brokers are up.',
   ],
   [
     'OFFSET_OUT_OF_RANGE',
@@ -102,21 +104,18 @@ const HINTS: ReadonlyMap<string, string> = new Map([
   ],
   [
     'MESSAGE_TOO_LARGE',
-    'How large a record may be is up to the topic: `millrace topic alter NAME --set max.message.bytes=BYTES`.',
+    'The topic limits the size of a record. Raise the limit with `millrace topic alter NAME --set max.message.bytes=BYTES`.',
   ],
   [
     'INVALID_CONFIG',
     '`millrace topic describe NAME --configs` shows the names and values of a topic. Times are in milliseconds, sizes in bytes.',
   ],
-  [
-    'INVALID_PARTITIONS',
-    'Partitions can be added to a topic, but not taken away: their records would go with them.',
-  ],
+  ['INVALID_PARTITIONS', 'Partitions can be added to a topic, but not removed: their records would be lost.'],
   ['INVALID_TOPIC_EXCEPTION', 'Choose a name of letters, digits, ".", "_" and "-".'],
 ])
 
 function asCliError(error: MillraceError, { bootstrap }: ConnectionOptions): CliError {
-  // The input of a producer failed, not the producer: its message already tells how far it came.
+  // The producer's input failed, not the producer. The message already says how many records were sent.
   if (error.cause instanceof CliError) return new CliError(error.cause.code, error.message, error.cause.hint)
   if (error instanceof PartialFailureError) return ofSeveral(error)
   if (isLeaderless(error)) {
@@ -136,7 +135,7 @@ function asCliError(error: MillraceError, { bootstrap }: ConnectionOptions): Cli
 
 const NAMED_FAILURES_MAX = 3
 
-/** Named are the first ones; when all failed in the same way, what helps against that is said once. */
+/** Names the first few failures. If all have the same code, its hint is shown once. */
 function ofSeveral({ code, failures, message }: PartialFailureError): CliError {
   const errors = [...failures.values()]
   const codes = new Set(errors.map((error) => error.code))
@@ -148,12 +147,12 @@ function ofSeveral({ code, failures, message }: PartialFailureError): CliError {
   return new CliError(code, `${shown}; and ${left.length} more`, hint)
 }
 
-/** Brokers answered, and said for the whole time that no controller decides. */
+/** Whether brokers kept answering, until the timeout, that no controller is active. */
 function isLeaderless({ code, cause }: MillraceError): boolean {
   return code === 'TIMEOUT' && cause instanceof BrokerError && cause.code === 'NOT_CONTROLLER'
 }
 
-/** A broker could not write, for the whole time where it was asked again. */
+/** Whether a broker could not write, including on all retries. */
 function isStorageFailure(error: unknown): boolean {
   if (!(error instanceof MillraceError)) return false
   return error.code === 'KAFKA_STORAGE_ERROR' || isStorageFailure(error.cause)

@@ -1,4 +1,4 @@
-/** Every command: where it stands, what it is for, and how to load it. */
+/** Every command, with its parent, its summary and its loader. */
 import type { CommandSpec } from './command.ts'
 
 export interface CommandEntry {
@@ -8,7 +8,7 @@ export interface CommandEntry {
   readonly load: () => Promise<{ readonly default: CommandSpec<never> }>
 }
 
-/** Called by itself, it asks for one of its commands. */
+/** A name that only groups commands. Called alone, it asks for one of them. */
 export interface CommandGroup {
   readonly name: string
   readonly summary: string
@@ -39,7 +39,7 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
       },
       {
         name: 'decommission',
-        summary: 'move the replicas of a broker to others, then make the cluster forget it',
+        summary: 'move the replicas of a broker to others, then unregister it',
         load: () => import('./commands/broker-decommission.ts'),
       },
     ],
@@ -63,22 +63,22 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
   },
   {
     name: 'quorum',
-    summary: 'look at the controllers, and change who of them votes',
+    summary: 'look at the controllers, and add or remove voters',
     examples: ['millrace quorum describe', 'millrace quorum add-voter 104'],
     commands: [
       {
         name: 'describe',
-        summary: 'show leader, voters and observers, and how far each has got',
+        summary: 'show leader, voters and observers, with the lag of each',
         load: () => import('./commands/quorum-describe.ts'),
       },
       {
         name: 'add-voter',
-        summary: 'give a controller that follows the quorum a vote',
+        summary: 'make an observing controller a voter',
         load: () => import('./commands/quorum-add-voter.ts'),
       },
       {
         name: 'remove-voter',
-        summary: "take a controller's vote",
+        summary: 'remove a controller from the voters',
         load: () => import('./commands/quorum-remove-voter.ts'),
       },
     ],
@@ -117,17 +117,17 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
     commands: [
       {
         name: 'list',
-        summary: 'list partitions with leader, replicas and who is in sync',
+        summary: 'list partitions with leader, replicas and in-sync replicas',
         load: () => import('./commands/partition-list.ts'),
       },
       {
         name: 'reassign',
-        summary: 'move partitions to other brokers, throttled or not, see how far that is, or call it off',
+        summary: 'move partitions to other brokers; throttle, check or cancel a move',
         load: () => import('./commands/partition-reassign.ts'),
       },
       {
         name: 'elect',
-        summary: 'have leaders elected',
+        summary: 'elect partition leaders',
         load: () => import('./commands/partition-elect.ts'),
       },
     ],
@@ -144,23 +144,23 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
   },
   {
     name: 'group',
-    summary: 'look at consumer groups, and send them back or forward',
+    summary: 'look at consumer groups, reset their offsets, delete them',
     examples: ['millrace group describe billing', 'millrace group reset-offsets billing --to earliest'],
     commands: [
       { name: 'list', summary: 'list groups', load: () => import('./commands/group-list.ts') },
       {
         name: 'describe',
-        summary: 'show how far a group has got, and who reads what',
+        summary: 'show the offsets, lag and members of a group',
         load: () => import('./commands/group-describe.ts'),
       },
       {
         name: 'reset-offsets',
-        summary: 'have a group go on from somewhere else',
+        summary: 'change the offsets that a group continues from',
         load: () => import('./commands/group-reset-offsets.ts'),
       },
       {
         name: 'delete',
-        summary: 'delete groups, and how far they have got',
+        summary: 'delete groups with their committed offsets',
         load: () => import('./commands/group-delete.ts'),
       },
     ],
@@ -172,7 +172,7 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
     commands: [
       {
         name: 'dump',
-        summary: 'print the record batches of a segment file, with the verdict of their CRC',
+        summary: 'print the record batches of a segment file, and check their CRC',
         load: () => import('./commands/log-dump.ts'),
       },
       {

@@ -1,6 +1,6 @@
 /**
- * What a command is. Its module is loaded only when it is called, so that `millrace --version` and `millrace broker`
- * pay for nothing else; the table in `command-table.ts` knows the names and one-line summaries of all.
+ * The definition of a command. Its module is loaded only when it is called, which keeps `millrace --version` and
+ * `millrace broker` quick to start. `command-table.ts` has the names and summaries of all commands.
  */
 import type { Command } from 'commander'
 import type { Output } from './output.ts'
@@ -10,7 +10,7 @@ interface Invocation<Options> {
   readonly args: readonly string[]
   readonly options: Options
   readonly output: Output
-  /** Aborted by Ctrl-C and SIGTERM where the command is interruptible. A second one ends the process at once. */
+  /** Aborted by Ctrl-C and SIGTERM if the command is interruptible. A second signal ends the process at once. */
   readonly signal: AbortSignal
 }
 
@@ -19,13 +19,16 @@ export interface CommandSpec<Options> {
   readonly examples: readonly string[]
   /** Declares arguments and options. `--output`, `--help` and `--version` are there already. */
   readonly configure: (command: Command) => void
-  /** Failures: throw a `CliError`. */
+  /** Throws a `CliError` on failure. */
   readonly run: (invocation: Invocation<Options>) => Promise<void>
-  /** Ctrl-C and SIGTERM abort `signal`, and the command finishes what it prints. Else they end the process. */
+  /**
+   * Ctrl-C and SIGTERM abort `signal`, and the command finishes what it prints. Without this, they end the
+   * process.
+   */
   readonly interruptible?: true
 }
 
-/** Options come parsed by what `configure` declared for them: the one place where that is taken on trust. */
+/** The one unchecked cast: it trusts that `Options` matches what `configure` declares. */
 export function defineCommand<Options>(spec: CommandSpec<Options>): CommandSpec<never> {
   return spec as CommandSpec<never>
 }

@@ -1,17 +1,18 @@
-/** Questions before what can't be undone. */
+/** Asks for confirmation before an action that can't be undone. */
 import { once } from 'node:events'
 import type { CliError } from './cli-error.ts'
 
-/** Whether there is somebody to ask. */
+/** Whether the command runs in a terminal, where it can ask. */
 export function isInteractive(): boolean {
   return process.stdin.isTTY && process.stderr.isTTY
 }
 
-/** @throws `refused` unless the answer is yes; Ctrl-C and Ctrl-D are none */
+/** @throws `refused` unless the answer is yes; Ctrl-C and Ctrl-D count as no */
 export async function confirm(question: string, refused: CliError, signal: AbortSignal): Promise<void> {
   const { createInterface } = await import('node:readline/promises')
   const dialog = createInterface({ input: process.stdin, output: process.stderr })
-  // Closed, it may never answer, or with an error that is no abort of `signal`.
+  // Once the dialog is closed, the question may never settle, or may reject although `signal` was not
+  // aborted.
   const closed = once(dialog, 'close').then(() => '')
   dialog.once('SIGINT', () => dialog.close())
   const answered = dialog.question(`${question} [y/N] `, { signal }).catch((error: unknown) => {

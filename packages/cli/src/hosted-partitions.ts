@@ -4,7 +4,7 @@ import type { Admin, CallOptions, TopicDescription } from '@millrace/client'
 export interface PartitionCounts {
   readonly topics: number
   readonly partitions: number
-  /** Partitions that nobody can write to or read from. */
+  /** Partitions without a leader. */
   readonly leaderless: number
   /** By broker id. */
   readonly byBroker: ReadonlyMap<number, BrokerPartitions>
@@ -12,9 +12,9 @@ export interface PartitionCounts {
 
 interface BrokerPartitions {
   readonly leads: number
-  /** Those that it leads among them. */
+  /** All its replicas, including those that it leads. */
   readonly replicas: number
-  /** Topics of which it has a replica, by name. */
+  /** Names of the topics that it has replicas of. */
   readonly topics: readonly string[]
 }
 

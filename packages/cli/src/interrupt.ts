@@ -3,7 +3,7 @@ import { onStopSignal, STOP_EXIT_CODES } from '@millrace/base/node/stop-signals'
 
 let controller: AbortController | null = null
 
-/** The same one for every caller: a process is interrupted once. */
+/** All callers share one signal. */
 export function interruptSignal(): AbortSignal {
   if (controller !== null) return controller.signal
   const created = new AbortController()
@@ -16,7 +16,7 @@ export function interruptSignal(): AbortSignal {
   return created.signal
 }
 
-/** The same for what any command may wait for; undefined where Ctrl-C ends the process by itself. */
+/** The interrupt signal, or undefined if the command is not interruptible and Ctrl-C simply ends the process. */
 export function interruptSignalIfAny(): AbortSignal | undefined {
   return controller?.signal
 }

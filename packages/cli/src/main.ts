@@ -5,13 +5,13 @@ import { isNodeTooOld, NODE_NEEDED, versionLine } from './version.ts'
 
 const argv = process.argv.slice(2)
 
-// A reader that has seen enough (`millrace consume … | head`) is no failure.
+// A reader that stops early (`millrace consume … | head`) is not a failure.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code === 'EPIPE') process.exit(0)
   process.stderr.write(`error: the output can't be written: ${error.message}\n`)
   process.exit(1)
 })
-// Nor are remarks that nobody can read.
+// Neither is a closed standard error.
 process.stderr.on('error', () => {})
 
 if (isNodeTooOld(process.versions.node)) {
@@ -25,11 +25,12 @@ if (isNodeTooOld(process.versions.node)) {
   const { nativeParts } = await import('./native-parts.ts')
   process.stdout.write(`${versionLine('text')}\n${nativeParts()}\n`)
 } else {
-  // Not imported above: Node 20 has none, and would end with a stack before it could be told that it is too old.
+  // Imported late: Node 20 lacks this export, and would crash before it could print that it is too old.
   const { enableCompileCache } = await import('node:module')
-  // Saves a quarter of the start from the second run on; `dev` starts six processes at once.
+  // Cuts the start time by a quarter from the second run on. That matters because `dev` starts six processes
+  // at once.
   const { directory } = enableCompileCache()
-  // A broker's shards are threads, and threads know of it by the variable only.
+  // A broker's shards are worker threads, which find the cache only through this variable.
   if (directory !== undefined) process.env['NODE_COMPILE_CACHE'] ??= dirname(directory)
   const { runProgram } = await import('./program.ts')
   const exitCode = await runProgram(argv)

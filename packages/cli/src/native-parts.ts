@@ -1,4 +1,4 @@
-/** Which native code runs here: optional parts may be missing, and then JavaScript does the same, more slowly. */
+/** Reports which native code is in use. If an optional part is missing, slower JavaScript does its work. */
 import { crc32cSource } from '@millrace/base'
 import { codecSources } from '@millrace/record'
 

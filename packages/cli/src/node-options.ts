@@ -28,25 +28,28 @@ export interface FlagSetting {
 /** Key, flag, and the flag's value where it was given. */
 export type NamedSetting = readonly [key: string, flag: string, value: string | number | boolean | undefined]
 
-/** @param whom who connects to the node, for the help text */
-export function addNodeOptions(command: Command, whom: string): Command {
+/** @param peers the peers that connect to the node, for the help text */
+export function addNodeOptions(command: Command, peers: string): Command {
   return command
-    .option('--listen <host:port>', `address to accept ${whom} on; port 0 chooses one (listeners)`)
-    .option('--advertise <host:port>', `address that ${whom} are told to use (advertised.listeners)`)
+    .option('--listen <host:port>', `address to accept ${peers} on; port 0 chooses one (listeners)`)
+    .option('--advertise <host:port>', `address that ${peers} are told to use (advertised.listeners)`)
     .option('--data <dir>', 'folder for all data, made when missing (log.dirs)')
     .option('--node-id <id>', 'number of this node, unique in the cluster (node.id)', integer(0, 0x7fffffff))
     .option(
       '--controllers <id@host:port,…>',
       'all controllers, the same on every node (controller.quorum.voters)',
     )
-    .option('--cluster-id <id>', 'refuse to join another cluster; follows from --controllers (cluster.id)')
+    .option(
+      '--cluster-id <id>',
+      'refuse to join a cluster with another id; by default derived from --controllers (cluster.id)',
+    )
 }
 
 export function addGeneralNodeOptions(command: Command): Command {
   return command
     .option('--allow-insecure', 'accept connections from other machines without encryption (allow.insecure)')
     .addOption(
-      new Option('--log-level <level>', 'least important lines to print (logging.level)').choices([
+      new Option('--log-level <level>', 'lowest level to log (logging.level)').choices([
         'debug',
         'info',
         'warn',
@@ -58,14 +61,18 @@ export function addGeneralNodeOptions(command: Command): Command {
       new Option('--stop-with-parent', 'for `millrace dev`: stop when the channel closes').hideHelp(),
     )
     .option('--config <file>', 'YAML file with keys and values')
-    .option('--set <key=value>', 'any key, several times; `millrace config docs` lists them', keyValue)
+    .option(
+      '--set <key=value>',
+      'set any config key, repeatable; `millrace config docs` lists them',
+      keyValue,
+    )
     .addHelpText(
       'after',
-      '\nFlags win over environment variables (MILLRACE_LOG_RETENTION_MS for log.retention.ms), those over the file.',
+      '\nFlags override environment variables (MILLRACE_LOG_RETENTION_MS for log.retention.ms), which override the file.',
     )
 }
 
-/** What the flags say, `--set` first so that a flag of its own wins. */
+/** The settings from flags. `--set` comes first, so that a dedicated flag overrides it. */
 export function nodeSettings(
   options: NodeOptions,
   format: OutputFormat,
@@ -93,15 +100,15 @@ export function nodeSettings(
 
 /** What a node tells the `millrace dev` that started it. */
 export interface NodeMessage {
-  /** Where it answers HTTP, as `host:port`. */
+  /** Its HTTP address, as `host:port`. */
   readonly http: string
 }
 
 /**
- * Runs the node until it is stopped. One that was started by `millrace dev` stops with it, however that ended: its
- * channel closes then.
- * @param answersHttp where nobody says whether it should
- * @throws CliError when it cannot start
+ * Runs the node until it is stopped. A node started by `millrace dev` also stops when that process exits for any
+ * reason, because its IPC channel closes.
+ * @param answersHttp whether to serve HTTP by default
+ * @throws CliError if the node cannot start
  */
 export async function serveNode(
   { config, stopWithParent }: NodeOptions,

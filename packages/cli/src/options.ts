@@ -15,8 +15,8 @@ export interface ConnectionOptions extends Pick<ClientOptions, 'tls' | 'sasl'> {
 
 export function addConnectionOptions(command: Command): Command {
   const hasOwnConfig = command.options.some(({ long }) => long === '--config')
-  const about = "address, TLS and login, in a .properties file of Kafka's or librdkafka's"
-  // Kafka's tools have this name, and it stays free where --config is the configuration of a topic.
+  const about = 'address, TLS and login, from a Kafka or librdkafka .properties file'
+  // This is the name in Kafka's tools. It also works for commands that use --config for a topic's configuration.
   const commandConfig = new Option('--command-config <file>', about).env('MILLRACE_COMMAND_CONFIG')
   command.optionsGroup('Connection:').addOption(commandConfig.hideHelp(!hasOwnConfig))
   if (!hasOwnConfig) command.option('--config <file>', `${about} (env: MILLRACE_COMMAND_CONFIG)`)
@@ -43,7 +43,7 @@ export function addConnectionOptions(command: Command): Command {
 
 /** Adds what the file and the variables say to the command's options. @throws CliError */
 async function applySettings(command: Command): Promise<void> {
-  // With the parents' options, because `millrace broker` takes the --config of `millrace broker list` for its own.
+  // Include the parents' options, because `millrace broker` captures the --config of `millrace broker list`.
   const { config, commandConfig } = command.optsWithGlobals<{ config?: unknown; commandConfig?: string }>()
   const file = typeof config === 'string' ? config : commandConfig || undefined
   const variables = Object.entries(process.env).flatMap(([name, value]) =>
@@ -53,7 +53,7 @@ async function applySettings(command: Command): Promise<void> {
   const { connectionSettings } = await import('./connection/connection-settings.ts')
   const { bootstrap, tls, sasl } = connectionSettings(file, variables)
   command.setOptionValue('tls', tls).setOptionValue('sasl', sasl)
-  // A file's login is for the file's cluster, so it wins over a MILLRACE_BOOTSTRAP that the shell still has for another one.
+  // The file's login belongs to the file's cluster, so its address overrides a MILLRACE_BOOTSTRAP left in the shell.
   if (bootstrap !== undefined && command.getOptionValueSource('bootstrap') !== 'cli')
     command.setOptionValue('bootstrap', bootstrap)
 }
@@ -92,7 +92,7 @@ export function byteRate(text: string): number {
 
 const ESCAPES: Readonly<Record<string, string>> = { t: '\t', n: '\n', 0: '\0', '\\': '\\' }
 
-/** `\t` is a tab, as help shows it: few know how to type one. Also `\n`, `\0`, and `\\` for a backslash. */
+/** Reads `\t` as a tab, because a tab is hard to type in a shell. Also `\n`, `\0`, and `\\` for a backslash. */
 export function separator(text: string): string {
   return text.replace(/\\([tn0\\])/g, (_escape, letter: string) => ESCAPES[letter]!)
 }

@@ -21,12 +21,13 @@ export class Output {
     process.stdout.write((this.format === 'json' ? plainJson(value) : text()) + '\n')
   }
 
-  /** Bytes or text of a stream of results, without newline. Resolves when more may be written. */
+  /** Writes part of a stream of results, adding no newline. Resolves when more may be written. */
   async write(chunk: string | Uint8Array): Promise<void> {
     if (!process.stdout.write(chunk)) {
       await new Promise<void>((resolve) => process.stdout.once('drain', () => resolve()))
     }
-    // Files and pipes are written synchronously: a command that also reads so would not hear of Ctrl-C before its end.
+    // Yield to the event loop. Files and pipes are written synchronously, so Ctrl-C could otherwise go unnoticed until
+    // the end.
     await new Promise((resolve) => setImmediate(resolve))
   }
 
@@ -45,7 +46,7 @@ export class Output {
   }
 }
 
-/** Text in a style where the stream is a terminal that has colors (NO_COLOR and FORCE_COLOR are obeyed). */
+/** Styles the text if the stream is a terminal with colors. Obeys NO_COLOR and FORCE_COLOR. */
 export function paint(style: Style, text: string, stream: NodeJS.WriteStream = process.stdout): string {
   return styleText(style, text, { stream, validateStream: true })
 }

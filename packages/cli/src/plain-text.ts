@@ -1,10 +1,10 @@
 /**
- * Text of users in a terminal: a key or a header may hold sequences that move the cursor, rename the window or fill the
- * clipboard. They are printed as what they are. Pure.
+ * Escapes control characters for the terminal. A key or header may hold sequences that move the cursor, rename the
+ * window or fill the clipboard. Pure.
  */
 
 const NAMES: Readonly<Record<string, string>> = { '\t': '\\t', '\n': '\\n', '\r': '\\r' }
-/** C0, DEL and C1, line separators, and what turns the direction of writing. */
+/** C0, DEL and C1, line separators, and bidirectional text controls. */
 // oxlint-disable-next-line no-control-regex -- control characters are what this is about
 const CONTROL = /[\0-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/g
 
@@ -20,7 +20,7 @@ export function plainLines(text: string): string {
   )
 }
 
-/** The same value as JSON; `JSON.stringify` leaves some control characters as they are. */
+/** JSON with all control characters escaped. `JSON.stringify` leaves some of them as they are. */
 export function plainJson(value: unknown): string {
   return plainText(JSON.stringify(value))
 }

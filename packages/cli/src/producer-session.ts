@@ -13,9 +13,9 @@ export interface ProducerCommandOptions extends ConnectionOptions {
 }
 
 const INTERRUPTED_CLOSE_MS = 2000
-/** The least, as by default; a larger record needs more, and some for what a request has beside it. */
+/** The default request size. It is raised if a record plus the request's overhead needs more. */
 const REQUEST_BYTES = 2 ** 20
-/** Apache Kafka calls a topic unknown while it creates it for the first record. */
+/** How long to retry an unknown topic. Apache Kafka reports that while it auto-creates the topic. */
 const NEW_TOPIC_MS = 5000
 const BUFFER_BYTES = 2 ** 26
 const REQUEST_OVERHEAD_BYTES = 1024
@@ -25,7 +25,7 @@ export function addProducerOptions(command: Command): Command {
     .addOption(
       new Option(
         '--acks <acks>',
-        'when a record counts as stored: all in-sync replicas, the leader (1), or unasked (0)',
+        'acknowledgement to wait for: all in-sync replicas, the leader (1), or none (0)',
       )
         .choices(['all', '1', '0'])
         .default('all'),
@@ -35,12 +35,12 @@ export function addProducerOptions(command: Command): Command {
         .choices(['none', 'gzip', 'snappy', 'lz4', 'zstd'])
         .default('none'),
     )
-    .option('--linger-ms <ms>', 'how long a record waits for company in its batch', integer(0, 60_000), 5)
+    .option('--linger-ms <ms>', 'how long a batch waits for more records', integer(0, 60_000), 5)
 }
 
 /**
  * Reaches the cluster first, so that a wrong address is an error at once.
- * @param recordBytesMax of the records to come; which of them a topic takes is for its max.message.bytes to say
+ * @param recordBytesMax size of the largest record to send; the topic's max.message.bytes still applies
  * @throws CliError
  */
 export async function withProducer<Result>(
@@ -73,7 +73,7 @@ export async function withProducer<Result>(
   })
 }
 
-/** What was read is stored, if that takes no longer than somebody who has pressed Ctrl-C waits. */
+/** Flushes and closes the producer. After Ctrl-C it waits only briefly. */
 async function close(producer: Producer): Promise<void> {
   if (interruptSignalIfAny()?.aborted !== true) return await producer.close()
   // The exit code says already that the command was interrupted.

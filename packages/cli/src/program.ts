@@ -27,7 +27,7 @@ class Program {
   readonly #output: Output
   readonly #root: Command
   readonly #entries = new Map<Command, CommandEntry>()
-  /** The command that parsing has come to, such as `millrace topic create`. */
+  /** The deepest command parsed so far, such as `millrace topic create`. */
   reached = 'millrace'
 
   constructor(output: Output) {
@@ -72,7 +72,7 @@ class Program {
     const { default: spec } = await entry.load()
     spec.configure(command)
     this.#addCommonOptions(command, spec.examples)
-    // What is no command of a family comes as a surplus argument; said here, because commander knows only the latter.
+    // commander would report an unknown subcommand as a surplus argument. Allow it here, and report it properly below.
     if (command.commands.length > 0) command.allowExcessArguments()
     command.action((...call: unknown[]) => {
       refuseUnknownCommand(command)
@@ -94,7 +94,7 @@ class Program {
 }
 
 const helpStyle: HelpConfiguration = {
-  // Below 40 columns for the descriptions, which 60 of a terminal leave, commander would have the terminal break words.
+  // By default commander stops wrapping below 40 columns of description (a 60-column terminal), and words get split.
   minWidthToWrap: 20,
   subcommandTerm: (command) => command.name(),
   styleTitle: (text) => paint('bold', text),
@@ -124,7 +124,7 @@ function runCommand(spec: CommandSpec<never>, call: unknown[], output: Output): 
 function report(error: unknown, output: Output, command: string): ExitCode {
   if (error instanceof CommanderError) {
     if (error.exitCode === 0) return ExitCode.ok
-    // Help that stands in for a missing subcommand has been printed already.
+    // For a missing subcommand, commander has already printed the help.
     if (error.code !== 'commander.help') {
       // The value of an unknown option may be a secret, as in --password=….
       const text = error.message.replace(/(unknown option '[^=]*)=.*'/s, "$1'")

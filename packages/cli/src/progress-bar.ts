@@ -1,4 +1,4 @@
-/** One line on standard error that shows how far a long command is. Nothing at all unless that is a terminal. */
+/** A one-line progress bar on standard error. It prints nothing unless that is a terminal. */
 import { truncated } from './dev/live-block.ts'
 import { paint } from './output.ts'
 
@@ -16,7 +16,7 @@ export class ProgressBar implements Disposable {
     this.#enabled = enabled && process.stderr.isTTY
   }
 
-  /** @param fraction 0 … 1 of the work; @param detail what stands behind the bar */
+  /** @param fraction the part of the work that is done, from 0 to 1. @param detail text after the bar */
   update(fraction: number, detail: () => string): void {
     if (!this.#enabled) return
     const nowMs = performance.now()
@@ -27,7 +27,7 @@ export class ProgressBar implements Disposable {
       paint('cyan', '━'.repeat(filled), process.stderr) +
       paint('dim', '━'.repeat(BAR_CELLS - filled), process.stderr)
     const line = `${this.#label} ${bar} ${String(Math.floor(fraction * 100)).padStart(3)} %  ${detail()}`
-    // One that wraps could not be redrawn in place, and the terminal shows a Ctrl-C behind it.
+    // A wrapped line can't be redrawn in place. Leave room for the ^C that the terminal may print.
     process.stderr.write(ERASE_LINE + truncated(line, (process.stderr.columns || 80) - '^C'.length))
   }
 
@@ -36,7 +36,7 @@ export class ProgressBar implements Disposable {
     this.#drawnAtMs = 0
   }
 
-  /** Whatever ends the work, an error or the prompt of the shell begins on a line of its own. */
+  /** Erases the bar however the work ends, so that an error or the shell's prompt starts on a clean line. */
   [Symbol.dispose](): void {
     this.clear()
   }

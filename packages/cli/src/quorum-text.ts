@@ -25,7 +25,7 @@ export function voterIds({ voters }: QuorumDescription): number[] {
   return voters.map(({ id }) => id).sort((left, right) => left - right)
 }
 
-/** One line: who leads, since which epoch, and how much is committed. */
+/** One line with the leader, its epoch and the high watermark. */
 export function quorumSummary({ leaderId, leaderEpoch, highWatermark, voters }: QuorumDescription): string {
   const committed = `high watermark ${formatCount(highWatermark)}`
   return `leader ${leaderId}, epoch ${leaderEpoch}, ${committed}, ${plural(voters.length, 'voter')}`

@@ -10,7 +10,7 @@ export interface Column {
   readonly align?: 'left' | 'right'
 }
 
-/** Text in a style. In all other cells escape sequences stay text. */
+/** Styled text. Escape sequences in a cell's text are always printed escaped. */
 interface PaintedCell {
   readonly style: Style
   readonly text: string
@@ -19,7 +19,7 @@ interface PaintedCell {
 export type Cell = string | number | PaintedCell
 
 const GAP = '  '
-/** Characters that take two places of a terminal, and such that take none. */
+/** Characters that take two columns of a terminal, and characters that take none. */
 const WIDE =
   /[\u1100-\u115f\u2e80-\u303e\u3041-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff01-\uff60\uffe0-\uffe6\u{20000}-\u{3fffd}]|\p{Emoji_Presentation}/gu
 const NARROWEST = /\p{Mn}|\p{Me}|\p{Cf}/gu
@@ -54,7 +54,7 @@ function textOf(cell: Cell): string {
   return plainText(typeof cell === 'object' ? cell.text : String(cell))
 }
 
-/** Places in a terminal. */
+/** Width in terminal columns. */
 function widthOf(text: string): number {
   // oxlint-disable-next-line no-control-regex -- ASCII is what nearly all texts are
   if (/^[\0-\x7f]*$/.test(text)) return text.length

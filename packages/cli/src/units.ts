@@ -4,7 +4,7 @@ export function formatCount(value: number): string {
   return Math.round(value).toLocaleString('en-US')
 }
 
-/** Decimal megabytes per second: records and disks are counted so. */
+/** Decimal megabytes per second, the usual unit for throughput and disks. */
 export function formatRate(bytesPerSecond: number): string {
   return `${(bytesPerSecond / 1e6).toFixed(1)} MB/s`
 }

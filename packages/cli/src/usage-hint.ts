@@ -1,7 +1,7 @@
-/** What somebody probably meant whose command line is refused, and what to type instead. Pure. */
+/** Hints for a refused command line: what the user probably meant, and what to type instead. Pure. */
 import { commandTable } from './command-table.ts'
 
-/** What fingers remember of Kafka's tools. */
+/** Options that users know from Kafka's tools. */
 const OPTIONS: ReadonlyMap<string, string> = new Map([
   ['--bootstrap-server', 'It is called --bootstrap here, or MILLRACE_BOOTSTRAP in the environment.'],
   ['--topic', 'The name of the topic comes without an option, such as in `millrace consume flights`.'],
@@ -48,9 +48,9 @@ const ARGUMENTS: ReadonlyMap<string, string> = new Map([
 ])
 
 /**
- * @param message of the parser
- * @param command that parsing had come to, such as `millrace topic create`
- * @param similar what the parser knows that is spelled nearly so; null: nothing
+ * @param message the parser's error message
+ * @param command the deepest command parsed, such as `millrace topic create`
+ * @param similar the parser's spelling suggestion, or null
  */
 export function usageHint(message: string, command: string, similar: string | null = null): string | null {
   const [, what, name = ''] =
@@ -70,5 +70,5 @@ function commandHint(unknown: string, command: string): string | null {
   const paths = groups.flatMap(({ name, commands }) =>
     commands.filter((each) => each.name === unknown).map((each) => `\`millrace ${name} ${each.name}\``),
   )
-  return paths.length === 0 ? null : `What it is about comes first: ${paths.join(', ')}.`
+  return paths.length === 0 ? null : `The noun comes first: ${paths.join(', ')}.`
 }

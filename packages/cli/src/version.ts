@@ -1,8 +1,8 @@
-/** The version of this command line, from its package.json, and of the Node that it needs. */
+/** The version of this program, from its package.json, and the Node version that it needs. */
 import { readFileSync } from 'node:fs'
 import type { OutputFormat } from './output.ts'
 
-/** As `engines` in package.json says, which npm only warns of. */
+/** The same as `engines` in package.json, which npm does not enforce. */
 export const NODE_NEEDED = '24.11'
 
 export function isNodeTooOld(version: string): boolean {

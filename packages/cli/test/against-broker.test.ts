@@ -78,7 +78,7 @@ describe('millrace topic', () => {
     expect(await json('topic describe states')).toMatchObject({ partitions: [{ compactions: [] }] })
     expect(await cli('topic alter states --set cleanup.policy=compact')).toMatchObject({
       code: 0,
-      stderr: expect.stringContaining('those that it has are removed'),
+      stderr: expect.stringContaining('compaction removes the existing ones'),
     })
     const compaction = { broker: 1, compactedAt: null, fault: null }
     const described = await json('topic describe states')
@@ -143,7 +143,7 @@ describe('millrace produce and consume', () => {
     )
   })
 
-  test('are inverse to each other as JSON, bytes that are no text included', async () => {
+  test('are inverse to each other as JSON, bytes that are not valid included', async () => {
     await cli('topic create copy-of-source --partitions 2')
     await cli('topic create source --partitions 2')
     const records = [
@@ -206,12 +206,12 @@ describe('millrace produce and consume', () => {
     const input = '{"value":1}\n\n{"value"\n'
     expect(await cli('produce broken --json', input)).toMatchObject({
       code: 1,
-      stderr: expect.stringMatching(/^error: .*input: line 3 is no JSON: .*; nothing was stored\n/),
+      stderr: expect.stringMatching(/^error: .*input: line 3 is not JSON: .*; nothing was stored\n/),
     })
     expect((await cli('consume broken --exit-at-end')).stdout).toBe('')
     expect(await runCli(['produce', 'broken', '--json'], { input })).toMatchObject({
       code: 1,
-      stderr: expect.stringMatching(/^error: line 3 is no JSON: .*1 record was stored/),
+      stderr: expect.stringMatching(/^error: line 3 is not JSON: .*1 record was stored/),
     })
     expect((await cli('consume broken --exit-at-end')).stdout).toBe('1\n')
   })

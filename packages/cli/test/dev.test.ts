@@ -95,7 +95,7 @@ async function json(args: string, bootstrap: string): Promise<Record<string, unk
   return JSON.parse(stdout) as Record<string, unknown>
 }
 
-/** Of node 1, chosen so that nothing else listens there. */
+/** A free port for node 1. */
 async function basePort(): Promise<string> {
   return String(await freePort())
 }

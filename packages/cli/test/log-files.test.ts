@@ -69,7 +69,7 @@ describe('the scan of a segment', () => {
 
   test('stops at zeros and at a length that no batch has', () => {
     writeFileSync(segment, Buffer.concat([good[0]!, Buffer.alloc(100)]))
-    expect(damages()).toEqual([`${good[0]!.length}: the batch claims 0 bytes, which no batch has`])
+    expect(damages()).toEqual([`${good[0]!.length}: the batch claims 0 bytes, too few for a batch`])
   })
 
   test('notices offsets that do not rise', () => {
@@ -121,7 +121,7 @@ describe('millrace log dump', () => {
     expect(dump.stderr).toContain('is damaged in 1 place')
     expect(await runCli(['log', 'dump', `${segment}x`])).toMatchObject({
       code: 1,
-      stderr: expect.stringMatching(/^error: .* does not exist\nSegments lie in .*\n$/),
+      stderr: expect.stringMatching(/^error: .* does not exist\nSegments are in .*\n$/),
     })
   })
 })
@@ -129,7 +129,7 @@ describe('millrace log dump', () => {
 test('log dump does not call an index damaged', async () => {
   const { code, stdout, stderr } = await runCli(['log', 'dump', segment.replace('.log', '.index')])
   expect([code, stdout]).toEqual([1, ''])
-  expect(stderr).toMatch(/^error: .*\.index is no segment file\n.*\.log file.*\n$/)
+  expect(stderr).toMatch(/^error: .*\.index is not a segment file\n.*\.log file.*\n$/)
 })
 
 test('log dump ends with Ctrl-C in the midst of a file, also where its output never waits', async () => {

@@ -55,7 +55,7 @@ describe('the command line', () => {
     ],
     [
       ['create', 'topic', 'x'],
-      "error: unknown command 'create'\nWhat it is about comes first: `millrace topic create`.\n",
+      "error: unknown command 'create'\nThe noun comes first: `millrace topic create`.\n",
     ],
     [
       ['produce', 'x', 'lines.txt'],
@@ -63,7 +63,7 @@ describe('the command line', () => {
     ],
     [
       ['produce', './lines.txt'],
-      'error: ./lines.txt is no name of a topic\nName the topic first, and a file with --file.\n',
+      'error: ./lines.txt is not a topic name\nName the topic first, and a file with --file.\n',
     ],
     [
       ['topic', 'list', '--password=secret'],

@@ -31,11 +31,11 @@ export default defineCommand<Options>({
       .option('--concurrency <n>', 'partitions that move at a time', integer(1, 100_000), 50)
       .option(
         '--force',
-        'forget it at once, although it runs or has replicas; partitions with no other replica are lost with it',
+        'unregister it at once, even if it runs or has replicas; partitions with no other replica are lost with it',
       )
       .addHelpText(
         'after',
-        '\nIts replicas are copied to the other brokers, then it is to be stopped, then the cluster forgets it. Call this again after each step that takes its time: it goes on where it was.',
+        '\nThis takes three steps: the command moves the replicas to other brokers, you stop the broker, and a second call unregisters it. An interrupted call can be repeated: it continues where it stopped.',
       )
     addConnectionOptions(command)
   },
@@ -57,7 +57,7 @@ export default defineCommand<Options>({
         const hasMoved = await drain(admin, id, { concurrency, output, signal })
         const address = await runningAt(admin, id)
         if (address !== null) {
-          // Moving is all that one call can do for a running broker. A call that can do nothing at all has failed.
+          // For a running broker, a call can only move replicas. If there were none to move, the call fails.
           if (!hasMoved) throw stillRunning(id, address)
           output.result(
             { nodeId: id, decommissioned: false, drained: true },
@@ -100,15 +100,17 @@ async function drain(admin: Admin, id: number, options: DrainOptions): Promise<b
   }
 }
 
-/** Somebody deleted topics while the others moved. */
+/** Whether the error only says that topics were deleted during the move. */
 function isTopicGone(error: unknown): boolean {
   const errors = error instanceof PartialFailureError ? [...error.failures.values()] : [error]
   return errors.every((each) => each instanceof BrokerError && each.code === 'UNKNOWN_TOPIC_OR_PARTITION')
 }
 
-/** @throws CliError when its replicas can't go anywhere, or nobody can say what is in them */
+/**
+ * @throws CliError if there are too few brokers for its replicas, or a partition has no leader to copy from
+ */
 async function drainMoves(admin: Admin, id: number): Promise<readonly Reassignment[]> {
-  // First: a replica that goes meanwhile is then known to go, and is not replaced by yet another.
+  // Ask for this first. Otherwise a replica that leaves meanwhile would be replaced a second time.
   const ongoing = await admin.listPartitionReassignments()
   const [brokers, topics, { replicas }] = await Promise.all([
     admin.listBrokers(),
@@ -132,7 +134,7 @@ async function drainMoves(admin: Admin, id: number): Promise<readonly Reassignme
   )
 }
 
-/** Whoever copies a partition copies it from its leader. */
+/** A partition can only be copied from its leader. */
 function requireLeaders(topics: readonly TopicDescription[], id: number): void {
   const stuck = topics.flatMap(({ name, partitions }) =>
     partitions
@@ -144,12 +146,12 @@ function requireLeaders(topics: readonly TopicDescription[], id: number): void {
   const others = stuck.length - NAMED_PARTITIONS_MAX
   throw new CliError(
     'PARTITIONS_WITHOUT_LEADER',
-    `${plural(stuck.length, 'partition')} of broker ${id} can't be copied, having no leader: ${others > 0 ? `${named} and ${others} more` : named}`,
-    `Start broker ${id} again, or whoever else has them. \`millrace partition elect --unclean\` or --force gives up what only it has.`,
+    `${plural(stuck.length, 'partition')} of broker ${id} can't be copied without a leader: ${others > 0 ? `${named} and ${others} more` : named}`,
+    `Start broker ${id} again, or another broker that has them. \`millrace partition elect --unclean\` or --force gives up the records that only this broker has.`,
   )
 }
 
-/** As the cluster itself answers when it is to forget a broker. */
+/** Fails with the same error that the cluster returns for unregistering an unknown broker. */
 async function requireRegistered(admin: Admin, id: number): Promise<void> {
   if ((await admin.listBrokers()).some(({ nodeId }) => nodeId === id)) return
   throw new CliError(
@@ -169,7 +171,7 @@ function stillRunning(id: number, address: string): CliError {
   return new CliError(
     'BROKER_RUNNING',
     `broker ${id} is running at ${address}`,
-    'It has no replicas. Stop it (SIGTERM), then call this again: a broker that runs registers again. --force forgets it nevertheless.',
+    'It has no replicas. Stop it (SIGTERM), then call this again: a running broker would register again. --force unregisters it anyway.',
   )
 }
 

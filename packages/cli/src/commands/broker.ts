@@ -32,20 +32,20 @@ export default defineCommand<Options>({
       )
       .option(
         '--shards <count>',
-        'worker threads; 0: none, -1: one less than cores (shards)',
+        'worker threads; 0: none, -1: one less than the number of cores (shards)',
         integer(-1, 1024),
       )
     addGeneralNodeOptions(command)
   },
 
   async run({ options, output }) {
-    // The first thread loads beside the rest of the server. The configuration has the last word on how many there are.
+    // Start the first thread while the rest of the server loads. The configuration decides the final number.
     if (options.shards !== 0) {
       const { defaultShardHeapBytes, prepareShardWorkers } = await import('@millrace/server/shard-workers')
       prepareShardWorkers(1, defaultShardHeapBytes(options.shards))
     }
     const settings = nodeSettings(options, output.format, [
-      // Without controllers of their own, broker and controller are one process.
+      // Without --controllers, the process is both broker and controller.
       ['process.roles', '--controllers', options.controllers === undefined ? undefined : 'broker'],
       ['flush.policy', '--flush', options.flush],
       ['shards', '--shards', options.shards],

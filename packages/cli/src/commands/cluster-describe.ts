@@ -14,13 +14,15 @@ import { quorumSummary } from '../quorum-text.ts'
 import { table } from '../table.ts'
 import { plural } from '../units.ts'
 
-/** Brokers answer without controllers, so that a quorum without a leader is a finding, not a failure. */
+/**
+ * Brokers answer without controllers, so a leaderless quorum is reported after this time and is not an error.
+ */
 const QUORUM_TIMEOUT_MS = 3000
 
 interface Description {
   readonly clusterId: string
   readonly brokers: Awaited<ReturnType<Admin['listBrokers']>>
-  /** Null while there is no leader; `untold` by clusters with ZooKeeper. */
+  /** Null while there is no leader; `untold` for clusters that use ZooKeeper. */
   readonly quorum: QuorumDescription | null | 'untold'
   readonly features: readonly FeatureDescription[]
   readonly counts: PartitionCounts
@@ -102,5 +104,5 @@ function featureText({ name, level, supportedLevelMax }: FeatureDescription): st
 
 function quorumText(quorum: Description['quorum']): string {
   if (quorum === null) return 'no leader: a majority of the controllers must run'
-  return quorum === 'untold' ? 'the brokers tell nothing of one' : quorumSummary(quorum)
+  return quorum === 'untold' ? 'not reported by the brokers' : quorumSummary(quorum)
 }

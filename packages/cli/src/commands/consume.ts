@@ -32,7 +32,7 @@ interface Options extends ConnectionOptions {
   readonly valueFormat?: ValueFormat
 }
 
-/** Output is handed on when this much has come together, or the batch ends. */
+/** Output is written after this many messages, or at the end of a batch. */
 const CHUNK_MESSAGES = 4096
 
 export default defineCommand<Options>({
@@ -55,11 +55,11 @@ export default defineCommand<Options>({
       )
       .option(
         '--group <name>',
-        'share the partitions with the other members of this group, and go on where it has got to; --from is for partitions that it has not read yet',
+        'share the partitions with the other members of this group, and continue from its committed offsets; --from applies to partitions without one',
       )
       .option('--partitions <list>', 'only these, such as 0,2,5-7 (default: all)', partitionList)
-      .option('--max <count>', 'end after so many records', integer(1))
-      .option('--exit-at-end', 'end when everything that was there at the start is read')
+      .option('--max <count>', 'stop after this many records', integer(1))
+      .option('--exit-at-end', 'stop after the records that existed at the start')
       .addOption(
         new Option(
           '--isolation-level <level>',
@@ -69,14 +69,14 @@ export default defineCommand<Options>({
           .default('read_committed'),
       )
       .addOption(
-        new Option('--format <format>', 'what to print of a record; --output json is json')
+        new Option('--format <format>', 'how to print each record; --output json implies json')
           .choices([...MESSAGE_FORMATS])
           .default('value'),
       )
       .addOption(
         new Option(
           '--value-format <format>',
-          'json: in JSON output, values that are JSON stand as such and not as strings; `produce --json` takes them back',
+          'json: in JSON output, embed values that are JSON instead of quoting them; `produce --json` reads them back',
         ).choices([...VALUE_FORMATS]),
       )
       .option('--key-separator <text>', 'between key and value with --format key-value', separator, '\t')
@@ -87,8 +87,8 @@ export default defineCommand<Options>({
     const format = output.format === 'json' ? 'json' : options.format
     if (options.group !== undefined && (options.partitions !== undefined || options.exitAtEnd === true))
       throw usageError(
-        'a member of a group reads what the group gives it, without an end',
-        'Leave out --partitions and --exit-at-end, or --group. --max ends after so many records.',
+        'a member of a group cannot choose its partitions or stop at their end',
+        'Leave out --partitions and --exit-at-end, or --group. --max stops after a number of records.',
       )
     if (options.valueFormat === 'json' && format !== 'json') {
       throw usageError('--value-format json is for JSON output', 'Add --output json.')
@@ -154,7 +154,7 @@ async function* print(
   }
 }
 
-/** As a member of a group: what was printed is committed, and nothing else. */
+/** Prints as a member of a group, and commits only what was printed. */
 async function* printShare(
   reader: GroupReader<Buffer | null, Buffer | null>,
   max: number,

@@ -31,7 +31,7 @@ interface Options {
 
 const DEFAULT_FOLDER = './millrace-data'
 const START_TIMEOUT_MS = 60_000
-/** Brokers take the ports from the base on, controllers those a hundred higher. */
+/** Brokers use ports from the base port up, and controllers start 100 higher. */
 const NODES_MAX = 99
 
 export default defineCommand<Options>({
@@ -48,29 +48,28 @@ export default defineCommand<Options>({
       .option('--brokers <count>', `brokers (default: ${DEFAULT_NODES})`, integer(1, NODES_MAX))
       .option(
         '--data [dir]',
-        `keep the cluster in this folder (${DEFAULT_FOLDER} when none is named); without it, it is gone afterwards`,
+        `keep the cluster in this folder (${DEFAULT_FOLDER} when none is named); without this option the data is deleted on exit`,
       )
       .option(
         '--base-port <port>',
-        `port of broker 1; broker 2 has the next, controller 101 one a hundred higher (default: ${DEFAULT_BASE_PORT})`,
+        `port of broker 1; broker 2 gets the next one, and controller 101 this port + 100 (default: ${DEFAULT_BASE_PORT})`,
         integer(1024, BASE_PORT_MAX),
       )
       .option('--in-process', 'run all nodes in this process instead of one for each')
-      .option('--set <key=value>', 'any key, for every node; several times', keyValue)
+      .option('--set <key=value>', 'set any config key on every node; repeatable', keyValue)
       .addHelpText(
         'after',
         [
           '\nA second run with the same folder is the same cluster, with its data and its ports. Its nodes are brokers 1, 2, …',
           'and controllers 101, 102, …, with data in DIR/broker-1 and so on, and logs in DIR/logs. Ctrl-C stops all of them.',
-          'A copy of a folder, on other ports, is a cluster of its own, with an id of its own.',
+          'A copy of the folder that runs on other ports becomes a separate cluster with a new id.',
           'With --set http.listeners=HOST:PORT, broker 1 gets that port, and the other brokers and the controllers the next ones.',
         ].join('\n'),
       )
   },
 
   async run({ options, output, signal }) {
-    // As a broker does, it goes on where nobody reads any more (`millrace dev | head`), and puts things in order when its terminal
-    // was closed.
+    // Like a broker, keep running if the reader goes away (`millrace dev | head`), and clean up if the terminal closes.
     process.stdout.removeAllListeners('error').on('error', () => {})
     using folder = await DevFolder.claim(options.data === true ? DEFAULT_FOLDER : (options.data ?? null))
     const { state, moved, settings } = await prepare(folder, options)
@@ -83,11 +82,11 @@ export default defineCommand<Options>({
     }
     const cluster = await start(folder, state, settings, options.inProcess === true, {
       onNodeExit(node, exit) {
-        // A node that does not even start will not do so the second time.
+        // A node that fails to start would fail again, so don't restart it.
         if (screen?.isReady !== true) failed.abort(failedStart(nodeName(node), exit.lastLines))
         else if (isFolderThere()) screen.nodeExit(node, exit)
       },
-      // Its removal may have been under way when the node ended.
+      // Check again: the folder may still have been in the middle of being removed when the node exited.
       mayRestart: isFolderThere,
     })
     try {
@@ -107,7 +106,7 @@ export default defineCommand<Options>({
     } finally {
       screen?.stopping()
       const clean = await cluster.stop()
-      // Interrupted is how this command is meant to end.
+      // An interrupt is the normal way to end this command.
       if (signal.aborted) process.exitCode = clean ? 0 : 1
       screen?.stopped(clean)
     }
@@ -117,11 +116,11 @@ export default defineCommand<Options>({
 interface Preparation {
   readonly state: DevState
   readonly moved: readonly MovedNode[]
-  /** For every node; these win over ours. */
+  /** Settings for every node. They override our defaults. */
   readonly settings: ReadonlyMap<string, string>
 }
 
-/** Which nodes on which ports; written into the folder before anything starts. */
+/** Chooses the nodes and their ports, and writes them into the folder before anything starts. */
 async function prepare(folder: DevFolder, options: Options): Promise<Preparation> {
   const newId = randomUuid({ bytes: (length) => randomBytes(length) })
   const { controllers = null, brokers = null, basePort = null } = options
@@ -161,13 +160,13 @@ async function untilReady(
     if (!limit.aborted) throw error
     throw new CliError(
       'DEV_NOT_READY',
-      `not all brokers were there after ${START_TIMEOUT_MS / 1000} s`,
-      'DIR/logs has what the nodes say. If ports had to change since the last run, free the old ones and start again.',
+      `not all brokers were ready after ${START_TIMEOUT_MS / 1000} s`,
+      'The logs of the nodes are in DIR/logs. If ports had to change since the last run, free the old ones and start again.',
     )
   }
 }
 
-/** Its nodes have ended because of it, or are about to. */
+/** The error for a removed folder. Its nodes have exited, or are about to. */
 function folderGone(path: string): CliError {
   return new CliError(
     'DATA_FOLDER_GONE',

@@ -13,14 +13,14 @@ export default defineCommand<Options>({
   configure(command) {
     command
       .argument('<group...>', 'groups to delete, which must have no members')
-      .option('-y, --yes', 'do not ask (nobody is asked unless this runs in a terminal)')
+      .option('-y, --yes', 'do not ask for confirmation (it is only asked for in a terminal)')
     addConnectionOptions(command)
   },
 
   async run({ args, options, output, signal }) {
     const groups = [...new Set(args)]
     if (options.yes !== true && isInteractive()) {
-      const question = `Delete ${groups.join(', ')}, and how far they have got?`
+      const question = `Delete ${groups.join(', ')} with all committed offsets?`
       await confirm(question, usageError('nothing was deleted'), signal)
     }
     const { withAdmin } = await import('../client-session.ts')

@@ -13,7 +13,7 @@ interface Options extends ConnectionOptions {
 type Member = NonNullable<GroupProgress['partitions'][number]['member']>
 
 const WATCH_SECONDS = 2
-/** Of a random id: enough for the members of one group. */
+/** Characters of a random id that are enough to tell the members of one group apart. */
 const DISTINCT_CHARACTERS = 8
 
 export default defineCommand<Options>({
@@ -26,7 +26,7 @@ export default defineCommand<Options>({
       .argument('<group>', 'name of the group')
       .option(
         '--watch [seconds]',
-        `look again and again, and show how the lag moves (every ${WATCH_SECONDS} s)`,
+        `keep refreshing, and show how the lag changes (every ${WATCH_SECONDS} s)`,
         integer(1, 3600),
       )
     addConnectionOptions(command)
@@ -66,7 +66,7 @@ async function show(
 
 function text(progress: GroupProgress, before: GroupProgress | null): string {
   const { group, state, members, assignor, waitingFor, partitions } = progress
-  const dealt = assignor === '' ? '' : `, partitions dealt out by ${assignor}`
+  const dealt = assignor === '' ? '' : `, partitions assigned by ${assignor}`
   const waits = waitingFor === null ? '' : `\n${waitingFor}`
   const head = `${group} is ${words(state)}, with ${plural(members, 'member')}${dealt}; ${lagText(progress, before)}${waits}`
   if (partitions.length === 0) return head
@@ -92,7 +92,7 @@ function text(progress: GroupProgress, before: GroupProgress | null): string {
   return `${head}\n${table(columns, rows)}`
 }
 
-/** The client id, and where several members have the same, the beginning of what the broker has added to tell them apart. */
+/** Names each member by its client id. If several share one, the start of the member id's random part is added. */
 function memberNames(members: readonly Member[]): (member: Member) => string {
   return ({ memberId, groupInstanceId, clientId }) => {
     if (groupInstanceId !== null) return groupInstanceId
@@ -101,7 +101,7 @@ function memberNames(members: readonly Member[]): (member: Member) => string {
   }
 }
 
-/** `PreparingRebalance` as people say it. */
+/** Turns `PreparingRebalance` into `preparing rebalance`. */
 function words(state: string): string {
   return state.replace(/(?<=[a-z])(?=[A-Z])/g, ' ').toLowerCase()
 }
@@ -114,7 +114,7 @@ function lagText(progress: GroupProgress, before: GroupProgress | null): string 
     return `its lag is not known in ${plural(unknown, 'partition')}${elsewhere}`
   }
   if (lag === null) return 'nothing is committed yet'
-  const done = hasMissed(progress) ? 'what it has not read is deleted' : 'it has read everything'
+  const done = hasMissed(progress) ? 'its unread records were deleted' : 'it has read everything'
   const behind = lag === 0 ? done : `${plural(lag, 'record')} behind`
   const earlier = before === null ? null : totalLagOf(before)
   if (earlier === null || earlier === lag) return behind

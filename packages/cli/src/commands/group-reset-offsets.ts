@@ -26,7 +26,7 @@ export default defineCommand<Options>({
       .argument('<group>', 'name of the group, which must have no members')
       .option(
         '--topic <name...>',
-        'only these topics, or NAME:0,2 for some partitions (default: all that the group has offsets of)',
+        'only these topics, or NAME:0,2 for some partitions (default: all that the group has offsets for)',
       )
       .option('--partition <list>', 'only these partitions of the topics, such as 0,2-5', partitionList)
       .option(
@@ -34,8 +34,12 @@ export default defineCommand<Options>({
         'earliest, latest, an offset, a time (2026-11-23T08:00Z), or how long ago (-15m)',
         parseStartPosition,
       )
-      .option('--shift-by <records>', 'so many records forward, or back with -', integer(-(2 ** 53) + 1))
-      .option('--execute', 'do it; without, only the plan is shown')
+      .option(
+        '--shift-by <records>',
+        'move forward by this many records, or back if negative',
+        integer(-(2 ** 53) + 1),
+      )
+      .option('--execute', 'change the offsets; without this option, only show the plan')
     addConnectionOptions(command)
   },
 
@@ -43,7 +47,7 @@ export default defineCommand<Options>({
     const { to, shiftBy, execute } = options
     const topics = topicChoices(options.topic ?? [], options.partition)
     if ((to === undefined) === (shiftBy === undefined))
-      throw usageError('say where the group is to go on', 'Give --to or --shift-by, one of them.')
+      throw usageError('the new position is missing or given twice', 'Give either --to or --shift-by.')
     const [{ withAdmin }, { planOffsets }] = await Promise.all([
       import('../client-session.ts'),
       import('../groups/offset-plan.ts'),
@@ -68,6 +72,8 @@ export default defineCommand<Options>({
         changes.map((change) => [change.topic, change.partition, change.from ?? '-', change.to]),
       ),
     )
-    output.note(execute === true ? `group ${group} goes on there` : 'nothing was changed: add --execute')
+    output.note(
+      execute === true ? `group ${group} continues from these offsets` : 'nothing was changed: add --execute',
+    )
   },
 })

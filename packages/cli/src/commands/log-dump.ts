@@ -20,9 +20,9 @@ interface Options {
 
 /** Files without records, which would look damaged from the first byte on. */
 const BESIDE_SEGMENTS = /\.(?:index|timeindex|txnindex|snapshot)$/
-/** Of a text line; JSON has everything. */
+/** Values are cut to this length in text output. JSON output is complete. */
 const VALUE_CHARACTERS_MAX = 200
-/** Records are written when this much has come together, or their batch ends. */
+/** Output is written after this many characters, or at the end of a batch. */
 const CHUNK_CHARACTERS = 65_536
 
 export default defineCommand<Options>({
@@ -42,7 +42,7 @@ export default defineCommand<Options>({
   async run({ args: [path = ''], options, output, signal }) {
     if (BESIDE_SEGMENTS.test(path)) {
       const hint = 'Name the .log file beside it: that has the records.'
-      throw new CliError('NOT_A_SEGMENT', `${path} is no segment file`, hint)
+      throw new CliError('NOT_A_SEGMENT', `${path} is not a segment file`, hint)
     }
     let batches = 0
     let records = 0
@@ -50,7 +50,7 @@ export default defineCommand<Options>({
     const steps = scanSegment(path)
     for (;;) {
       const step = readingFiles(path, () => steps.next())
-      // Of a file that was not read to its end no summary can say that it is sound.
+      // No summary after an interrupt: it would call a partly read file intact.
       signal.throwIfAborted()
       if (step.done === true) break
       if (output.format === 'text' && batches + damage === 0) await output.write(batchHeadLine() + '\n')

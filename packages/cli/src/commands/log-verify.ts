@@ -19,7 +19,7 @@ interface SegmentReport {
 }
 
 const SEGMENT_NAME = /^\d{20}\.log$/
-/** A folder of `millrace dev` has those of its nodes, and these have partitions. */
+/** Folder depth to search. A `millrace dev` folder contains node folders, which contain partitions. */
 const LEVELS = 2
 
 export default defineCommand<object>({
@@ -78,7 +78,9 @@ function segmentFiles(root: string): string[] {
   )
 }
 
-/** Follows links, because partitions may lie on another disk; only so deep, because links may lead in circles. */
+/**
+ * Follows links, because partitions may be on another disk. The depth is limited, because links may form loops.
+ */
 function segmentsBelow(folder: string, levels: number): string[] {
   return readdirSync(folder).flatMap((name) => {
     const path = join(folder, name)

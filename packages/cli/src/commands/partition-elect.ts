@@ -21,7 +21,7 @@ interface ElectedPartition extends ElectionOutcome {
   readonly leader: number
 }
 
-const LOSS = `An unclean election makes a replica the leader that may lack acknowledged records. They are lost for good: replicas that have them are truncated when they come back. Where such a replica can be started again, start it instead.`
+const LOSS = `An unclean election elects a replica that may lack acknowledged records. They are lost for good: replicas that have them are truncated when they come back. If such a replica can be started again, start it instead.`
 
 export default defineCommand<Options>({
   examples: [
@@ -32,8 +32,11 @@ export default defineCommand<Options>({
 
   configure(command) {
     command
-      .option('--preferred', 'the first of the replicas leads again, where it is in sync')
-      .option('--unclean', 'where there is no leader, a replica leads that may lack acknowledged records')
+      .option('--preferred', 'make the first replica the leader, if it is in sync')
+      .option(
+        '--unclean',
+        'for partitions without a leader, elect a replica that may lack acknowledged records',
+      )
       .option('-y, --yes', 'accept that --unclean loses records')
       .addHelpText('after', `\n${LOSS}`)
     addSelectionOptions(command, 'all partitions that need it')

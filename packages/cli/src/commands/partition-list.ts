@@ -29,8 +29,8 @@ export default defineCommand<Options>({
 
   configure(command) {
     command
-      .argument('[topic...]', 'topics whose partitions to list; all when left out')
-      .option('--under-replicated', 'only partitions with fewer replicas in sync than they are to have')
+      .argument('[topic...]', 'topics to list (default: all)')
+      .option('--under-replicated', 'only partitions with replicas that are out of sync')
       .option('--leaderless', 'only partitions without a leader')
       .option('--moving', 'only partitions that are on their way to other brokers')
     addConnectionOptions(command)
@@ -53,7 +53,7 @@ export default defineCommand<Options>({
   },
 })
 
-/** Filters add up: what any of them asks for is listed. */
+/** A partition is listed if it matches any of the filters. */
 function isWanted(row: PartitionRow, { underReplicated, leaderless, moving }: Options): boolean {
   if (underReplicated === undefined && leaderless === undefined && moving === undefined) return true
   return (
@@ -74,7 +74,7 @@ function nothingFound(count: number, { underReplicated, leaderless, moving }: Op
 }
 
 function rowsText(rows: readonly PartitionRow[]): string {
-  // Rarely anybody is eligible and not in sync.
+  // The ELR column is usually empty, so it is shown only when needed.
   const hasElr = rows.some((row) => elrText(row) !== '')
   const hasLag = rows.some(({ lags }) => lags.length > 0)
   return table(

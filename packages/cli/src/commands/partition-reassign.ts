@@ -32,7 +32,7 @@ interface Options extends ConnectionOptions, SelectionOptions {
   readonly throttle?: number
 }
 
-const THROTTLE = `--throttle holds only those back that copy, not replicas in sync, but what these replicate of the same partitions counts: give more than is produced to them. Call the command again with another rate to change it. The throttle goes with --wait when all is copied, with --cancel, or by --verify.`
+const THROTTLE = `--throttle slows only the replicas that are being copied. In-sync replication of the same partitions counts against the limit, so choose a rate above their produce rate. Call the command again to change the rate. The throttle is removed when --wait finishes, and by --cancel and --verify.`
 
 export default defineCommand<Options>({
   examples: [
@@ -44,17 +44,16 @@ export default defineCommand<Options>({
 
   configure(command: Command) {
     command
+      .option('--replicas <ids>', 'target brokers of the partitions, the preferred leader first', brokerIds)
       .option(
-        '--replicas <ids>',
-        'brokers that are to have the partitions, the preferred leader first',
-        brokerIds,
+        '--file <path>',
+        "a reassignment plan in Kafka's JSON format, instead of --topic and --replicas",
       )
-      .option('--file <path>', "Kafka's JSON of reassignments, in place of --topic and --replicas")
-      .option('--cancel', 'call off what is going on: the partitions stay where they were')
-      .option('--verify', 'say how far it is, and remove the throttles of what has ended')
+      .option('--cancel', 'cancel ongoing moves: the partitions stay where they were')
+      .option('--verify', 'show the state of the moves, and remove the throttles of finished ones')
       .option('--wait', 'show the progress, and end when all is copied')
       .option('--concurrency <n>', 'partitions that move at a time with --wait', integer(1, 100_000), 50)
-      .option('--throttle <bytes>', 'most bytes a second of each broker for copying, such as 20MB', byteRate)
+      .option('--throttle <bytes>', 'limit for copying, in bytes a second per broker, such as 20MB', byteRate)
       .addHelpText('after', `\n${THROTTLE}`)
     addSelectionOptions(command, 'with --cancel: all that are moving; with --verify: all partitions')
     addConnectionOptions(command)
@@ -96,14 +95,14 @@ function checkOptions(options: Options): void {
   }
 }
 
-/** Of a reassignment that was begun before. */
+/** Checks the options of --cancel and --verify, which act on an earlier reassignment. */
 function checkFollowUp(options: Options): void {
   const { file, topic, replicas, cancel: cancels, verify: verifies, wait, throttle } = options
   if (cancels === true && verifies === true) throw usageError('--cancel and --verify exclude each other')
   const name = cancels === true ? '--cancel' : '--verify'
   if (cancels === true && replicas !== undefined) throw usageError('--cancel takes no --replicas')
   if (replicas !== undefined && topic === undefined) throw usageError('--replicas without --topic')
-  if (wait === true) throw usageError(`${name} is done at once: there is nothing to --wait for`)
+  if (wait === true) throw usageError(`${name} finishes at once: there is nothing to --wait for`)
   if (throttle !== undefined) throw usageError(`${name} removes throttles, and takes no --throttle`)
   if (file === undefined) checkSelection(options)
 }
@@ -125,15 +124,15 @@ async function reassign(admin: Admin, options: Options, output: Output, signal: 
     movesText(moves, completed),
   )
   if (completed) return
-  output.note('It goes on in the cluster: `millrace partition list --moving` shows how far it is.')
+  output.note('The move continues in the cluster: `millrace partition list --moving` shows its progress.')
   if (throttled.length > 0) output.note(THROTTLE_STAYS)
 }
 
 const THROTTLE_STAYS =
-  'The throttle stays, also when all is copied, until `millrace partition reassign --verify --all` removes it.'
+  'The throttle stays after the copy is done, until `millrace partition reassign --verify --all` removes it.'
 
 function throttledText(brokers: readonly number[], bytesPerSecond: number): string {
-  if (brokers.length === 0) return 'nothing has to be copied, so that nothing is throttled'
+  if (brokers.length === 0) return 'nothing has to be copied, so nothing is throttled'
   return `${brokers.length === 1 ? 'broker' : 'brokers'} ${idList(brokers)} copy at most ${formatBytes(bytesPerSecond)} a second`
 }
 
@@ -146,7 +145,7 @@ function topicsOf(places: readonly Place[]): string[] {
   return [...new Set(places.map(({ topic }) => topic))]
 }
 
-/** All of the cluster: topics on which somebody left a throttle, too. */
+/** With --all, throttles that were left on any topic of the cluster are removed too. */
 async function verify(admin: Admin, options: Options, output: Output): Promise<void> {
   const places = await verifiedPlaces(admin, options)
   const partitions = await reassignmentStates(admin, places)
@@ -172,7 +171,7 @@ async function plannedMoves(admin: Admin, options: Options): Promise<Reassignmen
   return places.map((place) => ({ ...place, replicas }))
 }
 
-/** Only what is moving: the others would be refused. */
+/** Cancels only the partitions that are moving, because the cluster would refuse the others. */
 async function cancel(admin: Admin, options: Options, output: Output): Promise<void> {
   const places =
     options.file === undefined ? await selectedPartitions(admin, options) : readReassignments(options.file)

@@ -23,7 +23,7 @@ export default defineCommand<Options>({
   configure(command) {
     command
       .argument('<topic>', 'topic to read from its beginning')
-      .option('--records <count>', 'end after so many (default: all that are there)', integer(1))
+      .option('--records <count>', 'stop after this many (default: all that are there)', integer(1))
       .option('--broker-pid <pid>', 'report CPU seconds of this process as well', integer(1))
     addConnectionOptions(command)
   },
@@ -52,7 +52,7 @@ async function measure(
   let records = 0
   let bytes = 0
   for await (const batch of reader.batches()) {
-    // Every value is decoded, as an application would: counting alone says little.
+    // Decode every value, as an application would. Only counting them would be unrealistically fast.
     for (const { value } of batch) {
       bytes += value?.length ?? 0
       if (++records === wanted) break

@@ -17,7 +17,7 @@ interface Options extends ProducerCommandOptions, PerfOptions {
 
 /** Every so many records, one is sent by itself and timed. */
 const RECORDS_PER_SAMPLE = 1000
-/** With --rate: how often records are let go. */
+/** With --rate: the interval at which records are released. */
 const TICK_MS = 5
 
 export default defineCommand<Options>({
@@ -88,7 +88,7 @@ async function measure(
   return measurement.finish(options.records, options.records * options.size, latency.summary())
 }
 
-/** In small steps on time, rather than in bursts: what is late is sent at once. */
+/** Releases records in small, regular steps instead of bursts. Overdue records are sent at once. */
 async function* paced(
   send: (from: number, to: number) => Generator<{ value: Buffer }>,
   records: number,
@@ -103,7 +103,10 @@ async function* paced(
   }
 }
 
-/** Never rejects, because nobody looks before all records are sent. @returns why the record was not stored, or null */
+/**
+ * Never rejects, because the promise is awaited only after all records are sent. @returns why the record was not
+ * stored, or null
+ */
 async function timed(
   producer: Producer,
   topic: string,

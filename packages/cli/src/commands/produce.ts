@@ -8,7 +8,7 @@ import { formatBytes, formatCount, plural } from '../units.ts'
 
 interface Options extends ProducerCommandOptions, InputOptions {}
 
-/** Fewer tell how quick connecting was, not producing. */
+/** No rate is shown for fewer records: it would measure connecting, not producing. */
 const RATE_RECORDS_MIN = 1000
 
 export default defineCommand<Options>({
@@ -32,11 +32,11 @@ export default defineCommand<Options>({
         '--json',
         'each line is an object with value, key, headers, partition, timestamp, as consume prints it',
       )
-      .option('--headers <key=value>', 'header of every record; several times', keyValue)
+      .option('--headers <key=value>', 'header of every record; repeatable', keyValue)
       .option('--null <text>', 'this text, as key or value, stands for null')
       .option(
         '--encoding <name>',
-        'of the text, such as windows-1252; binary: bytes as they are (default: UTF-8, or UTF-16 by its first bytes)',
+        'encoding of the input, such as windows-1252, or binary for raw bytes (default: UTF-8; UTF-16 is detected)',
         encodingName,
       )
       .option('--partition <number>', 'send everything to this partition', integer(0, 0x7fffffff))
@@ -46,12 +46,12 @@ export default defineCommand<Options>({
 
   async run({ args: [topic = ''], options, output, signal }) {
     if (/[/\\]/.test(topic)) {
-      throw usageError(`${topic} is no name of a topic`, 'Name the topic first, and a file with --file.')
+      throw usageError(`${topic} is not a topic name`, 'Name the topic first, and a file with --file.')
     }
     if (options.json === true && options.keySeparator !== undefined) {
       throw usageError(
         '--json and --key-separator exclude each other',
-        'With --json the key stands in the object.',
+        'With --json the key is a field of the object.',
       )
     }
     if (options.keySeparator === '') throw usageError('--key-separator must not be empty')

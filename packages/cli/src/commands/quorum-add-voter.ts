@@ -22,7 +22,7 @@ export default defineCommand<Options>({
   configure(command) {
     command
       .argument('<id>', 'number of the controller', (text) => String(integer(0, 0x7fffffff)(text)))
-      .option('--directory-id <id>', 'its data folder, when the quorum knows two under this number')
+      .option('--directory-id <id>', 'id of its data folder, if the quorum knows two nodes with this number')
       .option('--endpoint <host:port>', 'where the other controllers reach it, when the quorum does not know')
     addConnectionOptions(command)
   },
@@ -43,7 +43,9 @@ export default defineCommand<Options>({
   },
 })
 
-/** What the quorum knows of the controller, completed by the options. @throws CliError when that is not enough */
+/**
+ * Combines what the quorum knows about the controller with the options. @throws CliError if that is not enough
+ */
 export function newVoter(
   quorum: QuorumDescription,
   id: number,
@@ -82,13 +84,13 @@ function refuseVoter(quorum: QuorumDescription, id: number, candidates: readonly
   throw new CliError(
     'DUPLICATE_VOTER',
     `controller ${id} has a vote already, with another data folder (${voter.directoryId})`,
-    `If that folder is lost, take its vote first: \`millrace quorum remove-voter ${id}\`.`,
+    `If that folder is lost, remove that voter first: \`millrace quorum remove-voter ${id}\`.`,
   )
 }
 
 function unknownObserver({ observers }: QuorumDescription, id: number): CliError {
   const ids = observers.map((observer) => observer.id)
-  const there = ids.length === 0 ? 'Nobody follows without a vote.' : `Without a vote follow ${idList(ids)}.`
+  const there = ids.length === 0 ? 'The quorum has no observers.' : `Observers: ${idList(ids)}.`
   const start = `Start it first: \`millrace controller --node-id ${id} --listen HOST:PORT --controllers …\`.`
   return new CliError('UNKNOWN_OBSERVER', `no node ${id} follows the quorum`, `${there} ${start}`)
 }

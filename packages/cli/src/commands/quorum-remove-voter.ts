@@ -9,7 +9,7 @@ interface Options extends ConnectionOptions {
   readonly directoryId?: string
 }
 
-/** Controllers fetch several times a second. */
+/** A controller that fetched within this time is running: controllers fetch several times a second. */
 const ALIVE_MS = 2000
 
 export default defineCommand<Options>({
@@ -19,7 +19,7 @@ export default defineCommand<Options>({
     command
       .argument('<id>', 'number of the controller', (text) => String(integer(0, 0x7fffffff)(text)))
       .option('--directory-id <id>', 'only if it votes with this data folder')
-      .addHelpText('after', '\nStop the controller first: one that runs asks for its vote again by itself.')
+      .addHelpText('after', '\nStop the controller first: a running one rejoins the voters automatically.')
     addConnectionOptions(command)
   },
 
@@ -29,7 +29,8 @@ export default defineCommand<Options>({
       const description = await admin.describeQuorum()
       const found = votingReplica(description, Number(text), options.directoryId)
       await admin.removeVoter(found)
-      // Not asked for again: one that runs may have its vote back by then, which the note is about.
+      // Don't describe the quorum again: a running controller may already have rejoined. The note below warns
+      // of that.
       return { voter: found, voters: voterIds(description).filter((id) => id !== found.id) }
     })
     if ((voter.lastFetchAgeMs ?? Infinity) < ALIVE_MS) output.note(rejoinNote(voter.id))
@@ -40,12 +41,12 @@ export default defineCommand<Options>({
   },
 })
 
-/** As the quorum does it by itself (KIP-1186). */
+/** A running controller rejoins the voters automatically (KIP-1186). */
 function rejoinNote(id: number): string {
   return `controller ${id} seems to run: unless it has controller.quorum.auto.join.enable=false, it asks for its vote again. Stop it.`
 }
 
-/** @throws CliError when it does not vote, or is the last that does */
+/** @throws CliError if the controller is not a voter, or is the last one */
 export function votingReplica(
   { voters }: QuorumDescription,
   id: number,
@@ -54,7 +55,7 @@ export function votingReplica(
   const ids = voters.map((voter) => voter.id)
   const found = voters.find((voter) => voter.id === id)
   if (found === undefined) {
-    throw new CliError('VOTER_NOT_FOUND', `controller ${id} has no vote`, `Votes have ${idList(ids)}.`)
+    throw new CliError('VOTER_NOT_FOUND', `controller ${id} has no vote`, `Voters: ${idList(ids)}.`)
   }
   if (directoryId !== undefined && found.directoryId !== directoryId) {
     throw new CliError(

@@ -4,9 +4,8 @@ import { defineCommand } from '../command.ts'
 import { addConnectionOptions, collect, type ConnectionOptions, integer, keyValue } from '../options.ts'
 import { plural } from '../units.ts'
 
-/** As with Apache Kafka. */
-const KEYLESS_GO =
-  'a compacted topic takes no records without keys, and those that it has are removed when it is compacted'
+/** Apache Kafka behaves the same way. */
+const KEYLESS_GO = 'a compacted topic refuses records without keys, and compaction removes the existing ones'
 
 interface Options extends ConnectionOptions {
   readonly partitions?: number
@@ -28,8 +27,8 @@ export default defineCommand<Options>({
         'grow to this many partitions; keys may then move to another partition',
         integer(1, 100_000),
       )
-      .option('--set <key=value>', 'set a configuration; several times', keyValue)
-      .option('--unset <key>', 'return a configuration to its default; several times', collect)
+      .option('--set <key=value>', 'set a configuration; repeatable', keyValue)
+      .option('--unset <key>', 'return a configuration to its default; repeatable', collect)
     addConnectionOptions(command)
   },
 
@@ -42,7 +41,7 @@ export default defineCommand<Options>({
     const changes = await withAdmin(options, async (admin) => {
       const done: string[] = []
       const growth = partitions === undefined ? [] : [{ name, totalPartitions: partitions }]
-      // Both or nothing: the configuration must not have changed when the partitions are refused.
+      // Validate first, so that the configuration stays unchanged if the partitions are refused.
       if (growth.length > 0) await admin.createPartitions(growth, { validateOnly: true })
       if (unset.length > 0) await requireConfigs(admin, name, unset)
       if (set.size > 0 || unset.length > 0) {
@@ -63,7 +62,7 @@ export default defineCommand<Options>({
   },
 })
 
-/** Brokers return what they do not know to its default, too: a misspelt key would seem to have done something. */
+/** Brokers silently accept unsetting an unknown key, so a misspelt one would seem to work. */
 async function requireConfigs(admin: Admin, topic: string, keys: readonly string[]): Promise<void> {
   const [description] = await admin.describeConfigs([{ type: 'topic', name: topic }], { names: keys })
   const known = new Set(description!.configs.map(({ name }) => name))

@@ -35,7 +35,7 @@ export default defineCommand<Options>({
         "replicas of each partition (default: the cluster's default.replication.factor)",
         integer(1, 32_767),
       )
-      .option('--config <key=value>', 'configuration of the topic; several times', keyValueOrFile)
+      .option('--config <key=value>', 'configuration of the topic; repeatable', keyValueOrFile)
       .option('--if-not-exists', 'succeed when the topic is there already')
     addConnectionOptions(command)
   },

@@ -13,7 +13,7 @@ export default defineCommand<Options>({
   configure(command) {
     command
       .argument('<name...>', 'topics to delete')
-      .option('-y, --yes', 'do not ask (nobody is asked unless this runs in a terminal)')
+      .option('-y, --yes', 'do not ask for confirmation (it is only asked for in a terminal)')
     addConnectionOptions(command)
   },
 

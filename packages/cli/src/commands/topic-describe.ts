@@ -19,9 +19,9 @@ interface Options extends ConnectionOptions {
 }
 
 interface DescribedPartition extends Omit<PartitionRow, 'topic'> {
-  /** First offset that can be read; null while no leader can tell. */
+  /** First offset that can be read; null if no leader reports it. */
   readonly logStartOffset: number | null
-  /** Offset of the next record; null likewise. */
+  /** Offset of the next record; null if no leader reports it. */
   readonly endOffset: number | null
 }
 
@@ -30,7 +30,7 @@ interface DescribedTopic {
   readonly topicId: string
   readonly isInternal: boolean
   readonly partitions: readonly DescribedPartition[]
-  /** Those that differ from the default, or all with --configs. */
+  /** The entries that differ from the default, or all with --configs. */
   readonly configs: readonly Pick<ConfigEntry, 'name' | 'value' | 'source'>[]
 }
 
@@ -100,7 +100,9 @@ function descriptionText({ name, topicId, partitions, configs }: DescribedTopic)
     (sum, each) => sum + ((each.endOffset ?? 0) - (each.logStartOffset ?? 0)),
     0,
   )
-  const whereLed = partitions.some(({ endOffset }) => endOffset === null) ? ' where a leader can tell' : ''
+  const whereLed = partitions.some(({ endOffset }) => endOffset === null)
+    ? ' in the partitions that answered'
+    : ''
   const shown = (offset: number | null): string => (offset === null ? '?' : formatCount(offset))
   const head = `${paint('bold', name)}  ${plural(partitions.length, 'partition')}, up to ${plural(records, 'record')}${whereLed}, id ${topicId}`
   const body = table(

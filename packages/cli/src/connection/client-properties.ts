@@ -7,7 +7,9 @@ import { decodeText, SAVE_AS_UTF8, TextEncodingError, textEncodingOf } from '@mi
 import dotProperties from 'dot-properties'
 import { CliError, ExitCode } from '../cli-error.ts'
 
-/** Lines whose keys only librdkafka has. Its files know no escapes, so a backslash in a password or a path is itself. */
+/**
+ * Lines with keys that only librdkafka has. Its files have no escapes, so a backslash in a password or path is literal.
+ */
 const LITERAL_LINES =
   /^[ \t]*(?:sasl\.(?:username|password|oauthbearer\.client\.secret)|ssl\.(?:ca|certificate|key)\.location)[ \t]*=.*$/gm
 
@@ -68,7 +70,7 @@ export function configError(message: string, hint: string | null = null): CliErr
   return new CliError('CONFIG', message, hint, ExitCode.usage)
 }
 
-/** The choice that a property names, in either case. @throws CliError */
+/** The choice that a property names, ignoring case. @throws CliError */
 export function oneOf<Choice extends string>(
   { value, origin }: Property,
   choices: readonly Choice[],
@@ -89,7 +91,7 @@ export function readNamedFile({ value, origin }: Property): Buffer {
     const { code } = error as NodeJS.ErrnoException
     const reason =
       code === 'ENOENT' ? 'does not exist' : code === 'EISDIR' ? 'is a folder' : `can't be read (${code})`
-    // Such a text is a setting or a key in the place of a path.
+    // Don't print such a value: it is probably a setting or a private key, given instead of a path.
     const name = /[=\n]|^.{200}/.test(value) ? 'the file' : value
     throw configError(`${origin}: ${name} ${reason}`)
   }
@@ -99,7 +101,7 @@ function readProperties(file: string): Map<string, Property> {
   const text = readText(file)
     .replaceAll(/\r\n?/g, '\n')
     .replaceAll(LITERAL_LINES, (line) => line.replaceAll('\\', '\\\\'))
-    // Spaces behind the backslash that continues a line can't be seen, and would cut the value short.
+    // Trailing spaces after a continuation backslash are invisible, and would cut the value short.
     .replaceAll(/[^\S\n]+$/gm, '')
   const properties = new Map<string, Property>()
   for (const node of dotProperties.parseLines(text, true)) {

@@ -27,7 +27,7 @@ export function parseJaasConfig({ value, origin }: Property): JaasConfig {
   if (head === '' || !/^\s*;?\s*$/.test(rest.replace(OPTION, ''))) {
     throw configError(
       `${origin} can't be read`,
-      'Write it as `…LoginModule required username="…" password="…";` with straight quotes. A line that goes on ends with a backslash.',
+      'Write it as `…LoginModule required username="…" password="…";` with straight quotes. End a continued line with a backslash.',
     )
   }
   return {

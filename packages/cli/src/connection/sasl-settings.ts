@@ -1,4 +1,4 @@
-/** The clients' `sasl` option from `sasl.*`. A key of its own wins over the same value in `sasl.jaas.config`. */
+/** The clients' `sasl` option from `sasl.*`. A separate key overrides the same value in `sasl.jaas.config`. */
 import type { SaslOptions } from '@millrace/client'
 import { type ClientProperties, configError, oneOf } from './client-properties.ts'
 import { type JaasConfig, parseJaasConfig } from './jaas-config.ts'
@@ -26,7 +26,7 @@ export function saslSettings(properties: ClientProperties): SaslOptions {
     if (value !== undefined) return value
     throw configError(
       `the login has no ${name}`,
-      `Give it as sasl.${name}, in sasl.jaas.config, or as MILLRACE_SASL_${name.toUpperCase()}. A line that goes on ends with a backslash.`,
+      `Give it as sasl.${name}, in sasl.jaas.config, or as MILLRACE_SASL_${name.toUpperCase()}. End a continued line with a backslash.`,
     )
   }
   return { mechanism, username: required('username'), password: required('password') }

@@ -2,7 +2,9 @@
 import type { TlsMaterial, TlsOptions } from '@millrace/client'
 import { type ClientProperties, configError, oneOf, readNamedFile } from './client-properties.ts'
 
-/** The first bytes of JKS and JCEKS. Names and `ssl.*.type` say little: keytool writes PKCS#12 into files called .jks. */
+/**
+ * The first bytes of JKS and JCEKS. File names and `ssl.*.type` are unreliable: keytool writes PKCS#12 into .jks files.
+ */
 const JAVA_STORE_MARKS: ReadonlySet<string> = new Set(['feedfeed', 'cececece'])
 
 /** @throws CliError */
@@ -29,7 +31,7 @@ function authorities(properties: ClientProperties): TlsMaterial | undefined {
   const store = properties.find('ssl.truststore.location')
   if (store === undefined || isPem(readNamedFile(store))) return store?.value
   throw configError(
-    `${store.origin} names a Java store (JKS or PKCS#12), and authorities are needed as PEM`,
+    `${store.origin} names a Java store (JKS or PKCS#12), but the CA certificates must be PEM`,
     `Run \`keytool -list -rfc -keystore ${quoted(store.value)} > ca.pem\`, and add ssl.ca.location=ca.pem. Kafka's tools can go on using the same settings.`,
   )
 }
@@ -50,7 +52,7 @@ function identity(properties: ClientProperties): Pick<TlsOptions, 'cert' | 'key'
   if (!JAVA_STORE_MARKS.has(bytes.toString('hex', 0, 4)))
     return { pfx: store.value, passphrase: properties.value('ssl.keystore.password') ?? passphrase }
   throw configError(
-    `${store.origin} names a JKS store, and the key is needed as PKCS#12 or PEM`,
+    `${store.origin} names a JKS store, but the key must be PKCS#12 or PEM`,
     `Run \`keytool -importkeystore -srckeystore ${quoted(store.value)} -destkeystore client.p12 -deststoretype PKCS12\`, and set ssl.keystore.location=client.p12. Kafka's tools read that file, too.`,
   )
 }

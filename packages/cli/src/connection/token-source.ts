@@ -5,7 +5,7 @@ import type { TokenLogin } from '@millrace/client'
 import { type ClientProperties, configError, readNamedFile } from './client-properties.ts'
 import type { JaasConfig } from './jaas-config.ts'
 
-/** Less than commands wait for their first connection, so that the message names the issuer. */
+/** Shorter than the connect timeout, so that the error names the issuer. */
 const ISSUER_TIMEOUT_MS = 4000
 const JAAS_EXTENSION = 'extension_'
 
@@ -68,7 +68,7 @@ function oauthClient(properties: ClientProperties, { options }: JaasConfig): OAu
   return { id: required('id', 'clientId'), secret: required('secret', 'clientSecret'), scope }
 }
 
-/** RFC 6749, section 4.4. Errors quote only the answer's error code: issuers repeat what they were sent. */
+/** RFC 6749, section 4.4. Errors quote only the response's error code, because issuers may echo the secret. */
 async function fetchToken(url: URL, { id, secret, scope }: OAuthClient): Promise<string> {
   const response = await fetch(url, {
     method: 'POST',
@@ -82,7 +82,7 @@ async function fetchToken(url: URL, { id, secret, scope }: OAuthClient): Promise
   }).catch((error: Error) => {
     throw new Error(`${url.origin} can't be reached: ${messageOf(error.cause ?? error)}`)
   })
-  // An answer that is no JSON has no token either, which the message below says.
+  // A response that is not JSON has no token, which the error below reports.
   const answer = (await response.json().catch(() => null)) as {
     access_token?: unknown
     error?: unknown

@@ -1,4 +1,4 @@
-/** What is known of a development cluster at one moment. Pure: data, and what follows from it. */
+/** A snapshot of a development cluster's state, and what is derived from it. Pure. */
 import type { BrokerDescription, QuorumDescription } from '@millrace/client'
 import type { PartitionCounts } from '../hosted-partitions.ts'
 import type { NodeRole } from './dev-plan.ts'
@@ -12,7 +12,7 @@ export interface RunningNode {
   readonly pid: number | null
 }
 
-/** As the brokers tell it. A part is null while nobody answers. */
+/** The cluster as the brokers report it. A part is null if its request got no answer. */
 export interface ClusterReport {
   readonly brokers: readonly BrokerDescription[] | null
   readonly quorum: QuorumDescription | null
@@ -23,7 +23,7 @@ export type NodeState = 'down' | 'starting' | 'fenced' | 'up' | 'leader' | 'vote
 
 export interface NodeStatus extends RunningNode {
   readonly state: NodeState
-  /** Records of the metadata log that it lacks; null while not known. */
+  /** How many metadata records the node is behind; null if unknown. */
   readonly lag: number | null
   /** Partitions that it leads; null for a controller, and while not known. */
   readonly leads: number | null
@@ -57,7 +57,10 @@ function controllerState(id: number, { quorum }: ClusterReport): NodeState {
   return quorum.observers.some((observer) => observer.id === id) ? 'observer' : 'starting'
 }
 
-/** What is worth a line when it changes: who leads, who is there. Not how much has been written. */
+/**
+ * One line with the quorum's leader and the nodes' states. It has no offsets, so it only changes when these
+ * do.
+ */
 export function reportSummary(nodes: readonly RunningNode[], report: ClusterReport): string {
   const states = nodes.map((node) => nodeStatus(node, report))
   const brokers = states.filter(({ role }) => role === 'broker')

@@ -38,7 +38,7 @@ async function clusterReport(admin: Admin, signal: AbortSignal): Promise<Cluster
   return { brokers, quorum, partitions: topics === null ? null : partitionCounts(topics) }
 }
 
-/** What does not answer in time is shown as unknown. */
+/** A request that fails or times out gives null, which is shown as unknown. */
 async function ifAnswered<T>(answer: Promise<T>, signal: AbortSignal): Promise<T | null> {
   try {
     return await answer
@@ -52,7 +52,7 @@ async function interval(signal: AbortSignal): Promise<void> {
   try {
     await delay(INTERVAL_MS, undefined, { signal })
   } catch (error) {
-    // Aborted: the loop looks.
+    // An abort is handled by the loop.
     if (!signal.aborted) throw error
   }
 }

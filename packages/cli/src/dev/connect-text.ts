@@ -1,4 +1,4 @@
-/** How to reach a development cluster, for people. Pure. */
+/** The text that tells users how to connect to a development cluster. Pure. */
 import { paint } from '../output.ts'
 
 /** @param bootstrap `host:port,…` */

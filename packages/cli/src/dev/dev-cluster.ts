@@ -1,4 +1,4 @@
-/** A running development cluster, whatever its nodes run in. */
+/** A running development cluster, in child processes or in this one. */
 import type { DevFolder } from './dev-folder.ts'
 import { bootstrapText, DEV_HOST, type DevState, type PlannedNode } from './dev-plan.ts'
 import type { RunningNode } from './cluster-view.ts'
@@ -8,27 +8,29 @@ import { type NodeExit, NodeProcess } from './node-process.ts'
 export interface DevNode extends RunningNode {
   /** Its data folder. */
   readonly data: string
-  /** Where it answers HTTP, as `host:port`; null: nowhere. */
+  /** Its HTTP address as `host:port`; null if it has none. */
   readonly http: string | null
 }
 
 export interface DevCluster {
-  /** Of all brokers, `host:port,…`. */
+  /** Addresses of all brokers, as `host:port,…`. */
   readonly bootstrap: string
-  /** As they are now, controllers first. */
+  /** The nodes in their current state, controllers first. */
   nodes(): DevNode[]
-  /** Brokers first, because they take leave of the controllers. @returns whether all ended as they should */
+  /**
+   * Stops brokers first, because their shutdown needs the controllers. @returns whether all stopped cleanly
+   */
   stop(): Promise<boolean>
 }
 
 export interface NodeEvents {
-  /** Its process has ended by itself. */
+  /** Called when a node's process exits without being asked to. */
   onNodeExit(node: PlannedNode, exit: NodeExit): void
   /** @returns whether it may be started again now */
   mayRestart(): boolean
 }
 
-/** This same command line, run in the same way. */
+/** The Node arguments that run this same program again. */
 const SELF = [...process.execArgv, process.argv[1]!]
 const STOP_GRACE_MS = 10_000
 

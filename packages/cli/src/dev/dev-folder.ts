@@ -1,6 +1,6 @@
 /**
- * The folder of a development cluster: `cluster.json`, a data folder for each node such as `broker-1`, and what it printed
- * in `logs/broker-1.log`. Locked while the cluster runs. A temporary one goes away with the cluster.
+ * The folder of a development cluster: `cluster.json`, a data folder for each node such as `broker-1`, and the node's
+ * output in `logs/broker-1.log`. Locked while the cluster runs. A temporary one goes away with the cluster.
  */
 import {
   existsSync,
@@ -66,22 +66,19 @@ export class DevFolder implements Disposable {
 
   writeState(state: DevState): void {
     const file = join(this.path, STATE_FILE)
-    // Beside it first: a run that is interrupted here must not leave half a file.
+    // Write and rename, so that an interrupted run does not leave half a file.
     writeFileSync(`${file}.new`, formatState(state))
     renameSync(`${file}.new`, file)
   }
 
-  /**
-   * Gives the nodes the id that their cluster has now. Harmless when some have it already: a run before was interrupted.
-   * None of them may be running.
-   */
+  /** Gives all nodes the cluster's current id. Safe to repeat after an interrupted run. No node may be running. */
   async adopt({ clusterId, formerClusterId, nodes }: DevState): Promise<void> {
     if (formerClusterId === null) return
     const { renameCluster } = await import('@millrace/server/data-folder')
     for (const node of nodes) renameCluster(this.dataOf(node), formerClusterId, clusterId)
   }
 
-  /** Somebody has removed it, although the cluster runs. */
+  /** Whether the folder was removed while the cluster runs. */
   get isGone(): boolean {
     return !existsSync(join(this.path, STATE_FILE))
   }

@@ -1,6 +1,6 @@
 /**
- * Which nodes a development cluster has, and what its folder remembers of it: `cluster.json`. Pure; reading and writing
- * is `dev-folder.ts`.
+ * Plans the nodes of a development cluster, and defines the format of its `cluster.json`. Pure; reading and writing are
+ * in `dev-folder.ts`.
  *
  * Invariants: brokers have the ids 1, 2, …, controllers 101, 102, …; no two nodes have the same port.
  */
@@ -26,34 +26,34 @@ export interface PlannedNode {
 /** What is kept from one run to the next. */
 export interface DevState {
   readonly clusterId: string
-  /** Another one that nodes of the folder may still have; null: they have none. */
+  /** The previous cluster id, which some nodes in the folder may still have; otherwise null. */
   readonly formerClusterId: string | null
   /** Controllers first. */
   readonly nodes: readonly PlannedNode[]
 }
 
-/** What the command line asks for; null: as the folder says, or the default. */
+/** What the command line asks for. Null means the folder's value, or the default. */
 export interface WantedCluster {
   readonly controllers: number | null
   readonly brokers: number | null
   readonly basePort: number | null
 }
 
-/** Node 1 at the base port, the others as far from it as their ids are. */
+/** Node 1 gets the base port, node 2 the next one, and so on by id. */
 function preferredPort(basePort: number, id: number): number {
   return basePort + id - 1
 }
 
-/** Nodes that are added stay near those that are there. */
+/** Keeps the ports of added nodes near those of the existing ones. */
 function basePortOf(known: DevState | null): number {
   const first = known?.nodes.find(({ id }) => id === FIRST_ID.broker)?.port ?? DEFAULT_BASE_PORT
   return first <= BASE_PORT_MAX ? first : DEFAULT_BASE_PORT
 }
 
 /**
- * The cluster of the folder with the nodes that are wanted in addition. Ports are wishes: they may be taken.
+ * The folder's cluster plus any additional nodes. The planned ports may turn out to be taken.
  * @param newClusterId for a folder without a cluster
- * @throws CliError when nodes would have to go
+ * @throws CliError if nodes would have to be removed
  */
 export function planCluster(known: DevState | null, wanted: WantedCluster, newClusterId: string): DevState {
   const nodes = NODE_ROLES.flatMap((role) => {
@@ -71,10 +71,10 @@ export function planCluster(known: DevState | null, wanted: WantedCluster, newCl
 }
 
 /**
- * A cluster whose ports change may be a copy of one that listens on the old ones, now or later. Under an id of its own it is
- * a cluster of its own: its nodes and those of the original don't take each other for theirs.
- * @param known as the folder had it
- * @param nodes with the ports that they get
+ * Gives the cluster a new id if its ports change. It may be a copy of a cluster that still uses the old ports, and the
+ * new id keeps the nodes of the two apart.
+ * @param known the state read from the folder
+ * @param nodes the nodes with their final ports
  */
 export function identified(
   known: DevState | null,
@@ -153,7 +153,7 @@ export function nodeName({ role, id }: Pick<PlannedNode, 'role' | 'id'>): string
   return `${role}-${id}`
 }
 
-/** As `startCluster` of `@millrace/server` keeps it: ids and addresses. An id says the role. */
+/** The same format as `startCluster` of `@millrace/server` uses: ids and addresses. The id implies the role. */
 export function formatState({ clusterId, formerClusterId, nodes }: DevState): string {
   const addresses = Object.fromEntries(nodes.map(({ id, port }) => [id, `${DEV_HOST}:${port}`]))
   return (
@@ -162,7 +162,7 @@ export function formatState({ clusterId, formerClusterId, nodes }: DevState): st
   )
 }
 
-/** @returns null for a text that is no state */
+/** @returns null if the text is not a valid state */
 export function parseState(text: string): DevState | null {
   const parsed = parsedJson(text)
   if (!isRecord(parsed) || !isRecord(parsed.addresses)) return null
@@ -180,7 +180,7 @@ function parsedJson(text: string): unknown {
   try {
     return JSON.parse(text) as unknown
   } catch {
-    // Cut off or edited: no state, which the caller reports with the name of the file.
+    // The file was truncated or edited. The caller reports that with the file's name.
     return null
   }
 }
@@ -191,7 +191,7 @@ function parseNode(id: number, address: unknown): PlannedNode | null {
   return { id, role: id < FIRST_ID.controller ? 'broker' : 'controller', port }
 }
 
-/** Those of one role by id; a hole, or none at all, is null. */
+/** The nodes of one role, by id. A missing id gives null, and so does a role without nodes. */
 function consecutive(nodes: readonly (PlannedNode | null)[], role: NodeRole): (PlannedNode | null)[] {
   const ofRole = nodes.filter((node) => node?.role === role)
   return Array.from(

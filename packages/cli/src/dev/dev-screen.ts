@@ -20,7 +20,7 @@ export class DevScreen {
   readonly #output: Output
   readonly #folder: DevFolder
   readonly #cluster: DevCluster
-  /** Null when standard output is no terminal. */
+  /** Null when standard output is not a terminal. */
   readonly #block: LiveBlock | null
   #isReady = false
   #summary = ''
@@ -63,7 +63,7 @@ export class DevScreen {
     )
   }
 
-  /** The state of things, about once a second. */
+  /** Shows the cluster's state. Called about once a second. */
   show(report: ClusterReport): void {
     const nodes = this.#cluster.nodes()
     if (this.#block !== null) return this.#block.draw([...statusLines(nodes, report), ...FOOT])
@@ -80,7 +80,7 @@ export class DevScreen {
   stopped(clean: boolean): void {
     if (!this.#isReady) return
     const { path, isTemporary, isGone } = this.#folder
-    const end = clean ? 'stopped cleanly' : 'stopped; not all nodes ended as they should'
+    const end = clean ? 'stopped cleanly' : 'stopped; not all nodes stopped cleanly'
     this.#say(isTemporary || isGone ? end : `${end}; the data is in ${path}`)
   }
 
@@ -113,7 +113,7 @@ function resultNode({ id, role, pid, listen, data, http }: DevNode) {
   return { id, role, pid, listen, data, ...(http !== null && { http: `http://${http}` }) }
 }
 
-/** Any broker's will do. */
+/** Shows the dashboard address of any one broker. */
 function httpLine(nodes: readonly DevNode[]): string[] {
   const http = nodes.find(({ role, http: address }) => role === 'broker' && address !== null)?.http
   return http === undefined ? [] : [`dashboard http://${http}`]

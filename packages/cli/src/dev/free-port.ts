@@ -1,4 +1,4 @@
-/** Ports of loopback that nobody listens on: at the moment of asking, as nothing can promise more. */
+/** Finds free loopback ports. Another process may still take one right after the check. */
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { DEV_HOST } from './dev-plan.ts'
@@ -20,7 +20,7 @@ async function boundPort(port: number): Promise<number | null> {
   try {
     await once(server, 'listening')
   } catch {
-    // In use, or not allowed for this user: either way this port is not to be had.
+    // The port is in use, or this user may not bind it.
     return null
   }
   const bound = (server.address() as AddressInfo).port

@@ -17,7 +17,7 @@ export async function startInProcess(
       controllers: state.nodes.filter(({ role }) => role === 'controller').length,
       brokers: state.nodes.filter(({ role }) => role === 'broker').length,
       data: folder.path,
-      // As durable as with processes; by itself, a cluster for tests leaves flushing to the system.
+      // Same durability as with processes. By default, `startCluster` leaves flushing to the operating system.
       settings: {
         'flush.policy': 'commit',
         ...devSettings(state),

@@ -34,12 +34,12 @@ export class LiveBlock {
     this.#terminal.write(CURSOR_UP(block.length) + ERASE_BELOW + text(lines) + text(block))
   }
 
-  /** What was drawn stays where it is. */
+  /** Leaves the last drawn block on the screen. */
   end(): void {
     this.#lines = []
   }
 
-  /** A line that wraps, or one that has left the screen, could not be redrawn in place. */
+  /** Cuts the block to the terminal's size: a line that wraps or scrolls away can't be redrawn in place. */
   #fitting(lines: readonly string[]): string[] {
     const { columns = 80, rows = 24 } = this.#terminal
     return lines.slice(0, Math.max(1, rows - 1)).map((line) => truncated(line, columns))

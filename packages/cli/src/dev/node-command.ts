@@ -2,7 +2,7 @@
 import { listenersAtPlace } from '@millrace/base'
 import { DEV_HOST, type DevState, type PlannedNode, votersText } from './dev-plan.ts'
 
-/** Six processes share a laptop: no threads beside the main one, small pools. Durability is a server's. */
+/** Six processes share a laptop, so they get no worker threads and small pools. Durability stays that of a server. */
 const LAPTOP_SETTINGS: Readonly<Record<string, string | number>> = {
   shards: 0,
   'codec.threads': 0,
@@ -10,7 +10,7 @@ const LAPTOP_SETTINGS: Readonly<Record<string, string | number>> = {
   'buffer.pool.max.bytes': 4_194_304,
 }
 
-/** Each tries a port of its own first, so that a broker is found where it was before. */
+/** Each broker tries its own port first, so that its address stays the same across runs. */
 const HTTP_PORT = 8092
 const HTTP_PORT_MAX = 8191
 
@@ -26,14 +26,14 @@ function brokerCount({ nodes }: Pick<DevState, 'nodes'>): number {
   return nodes.filter(({ role }) => role === 'broker').length
 }
 
-/** Ours for every node at every start. New topics have three replicas, as far as there are brokers. */
+/** Defaults for every node at every start. New topics get three replicas, or one per broker if there are fewer. */
 export function devSettings(state: Pick<DevState, 'nodes'>): Readonly<Record<string, string | number>> {
   return { ...LAPTOP_SETTINGS, 'default.replication.factor': Math.min(REPLICAS, brokerCount(state)) }
 }
 
 /**
- * Ours for the first start of a cluster, which writes them down for good: two replicas hold each acknowledged record. Older
- * clusters keep the minimum that they began with.
+ * Defaults for a cluster's first start, which stores them permanently: each acknowledged record is on two replicas.
+ * Existing clusters keep the minimum that they started with.
  */
 export function firstSettings(state: Pick<DevState, 'nodes'>): ReadonlyMap<string, string> {
   const isPossible = brokerCount(state) >= MIN_INSYNC_REPLICAS
@@ -44,7 +44,7 @@ export interface NodePlace {
   readonly node: PlannedNode
   readonly state: DevState
   readonly data: string
-  /** For every node; these win over ours. */
+  /** Settings for every node. They override our defaults. */
   readonly settings: ReadonlyMap<string, string>
 }
 

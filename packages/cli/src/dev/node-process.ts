@@ -10,7 +10,7 @@ import { closeSync, existsSync, openSync, readFileSync } from 'node:fs'
 import type { NodeMessage } from '../node-options.ts'
 
 export interface NodeCommand {
-  /** For Node: its own options, the script, the script's arguments. */
+  /** Arguments for Node: its options, the script, and the script's arguments. */
   readonly args: readonly string[]
   readonly logFile: string
 }
@@ -20,7 +20,7 @@ export interface NodeExit {
   readonly how: number | string
   /** The last lines that it printed, oldest first. */
   readonly lastLines: readonly string[]
-  /** Until it is started again. */
+  /** Pause before the restart. */
   readonly restartInMs: number
 }
 
@@ -58,17 +58,17 @@ export class NodeProcess {
     return this.#child?.pid ?? null
   }
 
-  /** Where it answers HTTP, as `host:port`; null: nowhere, or not yet. */
+  /** Its HTTP address as `host:port`; null if it has none, or none yet. */
   get http(): string | null {
     return this.#http
   }
 
-  /** Starts a new log file. */
+  /** Starts the process, with a new log file. */
   start(): void {
     this.#spawn('w')
   }
 
-  /** It is not started again, whatever ends it. */
+  /** Turns restarts off. */
   leaveDown(): void {
     this.#stopping = true
     if (this.#timer !== null) clearTimeout(this.#timer)
@@ -84,11 +84,11 @@ export class NodeProcess {
     child.kill('SIGTERM')
     const [code, signal] = (await exited) as [number | null, NodeJS.Signals | null]
     clearTimeout(deadline)
-    // By the signal itself: it was still loading, and had nothing to put in order.
+    // Dying of SIGTERM itself is clean too: the node was still loading and had nothing to shut down.
     return code === 0 || signal === 'SIGTERM'
   }
 
-  /** The end of its log; nothing where that was removed. */
+  /** The last lines of its log; none if the file was removed. */
   lastLines(): string[] {
     if (!existsSync(this.#command.logFile)) return []
     const text = readFileSync(this.#command.logFile)
@@ -98,8 +98,8 @@ export class NodeProcess {
 
   #spawn(mode: 'w' | 'a'): void {
     const log = openSync(this.#command.logFile, mode)
-    // A group of its own: Ctrl-C in the terminal must reach only us, who then stop the nodes in their order. The channel
-    // tells the node when we are gone, whatever ended us.
+    // Use a separate process group, so that Ctrl-C reaches only us and we can stop the nodes in order. The IPC channel
+    // closes when we exit for any reason, which stops the node.
     const child = spawn(process.execPath, this.#command.args, {
       stdio: ['ignore', log, log, 'ipc'],
       detached: true,

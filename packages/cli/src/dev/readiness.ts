@@ -1,4 +1,4 @@
-/** When a cluster is ready: every broker shows all brokers to its clients. */
+/** Waits until a cluster is ready, which is when every broker lists all brokers. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { Admin, MillraceError } from '@millrace/client'
 
@@ -20,14 +20,14 @@ async function untilBrokersSeen(address: string, count: number, signal: AbortSig
 
 /** @returns 0 while the broker does not answer */
 async function brokersSeen(address: string, signal: AbortSignal): Promise<number> {
-  // A client of its own each time, because one that knows the cluster might ask another broker.
+  // Use a new client each time: one that already knows the cluster might ask another broker.
   await using admin = new Admin({ bootstrap: address, clientId: 'millrace-dev', retryBackoffMs: PAUSE_MS })
   try {
     const { brokers } = await admin.describeCluster({ timeoutMs: ATTEMPT_TIMEOUT_MS, signal })
     return brokers.length
   } catch (error) {
     signal.throwIfAborted()
-    // Not listening yet, or not able to answer yet: exactly what is waited for to end.
+    // The broker is not listening or not ready yet.
     if (error instanceof MillraceError) return 0
     throw error
   }

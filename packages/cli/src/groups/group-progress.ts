@@ -1,4 +1,4 @@
-/** How far a group has got in each partition, and who reads it. */
+/** A group's offset and lag in each partition, and the member that reads it. */
 import type { Admin, GroupDescription, GroupMemberDescription, TopicPartition } from '@millrace/client'
 import { partitionName } from '@millrace/client'
 import { partitionRanges, type PlacedPartition } from '../partitions/partition-ranges.ts'

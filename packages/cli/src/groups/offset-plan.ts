@@ -1,4 +1,4 @@
-/** Where a group is to go on, worked out before anything is changed. */
+/** Plans a group's new offsets, without changing anything. */
 import type { Admin, TopicPartition } from '@millrace/client'
 import { partitionName } from '@millrace/client'
 import { usageError } from '../cli-error.ts'
@@ -7,19 +7,19 @@ import type { StartPosition } from '../records/start-position.ts'
 import type { TopicChoice } from './topic-choice.ts'
 
 export interface OffsetChange extends TopicPartition {
-  /** Null: the group has none. */
+  /** The committed offset; null if the group has none. */
   readonly from: number | null
   readonly to: number
 }
 
 export interface PlanOptions {
-  /** Empty: all topics of which the group has an offset. */
+  /** Empty: all topics for which the group has an offset. */
   readonly topics: readonly TopicChoice[]
   readonly to?: StartPosition | undefined
   readonly shiftBy?: number | undefined
 }
 
-/** Offsets that the log doesn't have become the nearest one that it has, as with Kafka's own tool. */
+/** Offsets outside the log are moved to its start or end, as Kafka's own tool does. */
 export async function planOffsets(
   admin: Admin,
   group: string,
@@ -44,7 +44,7 @@ export async function planOffsets(
   const targets = shiftBy === undefined ? await targetsOf(admin, places, to ?? 'beginning', ends) : null
   return places.flatMap((place, index) => {
     const from = now.get(partitionName(place)) ?? null
-    // What was never read can't be shifted.
+    // A partition without a committed offset can't be shifted.
     if (targets === null && from === null) return []
     const wanted = targets === null ? from! + shiftBy! : targets[index]!
     return { ...place, from, to: Math.min(Math.max(wanted, starts[index]!), ends[index]!) }
@@ -69,7 +69,7 @@ async function targetsOf(
 ): Promise<readonly number[]> {
   if (typeof to === 'object' && 'offset' in to) return places.map(() => to.offset)
   const found = await offsetsAt(admin, places, to)
-  // No record is as late as that time.
+  // A negative offset means that all records are older than that time.
   return found.map((offset, index) => (offset < 0 ? ends[index]! : offset))
 }
 

@@ -9,14 +9,14 @@ export interface TopicChoice {
   readonly partition: readonly number[] | undefined
 }
 
-/** @param partitions for the topics that name none themselves @throws CliError */
+/** @param partitions applies to the topics without a list of their own. @throws CliError */
 export function topicChoices(
   topics: readonly string[],
   partitions: readonly number[] | undefined,
 ): TopicChoice[] {
   if (partitions !== undefined && topics.every((text) => text.includes(':')))
     throw usageError(
-      '--partition without a topic that it is for',
+      '--partition has no topic to apply to',
       'Give --topic NAME --partition 1, or --topic NAME:1.',
     )
   return topics.map((text) => {

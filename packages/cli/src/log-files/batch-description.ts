@@ -5,7 +5,7 @@ import { paint } from '../output.ts'
 import { timestampText } from '../records/record-format.ts'
 import type { ScannedBatch } from './segment-scan.ts'
 
-/** What one batch may decompress to before it is called a bomb. */
+/** A batch that decompresses to more than this is treated as a decompression bomb. */
 const DECOMPRESSED_BYTES_MAX = 2 ** 30
 
 export interface BatchDescription {
@@ -48,7 +48,7 @@ export function describeBatch({ batch, position, crcValid }: ScannedBatch): Batc
   }
 }
 
-/** The records up to the first that is none; `problem` says why the walk ended early. */
+/** The records before the first malformed one. `problem` says why reading ended early. */
 export function recordsOf({ batch }: ScannedBatch): { records: RecordView[]; problem: string | null } {
   const records: RecordView[] = []
   const reader = readRecords(batch.bytes.subarray(0, batch.sizeInBytes), {

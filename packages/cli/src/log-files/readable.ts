@@ -1,4 +1,4 @@
-/** Expected failures of looking at files, in words. */
+/** Turns expected file errors into readable messages. */
 import { CliError } from '../cli-error.ts'
 
 /** @throws CliError for a path that is not there or may not be read */
@@ -17,7 +17,7 @@ function asCliError(path: string, error: unknown): unknown {
       return new CliError(
         'NO_SUCH_FILE',
         `${path} does not exist`,
-        'Segments lie in DATA/TOPIC-PARTITION/*.log.',
+        'Segments are in DATA/TOPIC-PARTITION/*.log.',
       )
     case 'EISDIR':
       return new CliError(
@@ -28,7 +28,7 @@ function asCliError(path: string, error: unknown): unknown {
     case 'ENOTDIR':
       return new CliError(
         'NOT_A_FOLDER',
-        `${path} is no folder`,
+        `${path} is not a folder`,
         'Look into one file with `millrace log dump`.',
       )
     case 'EACCES':

@@ -1,6 +1,6 @@
 /**
- * Reads a segment file batch by batch, believing nothing: lengths are held against the file, checksums are computed,
- * offsets must rise. Memory is one batch.
+ * Reads a segment file batch by batch, and checks lengths against the file size, checksums, and that offsets rise.
+ * It holds one batch in memory.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import { basename } from 'node:path'
@@ -26,7 +26,7 @@ export type ScanStep =
 
 const MAGIC_V2 = 2
 
-/** Every batch of the file in order. Damage that hides where the next batch starts is the last step. */
+/** Every batch of the file in order. The scan ends at damage that hides where the next batch starts. */
 export function* scanSegment(path: string): Generator<ScanStep, void> {
   const file = openSync(path, 'r')
   try {
@@ -67,7 +67,7 @@ function* scan(file: number, fileBytes: number, firstOffset: number): Generator<
 function problemOfHeader(batch: RecordBatchView, left: number): string | null {
   const size = batch.sizeInBytes
   if (size < RECORD_BATCH_HEADER_BYTES)
-    return `the batch claims ${size - LOG_OVERHEAD} bytes, which no batch has`
+    return `the batch claims ${size - LOG_OVERHEAD} bytes, too few for a batch`
   if (size > left) return `the batch claims ${size} bytes, the file has ${left} left`
   if (batch.magic !== MAGIC_V2) return `magic is ${batch.magic}, not ${MAGIC_V2}: no record batch starts here`
   return null
@@ -83,7 +83,7 @@ function readFully(file: number, into: Buffer, bytes: number, position: number):
   let done = 0
   while (done < bytes) {
     const read = readSync(file, into, done, bytes - done, position + done)
-    // The file became shorter while it was read: what is missing is no batch, so let its checksum say so.
+    // The file shrank while it was read. Fill the rest with zeros, so that the checksum fails.
     if (read === 0) return void into.fill(0, done, bytes)
     done += read
   }

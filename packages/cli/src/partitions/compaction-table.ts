@@ -1,4 +1,4 @@
-/** How far each replica of a compacted topic is compacted, and why not where it can't be. */
+/** The compaction progress of each replica of a compacted topic, and the reason if compaction fails. */
 import { timestampText } from '../records/record-format.ts'
 import { table } from '../table.ts'
 import { formatBytes } from '../units.ts'

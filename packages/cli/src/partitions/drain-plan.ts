@@ -1,6 +1,6 @@
 /**
- * Where the replicas of a broker go when it leaves: each to a broker that does not have the partition yet, in a rack that
- * has none of it where there is one, and there to the broker with the fewest replicas. Pure.
+ * Plans where a leaving broker's replicas go. Each goes to a broker that lacks the partition. A rack without a replica
+ * of it is preferred, then the broker with the fewest replicas. Pure.
  */
 import type { OngoingReassignment, TopicDescription } from '@millrace/client'
 import type { Reassignment } from './reassignment-file.ts'
@@ -12,21 +12,21 @@ export interface DrainInput {
   readonly brokers: readonly { readonly nodeId: number; readonly rack: string | null }[]
   readonly topics: readonly TopicDescription[]
   readonly ongoing: readonly OngoingReassignment[]
-  /** Bytes by `topic-partition`, where known: large partitions are placed first, and tip the scales between equals. */
+  /** Bytes by `topic-partition`, if known. Large partitions are placed first, and size breaks ties between brokers. */
   readonly sizes?: ReadonlyMap<string, number>
 }
 
 export type DrainPlan =
   | { readonly kind: 'moves'; readonly moves: readonly Reassignment[] }
-  /** A topic has as many replicas as there would be brokers left, or more. */
+  /** A topic has more replicas than there would be brokers left. */
   | { readonly kind: 'too-few-brokers'; readonly topic: string; readonly replicas: number }
 
 interface Hosted {
   readonly topic: string
   readonly partition: number
-  /** Where it is going already, or is. */
+  /** Its replicas once any ongoing reassignment is done. */
   readonly target: readonly number[]
-  /** The one that leaves has it, and is to go already. */
+  /** An ongoing reassignment already removes it from the leaving broker. */
   readonly isLeaving: boolean
   readonly bytes: number
 }
@@ -40,7 +40,7 @@ interface Load {
   bytes: number
 }
 
-/** What is on its way already is among the moves, as it is: it has to arrive, too, before the broker may go. */
+/** Ongoing moves off the broker are included unchanged, because they too must finish before it can leave. */
 export function planDrain({ leaving, brokers, topics, ongoing, sizes = new Map() }: DrainInput): DrainPlan {
   const removing = new Map(ongoing.map((move) => [nameOf(move.topic, move.partition), move.removingReplicas]))
   const all: Hosted[] = topics.flatMap(({ name: topic, partitions }) =>
@@ -89,7 +89,7 @@ function loadsOf(brokers: DrainInput['brokers'], leaving: number, all: readonly 
   return loads
 }
 
-/** Large ones while there is still a choice; otherwise by name, so that the same cluster gets the same plan. */
+/** Large partitions first, while there is still a choice. Then by name, so that the plan is repeatable. */
 function inOrder(hosted: readonly Hosted[]): Hosted[] {
   return hosted.toSorted((a, b) => b.bytes - a.bytes || byPlace(a, b))
 }

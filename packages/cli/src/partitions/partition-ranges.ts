@@ -16,10 +16,10 @@ export interface PlacedPartition extends TopicPartition {
 const PATIENCE_MS = 5000
 
 /**
- * A new leader tells no end offset until `min.insync.replicas` are in sync, which can take as long as the outage. So partitions that
- * lack replicas are asked for apart, by the size of their ISR, and only for a short time.
+ * A new leader reports no end offset until `min.insync.replicas` are in sync, which can take as long as the outage. So
+ * under-replicated partitions are queried separately, grouped by ISR size, and with a short timeout.
  *
- * @returns by `partitionName`; partitions without a leader are left out, and so are those that were asked for in vain
+ * @returns ranges by `partitionName`, without the partitions that have no leader or timed out
  */
 export async function partitionRanges(
   admin: Admin,

@@ -1,4 +1,4 @@
-/** Partitions as commands show them: what the cluster knows of each, put together, and what is wrong with it. */
+/** Partitions as commands show them: the cluster's information about each one, and its problems. */
 import {
   type Admin,
   isUnderReplicated,
@@ -15,13 +15,13 @@ import { formatCount } from '../units.ts'
 export interface PartitionRow extends PartitionDescription {
   readonly topic: string
   readonly isUnderReplicated: boolean
-  /** Null while no controller tells. */
+  /** Null if no controller answered. */
   readonly addingReplicas: readonly number[] | null
-  /** Null likewise. */
+  /** Null if no controller answered. */
   readonly removingReplicas: readonly number[] | null
-  /** Of the replicas of which it is known. */
+  /** One entry for each replica with a known lag. */
   readonly lags: readonly ReplicaLag[]
-  /** Of the replicas of which it is known; none unless the topic is compacted. */
+  /** One entry for each replica that reported it; empty unless the topic is compacted. */
   readonly compactions: readonly CompactedReplica[]
 }
 
@@ -36,12 +36,12 @@ interface CompactedReplica extends ReplicaCompaction {
   readonly sizeBytes: number
 }
 
-/** What moves is known to controllers only. */
+/** Only controllers know about reassignments. */
 export const MOVES_UNKNOWN = 'no controller answers: which partitions move to other brokers is not known'
 const CONTROLLER_TIMEOUT_MS = 3000
 
 /**
- * Lags and moves are extras: brokers and controllers that are down must not keep anybody from seeing what they leave behind.
+ * Lags and moves are optional, so that partitions can still be listed while brokers or controllers are down.
  * @param onMovesUnknown called when no controller answers
  */
 export async function partitionRows(
@@ -120,7 +120,7 @@ export function stateText(row: Omit<PartitionRow, 'topic'>): string {
   return parts.join(', ')
 }
 
-/** The same in color, where that is to be seen at a glance. */
+/** The state text, in red or yellow if there is a problem. */
 export function stateCell(row: Omit<PartitionRow, 'topic'>): Cell {
   const state = stateText(row)
   if (row.leader < 0) return { style: 'red', text: state }
@@ -140,7 +140,7 @@ export function lagText({
   return known < replicas.length - 1 ? '?' : '0'
 }
 
-/** Eligible to lead although not in sync. */
+/** The replicas that are eligible to lead although they are not in sync. */
 export function elrText({
   eligibleLeaderReplicas,
 }: Pick<PartitionDescription, 'eligibleLeaderReplicas'>): string {

@@ -11,9 +11,9 @@ export interface Reassignment {
 }
 
 const FORM =
-  'It has the form of Kafka: {"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1,2,3]}]}.'
+  'Use Kafka\'s format: {"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1,2,3]}]}.'
 
-/** @throws CliError when it cannot be read, or says something else than which brokers are to have which partitions */
+/** @throws CliError if the file cannot be read, or is not a valid reassignment plan */
 export function readReassignments(path: string): Reassignment[] {
   try {
     return parseReassignments(decodeText(readFileSync(path)), path)
@@ -40,7 +40,7 @@ export function parseReassignments(text: string, path: string): Reassignment[] {
   const seen = new Set<string>()
   return plan.partitions.map((entry: unknown, at) => {
     const place = `entry ${at + 1} of partitions`
-    if (!isObject(entry)) throw invalid(`${place} is no object`)
+    if (!isObject(entry)) throw invalid(`${place} is not an object`)
     const { topic, partition, replicas, log_dirs: directories } = entry
     if (typeof topic !== 'string' || topic === '') throw invalid(`${place} has no topic`)
     const text = [partition, ...(Array.isArray(replicas) ? replicas : [])].find((id) => isNumberAsText(id))
@@ -51,7 +51,7 @@ export function parseReassignments(text: string, path: string): Reassignment[] {
       throw invalid(`${place} has no list of replicas`)
     }
     if (new Set(replicas).size < replicas.length) throw invalid(`${place} names a broker twice`)
-    // A broker has one data folder, so that there is nothing to choose.
+    // A broker has only one data folder, so there is nothing to choose.
     if (Array.isArray(directories) && directories.some((directory) => directory !== 'any')) {
       throw invalid(`${place} wants a log directory other than "any"`)
     }

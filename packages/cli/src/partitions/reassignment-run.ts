@@ -1,6 +1,5 @@
 /**
- * Reassignments carried out to their end: so many at a time, until every partition is where it is to be. Copying goes on in
- * the cluster whether anybody watches or not.
+ * Runs reassignments to completion, a limited number at a time. Copying continues in the cluster if the command stops.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Admin, OngoingReassignment } from '@millrace/client'
@@ -24,7 +23,7 @@ export interface RunOptions {
   readonly concurrency: number
   readonly signal: AbortSignal
   readonly onProgress: (progress: RunProgress) => void
-  /** How long brokers may take to hear of the end of a reassignment. */
+  /** How long brokers may take to learn that a reassignment has ended. */
   readonly arrivalTimeoutMs?: number
 }
 
@@ -34,8 +33,8 @@ type RunAdmin = Pick<
 >
 
 /**
- * @throws CliError when a reassignment ended elsewhere, because somebody cancelled or replaced it
- * @throws the signal's reason; what has begun goes on
+ * @throws CliError if a partition ended up on other brokers, because its reassignment was cancelled or replaced
+ * @throws the signal's reason; moves that have started continue
  */
 export async function runReassignments(
   admin: RunAdmin,
@@ -80,7 +79,7 @@ async function lagOf(
   return lags.length === 0 ? null : lags.reduce((sum, lag) => sum + lag, 0)
 }
 
-/** The controller knows first that a reassignment is over; the broker that is asked where partitions are hears of it. */
+/** Waits until a broker's metadata shows the new replicas. The controller knows of the end before the brokers do. */
 async function awaitArrival(
   admin: RunAdmin,
   moves: readonly Reassignment[],

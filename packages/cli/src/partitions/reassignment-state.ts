@@ -1,19 +1,21 @@
-/** How far reassignments are that somebody has begun, and what is left of their throttles. */
+/** The state of earlier reassignments, and of their throttles. */
 import type { Admin } from '@millrace/client'
 import { idList, plural } from '../units.ts'
 import { nameOf } from './drain-plan.ts'
 import type { ClearedThrottles } from './reassignment-throttle.ts'
 import type { Place } from './selection.ts'
 
-/** What is asked about: with the brokers that are to have it, where that was said. */
+/** A partition to verify, with its target replicas if they were given. */
 export interface VerifiedPlace extends Place {
   readonly replicas?: readonly number[]
 }
 
 export interface PlaceState extends Place {
-  /** `elsewhere`: nothing moves, and it is not where it was said to go: somebody cancelled or replaced the reassignment. */
+  /**
+   * `elsewhere`: it is not moving and not on its target replicas, because the reassignment was cancelled or replaced.
+   */
   readonly state: 'moving' | 'done' | 'elsewhere'
-  /** Where it is, and where it goes. */
+  /** Its current replicas, including those being added. */
   readonly replicas: readonly number[]
 }
 
@@ -42,7 +44,7 @@ function hasSame(replicas: readonly number[], wanted: readonly number[]): boolea
 }
 
 const STATE_TEXT = {
-  moving: 'moves still, and is on',
+  moving: 'is still moving, and is on',
   done: 'is on',
   elsewhere: 'ended elsewhere, on',
 } as const
@@ -57,7 +59,7 @@ export function statesText(states: readonly PlaceState[]): string {
     .join('\n')
 }
 
-/** @returns what became of throttles, as a sentence; null where there was nothing, and nothing is left */
+/** @returns a sentence about removed and remaining throttles; null if there are none */
 export function throttlesText({ topics, brokers, moving }: ClearedThrottles): string | null {
   const gone = [
     ...(topics.length === 0 ? [] : [`of ${plural(topics.length, 'topic')}`]),

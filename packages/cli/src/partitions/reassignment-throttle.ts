@@ -1,9 +1,10 @@
 /**
- * Throttles of reassignments (KIP-73), as Kafka's tool sets them: a rate on each broker that has to do with it, and on each
- * topic who is held to it: as leaders all who have the partition, as followers those who are to get it.
+ * Sets and clears reassignment throttles (KIP-73) as Kafka's tool does. Each broker involved gets a rate. Each topic
+ * gets two lists of throttled replicas: the current ones as leaders, and the new ones as followers.
  *
- * Owns: what is set and taken away again. Must not know: how moves are carried out.
- * Invariants: lists only grow while something of the topic moves; rates go when nothing in the cluster moves any more.
+ * Owns: these configs. Must not know: how moves are carried out.
+ * Invariants: a topic's lists only grow while any of its partitions moves; rates are removed only when nothing in the
+ * cluster moves.
  */
 import type { Admin, ConfigAlteration, OngoingReassignment } from '@millrace/client'
 import { nameOf } from './drain-plan.ts'
@@ -20,11 +21,11 @@ export type ThrottleAdmin = Pick<
 >
 
 export interface ClearedThrottles {
-  /** Topics whose lists were there, and are gone. */
+  /** Topics that had their lists removed. */
   readonly topics: readonly string[]
-  /** Brokers whose rates were there, and are gone. */
+  /** Brokers that had their rates removed. */
   readonly brokers: readonly number[]
-  /** Partitions of the whole cluster that move still, and keep the rates, and the lists of their topics. */
+  /** Partitions still moving in the whole cluster. The rates and their topics' lists stay. */
   readonly moving: number
 }
 
@@ -41,8 +42,8 @@ interface TopicLists {
 }
 
 /**
- * Throttles what is about to move, or moves already: to be called before it begins. Called again with another rate, that holds.
- * @returns brokers that are held to the rate
+ * Throttles new or ongoing moves; call it before starting them. A second call changes the rate.
+ * @returns the throttled brokers
  */
 export async function setThrottles(
   admin: ThrottleAdmin,
@@ -71,9 +72,9 @@ export async function setThrottles(
 }
 
 /**
- * Takes away the throttles of those of `topics` of which nothing moves, and the rates of all brokers when nothing moves at
- * all, whoever has set them.
- * @param topics null: all
+ * Removes the throttles of those `topics` that have no moving partitions. If nothing moves at all, it also removes the
+ * rates of all brokers, even rates that were set elsewhere.
+ * @param topics null for all topics
  */
 export async function clearThrottles(
   admin: ThrottleAdmin,
@@ -102,7 +103,7 @@ export async function clearThrottles(
   return { topics: listed.map(([name]) => name), brokers: rated, moving: ongoing.length }
 }
 
-/** Who has something to do with it. */
+/** The replicas and brokers that these moves involve. */
 async function throttledBy(
   admin: ThrottleAdmin,
   moves: readonly Reassignment[],
@@ -131,7 +132,7 @@ function addingReplicas(ongoing: readonly OngoingReassignment[]): Map<string, re
   return new Map(ongoing.map((move) => [nameOf(move.topic, move.partition), move.addingReplicas]))
 }
 
-/** By topic, the lists that it has itself. */
+/** The throttle lists that are set on each topic itself. */
 async function topicLists(
   admin: ThrottleAdmin,
   topics: readonly string[],
@@ -151,7 +152,7 @@ async function topicLists(
   )
 }
 
-/** `silent`: nobody can say what is set for a broker that does not run. */
+/** `silent` lists the fenced brokers, which can't be asked for their configs. */
 async function ratedBrokers(admin: ThrottleAdmin): Promise<{ rated: number[]; silent: number[] }> {
   const brokers = await admin.listBrokers()
   const ids = brokers.filter(({ isFenced }) => !isFenced).map(({ nodeId }) => nodeId)
@@ -164,7 +165,7 @@ async function ratedBrokers(admin: ThrottleAdmin): Promise<{ rated: number[]; si
   return { rated, silent }
 }
 
-/** With what is listed already, which may be somebody else's. */
+/** Adds to the existing list, which may belong to another reassignment. */
 function extended(list: string | undefined, elements: ReadonlySet<string>): string {
   if (list === ALL) return ALL
   const known = (list ?? '').split(',').filter((element) => element !== '')

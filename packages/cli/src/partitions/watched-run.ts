@@ -7,7 +7,7 @@ import type { Reassignment } from './reassignment-file.ts'
 import { runReassignments, type RunProgress } from './reassignment-run.ts'
 
 const INTERRUPTED =
-  'What has begun to move goes on: `millrace partition list --moving` shows it, `partition reassign --cancel` ends it.'
+  'Moves that have started continue: `millrace partition list --moving` shows them, `partition reassign --cancel` cancels them.'
 
 export interface WatchOptions {
   readonly label: string
@@ -16,7 +16,7 @@ export interface WatchOptions {
   readonly signal: AbortSignal
 }
 
-/** @throws what `runReassignments` does; Ctrl-C leaves what has begun to the cluster, and says so */
+/** @throws like `runReassignments`. After Ctrl-C, moves that have started continue, and a note says so. */
 export async function watchReassignments(
   admin: Admin,
   moves: readonly Reassignment[],

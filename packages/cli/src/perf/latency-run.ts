@@ -22,7 +22,7 @@ export interface LatencyRunOptions {
   /** The first records warm up compilers and caches, and do not count. */
   readonly warmUpRecords: number
   readonly signal: AbortSignal
-  /** Called now and then. @param fraction 0 … 1 of the records are sent */
+  /** Called periodically. @param fraction the part of the records that was sent, from 0 to 1 */
   readonly onProgress: (fraction: number) => void
 }
 
@@ -90,7 +90,10 @@ export class LatencyRun {
     if (failure !== undefined) throw failure
   }
 
-  /** Never rejects, because nobody looks before all are sent. @returns why it was not stored, or null */
+  /**
+   * Never rejects, because the promise is awaited only after all records are sent. @returns why it was not stored, or
+   * null
+   */
   async #sendOne(producer: Producer, value: Buffer, index: number, dueMs: number): Promise<Error | null> {
     value.writeDoubleLE(dueMs, 0)
     try {

@@ -2,7 +2,7 @@
 
 const LETTERS = 'etaoinshrdlucmfwypvbgkjqxz 0123456789'
 const VARIANTS = 64
-/** Of all of them together: letters take their time, and large values are different enough within themselves. */
+/** Total size of all variants. Generating letters is slow, and a large value has enough variety by itself. */
 const BYTES_MAX = 2 ** 22
 
 /** Different values of the same size, to be used in turn: fewer of large ones, one at least. */

@@ -13,7 +13,7 @@ export function addPerfOptions(command: Command): Command {
   return command
     .option(
       '--create-partitions <count>',
-      'create the topic with so many partitions when it is missing',
+      'create the topic with this many partitions if it is missing',
       integer(1, 100_000),
     )
     .option('--broker-pid <pid>', 'report CPU seconds of this process as well', integer(1))

@@ -6,7 +6,7 @@ import { formatCount, formatMs, formatRate } from '../units.ts'
 import type { LatencySummary } from './latency-histogram.ts'
 import { cpuBetween, cpuOfProcess, type CpuSeconds, ownCpu } from './process-cpu.ts'
 
-/** Runs between `start` and `finish`: wall time and CPU of this process and, when asked for, of the broker. */
+/** Measures from construction to `finish`: wall time, this process's CPU time, and optionally the broker's. */
 export class Measurement {
   readonly #brokerPid: number | undefined
   readonly #startedMs = performance.now()

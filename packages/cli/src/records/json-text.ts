@@ -1,6 +1,6 @@
 /**
- * JSON as it was written: numbers keep their digits and objects the order of their names, which `JSON.parse` changes.
- * Takes only text that `JSON.parse` has accepted. Pure.
+ * Reads JSON without changing it: numbers keep their digits and objects their key order, which `JSON.parse` does not
+ * guarantee. The input must be text that `JSON.parse` has accepted. Pure.
  */
 
 /** Names and texts of an object's members, as written. */
@@ -23,7 +23,7 @@ export function* elements(list: string): Generator<string> {
   }
 }
 
-/** The same in one line: without space around values, and strings as `JSON.stringify` writes them. */
+/** The same JSON on one line, without whitespace, and with strings as `JSON.stringify` writes them. */
 export function compactJson(text: string): string {
   let compact = ''
   for (let at = 0; at < text.length;) {
@@ -76,7 +76,7 @@ function endOfValue(text: string, start: number): number {
     const [character] = found
     const isOpening = character === '{' || character === '['
     const isClosing = character === '}' || character === ']'
-    // What ends a number or a word, and is no part of it.
+    // This character ends a number or literal, and is not part of it.
     if (depth === 0 && !isOpening) return found.index
     depth += isOpening ? 1 : isClosing ? -1 : 0
     at = character === '"' ? endOfString(text, found.index) : found.index + 1

@@ -6,20 +6,20 @@ import { type PrintedRecord, printedRecord, timestampText, visibleText } from '.
 
 export const MESSAGE_FORMATS = ['value', 'key-value', 'full', 'json'] as const
 /**
- * `value`: the bytes of the value. `key-value`: key, separator, value, as bytes. `full`: readable, with place and time.
- * `json`: an object a line, with everything.
+ * How a record is printed. `value`: the value's bytes. `key-value`: key, separator and value, as bytes. `full`:
+ * readable text with partition, offset and time. `json`: one object per line, with all fields.
  */
 export type MessageFormat = (typeof MESSAGE_FORMATS)[number]
 
 export const VALUE_FORMATS = ['string', 'json'] as const
-/** How a value stands in `json`: as a string, or as the object, list or number that its text is. */
+/** How a value appears in JSON output: as a string, or as the object, list or number that it contains. */
 export type ValueFormat = (typeof VALUE_FORMATS)[number]
 
 export interface PrinterOptions {
   readonly format: MessageFormat
   readonly keySeparator: string
   readonly valueFormat: ValueFormat
-  /** Whether a terminal reads along: escape sequences in values would act there. Programs get the bytes. */
+  /** Whether the output is a terminal. Control characters are escaped there; programs get the raw bytes. */
   readonly isTerminal: boolean
 }
 
@@ -84,7 +84,7 @@ function jsonLine(message: RawMessage): string {
   return plainJson({ topic, partition, ...printedRecord(message) })
 }
 
-/** Digits and order of names as they were stored, which a value that was parsed would lose. */
+/** Embeds the value's JSON text, because parsing it would lose digits and key order. */
 function jsonValueLine(message: RawMessage): string {
   const { topic, partition } = message
   const { value, headers, ...before } = printedRecord(message)
@@ -95,8 +95,8 @@ function jsonValueLine(message: RawMessage): string {
 }
 
 /**
- * @returns the value's text where that is an object, a list, a number, `true` or `false`. Other values stay strings, and so
- * does what `produce --json` would take for something else: `null`, and an object that looks like bytes in base64.
+ * @returns the value's text if it is a JSON object, list, number or boolean. Other values stay strings. So do `null`
+ * and objects that look like base64 bytes, because `produce --json` would misread them.
  */
 function valueText(value: PrintedRecord['value']): string | null {
   if (typeof value !== 'string' || !/^\s*[[{\d\-tf]/.test(value)) return null

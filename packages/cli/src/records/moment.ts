@@ -1,14 +1,14 @@
-/** Moments as people write them, with one rule for time zones: UTC, unless the text names another. Pure. */
+/** Parses dates and times. The time zone is UTC unless the text names another. Pure. */
 
 const FORM =
   /^(\d{4}-\d{2}-\d{2})(?:[Tt ](\d{2}:\d{2})(:\d{2})?([.,]\d{1,9})?)? ?(Z|UTC|[+-]\d{2}(?::?\d{2})?)?$/i
 
-/** @returns milliseconds since 1970, or null for what is no moment, such as 31 February */
+/** @returns milliseconds since 1970, or null for an invalid date, such as 31 February */
 export function parseMoment(text: string): number | null {
   const [, date, time = '00:00', seconds = ':00', fraction = '', zone = 'Z'] = FORM.exec(text) ?? []
   if (date === undefined) return null
   const utc = Date.parse(`${date}T${time}${seconds}${fraction.replace(',', '.').slice(0, 4)}Z`)
-  // Days that a month does not have are counted on into the next one.
+  // `Date.parse` rolls an impossible day over into the next month.
   if (Number.isNaN(utc) || !new Date(utc).toISOString().startsWith(date)) return null
   const [, sign, hours, minutes = '00'] = /^([+-])(\d{2}):?(\d{2})?$/.exec(zone) ?? []
   if (hours === undefined) return utc

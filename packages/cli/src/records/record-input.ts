@@ -1,6 +1,6 @@
 /**
  * The input of `produce`: lines of a file or of standard input as records. A file is read to its end before its first
- * record is sent, so that a wrong line leaves nothing behind; a stream is taken line by line.
+ * record is sent, so that a bad line stores nothing; a stream is taken line by line.
  */
 import { isUtf8 } from 'node:buffer'
 import { createReadStream, statSync } from 'node:fs'
@@ -22,15 +22,15 @@ export interface InputOptions {
   readonly encoding?: string
 }
 
-/** What the producer makes room for, which is more than topics take. */
+/** The largest record that the producer is set up for. Topics accept less by default. */
 export const RECORD_BYTES_MAX = 32 * 1024 * 1024
 /** Longer than any record a broker takes by default. */
 const LINE_BYTES_MAX = 128 * 1024 * 1024
 
-/** Where one pass over the input stands. */
+/** The state of one pass over the input. */
 interface Pass {
   lineNumber: number
-  /** What the text was converted from; null while it is taken for UTF-8. */
+  /** The encoding that the text was converted from; null if it is read as UTF-8. */
   convertedFrom: string | null
 }
 
@@ -42,12 +42,12 @@ export class RecordInput {
   readonly #remarked = new Set<string>()
   #stream: Readable | null = null
   #newline = NEWLINE
-  /** A file is, before anything is sent. */
+  /** True while a file is being checked, before anything is sent. */
   #isChecking = false
-  /** Of the lines that became records so far. */
+  /** Size of the lines that have become records so far. */
   bytes = 0
 
-  /** @param remark called with what the user should know, and what stops nothing */
+  /** @param remark called with warnings that don't stop the command */
   constructor(options: InputOptions, remark: (text: string) => void) {
     const { keySeparator = null, json = false, null: nullText = null, encoding = AUTO } = options
     this.#options = options
@@ -58,14 +58,11 @@ export class RecordInput {
       json,
       nullText,
       onUnknownField: (name, lineNumber) =>
-        this.#remarkOnce(
-          name,
-          `line ${lineNumber}: no record has a field ${JSON.stringify(name)}: it is left out`,
-        ),
+        this.#remarkOnce(name, `line ${lineNumber}: unknown field ${JSON.stringify(name)} is ignored`),
     })
   }
 
-  /** Reads a file to its end. Does nothing for what can be read only once. @throws CliError */
+  /** Checks every line of a file. Does nothing for input that can be read only once. @throws CliError */
   async check(signal: AbortSignal): Promise<void> {
     const { file } = this.#options
     if (file === undefined || !canBeReadTwice(file)) return
@@ -98,7 +95,7 @@ export class RecordInput {
     }
   }
 
-  /** Waits for no more lines, which would keep the process. */
+  /** Stops reading, because an open input would keep the process alive. */
   close(): void {
     this.#stream?.destroy()
   }
@@ -127,15 +124,15 @@ export class RecordInput {
     }
   }
 
-  /** Without the byte order mark, which also stands where files were put together. */
+  /** Strips the byte order mark from every line, because concatenated files have it in the middle too. */
   #textOf(line: Buffer, { lineNumber, convertedFrom }: Pass): Buffer {
     if (convertedFrom !== null && line.includes(NO_CHARACTER)) {
-      throw badLine(lineNumber, `has bytes that are no text in ${convertedFrom}`)
+      throw badLine(lineNumber, `has bytes that are not valid in ${convertedFrom}`)
     }
     if (isUtf8(line)) return withoutUtf8Mark(line)
     const problem = notTextLine(line, lineNumber)
     if (this.#isChecking || this.#encoding !== AUTO || this.#options.json === true) throw problem
-    // Programs send bytes through a pipe that are no text, and mean them.
+    // Programs pipe binary data on purpose, so only warn.
     this.#remarkOnce('bytes', `${problem.message}; its bytes are stored as they are`)
     return line
   }
@@ -147,13 +144,13 @@ export class RecordInput {
   }
 }
 
-/** Unlike a pipe. What is no file at all is found out by reading it. */
+/** False for a pipe. True for a missing file or a folder, so that reading it reports the error. */
 function canBeReadTwice(path: string): boolean {
   const stats = statSync(path, { throwIfNoEntry: false })
   return stats === undefined || stats.isFile() || stats.isDirectory()
 }
 
-/** As on old Macs: a file of several lines without a single newline. */
+/** Whether lines end with a carriage return alone, as on old Macs. */
 async function endsLinesWithReturns(path: string): Promise<boolean> {
   let hasReturns = false
   for await (const chunk of createReadStream(path) as AsyncIterable<Buffer>) {
@@ -163,7 +160,7 @@ async function endsLinesWithReturns(path: string): Promise<boolean> {
   return hasReturns
 }
 
-/** Else the producer refuses it, and the topic seems to be to blame. */
+/** Checked here, because the producer's error would seem to blame the topic. */
 function requireSendable({ key, value }: LineRecord, lineNumber: number): void {
   const bytes = (key?.length ?? 0) + (value?.length ?? 0)
   if (bytes <= RECORD_BYTES_MAX) return

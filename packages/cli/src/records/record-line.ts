@@ -20,15 +20,18 @@ export interface LineRecord {
 export interface LineFormat {
   /** Between key and value; null: the line is the value. */
   readonly keySeparator: string | null
-  /** This text, as key or value, is null. */
+  /** A key or value with this text is stored as null. */
   readonly nullText: string | null
   /** Each line is a JSON object with `value` and, as wanted, `key`, `headers`, `partition`, `timestamp`. */
   readonly json: boolean
-  /** Called with each field of JSON that no record has. */
+  /** Called for each JSON field that is not a record field. */
   readonly onUnknownField?: (name: string, lineNumber: number) => void
 }
 
-/** @returns null for an empty line where it can't be a record; throws `CliError` with the line's number */
+/**
+ * @returns null for a blank line, if the format has no blank records; throws `CliError` with the line's
+ * number
+ */
 export type LineParser = (line: Buffer, lineNumber: number) => LineRecord | null
 
 export function lineParser(format: LineFormat): LineParser {
@@ -47,12 +50,12 @@ export function lineParser(format: LineFormat): LineParser {
   }
 }
 
-/** As editors and shells leave them at the end of a file. */
+/** Editors and shells often leave blank lines at the end of a file. */
 function isBlank(line: Buffer): boolean {
   return line.every((byte) => byte === 0x20 || byte === 0x09 || byte === 0x0d)
 }
 
-/** As `consume` and `log dump` print them, of which the last ones say nothing about a new record. */
+/** The fields that `consume` and `log dump` print. The last three are accepted and ignored. */
 const FIELDS = ['value', 'key', 'headers', 'partition', 'timestamp', 'topic', 'offset', 'type'] as const
 
 function jsonRecord(
@@ -64,7 +67,7 @@ function jsonRecord(
   const text = textOf(line, lineNumber)
   const parsed = parseLine(text, lineNumber)
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) {
-    throw badLine(lineNumber, 'is no object with a "value"', Array.isArray(parsed) ? LIST_HINT : null)
+    throw badLine(lineNumber, 'is not an object with a "value"', Array.isArray(parsed) ? LIST_HINT : null)
   }
   const written = new Map<string, string>()
   for (const [name, value] of members(text)) {
@@ -80,8 +83,8 @@ function jsonRecord(
     onUnknownField?.(name, lineNumber)
   }
   const { key = null, value, headers = [], partition, timestamp } = parsed as Record<string, unknown>
-  if (value === undefined) throw badLine(lineNumber, 'is no object with a "value"', VALUE_HINT)
-  // Printed so where a record has none.
+  if (value === undefined) throw badLine(lineNumber, 'is not an object with a "value"', VALUE_HINT)
+  // `consume` prints -1 for a record without a timestamp.
   const hasTimestamp = timestamp !== undefined && timestamp !== -1
   return {
     key: bytesOf(key, written.get('key') ?? '', 'key', lineNumber),
@@ -94,16 +97,16 @@ function jsonRecord(
 
 const VALUE_HINT =
   'Each line has the fields of a record: {"key":"k","value":"v"}. Leave --json out to store lines as they are.'
-const LIST_HINT = "Write its records one a line: `jq -c '.[]' FILE` does."
+const LIST_HINT = "Write one record per line, for example with `jq -c '.[]' FILE`."
 const SPREAD_HINT =
-  "Write each record in one line: `jq -c . FILE` does, and `jq -c '.[]' FILE` for a list of records."
+  "Write each record on one line: use `jq -c . FILE`, or `jq -c '.[]' FILE` for a list of records."
 
 function textOf(line: Buffer, lineNumber: number): string {
   if (isUtf8(line)) return line.toString('utf8')
   throw notTextLine(line, lineNumber)
 }
 
-/** Of bytes that are to be text, and are no UTF-8. */
+/** The error for a line that should be text but is not valid UTF-8. */
 export function notTextLine(line: Buffer, lineNumber: number): CliError {
   return badLine(
     lineNumber,
@@ -117,7 +120,7 @@ function parseLine(text: string, lineNumber: number): unknown {
     return JSON.parse(text) as unknown
   } catch (error) {
     const isCut = /^\s*[[{]/.test(text) && !/[}\]]\s*$/.test(text)
-    throw badLine(lineNumber, `is no JSON: ${(error as Error).message}`, isCut ? SPREAD_HINT : null)
+    throw badLine(lineNumber, `is not JSON: ${(error as Error).message}`, isCut ? SPREAD_HINT : null)
   }
 }
 
@@ -138,8 +141,8 @@ function bytesOf(
   }
   if (typeof given === 'object' && Object.keys(given).length === 1 && 'base64' in given) {
     const { base64 } = given as Extract<JsonBytes, object>
-    if (typeof base64 !== 'string') throw badLine(lineNumber, `has a ${what} whose "base64" is no text`)
-    if (!isBase64(base64)) throw badLine(lineNumber, `has a ${what} whose "base64" is no base64`)
+    if (typeof base64 !== 'string') throw badLine(lineNumber, `has a ${what} whose "base64" is not a string`)
+    if (!isBase64(base64)) throw badLine(lineNumber, `has a ${what} whose "base64" is not valid base64`)
     return Buffer.from(base64, 'base64')
   }
   return compactJson(written)
@@ -158,7 +161,7 @@ function headersOf(
   lineNumber: number,
 ): [string, Uint8Array | string | null][] {
   if (typeof given !== 'object' || given === null)
-    throw badLine(lineNumber, 'has "headers" that are no object')
+    throw badLine(lineNumber, 'has "headers" that are not an object')
   if (!Array.isArray(given)) {
     const values = given as Record<string, unknown>
     return Array.from(members(written), ([name, text]) => [
@@ -189,7 +192,7 @@ function timestampOf(given: unknown, lineNumber: number): number {
 
 function wholeNumber(given: unknown, what: string, lineNumber: number): number {
   if (typeof given === 'number' && Number.isSafeInteger(given) && given >= 0) return given
-  throw badLine(lineNumber, `has a ${what} that is no whole number`)
+  throw badLine(lineNumber, `has a ${what} that is not a whole number`)
 }
 
 export function badLine(lineNumber: number, problem: string, hint: string | null = null): CliError {

@@ -16,7 +16,9 @@ const UNIT_MS: ReadonlyMap<string, number> = new Map([
   ['h', 3_600_000],
   ['d', 86_400_000],
 ])
-/** September 2001 in milliseconds. As an offset it would take a partition with as many records. */
+/**
+ * Numbers from here on are timestamps (September 2001, in milliseconds). No partition has that many records.
+ */
 const TIMESTAMP_MIN = 1e12
 
 /** @throws InvalidArgumentError that lists the forms */

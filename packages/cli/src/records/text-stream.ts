@@ -1,12 +1,12 @@
-/** A stream of text as UTF-8, whatever encoding it comes in: what it begins with says so, or whoever calls. */
+/** Converts a text stream to UTF-8. The encoding is given by the caller, or detected from the first bytes. */
 import { TextDecoder } from 'node:util'
 import { textEncodingOf } from '@millrace/base'
 import { InvalidArgumentError } from 'commander'
 import { CliError } from '../cli-error.ts'
 
-/** As `--encoding` names them; others are those of the WHATWG, such as `windows-1252` and `shift_jis`. */
+/** Special values of `--encoding`. All others are WHATWG names, such as `windows-1252` and `shift_jis`. */
 export const AUTO = 'auto'
-/** Bytes as they come. */
+/** No conversion. */
 export const BINARY = 'binary'
 
 /** Parses `--encoding`. */
@@ -22,7 +22,7 @@ export function encodingName(text: string): string {
 
 const HEAD_BYTES = 4
 
-/** In place of what is no character of the encoding. */
+/** The decoder's replacement for invalid bytes. */
 export const NO_CHARACTER = '\ufffd'
 
 /**
@@ -47,7 +47,7 @@ export async function* utf8Stream(
     if (head !== null) {
       bytes = Buffer.concat([head, chunk])
       head = bytes
-      // Somebody who types a line of two letters wants it sent.
+      // Wait for enough bytes to detect the encoding, but don't hold back a short typed line.
       if (bytes.length < HEAD_BYTES && bytes.at(-1) !== 0x0a) continue
       begin(bytes)
       head = null

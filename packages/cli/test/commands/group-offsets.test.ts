@@ -30,7 +30,7 @@ test('group describe does not count deleted records as lag', async () => {
   await admin.deleteRecords([{ topic: 'cut', partition: 0, before: 7 }])
   expect((await cli('describe cut')).stdout).toContain('19 records behind')
   await admin.deleteRecords([0, 1, 2].map((partition) => ({ topic: 'cut', partition, before: 10 })))
-  expect((await cli('describe cut')).stdout).toContain('what it has not read is deleted')
+  expect((await cli('describe cut')).stdout).toContain('its unread records were deleted')
 })
 
 test.each([

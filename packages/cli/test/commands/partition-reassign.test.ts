@@ -43,7 +43,7 @@ async function throttles(topic: string): Promise<Record<string, string | null>> 
   )
 }
 
-/** @returns who has it, and who is to get it */
+/** @returns the broker that has the replica, and the one to move it to */
 async function topicOnOne(name: string): Promise<[from: number, to: number]> {
   await admin.createTopics([{ name, partitions: 1, replicationFactor: 1 }])
   await using producer = new Producer({ bootstrap: cluster.bootstrap })
@@ -69,7 +69,7 @@ describe('millrace partition reassign --throttle', () => {
 
     const underWay = await cli('--topic flights --verify')
     expect(underWay.code).toBe(0)
-    expect(underWay.stdout).toContain('flights-0 moves still, and is on ')
+    expect(underWay.stdout).toContain('flights-0 is still moving, and is on ')
     expect(underWay.stderr).toContain('1 partition of the cluster still moves')
     expect(Object.keys(await throttles('flights'))).toHaveLength(6)
 

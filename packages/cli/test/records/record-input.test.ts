@@ -67,6 +67,6 @@ describe('a file of lines', () => {
       Buffer.from('\ufeffa\nb', 'utf16le'),
       Buffer.from([0x00, 0xd8, 0x0a, 0x00]),
     ])
-    await expect(valuesOf(content)).rejects.toThrow(/line 2 has bytes that are no text in utf-16le/)
+    await expect(valuesOf(content)).rejects.toThrow(/line 2 has bytes that are not valid in utf-16le/)
   })
 })

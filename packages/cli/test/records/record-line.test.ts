@@ -110,16 +110,16 @@ describe('a line of JSON', () => {
     ['{"Key":"a","value":1}', 'line 4 has a field "Key": is it "key"?'],
     ['{"value":1,"header":{}}', 'line 4 has a field "header": is it "headers"?'],
     ['{"value":1,"value":2}', 'line 4 has "value" twice'],
-    ['{"value":{"base64":"this is no base64!"}}', 'line 4 has a value whose "base64" is no base64'],
+    ['{"value":{"base64":"this is no base64!"}}', 'line 4 has a value whose "base64" is not valid base64'],
     ['{"value":"cut \\ud83d"}', 'line 4 has a value with half a character'],
     ['{"value":1,"timestamp":1797998655}', /^line 4 has the timestamp 1797998655, .* looks like seconds/],
     ['{"value":1,"timestamp":"2026-02-31"}', 'line 4 has a timestamp that is'],
-    ['[{"value":1}]', 'line 4 is no object with a "value"'],
-    ['{', /line 4 is no JSON/],
-    ['[]', /line 4 is no object with a "value"/],
+    ['[{"value":1}]', 'line 4 is not an object with a "value"'],
+    ['{', /line 4 is not JSON/],
+    ['[]', /line 4 is not an object with a "value"/],
     ['{"value":1,"headers":[{}]}', /line 4 has a header without "key"/],
-    ['{"value":1,"headers":3}', /line 4 has "headers" that are no object/],
-    ['{"value":1,"partition":-1}', /line 4 has a partition that is no whole number/],
+    ['{"value":1,"headers":3}', /line 4 has "headers" that are not an object/],
+    ['{"value":1,"partition":-1}', /line 4 has a partition that is not a whole number/],
   ])('%s is refused', (line, message) => {
     expect(() => json(Buffer.from(line), 4)).toThrow(message)
   })
