@@ -206,7 +206,7 @@ describe.skipIf(browser === null)('the dashboard', () => {
       .waitFor({ timeout: 60_000 })
     await page
       .getByText('2 more can share the work')
-      .or(page.getByText('more could not share them'))
+      .or(page.getByText('more consumers would be idle'))
       .waitFor()
     ending.abort()
     await writing

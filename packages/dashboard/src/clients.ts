@@ -1,11 +1,11 @@
-/** The dashboard's clients of the cluster: opened when they are needed, closed when nobody has needed them for a while. */
+/** The dashboard's cluster clients: opened on demand, and closed after they have been idle for a while. */
 import { Admin } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 
 const IDLE_MS = 30_000
 const CLIENT_ID = 'millrace-dashboard'
-/** Several people may search at the same time, in the broker's own process. */
+/** Kept small, because several people may search at once inside the broker's own process. */
 const FETCHED_AHEAD_BYTES = 1024 * 1024
 export const RECORD_BYTES_MAX = 8 * 1024 * 1024
 
@@ -22,7 +22,7 @@ export class Clients {
   }
 
   get admin(): Admin {
-    // What has just been deleted is gone, and no reason to wait.
+    // Don't wait for an unknown topic: it was probably just deleted.
     this.#admin ??= new Admin({ ...this.#options, unknownTopicTimeoutMs: 1 })
     return this.#admin
   }
@@ -48,7 +48,7 @@ export class Clients {
     return this.#producer
   }
 
-  /** Keeps them open. @returns ends that */
+  /** Keeps the clients open. @returns a function that releases them */
   hold(): () => void {
     this.#users += 1
     if (this.#idle !== null) clearTimeout(this.#idle)
@@ -59,7 +59,7 @@ export class Clients {
       isHeld = false
       this.#users -= 1
       if (this.#users > 0) return
-      // What is closed late has nobody who could hear of a failure.
+      // No caller is left that could be told of a failed close.
       this.#idle = setTimeout(() => void this.close().catch(() => undefined), IDLE_MS).unref()
     }
   }

@@ -1,8 +1,8 @@
 /**
- * The dashboard's HTTP side: its page, and what the page asks for. Everything it tells comes from the cluster as any client sees it,
- * so that it is the same whichever broker serves it.
+ * The dashboard's HTTP side: the page and the data that it requests. All data comes from the cluster through ordinary
+ * clients, so every broker serves the same view.
  *
- * Owns: clients of the cluster, while somebody looks. Must not know: listeners, and under which names the server may be called.
+ * Owns: the cluster clients, while a page is open. Must not know: listeners, the server's allowed host names.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { parseBootstrap, formatEndpoint } from '@millrace/client'
@@ -18,20 +18,20 @@ import { search } from './records/search.ts'
 import { ClusterWatch } from './watch/cluster-watch.ts'
 
 export interface DashboardOptions {
-  /** Brokers to begin with, `host:port,host:port`. */
+  /** Bootstrap brokers, as `host:port,host:port`. */
   readonly bootstrap: string | readonly string[]
-  /** Whether records can be looked at only, and not sent. Default false. */
+  /** Whether sending records is forbidden. Default false. */
   readonly readOnly?: boolean | undefined
 }
 
 export interface Dashboard {
-  /** @returns false where it has no such path: then nothing was answered */
+  /** @returns false, without answering, if the path is not the dashboard's */
   handle(request: IncomingMessage, response: ServerResponse): Promise<boolean>
-  /** Ends what is open. */
+  /** Closes open streams and the cluster clients. */
   close(): Promise<void>
 }
 
-/** In base64 a record takes a third more, and its JSON some more again. */
+/** Base64 makes a record a third larger, and JSON adds some more. */
 const BODY_BYTES_MAX = 2 * RECORD_BYTES_MAX
 const QUESTION_BYTES_MAX = 1024 * 1024
 

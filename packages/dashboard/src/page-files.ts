@@ -7,7 +7,7 @@ import { style } from './page-style.ts'
 
 const SCRIPT = 'text/javascript; charset=utf-8'
 
-/** By path. The folder is beside this module, whatever that has been bundled into: see scripts/bundling/page.ts. */
+/** The files by URL path. Their folder is beside this module, also after bundling: see scripts/bundling/page.ts. */
 export function pageFiles(): ReadonlyMap<string, StaticFile> {
   const folder = new URL('./page/', import.meta.url)
   const isSource = import.meta.url.endsWith('.ts')
@@ -20,7 +20,7 @@ export function pageFiles(): ReadonlyMap<string, StaticFile> {
     const text = readFileSync(new URL(name, folder), 'utf8')
     return [`/dashboard/page/${name}`, isSource ? stripTypeScriptTypes(text) : text] as const
   })
-  // Modules of types alone have nothing to load.
+  // Modules that contain only types need not be loaded.
   const loaded = modules.filter(([, text]) => !/^\s*(?:export \{\};?)?\s*$/.test(withoutComments(text)))
   const main = `/dashboard/page/main${ending}`
   return new Map([

@@ -1,11 +1,11 @@
-/** Answers of the dashboard: what each of them says to the browser, and files with their compressed copies. */
+/** The dashboard's responses: their security headers, and static files with their compressed copies. */
 import { createHash } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { gzipSync } from 'node:zlib'
 
 /**
- * Scripts, styles and data come from here alone, nothing is framed, and no text can become markup: `trusted-types` without a
- * policy makes the browser refuse it.
+ * Scripts, styles and data may come only from this server, and the page can't be framed. No text can become markup,
+ * because `trusted-types` without a policy makes the browser refuse it.
  */
 const PAGE_POLICY = [
   "default-src 'none'",
@@ -29,7 +29,7 @@ const HEADERS = {
   'X-Frame-Options': 'DENY',
 }
 
-/** A text that is the same for everybody. */
+/** A file with fixed content. */
 export class StaticFile {
   readonly #type: string
   readonly #plain: Buffer
@@ -43,7 +43,7 @@ export class StaticFile {
     this.#tag = `"${createHash('sha256').update(this.#plain).digest('base64url').slice(0, 16)}"`
   }
 
-  /** As it is sent. */
+  /** Size after gzip. */
   get packedBytes(): number {
     return this.#packed.length
   }

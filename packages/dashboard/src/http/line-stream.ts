@@ -1,4 +1,4 @@
-/** An answer that goes on until the page has enough: one JSON object a line. */
+/** A streaming response with one JSON object per line. */
 import type { ServerResponse } from 'node:http'
 import { jsonHeaders } from './answer.ts'
 
@@ -15,12 +15,12 @@ export class LineStream {
     response.on('close', () => this.#closing.abort())
   }
 
-  /** Aborts when the page is gone, or has closed it. */
+  /** Aborts when the page is gone or has closed the stream. */
   get closed(): AbortSignal {
     return this.#closing.signal
   }
 
-  /** The page reads more slowly than it is told: what is written now waits in memory. */
+  /** Whether the page reads too slowly, so that further writes would be buffered in memory. */
   get isFull(): boolean {
     return this.#isFull
   }

@@ -1,10 +1,10 @@
-/** Requests that only the page itself can make, and what is in them. */
+/** Checks that a request comes from the dashboard's own page, and reads its body. */
 import type { IncomingMessage } from 'node:http'
 
-/** Pages of other sites can't add a header of their own without being allowed to, and nobody is. */
+/** Pages of other sites can't send a custom header without CORS permission, which is never granted. */
 const PAGE_HEADER = 'x-millrace-dashboard'
 
-/** A request that can't be answered; the message is for the person at the page. */
+/** A request that can't be answered. The message is shown to the user. */
 export class RequestError extends Error {
   override readonly name = 'RequestError'
   readonly status: number
@@ -21,12 +21,12 @@ type Head = Pick<IncomingMessage, 'headers' | 'method'>
 export function requirePage({ headers, method }: Head): void {
   const site = headers['sec-fetch-site']
   const isOwn = headers[PAGE_HEADER] !== undefined && (site === undefined || site === 'same-origin')
-  // Browsers send the origin with everything that is not a mere question.
+  // Browsers send the origin with every request except GET and HEAD.
   const isSameOrigin = method === 'GET' || isOrigin(headers.origin, headers.host)
   if (!isOwn || !isSameOrigin) throw new RequestError(403, 'only the dashboard’s own page can ask for this')
 }
 
-/** A proxy may speak https for us, so the scheme does not count. */
+/** A proxy may terminate HTTPS for us, so the scheme is ignored. */
 function isOrigin(origin: string | undefined, host: string | undefined): boolean {
   return origin !== undefined && host !== undefined && URL.parse(origin)?.host === host.toLowerCase()
 }
@@ -43,7 +43,7 @@ export async function readJson(request: IncomingMessage, bytesMax: number): Prom
   try {
     return JSON.parse(Buffer.concat(chunks).toString()) as unknown
   } catch {
-    // What the parser says is about characters that the person at the page has never seen.
-    throw new RequestError(400, 'the request is no JSON')
+    // The parser's message would point at characters that the user has never seen.
+    throw new RequestError(400, 'the request is not JSON')
   }
 }

@@ -1,4 +1,4 @@
-/** The cluster as the server has told it so far. Follows it while the page is looked at, and not otherwise. */
+/** The cluster's state as the server has reported it. It is followed only while the page is visible. */
 import {
   type ClusterUpdate,
   type ClusterView,
@@ -11,9 +11,9 @@ import {
 import { follow } from './server.ts'
 
 const RETRY_MS = 1000
-/** Who only looks at another window for a moment comes back to a page that is up to date. */
+/** Updates continue this long in a hidden tab, so that the page is current after a short absence. */
 export const HIDDEN_MS = 10_000
-/** The server tells something every few seconds. */
+/** The server sends an update every few seconds, so a longer silence means a lost connection. */
 const SILENCE_MS = 10_000
 const EVENTS_MAX = 500
 
@@ -23,9 +23,9 @@ export class ClusterStore {
   readonly readings = new Map<string, ReadingView>()
   /** Oldest first. */
   events: readonly EventView[] = []
-  /** By this clock: since when the server has not answered; null: it does. */
+  /** When the server stopped answering, by the browser's clock; null while it answers. */
   lostSince: number | null = null
-  /** What the server's clock is ahead of this one. */
+  /** How far the server's clock is ahead of the browser's. */
   #aheadMs = 0
   readonly #onChange: () => void
   #abort: AbortController | null = null
@@ -36,7 +36,7 @@ export class ClusterStore {
     this.#onChange = onChange
   }
 
-  /** By the server's clock. */
+  /** The current time by the server's clock. */
   get now(): number {
     return Date.now() + this.#aheadMs
   }
@@ -67,7 +67,7 @@ export class ClusterStore {
     }
     this.#expectMore()
     follow('/dashboard/cluster', undefined, abort.signal, onLine)
-      .catch(() => undefined) // Whatever ended it, it is tried again.
+      .catch(() => undefined) // Reconnect, whatever ended the stream.
       .finally(() => {
         if (this.#abort !== abort) return
         this.#abort = null

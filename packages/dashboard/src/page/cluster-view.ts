@@ -1,28 +1,31 @@
-/** What the server tells the page about the cluster: one `ClusterUpdate` a line, as JSON. Times are in ms since 1970. */
+/**
+ * The cluster updates that the server sends to the page: one `ClusterUpdate` per line, as JSON. Times are in ms since
+ * 1970.
+ */
 
 export interface ClusterUpdate {
   /** By the server's clock. */
   readonly now: number
   readonly cluster: ClusterView
-  /** New ones and changed ones. */
+  /** New and changed topics. */
   readonly topics: readonly TopicView[]
   readonly readings: readonly ReadingView[]
-  /** Since the last update; the first has those that are remembered. */
+  /** Events since the last update. The first update has all that the server remembers. */
   readonly events: readonly EventView[]
-  /** Keys of topics and readings that are there no more. */
+  /** Keys of topics and readings that no longer exist. */
   readonly gone: readonly string[]
 }
 
-/** `bad`: something stands still. `warning`: it will, or somebody falls behind. `unknown`: nothing has been heard yet. */
+/** `bad`: something has stopped working. `warning`: it may stop, or a group falls behind. `unknown`: no data yet. */
 export type Level = 'good' | 'warning' | 'bad' | 'unknown'
 
 export interface ClusterView {
   readonly clusterId: string | null
-  /** `host:port` of the brokers, as they tell clients. */
+  /** The brokers' advertised addresses, as `host:port`. */
   readonly addresses: readonly string[]
   readonly isReadOnly: boolean
   readonly level: Level
-  /** How the cluster is, in a sentence. */
+  /** The cluster's state in one sentence. */
   readonly sentence: string
   /** Worst first. */
   readonly problems: readonly ProblemView[]
@@ -37,10 +40,10 @@ export interface ProblemView {
   readonly level: 'warning' | 'bad'
   readonly what: string
   readonly since: number
-  /** False: its beginning was not seen, so it may be older. */
+  /** False if the problem's start was not observed, so it may be older. */
   readonly isSinceExact: boolean
   readonly help: string
-  /** To paste into a terminal. */
+  /** A command to paste into a terminal. */
   readonly command: string | null
   readonly topic: string | null
   /** The record of `topic` at which a group stands still. */
@@ -71,9 +74,9 @@ export interface TopicView {
   readonly partitions: readonly PartitionView[]
   /** Null: not known yet. */
   readonly recordsPerSecond: number | null
-  /** The same for the last minute, oldest first. */
+  /** The rates of the last minute, oldest first. */
   readonly rates: readonly number[]
-  /** Offsets between beginning and end. */
+  /** Number of offsets between the start and the end. */
   readonly records: number | null
   readonly lastRecordAt: number | null
   readonly sizeBytes: number | null
@@ -92,25 +95,27 @@ export interface PartitionView {
 export interface ReadingView {
   readonly group: string
   readonly topic: string
-  /** Kafka's name, such as `Stable`. */
+  /** Kafka's name for the group's state, such as `Stable`. */
   readonly state: string
-  /** Of the group, with this topic or without. */
+  /** All members of the group, including those that don't read this topic. */
   readonly members: number
   readonly lag: number | null
-  /** Greater than 0: it falls behind. Null: not known yet. */
+  /** Positive if the group is falling behind; null if not known yet. */
   readonly lagPerSecond: number | null
-  /** Null: its commits move, nothing waits, or it has not been watched for long enough. */
+  /** Null if commits advance, no records wait, or the group has not been watched for long enough. */
   readonly standstill: StandstillView | null
   readonly partitions: readonly ReadPartitionView[]
 }
 
-/** Records wait, and the committed offset does not move. Where that is so in several partitions, the oldest case. */
+/**
+ * Records wait, and the committed offset does not move. If several partitions are stuck, this describes the oldest.
+ */
 export interface StandstillView {
   readonly partition: number
   /** Offset of the first record that waits. */
   readonly offset: number
   readonly since: number
-  /** False: it was like that when the dashboard began to look. */
+  /** False if it was already stuck when the dashboard started watching. */
   readonly isSinceExact: boolean
   /** How many partitions stand still. */
   readonly partitions: number
@@ -122,7 +127,7 @@ interface ReadPartitionView {
   readonly offset: number | null
   /** Deleted records don't count. */
   readonly lag: number | null
-  /** Client id and host; null: nobody reads it. */
+  /** Client id and host of the member that reads it; null if there is none. */
   readonly member: string | null
 }
 

@@ -2,7 +2,10 @@
 import { plainText } from './plain-text.ts'
 import type { RecordView } from './record-view.ts'
 
-/** As one word of a POSIX shell. Control characters, which a terminal would obey, are written as escapes. */
+/**
+ * Quotes the text as one word of a POSIX shell. Control characters are written as escapes, so that a terminal
+ * does not obey them.
+ */
 export function shellWord(text: string): string {
   if (/^[\w@%+=:,./-]+$/.test(text)) return text
   if (plainText(text) === text) return `'${text.replaceAll("'", String.raw`'\''`)}'`
@@ -12,7 +15,7 @@ export function shellWord(text: string): string {
 /** An object in one line, as `millrace produce --json` takes it and `consume --output json` prints it. */
 export function recordJson({ partition, timestamp, key, value, headers }: RecordView): string {
   const fields = { partition, ...(timestamp < 0 ? {} : { timestamp }), key, value, headers }
-  // The same value: JSON may write any character as an escape.
+  // Escaping does not change the value: JSON allows an escape for any character.
   return plainText(JSON.stringify(fields))
 }
 

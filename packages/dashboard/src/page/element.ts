@@ -1,8 +1,8 @@
 /**
- * Descriptions of elements, and the one place where they become elements. A new description of the same place changes what
- * differs, so that focus, selection and scrolling stay.
+ * A small virtual DOM. Rendering a new description changes only what differs, so focus, selection and scroll position
+ * stay.
  *
- * Invariant: text is only ever text: nothing here parses markup.
+ * Invariant: text stays text; nothing here parses markup.
  */
 
 type Handler = (event: never) => void
@@ -34,7 +34,7 @@ export function h(tag: string, properties: Properties | null, ...children: reado
   return { tag, properties: properties ?? {}, children: flat(children) }
 }
 
-/** Makes the children of an element what is described. */
+/** Updates an element's children to match the descriptions. */
 export function render(parent: Element, ...children: readonly Child[]): void {
   place(parent, flat(children))
 }
@@ -60,7 +60,7 @@ function place(parent: Element, children: readonly (Description | string)[]): vo
     const key = given === undefined ? `${kind} ${nth}` : `${kind}=${given}`
     after.set(key, { node: updated(before?.get(key), child), is: child })
   }
-  // First of all, so that what stays need not be moved: that would take its focus.
+  // Remove old nodes first, so that the remaining ones need not move. Moving a node takes away its focus.
   for (const [key, { node }] of before ?? []) if (after.get(key)?.node !== node) node.remove()
   let next = parent.firstChild
   for (const { node } of after.values()) {

@@ -24,7 +24,8 @@ export class Focus {
       this.#openers[changed] = active
       focusLayer(changed)
     } else if (document.activeElement === document.body) {
-      // The focus was lost with the layer. Typing a filter closes a record too, but keeps the focus.
+      // Restore the focus only if it was lost with the layer. Typing a filter also closes a record, but keeps the
+      // focus.
       const opener = this.#openers[changed]
       if (opener instanceof HTMLElement && opener.isConnected) opener.focus()
       else if (changed > 0) focusLayer(changed - 1)

@@ -1,4 +1,4 @@
-/** JSON for people: indented and in colours, with the digits and the order of names that it was written with. Pure. */
+/** Splits JSON into indented tokens for colouring. Digits and key order stay as they were written. Pure. */
 
 type TokenKind = 'name' | 'string' | 'number' | 'word' | 'mark'
 
@@ -9,7 +9,7 @@ export interface Token {
 
 const TOKEN = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*|true|false|null|[[\]{},:]/g
 
-/** @returns null where the text is no JSON, or nothing that has parts */
+/** @returns null unless the text is a JSON object or array */
 export function jsonTokens(text: string): readonly Token[] | null {
   if (!/^\s*[[{]/.test(text)) return null
   try {

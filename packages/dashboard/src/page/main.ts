@@ -1,4 +1,4 @@
-/** The page: where somebody is, what is known, and the drawing of it. */
+/** The page's entry point: navigation, state and rendering. */
 import { ClusterStore, HIDDEN_MS } from './cluster-store.ts'
 import { h, render } from './element.ts'
 import { Focus } from './focus.ts'
@@ -14,11 +14,11 @@ import { RecordSearch } from './record-search.ts'
 import type { RecordView, SearchRequest, SendAnswer } from './record-view.ts'
 import { ask } from './server.ts'
 
-/** Each letter of a filter would begin a search of its own. */
+/** Wait this long after typing, or each letter of a filter would start a new search. */
 const TYPING_MS = 300
 const NOTICE_MS = 2500
 
-/** What others call are fields, because they take them out of it. */
+/** The callbacks are arrow function fields, because the page's parts destructure them. */
 class Page implements PageContext {
   readonly store = new ClusterStore(() => this.#draw())
   place: Place = parsePlace(location.search)
@@ -95,7 +95,7 @@ class Page implements PageContext {
     this.#draw()
   }
 
-  /** Nobody reads along while another window is in front. A search that is not over goes on. */
+  /** Stops following live records while the tab is hidden. An unfinished search continues. */
   #onVisibility(): void {
     clearTimeout(this.#hiding)
     if (document.hidden)
@@ -142,7 +142,7 @@ class Page implements PageContext {
     this.#draw()
   }
 
-  /** Once for all that changes before the next picture. */
+  /** Schedules one render for all changes before the next frame. */
   #draw(): void {
     if (this.#isDrawing) return
     this.#isDrawing = true

@@ -1,4 +1,4 @@
-/** What every part of the page can do: see where somebody is, and go elsewhere. */
+/** The state and actions that every part of the page can use. */
 import type { ClusterStore } from './cluster-store.ts'
 import type { Description } from './element.ts'
 import { h } from './element.ts'
@@ -6,26 +6,26 @@ import { type Place, placeAddress } from './place.ts'
 import type { RecordSearch } from './record-search.ts'
 import type { RecordView, SendRequest } from './record-view.ts'
 
-/** A record that somebody edits, to send it. */
+/** A record that is being edited before it is sent. */
 export type Draft = Omit<SendRequest, 'topic'>
 
 export interface PageContext {
   readonly store: ClusterStore
   readonly place: Place
   readonly search: RecordSearch | null
-  /** The one that is looked at: not there yet, there, or why not. */
+  /** The open record: null while it loads, or a string if it could not be read. */
   readonly record: RecordView | string | null
   readonly draft: Draft | null
-  /** What was copied or done last, for a moment. */
+  /** A short-lived message about the last action. */
   readonly notice: string | null
-  /** @param isStep whether the browser's Back leads here again; default true */
+  /** @param isStep whether to add an entry to the browser's history; default true */
   go(change: Partial<Place>, isStep?: boolean): void
   edit(draft: Draft | null): void
   copy(text: string, what: string): void
   send(record: Draft): void
 }
 
-/** A real link, which also opens in another tab. */
+/** A real link, so that it can also be opened in another tab. */
 export function link(
   { place, go }: PageContext,
   change: Partial<Place>,

@@ -1,4 +1,4 @@
-/** Where somebody is on the page, and the address that leads there again. Pure. */
+/** The page's navigation state, and its URL. Pure. */
 import type { StartPoint } from './record-view.ts'
 
 export interface Place {
@@ -8,11 +8,11 @@ export interface Place {
   /** Null: all. */
   readonly partition: number | null
   readonly filter: string
-  /** The one that is looked at. */
+  /** The open record. */
   readonly record: { readonly partition: number; readonly offset: number } | null
-  /** A group whose partitions are shown, below the topic of that name. */
+  /** The expanded group, and the topic that it is listed under. */
   readonly group: { readonly topic: string; readonly group: string } | null
-  /** Topics are shown whose names have this in them. */
+  /** Search text for topic and group names. */
   readonly find: string
   readonly showsInternal: boolean
 }
@@ -45,7 +45,7 @@ export function parsePlace(search: string): Place {
   }
 }
 
-/** What is as usual is left out. */
+/** The URL of a place. Default values are left out. */
 export function placeAddress({
   topic,
   from,

@@ -1,10 +1,9 @@
 /**
- * Text of users on a page: control characters and marks that turn the direction of writing are shown as what they are, so
- * that a name can't pretend to be another. Pure.
+ * Escapes control characters and bidirectional text marks in user data, so that one name can't pose as another. Pure.
  */
 
 const NAMES: Readonly<Record<string, string>> = { '\t': '\\t', '\n': '\\n', '\r': '\\r' }
-/** C0, DEL and C1, soft hyphen, spaces without a width, line separators, and what turns the direction of writing. */
+/** C0, DEL and C1, soft hyphen, zero-width spaces, line separators, and bidirectional text controls. */
 // oxlint-disable-next-line no-control-regex -- control characters are what this is about
 const CONTROL = /[\0-\x1f\x7f-\x9f\xad\u061c\u200b\u200e\u200f\u2028-\u202e\u2060-\u206f\ufeff]/g
 
@@ -20,7 +19,7 @@ export function plainLines(text: string): string {
   )
 }
 
-/** A name within a sentence, which letters of another direction must not reorder. */
+/** Isolates a name, so that right-to-left letters in it don't reorder the sentence around it. */
 export function nameIn(text: string): string {
   return `\u2068${plainText(text)}\u2069`
 }

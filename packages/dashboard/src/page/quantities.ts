@@ -50,14 +50,14 @@ export function ago(at: number, now: number): string {
 
 const twoDigits = (value: number): string => String(value).padStart(2, '0')
 
-/** Time of the day, with the date where that is not today's. */
+/** Time of day, with the date if it is not today. */
 export function clockTime(at: number, now: number): string {
   const date = new Date(at)
   const time = [date.getHours(), date.getMinutes(), date.getSeconds()].map(twoDigits).join(':')
   return new Date(now).toDateString() === date.toDateString() ? time : `${dayOf(date)} ${time}`
 }
 
-/** Date and time to the millisecond, in the zone of whoever reads it. */
+/** Date and time to the millisecond, in the local time zone. */
 export function fullTime(at: number): string {
   if (at < 0 || at > 8.64e15) return 'none'
   const date = new Date(at)

@@ -1,8 +1,8 @@
-/** A search as the page sees it: what was found, how far it has got, and how to go on or stop. */
+/** The page's side of a search: its matches, its progress, and how to continue or stop it. */
 import type { RecordPreview, SearchRequest, SearchUpdate } from './record-view.ts'
 import { follow } from './server.ts'
 
-/** More is in memory neither here nor there. */
+/** Most rows that the page keeps in memory. */
 const ROWS_MAX = 500
 
 interface Part {
@@ -13,7 +13,7 @@ interface Part {
 
 export class RecordSearch {
   readonly request: SearchRequest
-  /** In the order in which they are shown: newest first, or as they were written where reading goes forwards. */
+  /** In display order: newest first, or oldest first when reading forwards. */
   rows: readonly RecordPreview[] = []
   found = 0
   error: string | null = null
@@ -31,7 +31,7 @@ export class RecordSearch {
     return this.request.from.kind === 'newest' || this.request.from.kind === 'live'
   }
 
-  /** `live` once all that there was is searched, or enough of it. */
+  /** `live` once the existing records are searched, or enough matches were found. */
   get state(): SearchUpdate['state'] | 'stopped' {
     if (this.isStopped) return 'stopped'
     const states = this.#parts.map(({ last }) => last?.state ?? 'searching')
@@ -39,14 +39,14 @@ export class RecordSearch {
     return states.includes('live') ? 'live' : (states.at(-1) ?? 'end')
   }
 
-  /** Of the whole search, over all its parts. */
+  /** The totals over all parts of the search. */
   get counts(): Pick<SearchUpdate, 'searched' | 'total' | 'searchedBytes' | 'skipped' | 'reachedTime'> {
     const updates = this.#parts.flatMap(({ last }) => (last === null ? [] : [last]))
     const sum = (of: (update: SearchUpdate) => number): number =>
       updates.reduce((all, update) => all + of(update), 0)
     return {
       searched: sum(({ searched }) => searched),
-      // What a later part goes on with was in the first one's already.
+      // The first part's total already includes the records of the later parts.
       total: updates[0]?.total ?? 0,
       searchedBytes: sum(({ searchedBytes }) => searchedBytes),
       skipped: sum(({ skipped }) => skipped),
@@ -54,7 +54,7 @@ export class RecordSearch {
     }
   }
 
-  /** Whether there is more where it paused. */
+  /** Whether the search paused with records left. */
   get hasMore(): boolean {
     return this.#positions !== null
   }
@@ -72,7 +72,7 @@ export class RecordSearch {
     this.#onChange()
   }
 
-  /** Doesn't wait for new records any more. @returns whether it did */
+  /** Stops waiting for new records. @returns whether it was waiting */
   sleep(): boolean {
     if (this.state !== 'live') return false
     this.close()
@@ -113,7 +113,7 @@ export class RecordSearch {
 
   #with(records: readonly RecordPreview[]): readonly RecordPreview[] {
     const rows = [...this.rows, ...records]
-    // Stable, so that records of the same time stay as they came.
+    // When reading forwards, rows stay in the order in which they arrived.
     if (!this.isNewestFirst) return rows.slice(-ROWS_MAX)
     rows.sort((one, other) => other.timestamp - one.timestamp || other.offset - one.offset)
     return rows.slice(0, ROWS_MAX)

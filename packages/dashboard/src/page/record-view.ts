@@ -1,6 +1,6 @@
-/** What page and server tell each other about records, as JSON. */
+/** The JSON messages about records between page and server. */
 
-/** Text where the bytes are UTF-8, as `millrace consume --output json` prints it. */
+/** Text if the bytes are UTF-8, as `millrace consume --output json` prints it. */
 export type FieldView = string | { readonly base64: string } | null
 
 export interface HeaderView {
@@ -20,12 +20,12 @@ export interface RecordView {
 
 /** A record in a list: long fields are cut. */
 export interface RecordPreview extends RecordView {
-  /** Of key and value. */
+  /** Size of key and value together. */
   readonly sizeBytes: number
   readonly isCut: boolean
 }
 
-/** Where reading begins. `newest` reads backwards, and goes on with what comes. */
+/** Where reading begins. `newest` reads backwards, and then follows new records. */
 export type StartPoint =
   | { readonly kind: 'live' }
   | { readonly kind: 'newest' }
@@ -39,7 +39,7 @@ export interface SearchRequest {
   readonly from: StartPoint
   /** As typed; empty: everything. */
   readonly filter: string
-  /** Where an earlier search stopped, by partition: this one goes on from there. */
+  /** Where an earlier search stopped in each partition. This search continues from there. */
   readonly positions: readonly (readonly [partition: number, offset: number])[] | null
 }
 
@@ -47,19 +47,22 @@ export interface SearchRequest {
 export interface SearchUpdate {
   /** In the order in which they were found. */
   readonly records: readonly RecordPreview[]
-  /** Records looked at so far, of those that there were at the beginning. */
+  /** Records searched so far, out of `total`. */
   readonly searched: number
   readonly total: number
   readonly searchedBytes: number
   /** Matches so far that came too fast to be shown. */
   readonly skipped: number
-  /** How far it has got, by the time of the record looked at last; null: none yet. */
+  /** Timestamp of the last record searched; null before the first. */
   readonly reachedTime: number | null
-  /** `searching`; `live`: all that there is was searched, and new records are waited for; `paused`: enough was found; `end`. */
+  /** `live`: the existing records are searched, and it waits for new ones. `paused`: enough matches were found. */
   readonly state: 'searching' | 'live' | 'paused' | 'end'
-  /** Where a next search can go on; null: there is nothing more that way, or it goes on by itself. */
+  /**
+   * Where the next search can continue; null if nothing is left in that direction, or this search continues by
+   * itself.
+   */
   readonly positions: SearchRequest['positions']
-  /** Why it ended, where something went wrong. */
+  /** The error that ended the search, if any. */
   readonly error: string | null
 }
 

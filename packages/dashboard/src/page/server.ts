@@ -1,17 +1,17 @@
-/** Questions to the server. Each carries the header that pages of other sites can't send. */
+/** Requests to the server. Each carries the header that pages of other sites can't send. */
 import type { Refusal } from './record-view.ts'
 
 const HEADERS = { 'x-millrace-dashboard': '1' }
 
-/** @throws Error with the server's own words */
+/** @throws Error with the server's message */
 export async function ask<Answer>(path: string, body?: object, signal?: AbortSignal): Promise<Answer> {
   const response = await send(path, body, signal)
   return (await response.json()) as Answer
 }
 
 /**
- * Calls `onLine` for each line of an answer that goes on, until the server or the signal ends it. It reads no faster than lines are
- * handled, and the server then writes no faster.
+ * Calls `onLine` for each line of a streaming response, until the server or the signal ends it. Reading waits for
+ * `onLine`, which slows the server down to match.
  */
 export async function follow<Line>(
   path: string,

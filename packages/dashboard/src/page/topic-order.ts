@@ -2,7 +2,7 @@
 import type { ReadingView, TopicView } from './cluster-view.ts'
 import type { Place } from './place.ts'
 
-/** A change of lag that is slower is none. */
+/** A slower change of lag counts as steady. */
 export const STEADY_PER_SECOND = 0.2
 
 export interface ListedTopic {
@@ -12,9 +12,9 @@ export interface ListedTopic {
 }
 
 /**
- * Topics in trouble, then busy ones, then those with records, then empty ones; by name within each kind, so that rows stay in place.
- * A search finds topics by their name or by that of a group, in upper or lower case.
- * @param max where more are found, the least busy are left out
+ * Topics in trouble, then busy ones, then those with records, then empty ones; by name within each kind, so that rows
+ * stay in place. A search finds topics by their name or by that of a group, ignoring case.
+ * @param max if more are found, the least busy are left out
  */
 export function listTopics(
   topics: Iterable<TopicView>,
@@ -58,7 +58,7 @@ function isInTrouble({ lag, lagPerSecond, standstill }: ReadingView): boolean {
   return standstill !== null || ((lagPerSecond ?? 0) >= STEADY_PER_SECOND && (lag ?? 0) >= 10)
 }
 
-/** Rough, so that rows don't change places with every batch. */
+/** Compares lag only roughly, so that rows don't swap places with every batch. */
 function worstFirst(one: ReadingView, other: ReadingView): number {
   const trouble = (reading: ReadingView): number =>
     (isInTrouble(reading) ? 100 : 0) + Math.floor(Math.log10(1 + (reading.lag ?? 0)) / 2)

@@ -1,13 +1,13 @@
 /**
- * What to look for in records, as typed:
+ * Parses a record filter. Its forms:
  *
- *   late                    text, anywhere in key, value and headers; capitals don't matter
- *   key:SFO  key:SF*        the whole key, or how it begins
- *   header:trace=ab12       a header's whole value; without `=`: records that have it
- *   $.to.city = BOS         what stands at a place of a JSON value; also != < <= > >= and ~ for "contains"
- *   $.items[0]  $.items[*]  records that have something there
+ *   late                    text anywhere in key, value or headers, ignoring case
+ *   key:SFO  key:SF*        the whole key, or its start
+ *   header:trace=ab12       a header's whole value; without `=`, records that have the header
+ *   $.to.city = BOS         a field of a JSON value; also != < <= > >= and ~ for "contains"
+ *   $.items[0]  $.items[*]  records that have this field
  *
- * Text in double quotes is text, whatever it looks like. Pure.
+ * Anything in double quotes is plain text. Pure.
  */
 import { parseExactJson } from './exact-json.ts'
 import { type JsonTest, parseJsonTest } from './json-test.ts'
@@ -20,7 +20,7 @@ interface Fields {
 
 export type Filter = (record: Fields) => boolean
 
-/** @returns null for everything. @throws FilterError */
+/** @returns null for an empty filter, which matches everything. @throws FilterError */
 export function parseFilter(typed: string): Filter | null {
   const text = typed.trim()
   if (text === '') return null
@@ -63,7 +63,7 @@ function matchesJson(test: JsonTest): Filter {
     try {
       return test(parseExactJson(value.toString()))
     } catch {
-      // Records that are no JSON have nothing at any place of it.
+      // A value that is not JSON matches no JSON path.
       return false
     }
   }

@@ -1,9 +1,9 @@
-/** `$.to.city = BOS`: a place in a JSON value, and what should stand there. Pure. */
+/** Parses tests such as `$.to.city = BOS`: a path into a JSON value, and a comparison. Pure. */
 import { exactJsonText, parseExactJson } from './exact-json.ts'
 
 export type JsonTest = (value: unknown) => boolean
 
-/** What was typed means nothing. */
+/** The filter can't be parsed. */
 export class FilterError extends Error {
   override readonly name = 'FilterError'
 }
@@ -45,7 +45,7 @@ function valuesAt(value: unknown, steps: readonly Step[]): unknown[] {
   return found
 }
 
-/** Whatever is no JSON is text without its quotes. */
+/** Parses a literal as JSON. Anything else is taken as text, without its single quotes. */
 function literal(text: string): unknown {
   const quoted = /^'(.*)'$/s.exec(text)?.[1]
   if (quoted !== undefined) return quoted

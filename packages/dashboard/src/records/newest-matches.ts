@@ -1,8 +1,8 @@
 /**
- * The newest records of several partitions, out of many that come in the order of their offsets. Pure.
+ * Keeps the newest of many records from several partitions, which arrive in offset order. Pure.
  *
- * Invariant: what is kept of a partition has no gap: all matches behind the first kept one are kept, too. So a later search can
- * go on below it.
+ * Invariant: a partition's kept records have no gap: all matches after the first kept one are kept too. So a later
+ * search can continue below that one.
  */
 import type { RecordPreview } from '../page/record-view.ts'
 
@@ -10,7 +10,7 @@ export class NewestMatches {
   readonly #limit: number
   #kept = new Map<number, RecordPreview[]>()
   #count = 0
-  /** Partitions of which something was dropped, and the first offset that is not looked at again. */
+  /** For each partition that had matches dropped, the end offset (exclusive) for the next search. */
   readonly #cut = new Map<number, number>()
 
   constructor(limit: number) {
@@ -30,7 +30,7 @@ export class NewestMatches {
     return this.#drop()
   }
 
-  /** End of what is still to be searched of a partition; null: nothing was dropped. */
+  /** The end offset of a partition's part that is still to be searched; null if nothing was dropped. */
   endOf(partition: number): number | null {
     return this.#cut.get(partition) ?? null
   }

@@ -1,4 +1,4 @@
-/** A record to look at, and records that are sent from the page. */
+/** Reads one record for the page, and sends records from it. */
 import type { Consumer } from '@millrace/consumer-client'
 import type { Producer } from '@millrace/producer-client'
 import type { Admin } from '@millrace/client'
@@ -12,7 +12,7 @@ export interface Place {
   readonly offset: number
 }
 
-/** Whole, however long. @throws RequestError where there is none at that offset any more */
+/** Reads the whole record, however large. @throws RequestError if that offset no longer has one */
 export async function readRecord(
   consumer: Consumer,
   { topic, partition, offset }: Place,
@@ -32,7 +32,7 @@ export async function sendRecord(
   request: SendRequest,
 ): Promise<SendAnswer> {
   const { topic, partition, key, value, headers } = request
-  // A producer would have a topic created that is not there.
+  // Check that the topic exists, or the producer would auto-create it.
   await admin.describeTopics([topic])
   const sent = await producer.send(topic, {
     key: fieldBytes(key),
@@ -55,7 +55,10 @@ export function parseSendRequest(body: unknown): SendRequest {
   const isPartition = partition === null || (Number.isInteger(partition) && (partition as number) >= 0)
   const isRecord = isField(key) && isField(value) && Array.isArray(headers) && headers.every(isHeader)
   if (typeof topic !== 'string' || !isPartition || !isRecord)
-    throw new RequestError(400, 'a record has a topic, a key, a value, headers, and perhaps a partition')
+    throw new RequestError(
+      400,
+      'a record needs a topic, a key, a value and headers; the partition is optional',
+    )
   return { topic, partition: partition as number | null, key, value, headers }
 }
 

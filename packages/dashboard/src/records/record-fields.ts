@@ -11,7 +11,7 @@ export interface RawRecord {
   readonly headers: readonly { readonly key: string; readonly value: Buffer | null }[]
 }
 
-/** In a list; also what bounds the memory of a search. */
+/** Fields are cut to this size in lists, which also bounds the memory of a search. */
 const PREVIEW_BYTES = 400
 const PREVIEW_HEADERS = 8
 
@@ -54,7 +54,7 @@ function fieldView(bytes: Buffer | null): FieldView {
 function beginning(bytes: Buffer | null): FieldView {
   if (bytes === null || bytes.length <= PREVIEW_BYTES) return fieldView(bytes)
   let end = PREVIEW_BYTES
-  // Not within a character, whose later bytes begin with the bits 10.
+  // Don't cut inside a character: UTF-8 continuation bytes start with the bits 10.
   while (end > PREVIEW_BYTES - 4 && (bytes[end]! & 0xc0) === 0x80) end -= 1
   return fieldView(bytes.subarray(0, end))
 }

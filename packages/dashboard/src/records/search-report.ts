@@ -1,11 +1,11 @@
-/** What a search tells the page: a few times a second, however fast it goes, and never more than the page takes. */
+/** Sends a search's progress to the page, a few times a second at most, and no faster than the page reads. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { LineStream } from '../http/line-stream.ts'
 import type { RecordPreview, SearchUpdate } from '../page/record-view.ts'
 import { type RawRecord, recordPreview } from './record-fields.ts'
 
 const EVERY_MS = 150
-/** Nobody can read more. */
+/** Most records in one update. A person can't read more. */
 const SHOWN_AT_ONCE = 50
 
 export class SearchReport {
@@ -27,7 +27,7 @@ export class SearchReport {
     }, EVERY_MS).unref()
   }
 
-  /** The page must show what there is before there can be more. */
+  /** Whether the next update is full. */
   get isCrowded(): boolean {
     return this.#records.length >= SHOWN_AT_ONCE
   }
@@ -46,7 +46,7 @@ export class SearchReport {
   look(records: number, bytes: number, time: number | null): void {
     this.#counts.searched += records
     this.#counts.searchedBytes += bytes
-    // A step backwards is read forwards.
+    // A backward search reads each step forwards, so keep the oldest time.
     if (time !== null)
       this.#reachedTime = this.#isBackwards ? Math.min(time, this.#reachedTime ?? time) : time
     this.#isNew = true
@@ -57,7 +57,7 @@ export class SearchReport {
     this.#isNew = true
   }
 
-  /** What came just now: when there is too much of it, the newest is shown. */
+  /** Adds a record that has just arrived. If too many arrive, the newest are kept. */
   foundLive(record: RawRecord): void {
     if (this.isCrowded) {
       this.#records.shift()
@@ -66,7 +66,7 @@ export class SearchReport {
     this.found([recordPreview(record)])
   }
 
-  /** They came too fast to be shown. */
+  /** Counts records that arrived too fast to be shown. */
   passOver(records: number): void {
     this.#counts.skipped += records
     this.#isNew = true

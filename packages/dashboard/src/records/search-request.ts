@@ -1,4 +1,4 @@
-/** A search as the page asks for it, checked. Pure. */
+/** Validates the page's search request. Pure. */
 import type { SearchRequest, StartPoint } from '../page/record-view.ts'
 import { RequestError } from '../http/page-request.ts'
 
@@ -25,7 +25,7 @@ function parseStart(from: unknown): StartPoint {
   if (kind === 'live' || kind === 'newest') return { kind }
   if (kind === 'time' && Number.isFinite(time)) return { kind, time: time as number }
   if (kind === 'offset' && isOffset(offset)) return { kind, offset }
-  throw new RequestError(400, 'reading begins live, at the newest, at a time, or at an offset')
+  throw new RequestError(400, 'the start must be live, newest, a time or an offset')
 }
 
 function parsePositions(positions: unknown): SearchRequest['positions'] {

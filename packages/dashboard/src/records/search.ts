@@ -1,8 +1,8 @@
 /**
- * Reads a topic for the page: backwards from its end, or forwards from anywhere, and then whatever comes.
+ * Searches a topic for the page, backwards from its end or forwards from any point, and then follows new records.
  *
- * Invariant: however much is searched, only what was fetched ahead and one screen of matches is in memory, and the broker's own
- * work goes on in between.
+ * Invariant: however much is searched, only the prefetched records and one screen of matches are in memory, and the
+ * broker's own work runs in between.
  */
 import { setImmediate as endOfTurn } from 'node:timers/promises'
 import type { Admin } from '@millrace/client'
@@ -14,18 +14,21 @@ import { NewestMatches } from './newest-matches.ts'
 import { type RawRecord, recordPreview } from './record-fields.ts'
 import { SearchReport } from './search-report.ts'
 
-/** After so many matches the page asks for more. */
+/** A search pauses after this many matches, until the page asks for more. */
 const PAGE_RECORDS = 100
-/** Records that a step backwards reads, in all partitions: first few, because the newest are wanted soon. */
+/**
+ * Records read in one backward step, over all partitions. Steps start small, so that the newest matches appear
+ * quickly.
+ */
 const STEP_MIN = 10_000
 const STEP_MAX = 200_000
-/** The event loop belongs to the broker as well. */
+/** Yield after this long, because the event loop is shared with the broker. */
 const TURN_MS = 4
-/** Without a filter nothing is lost by jumping to the end, and nobody can read so fast. */
+/** Without a filter, a live view that is this far behind jumps to the end. A person can't read that fast anyway. */
 const BEHIND_MAX = 2000
 const SEEN_ON_JUMP = 20
 
-/** Half-open: `from` is the first offset, `end` the one behind the last. */
+/** Half-open: `from` is the first offset, `end` the one after the last. */
 interface Range {
   readonly partition: number
   readonly from: number
@@ -39,7 +42,7 @@ export interface SearchClients {
   readonly consumer: Consumer
 }
 
-/** Resolves when the page has closed the stream, or there is nothing more to tell. */
+/** Resolves when the page has closed the stream, or the search has ended. */
 export async function search(
   clients: SearchClients,
   request: SearchRequest,
@@ -84,7 +87,7 @@ class Search {
     await this.#follow(ranges.map(({ partition, end }) => ({ partition, from: end, end })))
   }
 
-  /** What there is now, from where reading begins. */
+  /** Each partition's range, from the start point to the current end. */
   async #ranges(from: StartPoint): Promise<Range[]> {
     const { topic, partition: only, positions } = this.#request
     const [described] = await this.#clients.admin.describeTopics([topic], { signal: this.#signal })
@@ -114,7 +117,9 @@ class Search {
     })
   }
 
-  /** @returns the ends of what was not searched, once there are enough matches; null: all was searched */
+  /**
+   * @returns the end offsets of the unsearched parts once there are enough matches; null if everything was searched
+   */
   async #backwards(ranges: readonly Range[]): Promise<[number, number][] | null> {
     this.#report.expect(lengthOf(ranges))
     let open = ranges.filter(({ from, end }) => from < end)
@@ -209,7 +214,7 @@ class Search {
     }
   }
 
-  /** @param onMatch returns false when that is enough */
+  /** @param onMatch returns false to stop the scan */
   async #scan(
     reader: RawReader,
     onMatch: (record: RawRecord) => boolean,

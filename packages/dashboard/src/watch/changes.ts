@@ -1,4 +1,4 @@
-/** What happened between two looks at the cluster, in words. Pure. */
+/** Describes what changed between two polls of the cluster. Pure. */
 import type { BrokerDescription, PartitionDescription, TopicDescription } from '@millrace/client'
 import type { EventKind } from '../page/cluster-view.ts'
 import { nameIn } from '../page/plain-text.ts'
@@ -10,7 +10,7 @@ export interface Change {
   readonly text: string
 }
 
-/** More are counted instead of named. */
+/** More partitions than this are counted instead of named. */
 const NAMED_MAX = 2
 
 export function brokerChanges(
@@ -28,13 +28,13 @@ export function brokerChanges(
     if (isFenced) return [`Broker ${nodeId} is gone`]
     return [known === undefined ? `Broker ${nodeId} has joined` : `Broker ${nodeId} is back`]
   })
-  // Kafka before 4.0 doesn't list those that are fenced.
+  // Kafka before 4.0 doesn't list fenced brokers.
   for (const [id, { isFenced }] of earlier)
     changes.push(`Broker ${id} ${isFenced ? 'was removed' : 'is gone'}`)
   return changes.map((text) => ({ kind: 'broker', text }))
 }
 
-/** Creation and deletion, elections, and who is in sync. */
+/** Created and deleted topics, elections, and ISR changes. */
 export function topicChanges(
   before: ReadonlyMap<string, TopicDescription>,
   after: ReadonlyMap<string, TopicDescription>,
@@ -74,7 +74,7 @@ export function topicChanges(
 
 export function controllerChange(before: number | null, after: number | null): Change[] {
   if (before === after || after === null) return []
-  const text = before === null ? `leads the controllers` : `leads the controllers, as ${before} did before`
+  const text = before === null ? `leads the controllers` : `leads the controllers, taking over from ${before}`
   return [{ kind: 'election', text: `Controller ${after} ${text}` }]
 }
 
@@ -93,14 +93,14 @@ function rebalanceText(before: GroupSeen | undefined, { group, members, state }:
   const name = `Group ${nameIn(group)}`
   if (before === undefined) return `${name} begins with ${plural(members.length, 'member')}`
   if (members.length === 0) return `${name} has no members any more`
-  if (state !== 'Stable') return `${name} shares its partitions out anew`
+  if (state !== 'Stable') return `${name} is rebalancing`
   const change = members.length - before.members.length
   const now = plural(members.length, 'member')
-  if (change === 0) return `${name} has shared its partitions out anew among ${now}`
+  if (change === 0) return `${name} rebalanced: ${now}`
   return `${name} has ${now}, ${Math.abs(change)} ${change > 0 ? 'more' : 'fewer'} than before`
 }
 
-/** The same while nothing moves. */
+/** A fingerprint of the group's state and assignment. */
 function assignmentOf({ state, members }: GroupSeen): string {
   const shares = members.map(
     ({ memberId, partitions }) =>
@@ -125,10 +125,10 @@ function compareSync(
 function electionText(key: string, places: readonly string[]): string {
   const [from, to] = key.split(' ') as [string, string]
   const what = placesText(places)
-  if (to === '-1') return `${what} ${places.length === 1 ? 'has' : 'have'} no leader: broker ${from} led`
+  if (to === '-1') return `${what} ${places.length === 1 ? 'has' : 'have'} no leader (was broker ${from})`
   return from === '-1'
-    ? `Broker ${to} leads ${what}, without a leader before`
-    : `Broker ${to} leads ${what}, after broker ${from}`
+    ? `Broker ${to} leads ${what} (no leader before)`
+    : `Broker ${to} leads ${what}, taking over from broker ${from}`
 }
 
 function placesText(places: readonly string[]): string {

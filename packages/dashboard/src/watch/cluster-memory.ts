@@ -1,8 +1,8 @@
 /**
- * What has been seen of the cluster so far, and what it means. Each question to the cluster fills in its part; a part that was
- * not seen yet is null.
+ * Everything observed about the cluster so far, and the views derived from it. Each poll fills in its own part; a part
+ * that was not seen yet is null.
  *
- * Must not know: how the cluster is asked, and who looks.
+ * Must not know: how the cluster is queried, the viewers.
  */
 import type { ClusterDescription, QuorumDescription, TopicDescription } from '@millrace/client'
 import { formatEndpoint } from '@millrace/client'
@@ -18,13 +18,13 @@ import { Standstills } from './standstills.ts'
 import { verdictOf } from './verdict.ts'
 
 const EVENTS_MAX = 500
-/** A pause in watching of this length leaves a gap that rates must not be taken over. */
+/** After a pause in watching of this length, rates start afresh. */
 const GAP_MS = 10_000
 /** A group that keeps up still lags by what came since its last commit, usually up to five seconds of records. */
 const NORMAL_LAG_SECONDS = 10
 
 export interface MemoryOptions {
-  /** What the dashboard was told. */
+  /** The configured bootstrap addresses. */
   readonly bootstrap: readonly string[]
   readonly isReadOnly: boolean
 }
@@ -44,13 +44,13 @@ export class ClusterMemory {
   readonly #written = new Map<string, Series>()
   readonly #lastTimes = new Map<string, number>()
   #groups: readonly GroupSeen[] | null = null
-  /** Groups that gave no answer at the last look. They stay listed, but their old commits would show a false lag. */
+  /** Groups that gave no answer at the last poll. They stay listed, but their old commits would show a false lag. */
   #silentGroups: ReadonlySet<GroupSeen> = new Set()
-  /** The ends when the groups were asked. Later ends would show lag where a group keeps up. */
+  /** The end offsets at the time of the last group poll. Later ones would show lag for a group that keeps up. */
   #endsAtGroups: Offsets = new Map()
   readonly #lags = new Map<string, Series>()
   readonly #standstills = new Standstills()
-  /** Looks at the groups that have failed in a row. */
+  /** Consecutive failed polls of the groups. */
   #groupFailures: Facts['groupFailures'] = null
   #sizes: SizesSeen | null = null
   readonly #events: EventView[] = []
@@ -67,7 +67,7 @@ export class ClusterMemory {
     return this.#topics
   }
 
-  /** Somebody looks again. */
+  /** Called when the first viewer arrives. */
   resume(now: number): void {
     const isGap = now - this.#lastLook > GAP_MS
     if (!isGap) return
@@ -79,8 +79,8 @@ export class ClusterMemory {
     this.#groupFailures = null
     const text =
       this.#lastLook === 0
-        ? 'The dashboard began to look'
-        : 'The dashboard looks again; nobody had it open before'
+        ? 'The dashboard started watching'
+        : 'The dashboard resumed watching after a time without viewers'
     this.#happened(now, [{ kind: 'watch', text }])
     this.#lastLook = this.#lookingSince = now
   }
@@ -98,7 +98,7 @@ export class ClusterMemory {
     this.#unreachable = reason
   }
 
-  /** @param quorum null: it has no leader */
+  /** @param quorum null if the quorum has no leader */
   seeQuorum(now: number, quorum: QuorumDescription | null): void {
     this.#isQuorumLost = quorum === null
     if (quorum === null) return
@@ -146,7 +146,7 @@ export class ClusterMemory {
     this.#areEndsOld = false
   }
 
-  /** Topics with records of which nobody knows how old the last one is. */
+  /** Non-empty topics for which the time of the last record is unknown. */
   topicsWithoutTime(): TopicDescription[] {
     return [...(this.#topics?.values() ?? [])].filter(
       ({ name, partitions }) =>
@@ -156,7 +156,7 @@ export class ClusterMemory {
   }
 
   seeLastTimes(asked: readonly TopicDescription[], times: ReadonlyMap<string, number>): void {
-    // −1: all records are gone, or it can't be told.
+    // −1: all records are gone, or the time is unknown.
     for (const { name } of asked) this.#lastTimes.set(name, times.get(name) ?? -1)
   }
 
@@ -195,7 +195,7 @@ export class ClusterMemory {
     this.#sizes = sizes
   }
 
-  /** @param after id of an event; 0: all that are remembered */
+  /** @param after an event's id; 0 returns all remembered events */
   events(after: number): EventView[] {
     return this.#events.filter(({ id }) => id > after)
   }

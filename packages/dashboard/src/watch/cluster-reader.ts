@@ -1,4 +1,4 @@
-/** What the dashboard asks the cluster for, as an ordinary client. */
+/** The dashboard's queries to the cluster, made as an ordinary client. */
 import { PartialFailureError } from '@millrace/client'
 import type {
   Admin,
@@ -11,7 +11,7 @@ import type {
   TopicDescription,
 } from '@millrace/client'
 
-/** A broker that does not answer must not hold up the picture. */
+/** A broker that does not answer must not delay the page. */
 const TIMEOUT_MS = 3000
 /** Longer than the client waits for one broker's sizes, so that those of the others arrive. */
 const SIZES_TIMEOUT_MS = 8000
@@ -22,14 +22,14 @@ export interface GroupSeen extends GroupDescription {
   readonly offsets: readonly { readonly topic: string; readonly partition: number; readonly offset: number }[]
 }
 
-/** By `topicPartition`. */
+/** Offsets by `placeKey`. */
 export type Offsets = ReadonlyMap<string, number>
 
-/** Is told why a part of the cluster gave no answer while the rest did. */
+/** Called with the error if one part of the cluster gave no answer. */
 export type OnUnanswered = (error: unknown) => void
 
 export interface SizesSeen {
-  /** By broker and by topic, of all replicas; null where a broker did not answer. */
+  /** Total bytes of all replicas, by broker and by topic. A broker that did not answer is missing. */
   readonly ofBrokers: ReadonlyMap<number, number>
   readonly ofTopics: ReadonlyMap<string, number>
   /** Why replicas can't be compacted. */
@@ -76,7 +76,7 @@ export class ClusterReader {
     return new Map(found.map(({ topic, partition, offset }) => [placeKey(topic, partition), offset]))
   }
 
-  /** Of the newest record of each topic; topics without records are left out. */
+  /** The timestamp of each topic's newest record. Topics without records are left out. */
   async lastTimes(
     topics: Iterable<TopicDescription>,
     signal: AbortSignal,
@@ -102,7 +102,7 @@ export class ClusterReader {
     const { brokers } = await this.#admin().describeCluster(options)
     const asked = brokers.map(({ nodeId: broker }) => this.#admin().listGroups({ ...options, broker }))
     const listings = (await answered(asked, signal, onUnanswered)).flat()
-    // Two brokers may list a group whose coordinator moves.
+    // While a group's coordinator moves, two brokers may list it.
     const byName = new Map(listings.map((listing) => [listing.group, listing]))
     const listed = [...byName.keys()].toSorted().map((name) => byName.get(name)!)
     const seen: GroupSeen[] = []
@@ -139,7 +139,7 @@ export class ClusterReader {
     return (await answered(asked, signal, onUnanswered)).flat()
   }
 
-  /** Null: it has been deleted since it was listed. */
+  /** @returns null if the group was deleted after it was listed */
   async #group(listing: GroupListing, signal: AbortSignal): Promise<GroupSeen | null> {
     const { group, state } = listing
     const options = { timeoutMs: TIMEOUT_MS, signal }
@@ -159,7 +159,7 @@ export class ClusterReader {
   }
 }
 
-/** Topics and groups may go between two questions. */
+/** Topics and groups may be deleted between two requests. */
 function isGone(error: unknown): boolean {
   const failures = error instanceof PartialFailureError ? [...error.failures.values()] : [error]
   return failures.every((failure) => {
@@ -181,8 +181,8 @@ async function answered<T>(
 }
 
 /**
- * A call fails as a whole, so each leader gets its own. Partitions that lack replicas are asked for apart, by the size of their
- * ISR: a new leader tells no end offset until `min.insync.replicas` are in sync.
+ * A call fails as a whole, so each leader gets its own. Partitions that lack replicas are queried separately, grouped
+ * by ISR size, because a new leader reports no end offset until `min.insync.replicas` are in sync.
  */
 function queriesByLeader(topics: Iterable<TopicDescription>, at: OffsetQuery['at']): OffsetQuery[][] {
   const led = [...topics].flatMap(({ name: topic, partitions }) =>

@@ -1,7 +1,7 @@
 /**
- * Watches the cluster while somebody looks, and tells all viewers what is new.
+ * Polls the cluster while the page has viewers, and sends each viewer what is new.
  *
- * Invariant: without viewers nothing is asked, and no timer runs.
+ * Invariant: without viewers no request is sent and no timer runs.
  */
 import type { Admin } from '@millrace/client'
 import type { ClusterUpdate, ReadingView, TopicView } from '../page/cluster-view.ts'
@@ -13,9 +13,9 @@ import { SharedViews } from './shared-views.ts'
 
 export type Viewer = (update: ClusterUpdate) => void
 
-/** Answers that come together are told together. */
+/** Answers that arrive within this time are sent as one update. */
 const TELL_AFTER_MS = 100
-/** Also when nothing has come, so that viewers know that they are still told. */
+/** An update is sent at least this often, so that viewers know that the stream is alive. */
 const TELL_EVERY_MS = 2500
 /** This many partitions in one answer cost about as much as another request. */
 const PARTITIONS_PER_ANSWER = 30
@@ -34,7 +34,7 @@ export class ClusterWatch {
   #timer: NodeJS.Timeout | null = null
   #isSoon = false
 
-  /** @param admin gives the client, which may be another one after a pause */
+  /** @param admin returns the client, which may be a new one after a pause */
   constructor(admin: () => Admin, options: MemoryOptions) {
     this.#reader = new ClusterReader(admin)
     this.#memory = new ClusterMemory(options)
@@ -55,7 +55,7 @@ export class ClusterWatch {
     )
   }
 
-  /** @returns ends it */
+  /** Adds a viewer. @returns a function that removes it */
   join(viewer: Viewer): () => void {
     if (this.#viewers.size === 0) {
       this.#memory.resume(Date.now())
@@ -77,7 +77,10 @@ export class ClusterWatch {
     await Promise.all(this.#polls.map((poll) => poll.stop()))
   }
 
-  /** Each has its own pace, so that what is slow, or waits for an election, doesn't hold up the others. */
+  /**
+   * Each poll has its own interval, so that a slow one, or one that waits for an election, doesn't hold up
+   * the others.
+   */
   #questions(): [
     everyMs: number,
     run: (signal: AbortSignal) => Promise<number>,
@@ -100,7 +103,7 @@ export class ClusterWatch {
           return 1
         },
         (error) => {
-          // Kafka with ZooKeeper has none.
+          // Kafka with ZooKeeper has no quorum.
           if ((error as { readonly code?: string }).code !== 'UNSUPPORTED_VERSION')
             memory.seeQuorum(Date.now(), null)
         },
@@ -127,7 +130,7 @@ export class ClusterWatch {
     memory.seeEnds(Date.now(), await reader.offsets(topics.values(), 'end', signal))
     const untimed = memory.topicsWithoutTime()
     if (untimed.length > 0) {
-      // Kafka before 3.0 can't tell.
+      // Kafka before 3.0 doesn't support this query.
       const times = await reader.lastTimes(untimed, signal).catch(() => new Map<string, number>())
       memory.seeLastTimes(untimed, times)
     }

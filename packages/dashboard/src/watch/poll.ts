@@ -1,16 +1,16 @@
-/** Asks for something again and again while somebody wants to know. Rounds never overlap. */
+/** Repeats a query until it is stopped. Rounds never overlap. */
 import { setTimeout as delay } from 'node:timers/promises'
 
 export interface PollOptions {
   readonly everyMs: number
-  /** @returns how many answers it took, which says what a round costs */
+  /** @returns the round's cost, as a number of responses */
   run(signal: AbortSignal): Promise<number>
   onFailure(error: unknown): void
 }
 
-/** Both sides of one question about one thing, roughly. */
+/** Rough CPU time of one request and its response, on client and broker together. */
 const ANSWER_CPU_MS = 0.3
-/** Of one core. */
+/** The share of one core that a poll may use. */
 const CPU_SHARE = 0.004
 const LONGEST_MS = 60_000
 
@@ -47,7 +47,7 @@ export class Poll {
         if (!signal.aborted) onFailure(error)
       }
       const restMs = Math.min(LONGEST_MS, Math.max(everyMs, (answers * ANSWER_CPU_MS) / CPU_SHARE))
-      // Rejects when it is stopped, and the loop ends.
+      // The delay rejects when the poll is stopped, and the loop then ends.
       await delay(restMs, undefined, { signal, ref: false }).catch(() => undefined)
     }
   }

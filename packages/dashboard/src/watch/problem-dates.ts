@@ -1,19 +1,19 @@
-/** Since when each problem is there: as the cluster knows, or since it was seen first. Pure. */
+/** Dates each problem: by the cluster's own information, or else by when it was first seen. Pure. */
 import type { ProblemView } from '../page/cluster-view.ts'
 import type { Problem } from './problems.ts'
 
-/** Questions to the cluster are not answered all at once. */
+/** The first polls take this long to be answered. */
 const FIRST_LOOK_MS = 5000
 
 export class ProblemDates {
   readonly #since = new Map<string, Pick<ProblemView, 'since' | 'isSinceExact'>>()
 
-  /** After a pause in watching: a problem may have gone and come back meanwhile. */
+  /** Call it after a pause in watching: a problem may have gone and come back meanwhile. */
   clear(): void {
     this.#since.clear()
   }
 
-  /** @param lookingSince what is found within the first moments may be older */
+  /** @param lookingSince when watching began; problems found right after that may be older */
   date(problems: readonly Problem[], now: number, lookingSince: number): ProblemView[] {
     const ids = new Set(problems.map(({ id }) => id))
     for (const id of this.#since.keys()) if (!ids.has(id)) this.#since.delete(id)

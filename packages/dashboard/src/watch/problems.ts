@@ -1,4 +1,4 @@
-/** What is wrong with the cluster, since when as far as the cluster itself can tell, and what helps. Pure. */
+/** Finds the cluster's problems, each with its start time (if the cluster knows it) and advice. Pure. */
 import type { BrokerDescription, QuorumDescription, QuorumReplica, TopicDescription } from '@millrace/client'
 import type { ProblemView, ReadingView, StandstillView } from '../page/cluster-view.ts'
 import { shellWord } from '../page/commands.ts'
@@ -7,7 +7,7 @@ import { count, plural } from '../page/quantities.ts'
 
 export interface Facts {
   readonly now: number
-  /** What the last question to any broker failed with; null: it was answered. */
+  /** The error of the last request to any broker; null if it was answered. */
   readonly unreachable: string | null
   readonly addresses: readonly string[]
   readonly brokers: readonly BrokerDescription[]
@@ -15,10 +15,10 @@ export interface Facts {
   readonly quorum: QuorumDescription | null
   readonly isQuorumLost: boolean
   readonly topics: ReadonlyMap<string, TopicDescription>
-  /** Replicas that have to be in sync for writes, by topic, where some are not. */
+  /** `min.insync.replicas` of each under-replicated topic. */
   readonly minimums: ReadonlyMap<string, number>
   readonly readings: readonly ReadingView[]
-  /** Looks at the groups that have failed in a row, and why the last one did; null: the last look worked. */
+  /** Consecutive failed polls of the groups, and the last error; null if the last poll worked. */
   readonly groupFailures: { readonly count: number; readonly reason: string } | null
   /** Why replicas can't be compacted. */
   readonly faults: ReadonlyMap<string, string>
@@ -27,16 +27,16 @@ export interface Facts {
 export interface Problem extends Omit<ProblemView, 'since' | 'isSinceExact'> {
   /** An observed time, never an estimate. Null: since the problem was first found. */
   readonly since: number | null
-  /** Left out: exact, unless the problem was there at the first look. */
+  /** If omitted, `since` is exact unless the problem was there at the first poll. */
   readonly isSinceExact?: boolean
 }
 
-/** A controller that has not asked its leader for so long does not follow it. */
+/** A controller that has not fetched from the leader for this long counts as gone. */
 const CONTROLLER_SILENCE_MS = 5000
-/** Fewer come and go with every batch. */
+/** Smaller growth and lag than these come and go with every batch. */
 const GROWTH_MIN_PER_SECOND = 0.2
 const LAG_MIN = 10
-/** A look may fail because a topic was deleted or a coordinator moves. */
+/** A single poll may fail because a topic was deleted or a coordinator moved. */
 const GROUP_FAILURES_MIN = 3
 
 /** Worst first. */
@@ -63,7 +63,7 @@ export function problemsOf(facts: Facts): Problem[] {
 function unreachable(reason: string, addresses: readonly string[]): Problem {
   return {
     ...problem('unreachable', 'bad', `No broker answers at ${addresses.join(', ')}`),
-    help: `Start one, or look into its log if it runs. The last attempt ended so: ${reason}`,
+    help: `Start one, or look into its log if it runs. The last attempt failed: ${reason}`,
   }
 }
 
@@ -84,7 +84,7 @@ interface Harm {
   readonly thin: number
 }
 
-/** One cause, such as a broker that is gone, is one problem, whatever follows from it. */
+/** Reports one problem per cause, such as a missing broker, however many effects it has. */
 function partitionProblems(
   { brokers, topics, minimums, quorum, now }: Facts,
   away: readonly BrokerDescription[],
@@ -113,7 +113,7 @@ function partitionProblems(
         `${who}; ${effect ?? 'every partition has all its copies elsewhere'}`,
       ),
       since: oldest(ids.map((id) => lastSeen(id, quorum, now))),
-      help: `Start ${ids.length === 1 ? 'it' : 'them'} again: what is missing is copied by itself. If a broker won’t come back, have others take over what it held:`,
+      help: `Start ${ids.length === 1 ? 'it' : 'them'} again: missing records are copied automatically. If a broker won’t come back, move its replicas to the others:`,
       command: `millrace broker decommission ${first!.nodeId}`,
     },
     ...(full.length > 0 ? [fullDisks(full, topics, 'warning', null)] : []),
@@ -161,10 +161,10 @@ function harmOf(topics: Facts['topics'], minimums: Facts['minimums']): Harm {
 function effectOf({ leaderless, refusing, thin }: Harm): string | null {
   const effects: string[] = []
   if (leaderless > 0)
-    effects.push(`${plural(leaderless, 'partition')} can be neither read nor written, for want of a leader`)
+    effects.push(`${plural(leaderless, 'partition')} can’t be read or written without a leader`)
   if (refusing > 0)
     effects.push(
-      `${plural(refusing, 'partition')} refuse${refusing === 1 ? 's' : ''} writes, for too few copies in sync`,
+      `${plural(refusing, 'partition')} refuse${refusing === 1 ? 's' : ''} writes because too few copies are in sync`,
     )
   if (effects.length === 0 && thin > 0)
     effects.push(
@@ -173,7 +173,7 @@ function effectOf({ leaderless, refusing, thin }: Harm): string | null {
   return effects.length === 0 ? null : effects.join(', and ')
 }
 
-/** Brokers follow the controllers' log, whose leader knows when each of them asked last. */
+/** When a node last fetched the metadata log, according to the quorum's leader. */
 function lastSeen(id: number, quorum: QuorumDescription | null, now: number): number | null {
   // A node whose disk was replaced has an entry for each disk.
   const replicas = [...(quorum?.observers ?? []), ...(quorum?.voters ?? [])].filter(
@@ -183,7 +183,10 @@ function lastSeen(id: number, quorum: QuorumDescription | null, now: number): nu
   return agesMs.length === 0 ? null : now - Math.min(...agesMs)
 }
 
-/** Voters that don't follow their leader. A node that is a broker, too, is a broker's problem. */
+/**
+ * Voters that have stopped fetching from the leader. A node that is also a broker is reported as a broker
+ * instead.
+ */
 export function silentControllers(
   { voters, leaderId }: QuorumDescription,
   brokers: readonly BrokerDescription[],
@@ -206,7 +209,7 @@ function controllerProblems({ quorum, now, brokers }: Facts): Problem[] {
       ...problem(
         `controllers ${ids.join(' ')}`,
         'warning',
-        `${who}; the others go on${spare === 0 ? ', and none of them may fail now' : ''}`,
+        `${who}; the others go on${spare === 0 ? ', but one more failure would stop them' : ''}`,
       ),
       since: oldest(ids.map((id) => lastSeen(id, quorum, now))),
       help: 'Start it again with its data folder.',
@@ -222,7 +225,7 @@ function faultProblems(faults: Facts['faults']): Problem[] {
   return [{ ...problem('compaction', 'warning', what), help: first[1] }]
 }
 
-/** A group that was abandoned long ago has the most lag, and must not hide one that runs. */
+/** Groups with members come first. An abandoned group has the most lag, and must not hide a running one. */
 function byUrgency(one: ReadingView, other: ReadingView): number {
   return Number(one.members === 0) - Number(other.members === 0) || (other.lag ?? 0) - (one.lag ?? 0)
 }
@@ -231,7 +234,7 @@ function unseenGroups(failures: Facts['groupFailures']): Problem[] {
   if (failures === null || failures.count < GROUP_FAILURES_MIN) return []
   return [
     {
-      ...problem('groups', 'warning', 'The cluster does not say how far its groups are'),
+      ...problem('groups', 'warning', 'The cluster does not report the offsets of its groups'),
       isSinceExact: false,
       help: `The lag below may be missing or out of date. The last attempt failed: ${failures.reason}`,
     },
@@ -288,7 +291,7 @@ function helpForSlow(working: number, partitions: number): string {
   const reads = `${plural(working, 'consumer')} read${working === 1 ? 's' : ''} ${plural(partitions, 'partition')}`
   if (working < partitions)
     return `${reads}: up to ${count(partitions - working)} more can share the work. Or see what keeps them busy:`
-  return `${reads}, and more could not share them. Make each quicker, or add partitions. Who reads what:`
+  return `${reads}, so more consumers would be idle. Make each faster, or add partitions. To see the assignment:`
 }
 
 function problem(id: string, level: Problem['level'], what: string): Problem {

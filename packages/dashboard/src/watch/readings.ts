@@ -1,11 +1,11 @@
-/** How far groups have got in the topics that they read. Pure. */
+/** Each group's offsets and lag in the topics that it reads. Pure. */
 import type { TopicDescription } from '@millrace/client'
 import type { ReadingView } from '../page/cluster-view.ts'
 import { type GroupSeen, type Offsets, placeKey } from './cluster-reader.ts'
 
 export type Reading = Omit<ReadingView, 'lagPerSecond' | 'standstill'>
 
-/** One for each topic that the group has read or reads, and that exists. */
+/** One reading for each existing topic that the group reads or has offsets for. */
 export function readingsOf(
   { group, state, members, offsets }: GroupSeen,
   topics: ReadonlyMap<string, TopicDescription>,

@@ -1,11 +1,11 @@
 /**
- * A number as it was in the last minute: how fast it changes, and whether it goes up or down. Pure.
+ * The last minute's samples of a number, with its rate and trend. Pure.
  *
- * Invariant: times rise; what is older than `SPAN_MS` is forgotten, except that two samples stay.
+ * Invariant: times rise; samples older than `SPAN_MS` are dropped, but at least two stay.
  */
 
 const SPAN_MS = 60_000
-/** Rates over less would jump with each batch. */
+/** A rate over a shorter time would jump with each batch. */
 const RATE_MS = 5000
 /** Groups commit every few seconds: between two commits their lag grows whatever they do. */
 const TREND_MIN_MS = 12_000
@@ -28,7 +28,7 @@ export class Series {
     this.#samples = []
   }
 
-  /** Of a count that only grows; null while there are not two samples. */
+  /** The recent rate of a counter; null until there are two samples. */
   perSecond(): number | null {
     const last = this.#samples.at(-1)
     if (last === undefined) return null
@@ -37,14 +37,14 @@ export class Series {
     return from === undefined ? null : rate(from, last)
   }
 
-  /** Between neighbouring samples, oldest first. */
+  /** The rates between neighbouring samples, oldest first. */
   rates(): number[] {
     return this.#samples.slice(1).map((sample, index) => Math.round(rate(this.#samples[index]!, sample)))
   }
 
   /**
-   * Change for each second between the low points of an earlier and a later half, which leaves out what comes and goes. Null
-   * until there is enough to tell.
+   * Change per second between the minimums of the earlier and the later half, which ignores short spikes. Null until
+   * there are enough samples.
    */
   trendPerSecond(): number | null {
     const [first, last] = [this.#samples[0], this.#samples.at(-1)]
@@ -57,7 +57,7 @@ export class Series {
   }
 }
 
-/** A topic that was made anew begins at 0 again. */
+/** Never negative, although a recreated topic starts at 0 again. */
 function rate(from: Sample, to: Sample): number {
   return Math.max(0, ((to.value - from.value) * 1000) / (to.at - from.at))
 }

@@ -1,4 +1,4 @@
-/** What all viewers see, and which of it is new to one of them. Pure. */
+/** The views that all viewers share, with versions to find what is new for each. Pure. */
 
 interface Entry<View> {
   readonly view: View
@@ -15,7 +15,7 @@ export class SharedViews<View> {
     return this.#version
   }
 
-  /** Replaces all that there is. */
+  /** Replaces all views. */
   replace(views: ReadonlyMap<string, View>): void {
     this.#version += 1
     for (const [key, view] of views) {
@@ -31,7 +31,7 @@ export class SharedViews<View> {
     }
   }
 
-  /** @param version what the viewer has; 0: nothing */
+  /** @param version the version that the viewer has; 0 if it has none */
   changed(version: number): View[] {
     return [...this.#entries.values()].filter((entry) => entry.version > version).map(({ view }) => view)
   }
@@ -40,7 +40,7 @@ export class SharedViews<View> {
     return version === 0 ? [] : [...this.#gone].filter(([, since]) => since > version).map(([key]) => key)
   }
 
-  /** Nobody has what is gone any more. */
+  /** Forgets the removed keys, once no viewer is left that needs them. */
   forgetGone(): void {
     this.#gone.clear()
   }

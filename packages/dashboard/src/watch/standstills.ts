@@ -1,8 +1,8 @@
 /**
- * Finds groups whose committed offset does not move although records wait. Pure.
+ * Finds groups with a committed offset that does not move although records wait. Pure.
  *
- * Invariant: a standstill is as long as the time between two looks that saw it. It is never estimated, and it does not grow while
- * the cluster gives no answer.
+ * Invariant: a standstill's length is the time between two polls that saw it. It is never estimated, and it does not
+ * grow while the cluster gives no answer.
  */
 import { readingKey, type StandstillView } from '../page/cluster-view.ts'
 import { type Offsets, placeKey } from './cluster-reader.ts'
@@ -19,10 +19,10 @@ export class Standstills {
   /** Partitions in which records wait, by `readingKey` and partition. */
   #waits = new Map<string, ReadonlyMap<number, Wait>>()
   #lastLook = 0
-  /** Whether the next look follows the last one without a pause. */
+  /** Whether the next poll follows the last one without a pause. */
   #isContinuous = false
 
-  /** Nobody looked for a while: what the next look finds may have begun at any time since the last. */
+  /** Watching was paused, so what the next poll finds may have begun at any time since the last. */
   onPause(): void {
     this.#isContinuous = false
   }

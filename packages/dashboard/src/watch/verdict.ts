@@ -1,4 +1,4 @@
-/** How the cluster is, in one sentence. Pure. */
+/** The cluster's state in one sentence. Pure. */
 import type { Level } from '../page/cluster-view.ts'
 import { plural } from '../page/quantities.ts'
 import type { Problem } from './problems.ts'
@@ -10,12 +10,12 @@ export interface Verdict {
 
 export interface Numbers {
   readonly brokers: number
-  /** Without internal ones. */
+  /** Not counting internal topics. */
   readonly topics: number
   readonly groups: number
 }
 
-/** @param numbers null while not everything has been looked at */
+/** @param numbers null until everything has been polled once */
 export function verdictOf(problems: readonly Problem[], numbers: Numbers | null): Verdict {
   const [worst] = problems
   if (worst !== undefined) return { level: worst.level, sentence: `${worst.what}.` }

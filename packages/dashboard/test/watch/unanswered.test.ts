@@ -77,7 +77,7 @@ it('shows the figures of the other brokers while one does not answer, and says t
   await vi.advanceTimersByTimeAsync(15_000)
   expect(seen.topic!.partitions.map(({ endOffset }) => endOffset)).toEqual([10, null])
   expect(seen.lags).toEqual({ g0: 6 })
-  expect(seen.problems()).toEqual(['The cluster does not say how far its groups are'])
+  expect(seen.problems()).toEqual(['The cluster does not report the offsets of its groups'])
   state.silent = null
   await vi.advanceTimersByTimeAsync(6000)
   expect(seen.lags).toEqual({ g0: 6, g1: 6 })

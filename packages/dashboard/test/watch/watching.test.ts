@@ -60,7 +60,7 @@ describe('what happened', () => {
     const after = topics(topic('a', [2, [2, 3]], [2, [2, 3]], [2, [2, 3]]))
     expect(texts(brokerChanges([broker(1)], [broker(1, true)]))).toEqual(['Broker 1 is gone'])
     expect(texts(topicChanges(before, after))).toEqual([
-      'Broker 2 leads a-0 and a-1, after broker 1',
+      'Broker 2 leads a-0 and a-1, taking over from broker 1',
       'Broker 1 is out of sync in 3 partitions',
     ])
     expect(texts(topicChanges(after, before))).toContain('Broker 1 is back in sync in 3 partitions')
@@ -72,7 +72,7 @@ describe('what happened', () => {
     expect(texts(topicChanges(before, after))).toEqual([
       'Topic c was created',
       'Topic b was deleted',
-      'a-0 has no leader: broker 1 led',
+      'a-0 has no leader (was broker 1)',
     ])
   })
 
@@ -191,7 +191,7 @@ describe('what is wrong', () => {
     const [problem] = problemsOf({ ...NOTHING, brokers, topics: broken, minimums: new Map([['a', 2]]) })
     expect(problem!.level).toBe('bad')
     expect(problem!.what).toBe(
-      'Brokers 2, 3 are gone; 1 partition can be neither read nor written, for want of a leader, and 1 partition refuses writes, for too few copies in sync',
+      'Brokers 2, 3 are gone; 1 partition can’t be read or written without a leader, and 1 partition refuses writes because too few copies are in sync',
     )
   })
 

@@ -1,4 +1,4 @@
-/** Which broker leads what, and holds what: brokers side by side, a square for each partition. */
+/** The brokers side by side, with a square for each partition that they lead or hold. */
 import type { BrokerView, PartitionView, TopicView } from '../cluster-view.ts'
 import { type Description, h } from '../element.ts'
 import type { PageContext } from '../page-context.ts'
@@ -7,7 +7,7 @@ import { count, plural, size } from '../quantities.ts'
 import { listTopics } from '../topic-order.ts'
 
 const TOPICS_MAX = 40
-/** More squares than that are a count. */
+/** A topic with more partitions gets counts instead of squares. */
 const SQUARES_MAX = 48
 
 export function brokers({ store, place }: PageContext): Description | null {

@@ -3,7 +3,7 @@ import { recipes } from '../commands.ts'
 import { type Description, h } from '../element.ts'
 import { copyButton, type PageContext } from '../page-context.ts'
 
-/** @param isOpen while there is nothing else to see */
+/** @param isOpen true while the cluster has no topics to show */
 export function connect(context: PageContext, isOpen: boolean): Description | null {
   const { cluster } = context.store
   if (cluster === null || !cluster.isComplete) return null

@@ -1,4 +1,4 @@
-/** A record as somebody changes it before it is sent. Bytes that are no text stay as they are. */
+/** The form for editing a record before sending it. Binary fields can't be edited and stay as they are. */
 import { type Description, h } from '../element.ts'
 import type { Draft, PageContext } from '../page-context.ts'
 import type { FieldView, HeaderView } from '../record-view.ts'
@@ -66,7 +66,7 @@ function fieldInput(
   const id = `draft-${label.toLowerCase()}`
   const isBytes = typeof field === 'object' && field !== null
   const input = isBytes
-    ? h('span', { key: 'bytes', class: 'note' }, 'Bytes that are no text: sent as they are.')
+    ? h('span', { key: 'bytes', class: 'note' }, 'Binary data: sent unchanged.')
     : h(isLong ? 'textarea' : 'input', {
         id,
         rows: isLong ? 8 : false,

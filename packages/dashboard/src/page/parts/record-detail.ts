@@ -1,4 +1,4 @@
-/** One record, whole: to look at, to copy, to send again as it is or edited. */
+/** One whole record, with buttons to copy it, send it again, or edit it. */
 import { recordJson, sendCommand } from '../commands.ts'
 import { type Description, h } from '../element.ts'
 import { jsonTokens } from '../json-text.ts'
@@ -8,7 +8,7 @@ import { ago, fullTime, size } from '../quantities.ts'
 import type { FieldView, RecordView } from '../record-view.ts'
 import { draftForm } from './draft-form.ts'
 
-/** Longer ones would take seconds to draw. */
+/** Longer values would take seconds to draw. */
 const SHOWN_CHARACTERS = 100_000
 
 export function recordDetail(context: PageContext, topic: string): Description {

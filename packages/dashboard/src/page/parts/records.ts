@@ -1,4 +1,4 @@
-/** The records of a topic: where to read, what to look for, and what was found. */
+/** A topic's records: the start position, the filter, and the matches. */
 import type { TopicView } from '../cluster-view.ts'
 import { topicKey } from '../cluster-view.ts'
 import { type Description, h } from '../element.ts'
@@ -104,7 +104,7 @@ function startInput(from: StartPoint, go: PageContext['go']): Description | null
     const { value, valueAsNumber } = event.target as HTMLInputElement
     if (from.kind === 'offset' && valueAsNumber >= 0)
       go({ from: { kind: 'offset', offset: Math.floor(valueAsNumber) }, record: null })
-    // Without a zone the browser takes it for local time, as it is meant.
+    // The value has no time zone, so the browser parses it as local time, as intended.
     if (from.kind === 'time' && value !== '')
       go({ from: { kind: 'time', time: Date.parse(value) }, record: null })
   }
@@ -148,7 +148,7 @@ function progress(context: PageContext, search: RecordSearch): Description {
       h(
         'button',
         { type: 'button', onclick: () => search.goOn() },
-        search.isNewestFirst ? 'Search further back' : 'Go on',
+        search.isNewestFirst ? 'Search further back' : 'Continue',
       ),
     state === 'searching' && h('span', { class: 'meter', 'aria-hidden': 'true', style: { '--part': part } }),
   )
@@ -210,7 +210,7 @@ function oneLine(field: FieldView): Description | string {
   return h('bdi', null, typeof field === 'string' ? plainText(field) : `base64 ${field.base64}`)
 }
 
-/** Up and down, as in any list. */
+/** Moves through the list with the up and down arrow keys. */
 function moveFocus(event: KeyboardEvent): void {
   const step =
     event.key === 'ArrowDown'

@@ -1,4 +1,4 @@
-/** How much came in during the last minute, as a small picture. */
+/** A small chart of the last minute's record rate. */
 import { type Description, h } from '../element.ts'
 
 const [WIDTH, HEIGHT] = [96, 24]

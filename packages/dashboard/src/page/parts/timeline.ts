@@ -1,4 +1,4 @@
-/** What happened to the cluster: elections, who is in sync, rebalances. */
+/** The cluster's recent events, such as elections, ISR changes and rebalances. */
 import type { EventKind } from '../cluster-view.ts'
 import { type Description, h } from '../element.ts'
 import type { PageContext } from '../page-context.ts'

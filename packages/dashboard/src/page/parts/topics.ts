@@ -1,4 +1,4 @@
-/** Topics, what comes in, and below each the groups that read it, worst first. */
+/** The topics with their traffic, and below each one the groups that read it, worst first. */
 import type { ReadingView, TopicView } from '../cluster-view.ts'
 import { type Description, h } from '../element.ts'
 import { link, type PageContext } from '../page-context.ts'
@@ -7,7 +7,7 @@ import { ago, count, perSecond, plural, shortCount, size } from '../quantities.t
 import { listTopics, STEADY_PER_SECOND } from '../topic-order.ts'
 import { sparkline } from './sparkline.ts'
 
-/** More would take long to draw each second, and nobody reads them: there is a field to find the others. */
+/** More topics would be slow to redraw every second. The search field finds the others. */
 const TOPICS_MAX = 100
 const MANY_ROWS = 8
 
@@ -104,8 +104,7 @@ function groupItem(context: PageContext, reading: ReadingView): Description {
   const { place } = context
   const isOpen = place.group?.group === group && place.group.topic === topic
   const { kind, text } = directionOf(reading)
-  const who =
-    members === 0 ? 'no members' : state === 'Stable' ? plural(members, 'member') : 'shares partitions out'
+  const who = members === 0 ? 'no members' : state === 'Stable' ? plural(members, 'member') : 'rebalancing'
   return h(
     'li',
     { key: group, class: `group ${kind}` },

@@ -1,4 +1,4 @@
-/** How the cluster is, and what is wrong with it. */
+/** The cluster's overall state and its problems. */
 import type { ProblemView } from '../cluster-view.ts'
 import { type Description, h } from '../element.ts'
 import { copyButton, link, type PageContext } from '../page-context.ts'
@@ -16,7 +16,7 @@ export function verdict(context: PageContext): Description {
   const level = lostSince === null ? (cluster?.level ?? 'unknown') : 'bad'
   const sentence = lostSince === null ? (cluster?.sentence ?? 'Looking at the cluster…') : lostText(lostSince)
   const problems = lostSince === null ? (cluster?.problems ?? []) : []
-  // Counts in the sentence change all the time. A screen reader should speak only when the problem is another one.
+  // Counts in the sentence change all the time. A screen reader should speak only when the problem changes.
   const subject = `${level} ${problems[0]?.id}`
   if (announced.subject !== subject) announced = { subject, sentence }
   return h(
@@ -34,7 +34,7 @@ export function verdict(context: PageContext): Description {
       : h(
           'p',
           { class: 'help' },
-          'What you see below is how it was then. The page goes on by itself when the broker answers; the other brokers serve the same page.',
+          'The data below is from before that. The page resumes when the broker answers, and the other brokers serve the same page.',
         ),
     problems.length > 0 &&
       h(
@@ -62,7 +62,7 @@ function throughput({ store }: PageContext): Description | null {
   return h('p', { class: 'throughput' }, 'Records come in at ', h('strong', null, perSecond(rate)))
 }
 
-/** The first one is the sentence above already. */
+/** The first problem gets no title, because it is already the headline. */
 function problemItem(context: PageContext, problem: ProblemView, isFirst: boolean): Description {
   const { what, since, isSinceExact, help, command, level, topic, record, id } = problem
   const { now } = context.store
