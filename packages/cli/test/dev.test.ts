@@ -289,7 +289,7 @@ describe('millrace dev', () => {
     expect(await json('quorum remove-voter 103', bootstrap)).toMatchObject({ id: 103, voters: [101, 102] })
     expect(await callCli(['quorum', 'remove-voter', '103', '--bootstrap', bootstrap])).toMatchObject({
       code: 1,
-      stderr: 'error: controller 103 has no vote\nVotes have 101, 102.\n',
+      stderr: 'error: controller 103 has no vote\nVoters: 101, 102.\n',
     })
     // It has to hear of it first, and may have been the one that was killed.
     await vi.waitFor(async () => {

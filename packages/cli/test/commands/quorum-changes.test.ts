@@ -30,7 +30,7 @@ describe('add-voter', () => {
       'DUPLICATE_VOTER',
       /remove-voter 104/,
     ],
-    ['does not follow', quorum([101], [replica(1)]), {}, 'UNKNOWN_OBSERVER', /follow 1\..*--node-id 104/],
+    ['does not follow', quorum([101], [replica(1)]), {}, 'UNKNOWN_OBSERVER', /Observers: 1\..*--node-id 104/],
     [
       'follows with two folders',
       quorum([101], [replica(104), replica(104, { directoryId: OTHER })]),

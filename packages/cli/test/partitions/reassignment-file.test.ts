@@ -37,7 +37,7 @@ describe("Kafka's file of reassignments", () => {
       { version: 1, partitions: [{ ...one, log_dirs: ['/data'] }] },
       /log directory/,
     ],
-    ['an entry that is none', { version: 1, partitions: [null] }, /entry 1 .* no object/],
+    ['an entry that is none', { version: 1, partitions: [null] }, /entry 1 .* not an object/],
   ])('is refused with %s, and its form is shown', (_what, plan, message) => {
     expect(() => parse(plan)).toThrow(
       expect.objectContaining({
