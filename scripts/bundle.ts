@@ -1,16 +1,17 @@
 /**
- * Bundles compiled packages, for publishing and for the Docker image: a node would otherwise find, read and link four
- * hundred small modules in its main thread and three hundred in each shard's, which is most of what its start costs.
+ * Bundles compiled packages, for publishing and for the Docker image. Without that, most of a node's start time goes to
+ * loading four hundred small modules in its main thread and three hundred in each shard.
  *
  *   node scripts/bundle.ts FOLDER              FOLDER holds copies of the packages, each with its dist
  *   node scripts/bundle.ts FOLDER --program    only the command line
  *
- * `millrace` becomes one program with all our code in it, in chunks that load when they are needed, and a library beside it.
- * The clients and the testkit stand alone as well: one module for `import`, one for `require`, and one file of types. Each of
- * these packages installs from one tarball. The other packages become one module for each entry, and depend on each other.
+ * `millrace` becomes one program with all our code in it, in chunks that load when they are needed, and a library
+ * beside it. The clients and the testkit stand alone as well: one module for `import`, one for `require`, and one file
+ * of types. Each of these packages installs from one tarball. The other packages become one module for each entry, and
+ * depend on each other.
  *
  * Modules that other threads start with (`*.job.js`, `*.worker.js`) are entries in the bundle's top folder, where all
- * chunks are: see `moduleBeside` of base. So is the folder `page`, with what browsers get.
+ * chunks are: see `moduleBeside` of base. The folder `page`, which is served to browsers, is there too.
  */
 import { cpSync, globSync, realpathSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -123,7 +123,7 @@ async function streamThroughFailovers(
 interface Failover {
   readonly label: string
   readonly detail: string
-  /** Whose writes it could stop. */
+  /** The partitions that the killed broker led. */
   readonly partitions: readonly number[]
   readonly killedMs: number
 }
@@ -131,7 +131,7 @@ interface Failover {
 /** Awaited later, when the stream has ended; it may fail before. */
 function started<T>(promise: Promise<T>): Promise<T> {
   promise.catch(() => {
-    // Told to whoever awaits it.
+    // The caller gets the error when it awaits the promise.
   })
   return promise
 }

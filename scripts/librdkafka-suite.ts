@@ -1,12 +1,12 @@
 /**
- * Runs librdkafka's own tests against three brokers, and prints which passed, failed and were left out. Exits with 1 when
- * one failed. Fetches and builds librdkafka first, once, which takes some minutes.
+ * Runs librdkafka's own tests against three brokers, and prints which passed, failed and were left out. Exits with 1
+ * when one failed. Fetches and builds librdkafka first, once, which takes some minutes.
  *
  *   node --conditions=source scripts/librdkafka-suite.ts [0102 0113 …] [--jobs 2] [--bootstrap HOST:PORT,…]
  *
- * Numbers choose tests. `--bootstrap`: brokers that run already, Apache Kafka's for instance, instead of a new cluster; tests
- * that want no auto-created topics are left out then. Needs gcc, make, python3 and Debian's libssl-dev, zlib1g-dev,
- * libzstd-dev, libcurl4-openssl-dev and rapidjson-dev. What each test said is in .cache/librdkafka/logs.
+ * Numbers select tests. `--bootstrap` uses running brokers, such as Apache Kafka's, instead of a new cluster; tests
+ * that need topic auto-creation turned off are then left out. Needs gcc, make, python3 and Debian's libssl-dev,
+ * zlib1g-dev, libzstd-dev, libcurl4-openssl-dev and rapidjson-dev. Each test's output is in .cache/librdkafka/logs.
  */
 import { Cluster } from '../test/rig/cluster.ts'
 import { scriptArguments } from '../test/rig/script-arguments.ts'

@@ -1,6 +1,6 @@
 /**
- * Writes what applications can import from `millrace`, as names and as types, to `scripts/from-git`. There it serves those who
- * install from git, and everybody who reviews a change: the difference is the change of the public API.
+ * Writes what applications can import from `millrace`, as names and as types, to `scripts/from-git`. Installs from git
+ * use these files, and their diff shows reviewers how the public API changed.
  *
  *   node scripts/public-api.ts
  */

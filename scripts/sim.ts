@@ -4,15 +4,15 @@
  *   pnpm sim --seed 7 [--chart]        one seed, the same every time
  *   pnpm sim --seeds 1..500            these seeds
  *   pnpm sim --minutes 10              fresh seeds until the time is up, or Ctrl-C
- *   pnpm sim --replay FILE [--chart]   a scenario that was kept
+ *   pnpm sim --replay FILE [--chart]   a saved scenario
  *   pnpm sim --scripted [ID…]          scenarios written by hand
- *   pnpm sim --check --seconds 200     for CI: kept and written scenarios, known rude seeds, 50 seeds twice, some bugs put back, and
- *                                      seeds for the rest of the time: fresh ones, or of --seeds 1..500 as many as there is time for
- *   with --rude                        --seed, --seeds or --minutes of applications that misbehave, against the consumer
- *   with --workers N (2)               processes for batches
- *   with --keep DIR, --no-shrink       where the first violation's scenario is kept, made small; not at all
+ *   pnpm sim --check --seconds 200     for CI: saved and scripted scenarios, known rude seeds, 50 seeds twice, some planted bugs, then
+ *                                      more seeds until the time is up: fresh ones, or those of --seeds 1..500
+ *   with --rude                        runs misbehaving applications against the consumer (with --seed, --seeds or --minutes)
+ *   with --workers N (2)               worker processes for many seeds
+ *   with --keep DIR, --no-shrink       where to save the first violation's shrunken scenario; skip shrinking
  *
- * Exit code: 0 without violations, 1 with some, 2 for arguments that make no sense.
+ * Exit code: 0 without violations, 1 with some, 2 for invalid arguments.
  */
 import { drawScenario } from '../test/sim/run/draw-scenario.ts'
 import { type RunResult, runScenario } from '../test/sim/run/run-scenario.ts'
@@ -28,7 +28,7 @@ import { keepShrunk, printViolation, readScenario, REGRESSIONS } from './sim/rep
 import { huntRude, KNOWN_RUDE_SEEDS, seedsOf } from './sim/rude.ts'
 
 const SEED_LIMIT = 2 ** 31
-/** Of a check: on a busy machine the parts before them may have taken all of its time. */
+/** Least time for seeds in `--check`. On a busy machine the earlier parts may have used up all of its time. */
 const SEEDS_SECONDS_MIN = 60
 const monoMs = performance.now.bind(performance)
 

@@ -1,4 +1,4 @@
-/** What the bundler knows of a compiled package: its entries, and what it is made of. */
+/** Reads a compiled package's entry points and dependencies for the bundler. */
 import { globSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 

@@ -1,4 +1,4 @@
-/** The public API of `millrace`, as two files for those who install it from git. */
+/** Writes the public API of `millrace` as two files, for installs from git. */
 import { join } from 'node:path'
 import { exportsOf, librariesOf } from './packages.ts'
 import { rollUpTypes } from './types.ts'

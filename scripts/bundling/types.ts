@@ -1,4 +1,6 @@
-/** One file of declarations for what applications import, with our other packages' types in it. */
+/**
+ * Rolls a package's public types up into one declaration file, including the types from our other packages.
+ */
 import { globSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { rolldown } from 'rolldown'

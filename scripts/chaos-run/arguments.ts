@@ -1,4 +1,4 @@
-/** What was asked for on the command line; everything that makes no sense is a `UsageError`. */
+/** Parses the command line. Invalid arguments throw a `UsageError`. */
 import { parseArgs, type ParseArgsOptionsConfig } from 'node:util'
 import { type FaultKind, FAULTS, isFaultKind } from './fault.ts'
 

@@ -1,10 +1,13 @@
-/** A cluster that can be broken, whatever its nodes run in. Every call resolves when it is done. */
+/**
+ * A cluster to inject faults into, made of processes or containers. Every call resolves when its work is
+ * done.
+ */
 import type { FaultKind } from './fault.ts'
 
 export type NodeState = 'running' | 'paused' | 'down'
 
 export interface ChaosTarget extends AsyncDisposable {
-  /** Of all brokers, `host:port,…`. */
+  /** Addresses of all brokers, as `host:port,…`. */
   readonly bootstrap: string
   /** Names of all nodes, `broker-1`, `controller-101`, … */
   readonly nodes: readonly string[]
@@ -31,7 +34,7 @@ export interface ChaosTarget extends AsyncDisposable {
   freeDisk(node: string): Promise<void>
   /** @param skewMs ahead of this machine's wall clock */
   setClock(node: string, skewMs: number): Promise<void>
-  /** Of a node that does not run. */
+  /** Empties the disk of a stopped node. */
   wipe(node: string): Promise<void>
 }
 

@@ -1,4 +1,4 @@
-/** What clients can see of the cluster: who leads what, and whether every replica is in sync. */
+/** Watches the cluster as a client: the leader of each partition, and whether every replica is in sync. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { Admin, MillraceError } from '@millrace/client'
 import { type Role, ROLES } from './fault.ts'
@@ -10,7 +10,7 @@ export interface EyeOptions {
 }
 
 const POLL_MS = 100
-/** Of one question: a cluster that can't answer is looked at again. */
+/** Timeout of one request. If the cluster can't answer, it is asked again. */
 const ANSWER_MS = 5000
 
 export class ClusterEye implements AsyncDisposable {

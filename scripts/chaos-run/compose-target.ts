@@ -1,4 +1,4 @@
-/** The containers of docker/compose.yaml, on the engine that is there or on one of our own. */
+/** The containers of docker/compose.yaml, on a running Docker engine or on one that we start. */
 import { ComposeCluster } from '../../test/rig/compose-cluster.ts'
 import { DockerEngine } from '../../test/rig/docker.ts'
 import type { ChaosTarget } from './chaos-target.ts'

@@ -1,6 +1,6 @@
 /**
- * Where a run takes commands from other terminals: a socket in the folder for temporary files, which only its owner may
- * use. One line of JSON goes in, one comes out.
+ * The socket on which a run takes commands from other terminals. It is in the temporary folder, and only its owner may
+ * use it. Each command and each response is one line of JSON.
  */
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
@@ -18,8 +18,8 @@ export interface Answer {
 const REQUEST_BYTES_MAX = 4096
 
 /**
- * One for each user and checkout, unless CHAOS_SOCKET says otherwise: a second run takes no commands, and nobody breaks
- * the cluster of another checkout, whose nodes have the same names.
+ * One path per user and checkout, unless CHAOS_SOCKET is set. So a second run takes no commands, and a command can't
+ * hit another checkout's cluster, which has the same node names.
  */
 function socketPath(): string {
   const checkout = createHash('sha256')
@@ -40,7 +40,7 @@ export class ControlSocket implements AsyncDisposable {
     this.#server = createServer((socket) => {
       this.#connections.add(socket)
       socket.on('close', () => this.#connections.delete(socket))
-      // Whoever asked is gone.
+      // The client has disconnected.
       socket.on('error', () => socket.destroy())
       void serve(socket, answer)
     })
@@ -55,7 +55,7 @@ export class ControlSocket implements AsyncDisposable {
       other.destroy()
       return null
     }
-    // Of a run that was killed.
+    // Remove the socket that a killed run left behind.
     rmSync(path, { force: true })
     const control = new ControlSocket(answer)
     const listening = once(control.#server, 'listening')

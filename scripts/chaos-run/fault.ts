@@ -1,4 +1,4 @@
-/** What can be done to a running cluster. */
+/** The faults that can be injected into a running cluster. */
 
 /** By name: what it does, and to what: any node, a broker, or all of them. */
 export const FAULTS = {
@@ -21,7 +21,9 @@ export function isFaultKind(name: string): name is FaultKind {
   return Object.hasOwn(FAULTS, name)
 }
 
-/** Who is hit, found out when it happens: the leader of a partition of the workload, or the active controller. */
+/**
+ * Targets that are resolved when the fault starts: the leader of a workload partition, or the active controller.
+ */
 export const ROLES = ['leader', 'controller'] as const
 export type Role = (typeof ROLES)[number]
 
@@ -33,6 +35,6 @@ export interface PlannedFault {
   readonly aim: string | null
   /** Until what was done is undone. */
   readonly durationMs: number
-  /** Of `clock`: how far it jumps; else 0. */
+  /** How far the clock jumps in a `clock` fault; 0 for other faults. */
   readonly skewMs: number
 }

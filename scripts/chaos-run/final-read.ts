@@ -1,4 +1,4 @@
-/** What the verdict rests on: one partition, read by a fresh client from the beginning to the end of its log. */
+/** Reads one partition from start to end with a fresh client. The verdict is based on this read. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { HistoryRecorder, Value } from '@millrace/checker'
 import { Admin, MillraceError } from '@millrace/client'

@@ -1,4 +1,4 @@
-/** Reads all partitions from their beginning on while they are written, and goes on where it was after each error. */
+/** Reads all partitions from the beginning while they are written, and resumes at its position after each error. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { HistoryRecorder, Value } from '@millrace/checker'
 import { MillraceError } from '@millrace/client'

@@ -1,4 +1,4 @@
-/** A command that came from another terminal, carried out and answered in words. */
+/** Carries out a command from another terminal, and words the response. */
 import type { Answer } from './control-socket.ts'
 import { type Hand, isHandCommand } from './hand.ts'
 
@@ -8,7 +8,7 @@ export async function answerByHand(hand: Hand, [name = '', ...args]: readonly st
   try {
     return { ok: true, text: await hand.do(name, args) }
   } catch (error) {
-    // the run goes on: only this command failed, and whoever gave it is told why
+    // Only this command failed: report the reason, and let the run continue.
     return { ok: false, text: error instanceof Error ? error.message : String(error) }
   }
 }

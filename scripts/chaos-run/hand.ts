@@ -1,8 +1,8 @@
-/** Single faults by name, done to a cluster that runs: each is begun by one command and undone by another. */
+/** Manual faults for a running cluster. Each is started by one command and undone by another. */
 import { type ChaosTarget, restartAll } from './chaos-target.ts'
 import type { FaultKind } from './fault.ts'
 
-/** Whoever writes a history wants to know. */
+/** Callbacks for recording manual faults in the history. */
 export interface HandEvents {
   began(kind: FaultKind, node: string | null): void
   ended(kind: FaultKind, node: string | null): void
@@ -33,7 +33,7 @@ export const HAND_COMMANDS = {
   slow: { takes: ['NODE'], about: 'its links to other nodes are slow and narrow' },
   fill: { takes: ['NODE'], about: 'its disk is full' },
   free: { takes: ['NODE'], about: 'its disk has room again' },
-  clock: { takes: ['NODE', 'SECONDS'], about: 'its wall clock is ahead by so much; 0: right again' },
+  clock: { takes: ['NODE', 'SECONDS'], about: 'sets its wall clock ahead by SECONDS; 0 resets it' },
   heal: { takes: [], about: 'no link is cut or slow any more' },
   'restart-all': { takes: [], about: 'SIGKILL to all nodes at once, all started again' },
 } as const satisfies Readonly<Record<string, HandCommand>>

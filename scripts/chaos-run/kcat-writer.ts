@@ -1,6 +1,6 @@
 /**
- * Writes rising numbers to one partition with librdkafka, through kcat. It tells of each delivery in the order of the sends;
- * when it ends by itself, as it does when no broker answers, another one goes on, and what it had not told of is unknown.
+ * Writes rising numbers to one partition with librdkafka, through kcat. kcat reports deliveries in send order. If it
+ * exits, as it does when no broker answers, a new one is started, and the unreported sends count as unknown.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -6,7 +6,7 @@ import type { FaultKind } from './fault.ts'
 
 const DISK_MEGABYTES = 256
 const SLOW = { latencyMs: 60, bytesPerSecond: 250_000 }
-/** Of a node's output, when it ended by itself. */
+/** Lines of output to show when a node exits unexpectedly. */
 const LAST_LINES = 3
 
 /** @param faults that will be asked for: what some of them need is set up only for these */

@@ -5,16 +5,16 @@
  *                     [--replication-factor 3] [--topics 1] [--partitions 3] [--history FILE]
  *                     [--kcat] a Kafka client writes, too      [--plain-producers] without idempotence
  *   scripts/chaos check FILE          judges a history again
- *   scripts/chaos faults              what there is to choose from
- *   scripts/chaos up [--target …]     a cluster for faults by hand, until Ctrl-C or: scripts/chaos down
+ *   scripts/chaos faults              lists the faults
+ *   scripts/chaos up [--target …]     starts a cluster for manual faults, until Ctrl-C or: scripts/chaos down
  *
- * By hand, to a cluster that `up` or `run` has brought up in another terminal:
+ * Manual faults, for a cluster that `up` or `run` has started in another terminal:
  *
  * HAND COMMANDS
  *
- * A run brings up three controllers and three brokers, and takes them down. Exit code: 0 nothing is wrong, 1 something
- * acknowledged was lost, doubled or reordered, or a node ended by itself, 2 undecided, or arguments that make no sense,
- * 3 there is nothing here to bring up a cluster with.
+ * A run starts three controllers and three brokers, and stops them at the end. Exit code: 0 nothing is wrong; 1 an
+ * acknowledged record was lost, duplicated or reordered, or a node exited by itself; 2 undecided, or invalid arguments;
+ * 3 this machine can't run the chosen target.
  */
 import { createReadStream, createWriteStream, existsSync, mkdtempSync } from 'node:fs'
 import { once } from 'node:events'
@@ -137,7 +137,7 @@ async function bringUp(name: TargetName, faults: readonly FaultKind[]): Promise<
   return compose
 }
 
-/** What the cluster can't suffer from here is said before anything is broken; who has named it wants nothing else. */
+/** Reports unsupported faults before anything is broken. It is an error if the user named one explicitly. */
 function possibleFaults(target: ChaosTarget, { faults, areFaultsChosen }: RunArguments): FaultKind[] {
   return faults.filter((kind) => {
     const reason = target.missing.get(kind)

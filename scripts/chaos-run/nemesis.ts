@@ -6,7 +6,7 @@ import type { ClusterEye } from './cluster-eye.ts'
 import type { FaultKind, PlannedFault } from './fault.ts'
 
 export interface NemesisEvents {
-  /** @param node who is hit; null: all */
+  /** @param node the affected node; null for all */
   onFault(fault: PlannedFault, node: string | null): void
   onHealed(fault: PlannedFault, node: string | null): void
   onSkipped(fault: PlannedFault, reason: string): void

@@ -1,9 +1,9 @@
-/** How far the writers are, for those who watch a run. */
+/** The writers' progress, for display during a run. */
 
 export class Progress {
   #acknowledged = 0
   #uncertain = 0
-  /** Of a monotonic clock. */
+  /** Time of the last acknowledgement, by the monotonic clock. */
   #acknowledgedAtMs = performance.now()
   /** By key: one more than the highest acknowledged offset. */
   readonly #endOffsets = new Map<string, number>()

@@ -1,4 +1,4 @@
-/** From a seed to the faults of a run: the same seed breaks the same things at the same times. */
+/** Derives a run's faults from its seed: the same seed breaks the same things at the same times. */
 import { type Rng, seededRng } from '@millrace/base'
 import { type FaultKind, FAULTS, type PlannedFault } from './fault.ts'
 

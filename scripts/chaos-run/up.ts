@@ -1,4 +1,4 @@
-/** A cluster without faults and without clients, until it is told to go: for single faults by hand. */
+/** Runs a cluster without clients or scheduled faults until it is stopped, for injecting faults by hand. */
 import { once } from 'node:events'
 import type { ChaosTarget } from './chaos-target.ts'
 import { ControlSocket } from './control-socket.ts'

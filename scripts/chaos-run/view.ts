@@ -1,4 +1,4 @@
-/** What a person sees of a run: events as lines that stay, and below them, in a terminal, how things stand now. */
+/** A run's output: a line for each event and, on a terminal, the current state below them. */
 import { styleText } from 'node:util'
 
 export interface ViewOutput {

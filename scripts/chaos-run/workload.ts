@@ -1,6 +1,6 @@
 /**
- * What clients do while things break: writers send values that are unique for their partition, a reader follows them, and
- * in the end fresh clients read every partition from its start to its end. All of it goes into the history.
+ * The clients of a run. Writers send values that are unique for their partition, a reader follows them, and in the end
+ * fresh clients read every partition from its start to its end. All of it goes into the history.
  */
 import type { HistoryRecorder } from '@millrace/checker'
 import { Admin } from '@millrace/client'
@@ -13,7 +13,7 @@ import { Progress } from './progress.ts'
 export interface WorkloadOptions {
   readonly bootstrap: string
   readonly topics: readonly string[]
-  /** Of each topic. */
+  /** Partitions of each topic. */
   readonly partitions: number
   readonly replicationFactor: number
   /** Whether the producers may not store anything twice. */
@@ -33,7 +33,7 @@ export interface Writer {
 export interface Place {
   readonly topic: string
   readonly partition: number
-  /** Of the history. */
+  /** The partition's key in the history. */
   readonly key: string
 }
 
@@ -78,7 +78,7 @@ export class Workload {
     try {
       await admin.createTopics(wanted, { timeoutMs: CREATE_MS })
     } catch (error) {
-      // The cluster is new: an attempt whose answer came too late has made them, and the next one found them.
+      // The cluster is new, so an earlier attempt must have created the topics and timed out.
       if ((error as { code?: unknown }).code !== 'TOPIC_ALREADY_EXISTS') throw error
     }
   }

@@ -1,4 +1,4 @@
-/** When which partition acknowledged records: how long writes stood still. */
+/** Records when each partition acknowledged records, to measure how long writes stalled. */
 
 export class AckTimes {
   /** Ascending, in ms of `performance.now()`, by partition. */

@@ -1,4 +1,4 @@
-/** What the demo sends, and how it tells that all of it arrived. */
+/** The demo's records, and the check that all of them arrived. */
 import { createHash } from 'node:crypto'
 
 import type { Flight } from '../../packages/examples/src/flights.ts'
@@ -23,7 +23,9 @@ export class FlightCollector {
   }
 }
 
-/** Of all values, key by key, each key's values in order: equal only if nothing is missing, added, changed or swapped. */
+/**
+ * Hashes all values, key by key and in order. Hashes are equal only if nothing is missing, added, changed or swapped.
+ */
 export function contentHash(flights: FlightsByOrigin): string {
   const hash = createHash('sha256')
   for (const origin of [...flights.keys()].toSorted()) {

@@ -1,4 +1,4 @@
-/** Three members, processes of their own, share a topic's partitions; one of them is killed in the middle of it. */
+/** Three member processes share a topic's partitions, and one of them is killed halfway. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'

@@ -1,7 +1,7 @@
 /**
- * Strips the types off all sources, into `compiled`, with the same folders as `packages`. Imports of our packages become
- * relative ones, because no package manager has linked them. What is written appears at once, so that several processes
- * can do it at the same time.
+ * Strips the types off all sources, into `compiled`, with the same folders as `packages`. Imports of our packages
+ * become relative ones, because no package manager has linked them. The output appears atomically, so several processes
+ * can compile at the same time.
  */
 import {
   cpSync,

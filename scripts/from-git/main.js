@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** The command line, for those who install it from git. */
+/** The command line's entry point for installs from git. */
 import { pathToFileURL } from 'node:url'
 import { compiled } from './compiled.js'
 

@@ -1,4 +1,4 @@
-/** librdkafka's tests as a program: fetched from the package in which they are published, and compiled. */
+/** Downloads the package that contains librdkafka's tests, and compiles them. */
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'

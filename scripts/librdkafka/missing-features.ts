@@ -1,4 +1,7 @@
-/** Tests that need what Millrace does not have yet. Whoever adds such a feature removes its lines here. */
+/**
+ * Tests that need features that Millrace does not have yet. When you add such a feature, remove its lines
+ * here.
+ */
 
 /** By number: what the whole test is about. */
 export const leftOut: Readonly<Record<string, string>> = {

@@ -1,4 +1,4 @@
-/** Runs tests of librdkafka's suite, those of one number at a time, each in a process of its own. */
+/** Runs tests of librdkafka's suite, with one process for each test number. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -59,7 +59,7 @@ export async function runTests(number: string, place: TestPlace): Promise<TestRe
   return together(results, part)
 }
 
-/** One result for a test whose parts ran one after another. */
+/** Merges the results of a test that ran in several parts. */
 function together(results: readonly TestResult[], { without }: PartialTest): TestResult[] {
   const [first] = results
   if (first === undefined) return []

@@ -1,11 +1,12 @@
 /**
- * Whether this checkout takes more CPU for a GB than the baseline does: the broker under the light client, then our clients.
+ * Checks whether this checkout needs more CPU per GB than the baseline: first the broker under the light client, then
+ * our clients.
  *
  *   node --conditions=source test/bench/baseline.ts [--rounds 5] [--commit COMMIT] [--keep]
  *
- * The baseline is the commit in test/bench/baseline.txt, not a set of figures: it is built and measured beside this checkout, in the
- * same minutes, because a machine's speed swings more than the code's. Exits with 1 where a load costs more in every round than the
- * baseline's worst round and a tenth. `--keep` measures nothing, and makes HEAD the baseline.
+ * The baseline is the commit in test/bench/baseline.txt, not a set of figures: it is built and measured beside this
+ * checkout, in the same minutes, because a machine's speed swings more than the code's. Exits with 1 if every round of
+ * a load costs over 10 % more than the baseline's worst round. `--keep` measures nothing, and makes HEAD the baseline.
  */
 import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'

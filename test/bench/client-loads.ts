@@ -1,8 +1,8 @@
 /**
- * What each of Node's Kafka clients does in node-clients.ts. A process loads only the client that it measures.
+ * The load of each Node Kafka client in node-clients.ts. A process loads only the client that it measures.
  *
- * Keys have 12 bytes. Producers that take batches get 2,000 (100 B) or 500 (1 KB) records a call, four calls under way; our `send`
- * is called for as many records at a time. Consumers touch every value.
+ * Keys have 12 bytes. Producers that take batches get 2,000 (100 B) or 500 (1 KB) records a call, four calls under way;
+ * our `send` is called for as many records at a time. Consumers touch every value.
  */
 import { join } from 'node:path'
 import type * as ConsumerClient from '@millrace/consumer-client'

@@ -1,8 +1,9 @@
 /**
- * What a compaction costs producers: node --conditions=source test/bench/compaction-latency.ts [MILLIONS OF RECORDS] [commit|os]
+ * Measures produce latency during compaction: node --conditions=source test/bench/compaction-latency.ts [MILLIONS OF
+ * RECORDS] [commit|os]
  *
- * One broker holds records of 100 bytes over a tenth as many keys (default: 10 million). A producer sends one more to the same
- * partition every millisecond, with acks=all: before the log is compacted, while it is, and afterwards.
+ * One broker holds records of 100 bytes over a tenth as many keys (default: 10 million). A producer sends one more to
+ * the same partition every millisecond, with acks=all: before the log is compacted, while it is, and afterwards.
  */
 import { availableParallelism } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'

@@ -1,6 +1,6 @@
 /**
- * What reading costs a client that reads for long: time, CPU and peak memory of its process for a million records and for
- * ten, through `for await`. Ends with an error where memory grows with the work.
+ * Measures a long-running consumer's time, CPU and peak memory for one million and for ten million records, read with
+ * `for await`. Fails if memory grows with the work.
  *
  *   node --conditions=source test/bench/consumer-memory.ts [--bytes 100] [--megabytes-max 150]
  */

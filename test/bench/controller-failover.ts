@@ -21,7 +21,7 @@ import { scriptArguments } from '../rig/script-arguments.ts'
 const run = promisify(execFile)
 const KAFKA_PORT = 19792
 
-/** A running cluster whose active controller can be killed. */
+/** A running cluster in which the active controller can be killed. */
 interface Target extends AsyncDisposable {
   readonly name: string
   readonly client: ClientOptions

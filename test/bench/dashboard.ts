@@ -1,6 +1,7 @@
 /**
- * What the dashboard costs a browser and its broker: the page's size and first paint, the broker's CPU and memory before, while
- * and after somebody looks, and searches through a topic. The exit code is 1 when a figure is over its limit.
+ * What the dashboard costs a browser and its broker: the page's size and first paint, the broker's CPU and memory
+ * before, while and after the page is open, and searches through a topic. The exit code is 1 when a figure is over its
+ * limit.
  *
  *   node --conditions=source test/bench/dashboard.ts [--records 1000000] [--seconds 12]
  */

@@ -1,13 +1,14 @@
 /**
- * How long writes to a partition stand still when its leader goes: from the signal to the next acknowledged record
- * (acks=all, RF 3, min.insync.replicas 2), on Millrace (3 controllers + 3 brokers as processes, every record on the disks of
- * all in-sync replicas) and on Apache Kafka (3 combined nodes). Every acknowledged record is read back in the end.
+ * How long writes to a partition stall when its leader fails: from the signal to the next acknowledged record
+ * (acks=all, RF 3, min.insync.replicas 2), on Millrace (3 controllers + 3 brokers as processes, every record on the
+ * disks of all in-sync replicas) and on Apache Kafka (3 combined nodes). Every acknowledged record is read back in the
+ * end.
  *
  *   node --conditions=source test/bench/failover.ts [--rounds 50] [--signal SIGKILL|SIGSTOP|SIGTERM] [--rolling]
  *     [--client native|librdkafka] [--systems millrace,kafka] [--kafka-rounds 3]
  *
- * --rolling: instead, in each round all brokers are stopped (SIGTERM) and started one after another under a steady load of
- * 200 records/s: errors that reached the application, and for how long nothing was acknowledged.
+ * --rolling: instead, in each round all brokers are stopped (SIGTERM) and started one after another under a steady load
+ * of 200 records/s: errors that reached the application, and for how long nothing was acknowledged.
  */
 import { execFile } from 'node:child_process'
 import { readFileSync, rmSync } from 'node:fs'

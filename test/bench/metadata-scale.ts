@@ -1,14 +1,14 @@
 /**
- * Metadata at scale, 3 controllers + 3 brokers as processes on this machine: how long 1,000 topics of 3 partitions take to
- * be created, led and in sync, how long a restart of all nodes takes until every broker serves them, until all have leaders
- * and until all are in sync, and what the idle cluster costs. Beside each time stands the CPU time that the nodes took for
- * it: divided by the processors it is what the time can't fall below, however loaded the machine is.
+ * Metadata at scale, 3 controllers + 3 brokers as processes on this machine: how long 1,000 topics of 3 partitions take
+ * to be created, led and in sync, how long a restart of all nodes takes until every broker serves them, until all have
+ * leaders and until all are in sync, and what the idle cluster costs. Each time is printed with the nodes' CPU time.
+ * That divided by the number of cores is a lower bound for the time, whatever the machine's load.
  *
  *   node --conditions=source test/bench/metadata-scale.ts [--topics 1000] [--partitions 3] [--replication-factor 1] [--idle-seconds 10]
  *     [--settle-seconds 5] [--batch 100] [--set key=value …]
  *
- * A cluster is idle from `--settle-seconds` after its last change on. In the first minute V8 still compiles and collects, which
- * 5 s show and 60 s leave out.
+ * The idle measurement starts `--settle-seconds` after the last change. V8 still compiles and collects during the first
+ * minute: 5 s includes that work, and 60 s excludes it.
  */
 import { availableParallelism } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'

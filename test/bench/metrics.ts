@@ -1,7 +1,7 @@
 /**
- * What metrics cost: recorded produce requests at a broker that measures and is scraped every second, and at one without HTTP,
- * in turns; then how long `/metrics` takes with many partitions and groups, and whether writers notice. Ends with an error
- * where that is too much.
+ * What metrics cost: recorded produce requests go alternately to a broker that is scraped every second and to one
+ * without HTTP. Then it measures how long `/metrics` takes with many partitions and groups, and whether writers notice.
+ * Fails if the cost is too high.
  *
  *   node --conditions=source test/bench/metrics.ts [--rounds 15] [--partitions 3000] [--groups 1000]
  */

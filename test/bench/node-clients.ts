@@ -3,10 +3,10 @@
  *
  *   node --conditions=source test/bench/node-clients.ts [--rounds 3] [--broker millrace|kafka] [--flush os] [--scale 1] [--baseline COMMIT] [--only REGEXP]
  *
- * 2 partitions, acks=1, no compression; broker and client share the machine's cores. `--baseline` runs our clients of an older commit
- * as well, and exits with 1 where today's clearly take more CPU.
- * kafkajs and @platformatic/kafka get a quarter of the records, which takes them longer than all of them take the others.
- * What each client does: client-loads.ts, load.c.
+ * 2 partitions, acks=1, no compression; broker and client share the machine's cores. `--baseline` runs our clients of
+ * an older commit as well, and exits with 1 if today's clearly take more CPU. kafkajs and @platformatic/kafka get a
+ * quarter of the records, and still take longer than the others need for all. What each client does: client-loads.ts,
+ * load.c.
  */
 import { constants, PerformanceObserver, type NodeGCPerformanceDetail } from 'node:perf_hooks'
 import { Admin } from '@millrace/client'

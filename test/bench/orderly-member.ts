@@ -1,4 +1,4 @@
-/** A member for `orderly-restarts.ts`: prints each value on a line, and stops in order at SIGTERM. */
+/** A member for `orderly-restarts.ts`: prints each value on a line, and shuts down cleanly on SIGTERM. */
 import { writeSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type AssignorName, Consumer } from '@millrace/consumer-client'

@@ -1,6 +1,6 @@
 /**
- * Members of a group start and stop in order, as processes, while records are written: none may be skipped or repeated, and no
- * member may fail. The six cases (three assignors, two ways to commit) run side by side.
+ * Members of a group start and stop cleanly, as processes, while records are written: none may be skipped or repeated,
+ * and no member may fail. The six cases (three assignors, two ways to commit) run side by side.
  *
  *   node --conditions=source test/bench/orderly-restarts.ts [--restarts 200] [--systems millrace,kafka]
  *

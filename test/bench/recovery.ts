@@ -1,12 +1,13 @@
 /**
- * One broker with a log of N and of 10 N gigabytes: what it costs to write it, to read anywhere in it by offset and by time, and to
- * open it again after SIGTERM (clean mark: nothing is scanned) and after SIGKILL (everything above the recovery point is). Exit
- * code 1: something grows faster than the log.
+ * One broker with a log of N and of 10 N gigabytes: what it costs to write it, to read anywhere in it by offset and by
+ * time, and to open it again after SIGTERM (clean mark: nothing is scanned) and after SIGKILL (everything above the
+ * recovery point is). Exit code 1: something grows faster than the log.
  *
  *   node --conditions=source test/bench/recovery.ts [--gigabytes 1] [--checkpoints]
  *
- * The recovery point is kept at the log's start by a checkpoint interval longer than the run, so that the whole log lies
- * above it: the worst case. `--checkpoints` writes them as a broker does. Files are in the page cache as far as they fit.
+ * The recovery point is kept at the log's start by a checkpoint interval longer than the run, so that the whole log
+ * lies above it: the worst case. `--checkpoints` writes checkpoints at the normal interval. Files are in the page cache
+ * as far as they fit.
  */
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -4,8 +4,8 @@
  *   node --conditions=source test/bench/replay.ts [--rounds 3] [--systems kafka,millrace]
  *
  * Requests: Produce v7 with one batch of 100-byte records, Fetch v4 from offset 0; acks=1, RF 1, no flush to disk.
- * Prints µs of the broker's CPU per request, user and system apart: on a machine with dear page faults only the user
- * part says something about the broker.
+ * Prints µs of the broker's CPU per request, user and system time separately. On a machine with expensive page
+ * faults, only the user time is meaningful.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,6 +1,6 @@
 /**
- * An application that writes a record every few milliseconds, whatever becomes of those before: with our own producer, or
- * with librdkafka (`steady.c`). Values are rising numbers.
+ * An application that writes a record every few milliseconds, without waiting for the earlier ones, using our own
+ * producer, or with librdkafka (`steady.c`). Values are rising numbers.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -29,7 +29,7 @@ interface Waiter {
   reject(error: Error): void
 }
 
-/** What both have in common: who waits for what, and when something was acknowledged last. */
+/** State that both senders share: the pending waits, and the time of the last acknowledgement. */
 class Deliveries {
   readonly acknowledged = new Set<string>()
   readonly errors: string[] = []

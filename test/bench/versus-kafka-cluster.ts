@@ -1,15 +1,16 @@
 /**
- * A replicated cluster of Millrace (3 controllers + 3 brokers) and one of Apache Kafka (3 combined nodes) under the same
- * load, interleaved in one run on this machine.
+ * A replicated cluster of Millrace (3 controllers + 3 brokers) and one of Apache Kafka (3 combined nodes) under the
+ * same load, interleaved in one run on this machine.
  *
  *   node --conditions=source test/bench/versus-kafka-cluster.ts [--rounds 3] [--systems kafka,millrace,millrace-commit] [--scale 1] [--seconds 20]
  *     [--warm-up-seconds 60]
  *
- * RF 3, min.insync.replicas 2, acks=all, 3 partitions. Unpaced by librdkafka with linger 5 ms (test/bench/load.c) and by a client
- * that costs next to nothing (light.c); paced at 1,000 and 10,000 records/s of 1 KB with a consumer at the end (paced.c). `kafka` and
- * `millrace` leave the flush to the system, as Kafka does; `millrace-commit` acknowledges what is on the disks of all in-sync
- * replicas; `millrace@COMMIT` is an older commit. Every cluster first takes 10,000 records/s for a minute: Kafka's code is slow until
- * it is compiled, and so is ours. All stay up and take turns. Prints medians with their range, then ratios to the first system.
+ * RF 3, min.insync.replicas 2, acks=all, 3 partitions. Unpaced load comes from librdkafka with linger 5 ms
+ * (test/bench/load.c) and from a very light client (light.c). Paced load is 1,000 and 10,000 records/s of 1 KB with a
+ * consumer at the end (paced.c). `kafka` and `millrace` leave the flush to the system, as Kafka does; `millrace-commit`
+ * acknowledges what is on the disks of all in-sync replicas; `millrace@COMMIT` is an older commit. Every cluster first
+ * takes 10,000 records/s for a minute: Kafka's code is slow until it is compiled, and so is ours. All stay up and take
+ * turns. Prints medians with their range, then ratios to the first system.
  */
 import { execFile } from 'node:child_process'
 import { readFileSync, rmSync } from 'node:fs'
@@ -47,7 +48,7 @@ const { values: flags } = scriptArguments(import.meta.filename, {
 /** A running cluster, seen from outside. */
 interface Target extends AsyncDisposable {
   readonly client: ClientOptions & { readonly bootstrap: string }
-  /** Of all nodes, controllers included. */
+  /** Process ids of all nodes, including controllers. */
   readonly pids: readonly number[]
 }
 

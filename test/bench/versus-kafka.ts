@@ -3,10 +3,11 @@
  *
  *   node --conditions=source test/bench/versus-kafka.ts [--rounds 3] [--systems kafka,millrace] [--scale 1] [--client librdkafka|light]
  *
- * `--systems millrace@COMMIT,millrace` compares this checkout with an older one, and exits with 1 where it clearly takes more CPU
- * (test/bench/baseline.ts). Load: librdkafka (test/bench/load.c), or a client that costs next to nothing, so that the rates are the broker's
- * (test/bench/light.c); acks=1, linger 5 ms, 2 partitions, RF 1, no flush to disk on either side
- * (`--flush os`), every process free to use every core. Prints medians with their range, then the ratios that matter.
+ * `--systems millrace@COMMIT,millrace` compares this checkout with an older one, and exits with 1 if it clearly takes
+ * more CPU (test/bench/baseline.ts). Load: librdkafka (test/bench/load.c), or a client that costs next to nothing, so
+ * that the rates are the broker's (test/bench/light.c); acks=1, linger 5 ms, 2 partitions, RF 1, no flush to disk on
+ * either side (`--flush os`), every process free to use every core. Prints medians with their range, then the ratios
+ * that matter.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { cpus } from 'node:os'

@@ -1,6 +1,6 @@
 /**
- * What a hostile or broken client sends, on both wires: each gets its documented error, the broker stays up, and a
- * client beside it notices nothing.
+ * Sends malformed requests on both wires. Each gets its documented error, the broker stays up, and another client
+ * notices nothing.
  */
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,6 +1,7 @@
 /**
- * scripts/chaos as a user runs it: a short run against processes in which nothing is lost, and the same history with one
- * acknowledged record taken out, which must be called wrong. The schedule for itself, because a seed must mean the same run.
+ * Runs scripts/chaos as a user does. A short run against processes must lose nothing, and the same history with one
+ * acknowledged record removed must be judged wrong. The schedule is tested separately, because a seed must always mean
+ * the same run.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,6 +1,6 @@
 /**
- * What a cluster is asked or configured wrongly: each mistake gets an error that says what to do, within a bound, and the
- * cluster beside it goes on. Nodes and commands are processes, as a user has them.
+ * Wrong requests and wrong configuration for a cluster. Each mistake gets a timely error that says what to do, and the
+ * cluster keeps working. Nodes and commands run as real processes.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

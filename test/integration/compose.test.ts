@@ -1,7 +1,7 @@
 /**
- * docker/compose.yaml as a user runs it: brought up from an image of this checkout, used from the host by the command line
- * and by a Kafka client, its containers killed. Prints how long each took. Skipped, with the reason, where no Docker engine
- * can be had.
+ * docker/compose.yaml as a user runs it: brought up from an image of this checkout, used from the host by the command
+ * line and by a Kafka client, its containers killed. Prints how long each took. Skipped, with the reason, if no Docker
+ * engine is available.
  */
 import { join } from 'node:path'
 import { Admin } from '@millrace/client'

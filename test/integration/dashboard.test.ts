@@ -1,4 +1,7 @@
-/** The dashboard in a real browser, over a cluster of processes: what somebody sees when things go wrong, and finds in it. */
+/**
+ * The dashboard in a real browser, over a cluster of processes: what it shows when things go wrong, and its record
+ * search.
+ */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -252,7 +255,7 @@ describe.skipIf(browser === null)('the dashboard', () => {
   })
 })
 
-/** Of what this process holds, the dashboard's clients and searches included. */
+/** Memory used by this process, including the dashboard's clients and searches. */
 function memory(): number {
   const { heapUsed, external } = process.memoryUsage()
   return heapUsed + external

@@ -1,6 +1,6 @@
 /**
- * A full disk: what was stored can still be read, what cannot be stored is refused, and it goes on once there is room, which
- * the deletion of a topic makes.
+ * A full disk: stored records can still be read, new ones are refused, and writing resumes once deleting a topic has
+ * made room.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, statfsSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,7 @@
-/** Logs with empty batches in a row and at their end, as 729e1df cleaned them: every client reads each record once, and rests. */
+/**
+ * Logs with consecutive and trailing empty batches, as compaction in 729e1df left them. Every client reads each record
+ * once, and then goes idle.
+ */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { LeaderEpoch, Offset } from '@millrace/base'

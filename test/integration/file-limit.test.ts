@@ -1,4 +1,7 @@
-/** More partitions than the process may have files open: all are held, over restarts too, and clients still get in. */
+/**
+ * More partitions than the open-file limit allows: the broker serves all of them, also after restarts, and still
+ * accepts clients.
+ */
 import { Admin } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'

@@ -1,6 +1,7 @@
 /**
- * Six processes, each a member of every group, and the brokers under them are killed at random while records come in: each is read
- * in every group, and none again once its commit was acknowledged. `GROUP_RUNS=10 GROUP_COUNT=10` for more than the check has time for.
+ * Six processes, each a member of every group, and the brokers under them are killed at random while records come in:
+ * each is read in every group, and none again once its commit was acknowledged. `GROUP_RUNS=10 GROUP_COUNT=10` runs a
+ * longer test.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'

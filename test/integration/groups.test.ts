@@ -30,7 +30,7 @@ class Work implements AsyncDisposable {
     this.#producer = new Producer({ bootstrap })
   }
 
-  /** @param client whose group it is for */
+  /** @param client the client library that the group uses */
   static async start(bootstrap: string, client: string, replicationFactor: number): Promise<Work> {
     const name = `numbers-${replicationFactor}-${client.replaceAll(/[^a-z]/gi, '')}`
     await using admin = new Admin({ bootstrap })

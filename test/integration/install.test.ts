@@ -1,4 +1,4 @@
-/** Every way in which people get Millrace into an application: package managers, git, bundlers, Jest, an older Node. */
+/** Every way to get Millrace into an application: package managers, git, bundlers, Jest, an older Node. */
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -9,7 +9,7 @@ import { accepts, BrokerProcess, root } from '../rig/broker-process.ts'
 import { freePort } from '../rig/free-port.ts'
 import { compile, install, managers, npmEnv, pack, run } from '../rig/installed-packages.ts'
 
-/** Of other people's tools; the oldest Node that the clients promise to run on. */
+/** Pinned versions of third-party tools, and the oldest Node that the clients support. */
 const TOOLS = ['esbuild@0.28.2', 'webpack@5.114.1', 'jest@30.5.2']
 const OLDEST_NODE = '22.15.0'
 const ALL = 'none gzip snappy lz4 zstd OFFSET_OUT_OF_RANGE'

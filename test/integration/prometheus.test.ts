@@ -41,7 +41,7 @@ describe.skipIf(promtool === null)('promtool', () => {
     await admin.alterGroupOffsets('a "quoted\\ name', [{ topic: 'orders', partition: 0, offset: 0 }])
     const metrics = await (await fetch(`http://${server.httpListener}/metrics`)).text()
     expect(metrics).toContain('kafka_consumergroup_lag{')
-    // promtool reserves the ending of these two, whose names and types are released.
+    // promtool reserves the suffix of these two metrics, but their names and types are already released.
     const released = /^.*(leaderelectionrateandtimems|socketservermetrics_connection)_count\b.*\n/gm
     await expectAccepted(['check', 'metrics'], Buffer.from(metrics.replaceAll(released, '')))
   })

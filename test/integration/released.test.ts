@@ -1,4 +1,4 @@
-/** Data that earlier releases stored: all of it opens, and is what it was (test/released). */
+/** Data folders of earlier releases (test/released) open with their content unchanged. */
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'

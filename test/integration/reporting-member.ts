@@ -1,6 +1,6 @@
 /**
- * A member of several groups, each with its topic, that reports, a line of JSON each, what it reads and what it has committed:
- * reporting-member.ts BOOTSTRAP NAME… (a group and its topic have the same name). To be killed at any moment.
+ * A member of several groups that prints a JSON line for everything that it reads and commits: reporting-member.ts
+ * BOOTSTRAP NAME… (each group reads the topic of the same name). It may be killed at any moment.
  */
 import { Consumer } from '@millrace/consumer-client'
 

@@ -1,4 +1,4 @@
-/** The admin client's calls, by whichever way the broker offers. */
+/** The admin client's calls, over whichever API versions the broker offers. */
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'

@@ -1,4 +1,7 @@
-/** Members share partitions and go on where the group has got to; the admin client sees and moves the group. */
+/**
+ * Members share partitions and resume at the group's offsets. The admin client describes the group and resets
+ * its offsets.
+ */
 import { Admin } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'

@@ -1,4 +1,4 @@
-/** Records arrive once and in order, whatever is confirmed. */
+/** Every acknowledged record arrives once and in order. */
 import { Admin } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
 import { expect, it } from 'vitest'

@@ -1,4 +1,4 @@
-/** What needs a cluster of Apache Kafka: racks, and brokers that are killed. */
+/** Cases that need a cluster of Apache Kafka: racks, and killed brokers. */
 import { statSync, truncateSync } from 'node:fs'
 import { nodeClientEnv } from '@millrace/base/node'
 import { Admin } from '@millrace/client'

@@ -1,6 +1,6 @@
 /**
- * Where Millrace answers otherwise than Apache Kafka, on purpose. Key: the scenario's name. `millrace` is what we answer
- * there; anything else is a failure as much as an unlisted difference is.
+ * The intended differences between Millrace's responses and Apache Kafka's, by scenario name. `millrace` is our
+ * expected response. Any other response fails the test, as does an unlisted difference.
  */
 export interface AcceptedDifference {
   readonly reason: string

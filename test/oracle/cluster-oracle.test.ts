@@ -1,6 +1,6 @@
 /**
- * Apache Kafka as oracle of what three brokers do together: each scenario runs against a Millrace and a Kafka of three
- * brokers, while all live, while one or two are dead, and when they are back. See oracle.test.ts.
+ * Apache Kafka as the oracle for a three-broker cluster. Each scenario runs against Millrace and Kafka with all
+ * brokers up, with one or two down, and after they return. See oracle.test.ts.
  */
 import { afterAll, beforeAll, describe, it } from 'vitest'
 import { Cluster } from '../rig/cluster.ts'

@@ -1,6 +1,6 @@
 /**
- * A piece of behaviour of three brokers, 1 to 3, of which some end. What a scenario needs is prepared while all of them
- * live; what it observes, it observes in the phase that it is listed for.
+ * A scenario for brokers 1 to 3, some of which are stopped. It is prepared while all of them run, and makes its
+ * observations in the phase that it is listed for.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { ErrorCode, type ResponseOf } from '@millrace/protocol'

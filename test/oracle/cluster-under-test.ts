@@ -1,6 +1,6 @@
 /**
- * Three brokers of one kind, led through the phases: which of them live, the scenarios that have begun, and every
- * connection that was opened for one.
+ * Leads three brokers of one kind through the phases. Tracks the running brokers, the started scenarios and their
+ * connections.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { ErrorCode } from '@millrace/protocol'
@@ -35,7 +35,7 @@ export class ClusterUnderTest implements AsyncDisposable {
   #live: readonly number[] = BROKERS
   #killed = Promise.withResolvers<void>()
   #names = 0
-  /** Of a partition that each broker would lead; what happens to it happens to all. */
+  /** A topic with one preferred partition per broker. Its state stands for that of all topics. */
   #sentinel = ''
 
   private constructor(processes: ClusterProcesses) {
@@ -149,7 +149,7 @@ export class ClusterUnderTest implements AsyncDisposable {
     }
   }
 
-  /** The live brokers, and they alone, are in sync; who should lead does. */
+  /** Waits until exactly the live brokers are in sync and the expected leaders lead. */
   async #settled(): Promise<void> {
     await knownEverywhere(this.#world(), this.#sentinel, (partitions) =>
       partitions.every(({ isrNodes }) => isrNodes.toSorted((a, b) => a - b).join() === this.#live.join()),

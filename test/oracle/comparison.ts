@@ -1,6 +1,6 @@
 /**
- * What Millrace and Apache Kafka answered to the same scenario, held against each other and against what Kafka answered when
- * it was recorded. ORACLE_UPDATE=1 records anew; where Java is missing only the Millrace half is compared.
+ * Compares Millrace's and Apache Kafka's responses to a scenario with each other, and with Kafka's recorded responses.
+ * ORACLE_UPDATE=1 records them again. Without Java, only Millrace is compared with the recording.
  */
 import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'

@@ -15,7 +15,7 @@ interface Commit {
   readonly version?: number
 }
 
-/** A scenario whose answer is the transcript of a new group, which has a topic of two partitions. */
+/** A scenario that returns the transcript of a new group with a two-partition topic. */
 export function groupScenario(
   name: string,
   script: (group: GroupTranscript, world: World) => Promise<void>,

@@ -1,6 +1,6 @@
 /**
  * A piece of client-visible behaviour, written once: it talks to a broker over Kafka's wire and returns what it saw as
- * plain data. Whatever differs from run to run (times, ids, texts) it leaves out or reduces to a property.
+ * plain data. Values that differ between runs (times, ids, texts) are left out or reduced to a property.
  */
 import { ErrorCode, errorInfo } from '@millrace/protocol'
 import { RecordBatchBuilder, type BuildOptions } from '@millrace/record'

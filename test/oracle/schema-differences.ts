@@ -1,6 +1,7 @@
 /**
- * Compares a declared API with Kafka's definition of it, field by field, in each version that both have: whatever the bytes on
- * the wire depend on. Defaults count where a field is tagged, because it is left out then; others are our encoders' own.
+ * Compares a declared API with Kafka's definition, field by field, in each version that both have. It checks everything
+ * that affects the bytes on the wire. Defaults matter only for tagged fields, which are omitted when they have their
+ * default.
  */
 import type { apis } from '@millrace/protocol'
 import type { KafkaField, KafkaMessage } from './kafka-schemas.ts'
@@ -26,7 +27,7 @@ interface Shape {
   readonly type: string
   readonly nullable: boolean
   readonly tag: number | null
-  /** Of a tagged field. */
+  /** The default value, for tagged fields only. */
   readonly default: string | null
 }
 

@@ -1,4 +1,4 @@
-/** An authority of the test's own, and certificates that it gives out. */
+/** A certificate authority for tests, and the certificates that it issues. */
 import { generate } from 'selfsigned'
 
 export interface Identity {

@@ -47,7 +47,7 @@ interface NodeParts {
   readonly port: number
   /** Script of the command line. Default: as compiled */
   readonly main?: string | undefined
-  /** Of the script. */
+  /** Arguments for the script. */
   readonly args: readonly string[]
   readonly proxy: NodeProxy | null
   readonly disk: SmallDisk | null

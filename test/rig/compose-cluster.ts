@@ -16,11 +16,14 @@ const run = promisify(execFile)
 
 const FILE = join(root, 'docker/compose.yaml')
 const CHAOS_FILE = join(root, 'docker/compose.chaos.yaml')
-/** Of one pause. */
+/** Attempts to pause one container. */
 const PAUSE_ATTEMPTS = 5
 const CONTROLLERS = [101, 102, 103].map((id) => `controller-${id}`)
 const BROKERS = [1, 2, 3].map((id) => `broker-${id}`)
-/** Of compose.chaos.yaml: no node, but where the disks of brokers and the settings of clocks are at hand. */
+/**
+ * A helper container of compose.chaos.yaml. It is not a node, but has access to the brokers' disks and the clock
+ * settings.
+ */
 const KEEPER = 'keeper'
 /** Fills the disk $0: in the end, with what is smaller than a block of the first writes. */
 const FILL = `for size in 1M 4k; do
@@ -47,7 +50,7 @@ export class ComposeCluster implements AsyncDisposable {
   readonly #variables: Readonly<Record<string, string>>
   readonly #containers = new Map<string, string>()
   readonly #attachments = new Map<string, Attachment>()
-  /** Network namespaces, by the id of a process in them, whose traffic is not let through as it should be. */
+  /** Network namespaces with cut or slowed traffic, each by the id of a process in it. */
   readonly #spoiled = new Set<number>()
   /** One address for each broker, from this machine. */
   readonly bootstraps: readonly string[]
@@ -151,7 +154,7 @@ export class ComposeCluster implements AsyncDisposable {
     await this.#engine.docker('start', this.#container(service))
   }
 
-  /** Of a broker in a chaotic cluster: to the last block. */
+  /** Fills a broker's disk to the last block. Only for a cluster that was started for chaos runs. */
   async fillDisk(service: string): Promise<void> {
     await this.#inKeeper('bash', '-c', FILL, `/disks/${service}`)
   }
@@ -258,7 +261,7 @@ export class ComposeCluster implements AsyncDisposable {
   }
 
   async #find(service: string): Promise<void> {
-    // Of the engine, not of compose, which takes a second of CPU to start.
+    // Ask the engine directly, because compose takes a second of CPU to start.
     const labels = { project: this.#variables['COMPOSE_PROJECT_NAME'], service }
     const filters = Object.entries(labels).map(
       ([name, value]) => `--filter=label=com.docker.compose.${name}=${value}`,
@@ -271,7 +274,7 @@ export class ComposeCluster implements AsyncDisposable {
     await this.#engine.docker('exec', this.#container(KEEPER), ...command)
   }
 
-  /** Of the container's first process, on this machine. */
+  /** The host's pid of the container's first process. */
   async #pid(service: string): Promise<number> {
     const pid = await this.#engine.docker('inspect', '--format', '{{.State.Pid}}', this.#container(service))
     return Number(pid)

@@ -1,4 +1,4 @@
-/** The dashboard as somebody sees it: served by this process, for a cluster of others, in Debian's Chromium. */
+/** Serves the dashboard from this process, for a cluster of other processes, and opens it in Debian's Chromium. */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'

@@ -1,10 +1,11 @@
 /**
- * A Docker engine for tests: the one that answers already, or else one of our own, started from the Debian package's
- * `dockerd` and stopped again. Its images stay in .cache/docker, so that only the first run builds them.
+ * A Docker engine for tests: the one that is already running, or else our own, started from Debian's `dockerd` and
+ * stopped afterwards. Its images stay in .cache/docker, so only the first run builds them.
  *
- * Must not know: what runs in the containers. Touches nothing of an engine that it found but what it is told to.
- * Invariants: our own changes nothing of this machine's network but for the bridges of its networks: no packet filter
- * rules, no forwarding, no docker0. When this process has ended, however it did, its engine does soon.
+ * Must not know: what runs in the containers.
+ * Invariants: in an existing engine, only what the caller names is touched. Our own engine adds only the bridges of its
+ * networks to this machine: no packet filter rules, no forwarding, no docker0. It stops soon after this process ends,
+ * for whatever reason.
  */
 import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -143,7 +144,7 @@ export class DockerEngine implements AsyncDisposable {
     }
   }
 
-  /** Of a run whose machine went down: nobody but such runs has used this engine. */
+  /** Removes what a run left when its machine went down. Only such runs have used this engine. */
   async #removeLeftovers(): Promise<void> {
     const containers = (await this.docker('ps', '--all', '--quiet')).trim()
     if (containers === '') return
@@ -255,7 +256,7 @@ function works(program: string, args: readonly string[], env = process.env): boo
   return spawnSync(program, args, { env, stdio: 'ignore' }).status === 0
 }
 
-/** Of everything that goes into the image, but for what the base image brings. */
+/** A hash of everything that goes into the image, except the base image. */
 function sourceHash(): string {
   const single = ['package.json', 'pnpm-lock.yaml', 'pnpm-workspace.yaml', 'tsconfig.base.json']
   const docker = ['scripts/bundle.ts', 'docker/Dockerfile', 'docker/make-base-image']

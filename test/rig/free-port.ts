@@ -1,9 +1,9 @@
 /**
  * Ports for servers that tests start, stop and start again.
  *
- * They lie below those that systems give to connections (32768 on Linux, 49152 elsewhere). Of those, one is lost when its
- * server is down for a moment and somebody dials: the connection may get the very port that it looks for.
- * People who share a machine give each their own: TEST_PORTS=29000-29999.
+ * They are below the ephemeral range (32768 on Linux, 49152 elsewhere). An ephemeral port can be lost while its server
+ * is briefly down, because a connection to it may get that very port as its own. On a shared machine, give each user a
+ * range: TEST_PORTS=29000-29999.
  */
 import { once } from 'node:events'
 import { createServer } from 'node:net'

@@ -1,6 +1,6 @@
 /**
- * What the same work costs a process at N and at 10 N: wall time, its CPU time, its memory. On a busy machine the CPU time is what
- * to look at. A row that grows faster than the work is a fault, and marked.
+ * What the same work costs a process at N and at 10 N: wall time, its CPU time, its memory. On a busy machine the CPU
+ * time is the reliable figure. A row that grows faster than the work is a fault, and marked.
  */
 import { type BrokerProcess } from './broker-process.ts'
 import { usageOf } from './system.ts'

@@ -1,6 +1,6 @@
 /**
- * The command line as users have it, bundled, for programs that measure: what is compiled for tests is the same code in
- * hundreds of modules, whose loading would be measured with it.
+ * The bundled command line, as users install it, for benchmarks. The build for tests has hundreds of modules, and
+ * loading them would distort the measurements.
  */
 import { execFileSync, type ExecFileSyncOptions, spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs'

@@ -19,7 +19,7 @@ type KafkaVersion = '2.8' | '3.9' | '4.2'
 const SHORT_RUN_JVM = '-XX:TieredStopAtLevel=1'
 
 export interface KafkaClusterOptions {
-  /** Of data, in this checkout's cache. */
+  /** Name of the data folder in this checkout's cache. */
   readonly name: string
   /** For every node: key and value. */
   readonly settings: Readonly<Record<string, string | number | boolean>>

@@ -1,8 +1,8 @@
 /**
- * One direction of a proxied connection. Passes bytes on as fast as the receiver takes them, unless the link is cut, when
- * they are held, or slow, when each arrives later and fewer of them in a second. The sender's end is held like its bytes.
+ * One direction of a proxied connection. It passes bytes on as fast as the receiver takes them. A cut link holds them
+ * back, and a slow link delays and rate-limits them. The sender's close is held back like its bytes.
  *
- * Must not know: whose connection it is.
+ * Must not know: the connection's two ends.
  */
 import type { Socket } from 'node:net'
 
@@ -14,7 +14,7 @@ export interface Slowness {
 
 interface HeldBytes {
   readonly bytes: Buffer
-  /** Of `performance.now()`. */
+  /** When to pass it on, by `performance.now()`. */
   readonly dueMs: number
 }
 

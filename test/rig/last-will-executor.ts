@@ -1,4 +1,4 @@
-/** The child of last-will.ts: reads commands until nobody can write any more, then runs those that are left. */
+/** The child of last-will.ts: reads commands until its input closes, then runs those that are left. */
 import { spawnSync } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import type { Bequest, WillLine } from './last-will.ts'
@@ -13,6 +13,6 @@ for await (const text of createInterface({ input: process.stdin })) {
 }
 for (const { command, env } of [...left.values()].reverse()) {
   const [program, ...args] = command
-  // One that fails must not keep the others from being run, and nobody is left who could be told.
+  // Ignore failures: the other commands must still run, and no parent is left to report to.
   spawnSync(program!, args, { env, stdio: 'ignore', timeout: TIMEOUT_MS })
 }

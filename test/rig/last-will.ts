@@ -1,9 +1,9 @@
 /**
- * Commands that are run when this process has ended, however it did: by Ctrl-C, by SIGKILL, in the middle of a test. What
- * was cleaned up in good order is taken off the list.
+ * Cleanup commands that run when this process ends for any reason, such as Ctrl-C or SIGKILL in the middle of a test. A
+ * command is removed from the list after a normal cleanup.
  *
- * A child in a session of its own, which no signal of the terminal reaches, carries them out: it notices the end of this
- * process by the end of the pipe that it is told by.
+ * A child process runs them. It has its own session, so the terminal's signals don't reach it, and it notices our end
+ * when its input pipe closes.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** A node or a command as its own process, run to its end: for what refuses to start, and what fails. */
+/** Runs a node or a command as a process until it exits, for tests of failed starts and failing commands. */
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { root } from './broker-process.ts'

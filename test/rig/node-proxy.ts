@@ -1,9 +1,10 @@
 /**
- * A TCP proxy in front of one node: every peer and client reaches the node through it, so a test can cut single links, in
- * one direction or both, or make them slow, without root. A cut holds bytes and closes nothing, as a network that drops
- * packets does; when the link heals they arrive.
+ * A TCP proxy in front of one node: every peer and client reaches the node through it, so a test can cut single links,
+ * in one direction or both, or make them slow, without root. A cut holds bytes and closes nothing, as a network that
+ * drops packets does; when the link heals they arrive.
  *
- * Who dials is read from the client id in the first request: nodes call themselves `quorum-ID` and `broker-ID`, everybody else is a client.
+ * The caller is identified by the client id of its first request: nodes use `quorum-ID` and `broker-ID`, and anything
+ * else is a client.
  */
 import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
@@ -14,7 +15,7 @@ const PREAMBLE_BYTES = 4
 
 export type Direction = 'to-node' | 'from-node'
 
-/** Who is at the other end of a link: a node's id, or any client. */
+/** The other end of a link: a node's id, or any client. */
 export type Peer = number | 'client'
 
 interface Passage {
@@ -103,7 +104,7 @@ export class NodeProxy implements AsyncDisposable {
     upstream.on('data', (bytes: Buffer) => fromNode.pass(bytes))
   }
 
-  /** Nothing passes before it is known whose link it is. */
+  /** Holds all bytes back until the caller is identified. */
   #introduce(passage: Passage): void {
     let introduction = Buffer.alloc(0)
     passage.downstream.on('data', (bytes: Buffer) => {

@@ -1,6 +1,6 @@
 /**
- * Property tests try the same values each time, as the check's simulator runs the same seeds: what fails is the change's
- * doing. Fresh ones, which look for what nobody knows yet: `PROPERTY_SEED=$RANDOM pnpm vitest run --project unit`.
+ * Property tests use a fixed seed, like the check's simulator runs, so that a failure is caused by the change. To look
+ * for new bugs, use a fresh seed: `PROPERTY_SEED=$RANDOM pnpm vitest run --project unit`.
  */
 import fc from 'fast-check'
 

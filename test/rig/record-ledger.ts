@@ -1,6 +1,6 @@
 /**
- * A workload on the records of one partition with three replicas: rising numbers, one after another for as long as it runs,
- * and which of them were acknowledged. An acknowledged record must be there afterwards, once and in its place.
+ * A workload for one partition with three replicas. It writes rising numbers one after another, and remembers which
+ * were acknowledged. Every acknowledged record must be there afterwards, once and in its place.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { Admin } from '@millrace/client'

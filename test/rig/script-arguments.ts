@@ -1,6 +1,6 @@
 /**
- * Command lines of the repository's scripts. What `--help` prints is the comment that a script begins with, and what its
- * options are when they are left out; an option that there is none of is told in a line.
+ * Parses the command lines of the repository's scripts. `--help` prints the script's first comment and the defaults of
+ * its options. An unknown option is reported in one line.
  */
 import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'

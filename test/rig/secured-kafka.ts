@@ -1,4 +1,7 @@
-/** One Apache Kafka with a listener for each security protocol, a user for each mechanism, and an authority of its own. */
+/**
+ * One Apache Kafka with a listener for each security protocol, a user for each mechanism, and its own certificate
+ * authority.
+ */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Authority } from './certificates.ts'

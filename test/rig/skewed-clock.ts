@@ -1,7 +1,6 @@
 /**
- * Loaded into a node of the rig before everything else, in each of its threads: the wall clock is ahead or behind by what
- * the file says that CLOCK_SKEW_FILE names, in milliseconds. As when somebody sets a machine's clock, the monotonic one
- * goes on undisturbed.
+ * Preloaded into every thread of a test node. It shifts the wall clock by the milliseconds in the file that
+ * CLOCK_SKEW_FILE names. The monotonic clock is unaffected, as when a machine's clock is set.
  */
 import { existsSync, readFileSync } from 'node:fs'
 

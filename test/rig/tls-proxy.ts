@@ -1,4 +1,4 @@
-/** Ends TLS in front of a plaintext server, as load balancers and sidecars do. */
+/** Terminates TLS in front of a plaintext server, as load balancers and sidecars do. */
 import { once } from 'node:events'
 import { connect, type AddressInfo } from 'node:net'
 import { createServer, type Server, type TlsOptions, type TLSSocket } from 'node:tls'

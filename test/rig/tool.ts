@@ -1,4 +1,6 @@
-/** Programs that tests drive but did not write: found or named as missing, run with their input and output as bytes. */
+/**
+ * Finds and runs third-party programs for tests, with input and output as bytes. A missing program is reported by name.
+ */
 import { spawn, spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 

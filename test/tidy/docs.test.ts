@@ -1,4 +1,7 @@
-/** Docs tell the truth: links lead somewhere, every package introduces itself, the top level is what it should be. */
+/**
+ * Checks the docs: links resolve, every package has an introduction, and the top-level folder has only the expected
+ * entries.
+ */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { describe, expect, it } from 'vitest'

@@ -1,4 +1,4 @@
-/** No export that nobody imports, no dependency that nobody uses, no dependency that is used undeclared. */
+/** No unused exports, no unused dependencies, and no undeclared dependencies. */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'

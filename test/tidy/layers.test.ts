@@ -1,4 +1,4 @@
-/** Who may import whom: layers.json is the law; imports, manifests and compiler references all obey it. */
+/** layers.json says which packages may import which. Imports, manifests and compiler references must all obey it. */
 import { describe, expect, it } from 'vitest'
 import { codeOf, importsOf, layers, packages, sourcesOf } from './sources.ts'
 

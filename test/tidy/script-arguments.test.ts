@@ -1,4 +1,4 @@
-/** What scripts say of themselves. */
+/** The scripts' help texts and argument errors. */
 import { spawnSync } from 'node:child_process'
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -39,7 +39,7 @@ function functionsOf(source: Source): FunctionSpan[] {
   return spans
 }
 
-/** Index of the line whose brace opens the body; undefined for a mere signature or a call. */
+/** Index of the line with the brace that opens the body; undefined for a mere signature or a call. */
 function headerEnd(lines: readonly string[], index: number, indent: string): number | undefined {
   if (/\{\s*$/.test(lines[index]!)) return index
   if (!/\(\s*$/.test(lines[index]!)) return undefined

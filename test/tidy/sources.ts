@@ -44,7 +44,7 @@ function readJson(path: string): unknown {
   return JSON.parse(readFileSync(join(root, path), 'utf8'))
 }
 
-/** The files below a folder whose names end as asked, without build output. */
+/** The files below a folder with one of these endings, without build output. */
 export function filesBelow(folder: string, ...endings: string[]): string[] {
   const skipped = new Set(['node_modules', 'dist', '.cache', '.git', '.pack', 'vectors'])
   const found: string[] = []

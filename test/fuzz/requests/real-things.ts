@@ -1,4 +1,7 @@
-/** What exists in the fuzzer's cluster, so that requests get past the first look-up: a topic with records, a group with a member and offsets. */
+/**
+ * Creates a topic with records and a group with a member and offsets, so that fuzzed requests get past the first
+ * look-up.
+ */
 import { offset, type Uuid } from '@millrace/base'
 import { Admin } from '@millrace/client'
 import { encodeConsumerSubscription, ErrorCode } from '@millrace/protocol'

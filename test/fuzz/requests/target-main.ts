@@ -1,6 +1,6 @@
 /**
- * The process that the request fuzzer aims at: a broker and a controller on one thread, on 127.0.0.1, and a meter of what they
- * spend. Pauses are CPU time of that thread, so a crowded machine does not lengthen them.
+ * The process that the request fuzzer aims at: a broker and a controller on one thread, on 127.0.0.1, and a meter of
+ * their CPU and memory use. Pauses are CPU time of that thread, so a crowded machine does not lengthen them.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { GCProfiler } from 'node:v8'

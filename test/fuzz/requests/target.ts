@@ -1,4 +1,4 @@
-/** Starts the fuzzer's own broker and controller, under a cap on memory and time, and asks their meter. */
+/** Starts the fuzzer's own broker and controller, under a cap on memory and time, and reads their meter. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-/** What a sound client would put into a field, by the field's name. Fields that are not named here get their defaults. */
+/** Typical values for request fields, by field name. Fields that are not named here get their defaults. */
 import type { ApiName } from '@millrace/protocol'
 import type { RealThings } from './real-things.ts'
 

@@ -1,4 +1,5 @@
-// Prints the spans of one record's way. With the argument `passed`, it hands the API to the clients, as a bundle has to.
+// Prints the spans of one record's path. With the argument `passed`, it hands the API to the clients, as a bundle has
+// to.
 import * as api from '@opentelemetry/api'
 import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-node'
 import { Consumer, Producer, startCluster } from 'millrace'

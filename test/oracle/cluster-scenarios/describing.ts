@@ -109,7 +109,7 @@ function ofEveryKind(minInsyncReplicas: number): readonly ClusterScenario[] {
       `partitions of ${count}, min.insync.replicas ${minInsyncReplicas}`,
       (world) => createAssigned(world, 'kind', replicas, { 'min.insync.replicas': minInsyncReplicas }),
       async (world, topic) => {
-        // Whoever is dead leads nothing any more.
+        // Wait until the stopped brokers no longer lead anything.
         await knownEverywhere(world, topic, (partitions) =>
           partitions.every(({ leaderId }) => leaderId < 0 || world.live.includes(leaderId)),
         )

@@ -30,8 +30,8 @@ async function produceSilently(world: World, topic: string): Promise<void> {
 }
 
 /**
- * Every number of acknowledgements that there is, and two that there are not. All of them last: when it is answered, the
- * others have been seen by whoever is in sync, or never will be.
+ * Produces with every valid `acks` value and two invalid ones. `acks=all` comes last: once it is answered, the in-sync
+ * replicas have the earlier records, or never will.
  */
 async function everyAcks(leader: World, topic: string): Promise<unknown> {
   const answers: Record<string, unknown> = {}
