@@ -12,8 +12,8 @@ import { nodeEnv, silentLog } from '@millrace/base/node'
 import { claimPort } from '@millrace/net'
 import type { ProcessRole } from './config/node-roles.ts'
 import { loadSettings } from './embedded-server.ts'
-import { formatEndpoint } from './listener.ts'
-import type { RunningNode } from './node.ts'
+import { formatEndpoint } from './config/listener.ts'
+import type { RunningNode } from './node/node.ts'
 import { startConfigured } from './server.ts'
 
 export interface ClusterOptions {

@@ -7,7 +7,7 @@ import { silentLog } from '@millrace/base/node'
 import { type LoadedConfig, loadConfig } from './config/load-config.ts'
 import type { Setting } from './config/setting.ts'
 import { isServer, type RunningServer, startConfigured } from './server.ts'
-import { StartupError } from './startup-error.ts'
+import { StartupError } from './startup/startup-error.ts'
 
 type Settings = Readonly<Record<string, string | number | boolean>>
 

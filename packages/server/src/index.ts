@@ -4,6 +4,6 @@ export { type ConfigSources, type LoadedConfig, loadConfig } from './config/load
 export { type ConfigKeyDescription, configReference, describeConfigKeys } from './config/reference.ts'
 export type { ProcessRole } from './config/node-roles.ts'
 export { type ServerOptions, startEmbeddedServer, startServer } from './embedded-server.ts'
-export { type RunningNode, type StartOptions, startNode } from './node.ts'
+export { type RunningNode, type StartOptions, startNode } from './node/node.ts'
 export type { RunningServer } from './server.ts'
-export { StartupError, type StartupErrorCode } from './startup-error.ts'
+export { StartupError, type StartupErrorCode } from './startup/startup-error.ts'

@@ -8,12 +8,12 @@ import { onStopSignal, STOP_EXIT_CODES } from '@millrace/base/node/stop-signals'
 import { DEFAULT_HTTP_LISTENERS } from './config/http-listeners.ts'
 import { type ConfigSources, type LoadedConfig, loadConfig } from './config/load-config.ts'
 import { nodeConfig } from './config/node-config.ts'
-import { watchDataFolder } from './data-folder-watch.ts'
+import { watchDataFolder } from './data-folder/data-folder-watch.ts'
 import { createLog } from './logging/log.ts'
-import type { RunningNode } from './node.ts'
+import type { RunningNode } from './node/node.ts'
 import { type ProcessOptions, startConfigured } from './server.ts'
 import { prepareShardWorkers } from './shard-workers.ts'
-import { StartupError } from './startup-error.ts'
+import { StartupError } from './startup/startup-error.ts'
 
 export { DEFAULT_HTTP_LISTENERS, StartupError }
 

@@ -5,11 +5,11 @@ import { dataDirectory } from './config/broker-config.ts'
 import { type HttpListenerConfig, httpListeners } from './config/http-listeners.ts'
 import type { LoadedConfig } from './config/load-config.ts'
 import { nodeConfig } from './config/node-config.ts'
-import { claimDataFolder } from './data-folder.ts'
-import { isServed, showServing } from './data-folder-socket.ts'
+import { claimDataFolder } from './data-folder/data-folder.ts'
+import { isServed, showServing } from './data-folder/data-folder-socket.ts'
 import type { NodeHttp } from './http/node-http.ts'
-import { type NodeView, type RunningNode, type StartOptions, startNode } from './node.ts'
-import { requireOwnFolder } from './own-folder.ts'
+import { type NodeView, type RunningNode, type StartOptions, startNode } from './node/node.ts'
+import { requireOwnFolder } from './data-folder/own-folder.ts'
 
 /** A node that has the role of a broker. */
 export interface RunningServer extends RunningNode {

@@ -1,6 +1,6 @@
 /** Parses `http.listeners`: the addresses where a node serves HTTP. */
 import { hostname } from 'node:os'
-import { isWildcard, parseListener } from '../listener.ts'
+import { isWildcard, parseListener } from './listener.ts'
 import { invalidConfig, type LoadedConfig } from './load-config.ts'
 import { requireSecure } from './node-listeners.ts'
 

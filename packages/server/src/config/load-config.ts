@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs'
 import type { ConfigValues } from '@millrace/metadata'
-import { StartupError } from '../startup-error.ts'
+import { StartupError } from '../startup/startup-error.ts'
 import { environmentSettings } from './environment.ts'
 import { configAliases, configTable, type ServerKeys } from './server-config.ts'
 import type { Setting } from './setting.ts'

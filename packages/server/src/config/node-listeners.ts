@@ -2,8 +2,8 @@
 import { hostname } from 'node:os'
 import type { Endpoint } from '@millrace/base'
 import type { ListenerConfig } from '@millrace/broker'
-import { CONTROLLER, formatEndpoint, isLoopback, isWildcard, parseListener, PLAINTEXT } from '../listener.ts'
-import { StartupError } from '../startup-error.ts'
+import { CONTROLLER, formatEndpoint, isLoopback, isWildcard, parseListener, PLAINTEXT } from './listener.ts'
+import { StartupError } from '../startup/startup-error.ts'
 import { invalidConfig, type LoadedConfig } from './load-config.ts'
 import type { NodeRoles } from './node-roles.ts'
 

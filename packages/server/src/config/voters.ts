@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { type NodeId, type Uuid, uuidFromBytes } from '@millrace/base'
 import type { BootstrapVoter } from '@millrace/metadata-log'
-import { formatEndpoint, isWildcard, parseEndpoint } from '../listener.ts'
+import { formatEndpoint, isWildcard, parseEndpoint } from './listener.ts'
 
 const NODE_ID_MAX = 0x7fffffff
 

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { decodeText, SAVE_AS_UTF8, TextEncodingError } from '@millrace/base'
 import type { LineCounter, Node, ParsedNode, YAMLMap } from 'yaml'
-import { StartupError } from '../startup-error.ts'
+import { StartupError } from '../startup/startup-error.ts'
 import type { Setting } from './setting.ts'
 import { characterName } from './written-text.ts'
 

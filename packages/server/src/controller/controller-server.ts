@@ -32,7 +32,7 @@ import {
   NATIVE_WIRE_VERSION,
   NO_RESPONSE,
 } from '@millrace/protocol'
-import { formatEndpoint } from '../listener.ts'
+import { formatEndpoint } from '../config/listener.ts'
 
 /** All handlers except ApiVersions, which every listener answers the same way. */
 export type ControllerListenerHandlers = Omit<ControllerHandlers<RequestContext>, 'ApiVersions'>

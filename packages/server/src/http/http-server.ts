@@ -10,8 +10,8 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { Endpoint, Logger } from '@millrace/base'
 import type { HttpListenerConfig } from '../config/http-listeners.ts'
-import { formatEndpoint } from '../listener.ts'
-import { StartupError } from '../startup-error.ts'
+import { formatEndpoint } from '../config/listener.ts'
+import { StartupError } from '../startup/startup-error.ts'
 import { crossSiteRefusalOf, refusalOf } from './request-guard.ts'
 
 // An import reads every export, and `WebSocket` loads Node's whole HTTP client: 14 MB, and 50 ms of each start.

@@ -3,8 +3,8 @@
  */
 import type { Env } from '@millrace/base'
 import type { HttpListenerConfig } from '../config/http-listeners.ts'
-import { formatEndpoint, isWildcard, parseEndpoint } from '../listener.ts'
-import type { NodeView } from '../node.ts'
+import { formatEndpoint, isWildcard, parseEndpoint } from '../config/listener.ts'
+import type { NodeView } from '../node/node.ts'
 import { type HttpAnswer, type HttpPages, HttpServer } from './http-server.ts'
 import { EXPOSITION_TYPE } from './metrics/exposition.ts'
 import { NodeMetrics } from './metrics/node-metrics.ts'

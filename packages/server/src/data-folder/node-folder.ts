@@ -8,9 +8,9 @@ import {
   readMetaProperties,
   secureStartReserve,
 } from '@millrace/storage'
-import type { NodeConfig } from './config/node-config.ts'
+import type { NodeConfig } from '../config/node-config.ts'
 import { newIdentity, requireIdentity } from './identity.ts'
-import { whatToFree } from './startup-error.ts'
+import { whatToFree } from '../startup/startup-error.ts'
 
 export interface NodeFolder {
   readonly directory: LogDirectory

@@ -22,7 +22,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
-import { StartupError } from './startup-error.ts'
+import { StartupError } from '../startup/startup-error.ts'
 
 const LOCK_FILE = '.lock'
 const OR_ANOTHER = 'or choose another folder with --data.'

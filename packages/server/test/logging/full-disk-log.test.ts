@@ -1,7 +1,7 @@
 import { DiskError } from '@millrace/base'
 import type { Clock, Logger } from '@millrace/base'
 import { expect, test } from 'vitest'
-import { fullDiskLog } from '../src/full-disk-log.ts'
+import { fullDiskLog } from '../../src/logging/full-disk-log.ts'
 
 test('a complaint about a full disk is written once a minute, with the count of the rest; other errors all are', () => {
   const lines: object[] = []

@@ -6,8 +6,8 @@ import { type Endpoint, type Env, NO_NODE, type TimerId } from '@millrace/base'
 import { type BrokerConfig, type ControllerChannel, createBroker, type ShardMetrics } from '@millrace/broker'
 import type { MetadataQuorum } from '@millrace/metadata-log'
 import type { SpaceWatch } from '@millrace/storage'
-import type { NodeFolder } from './node-folder.ts'
-import { StartupError } from './startup-error.ts'
+import type { NodeFolder } from '../data-folder/node-folder.ts'
+import { StartupError } from '../startup/startup-error.ts'
 
 export interface BrokerRoleOptions {
   readonly env: Env

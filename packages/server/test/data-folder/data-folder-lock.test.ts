@@ -14,8 +14,8 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { lockDataFolder } from '../src/data-folder-lock.ts'
-import { StartupError } from '../src/startup-error.ts'
+import { lockDataFolder } from '../../src/data-folder/data-folder-lock.ts'
+import { StartupError } from '../../src/startup/startup-error.ts'
 
 describe('the lock of a data folder', () => {
   let dir: string

@@ -4,9 +4,9 @@
  */
 import { type Entropy, randomUuid } from '@millrace/base'
 import type { MetaProperties } from '@millrace/storage'
-import type { NodeConfig } from './config/node-config.ts'
-import { clusterIdOf } from './config/voters.ts'
-import { StartupError } from './startup-error.ts'
+import type { NodeConfig } from '../config/node-config.ts'
+import { clusterIdOf } from '../config/voters.ts'
+import { StartupError } from '../startup/startup-error.ts'
 
 /** The identity for an unused folder. The cluster id is derived from the voters, or random if there are none. */
 export function newIdentity({ clusterId, nodeId, roles }: NodeConfig, entropy: Entropy): MetaProperties {

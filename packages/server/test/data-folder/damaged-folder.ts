@@ -3,9 +3,9 @@ import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { join } from 'node:path'
 import type { Logger } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
-import { Admin } from '../../client/src/index.ts'
-import { Consumer } from '../../consumer-client/src/index.ts'
-import { Producer } from '../../producer-client/src/index.ts'
+import { Admin } from '../../../client/src/index.ts'
+import { Consumer } from '../../../consumer-client/src/index.ts'
+import { Producer } from '../../../producer-client/src/index.ts'
 
 const TOPIC = 'trips'
 const SEGMENT_MS = 1000

@@ -13,7 +13,7 @@ import { dirname, join } from 'node:path'
 import { nodeDisk } from '@millrace/base/node'
 import { drawOnReserve, secureStartReserve } from '@millrace/storage'
 import { type DataFolderLock, lockDataFolder, removeStaleLock } from './data-folder-lock.ts'
-import { fullDisk, StartupError } from './startup-error.ts'
+import { fullDisk, StartupError } from '../startup/startup-error.ts'
 
 export { StartupError }
 

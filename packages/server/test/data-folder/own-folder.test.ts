@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { requireOwnFolder } from '../src/own-folder.ts'
+import { requireOwnFolder } from '../../src/data-folder/own-folder.ts'
 
 let dir: string
 beforeEach(() => {

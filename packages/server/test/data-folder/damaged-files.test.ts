@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { startEmbeddedServer } from '../src/embedded-server.ts'
+import { startEmbeddedServer } from '../../src/embedded-server.ts'
 import {
   Complaints,
   copyFolder,

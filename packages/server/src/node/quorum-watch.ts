@@ -7,7 +7,7 @@
 import { type Endpoint, type Env, NO_NODE, type NodeId, type TimerId } from '@millrace/base'
 import type { MetadataQuorum } from '@millrace/metadata-log'
 import { askForCluster } from './controller-question.ts'
-import { formatEndpoint } from './listener.ts'
+import { formatEndpoint } from '../config/listener.ts'
 
 export interface QuorumWatchOptions {
   readonly env: Pick<Env, 'net' | 'clock' | 'timers' | 'log'>

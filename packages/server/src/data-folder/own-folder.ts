@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { IDENTITY_FILES, isPartitionFile, parsePartitionFolderName } from '@millrace/storage'
-import { StartupError } from './startup-error.ts'
+import { StartupError } from '../startup/startup-error.ts'
 
 /**
  * A node treats sub-folders named like partitions as its own, and sets aside those it does not need. Before its first

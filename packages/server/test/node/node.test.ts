@@ -6,10 +6,10 @@ import { nodeEnv, silentLog } from '@millrace/base/node'
 import { connect } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { freePort } from '../../../test/rig/free-port.ts'
-import { loadSettings } from '../src/embedded-server.ts'
-import { parseEndpoint } from '../src/listener.ts'
-import { type RunningNode, startNode, type StartOptions } from '../src/node.ts'
+import { freePort } from '../../../../test/rig/free-port.ts'
+import { loadSettings } from '../../src/embedded-server.ts'
+import { parseEndpoint } from '../../src/config/listener.ts'
+import { type RunningNode, startNode, type StartOptions } from '../../src/node/node.ts'
 
 const env = nodeEnv()
 

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { claimDataFolder } from '../src/data-folder.ts'
+import { claimDataFolder } from '../../src/data-folder/data-folder.ts'
 
 let dir: string
 beforeEach(() => {
