@@ -15,11 +15,12 @@ import type { PartitionImage } from '@millrace/metadata'
 import type { AckError, AckWait, ReplicaRole } from '@millrace/replication'
 import type { BatchError } from '@millrace/record'
 import type { Log, ProducerVerdict } from '@millrace/storage'
-import { refuseProducer } from './producer-refusal.ts'
 import { ReplicaDriver } from './replica/replica-driver.ts'
 import { errorCodeOf } from './replica/replica-error.ts'
 import type { ReplicaCheckpoint, ReplicaEvents, ReplicaDependencies } from './replica/replica-dependencies.ts'
-import type { CommitWaiter, LeadershipObserver } from './leadership-observer.ts'
+import { FailoverGrace, RETRY_HERE } from './failover-grace.ts'
+import { OwnAppends } from './own-appends.ts'
+import type { PartitionObserver } from './partition-observer.ts'
 import { batchLimitsAt } from './topic-settings.ts'
 import type { TopicSettings } from './topic-settings.ts'
 import { TopicTraffic } from './topic-traffic.ts'
@@ -58,8 +59,6 @@ export interface PartitionOptions {
   /** The log was in use by this process before: see `ReplicaOptions`. */
   readonly resumesEpochs: boolean
   readonly dependencies: PartitionDependencies
-  /** Null: no observer. */
-  readonly observer?: LeadershipObserver | null
   /** Counters shared by the topic's partitions on this shard. Default: its own. */
   readonly traffic?: TopicTraffic
 }
@@ -71,21 +70,7 @@ export type PartitionRead =
 /** The waits that this partition gives to the replica, and gets back in `onReleased` and `onFailed`. */
 type Waiter = AckWait & Pick<Append, 'succeed' | 'fail'>
 
-/** Why one of the broker's own batches was not appended. */
-export interface OwnAppendFailure {
-  readonly errorCode: ErrorCode
-  /** True if nothing was written; false if the outcome is unknown. */
-  readonly isRefused: boolean
-}
-
 type Duplicate = ProducerVerdict & { readonly kind: 'duplicate' }
-
-/** How long after a refusal a producer's batches may still arrive that it sent before it saw that refusal. */
-const PIPELINE_MS = 2000
-/** Clients retry this error without refreshing their metadata. */
-const COME_AGAIN = ErrorCode.NOT_ENOUGH_REPLICAS
-/** For this long after losing the leadership, appends are refused at once: their clients need new metadata. */
-const FORMER_LEADER_MS = 5000
 
 export class Partition implements ReplicaEvents {
   readonly topic: string
@@ -94,11 +79,13 @@ export class Partition implements ReplicaEvents {
   readonly log: Log
   readonly replica: ReplicaDriver
   readonly traffic: TopicTraffic
+  readonly own: OwnAppends
   /** Registered and removed by the waits themselves. */
   readonly fetchWaits = new Set<FetchWait>()
   readonly #dependencies: PartitionDependencies
   readonly #validationQueue: ValidationQueue
   readonly #early: EarlyAppends
+  readonly #grace: FailoverGrace
   readonly #acknowledged: AcknowledgedEnd
   #image: PartitionImage
   #settings: TopicSettings
@@ -106,16 +93,9 @@ export class Partition implements ReplicaEvents {
   #stagedBytes = 0
   /** Unreadable bytes, which are reported to waiting fetches when the high watermark passes them. */
   readonly #unread = new WrittenBytes()
-  /** The last retriable refusal. */
-  #refused = { atMs: -Infinity, errorCode: ErrorCode.NONE as number }
-  /** When a new producer was last refused for lack of memory. */
-  #noRoomAtMs = -Infinity
   readonly #admitProducer = (): boolean => this.#dependencies.admitProducer(this)
   #hasWarnedOfSeconds = false
-  readonly #observer: LeadershipObserver | null
-  #hasLeaderRole = false
-  /** When it lost the leader role. */
-  #ledUntilMs = -Infinity
+  readonly #observers: PartitionObserver[] = []
   #closed = false
   /** Error code for pending requests once the partition is closed. */
   #closedWith: number | null = null
@@ -129,16 +109,17 @@ export class Partition implements ReplicaEvents {
     this.#image = options.image
     this.#settings = options.settings
     this.#dependencies = options.dependencies
-    this.#observer = options.observer ?? null
     this.traffic = options.traffic ?? new TopicTraffic()
-    const { replicas, stagedWrites, waitingBytes } = options.dependencies
+    const { clock, logger, replicas, stagedWrites, waitingBytes } = options.dependencies
+    this.own = new OwnAppends(this, this.#unread, logger)
+    this.#grace = new FailoverGrace(clock)
     this.#validationQueue = new ValidationQueue(waitingBytes, (append, batch, verdict) => {
       this.#onVerdict(append, batch, verdict)
       // This runs outside of a connection's read, so nothing else would write the batch.
       stagedWrites.writeSoon()
     })
     this.#early = new EarlyAppends(replicas.deadlines, waitingBytes, (append) =>
-      this.#refuse(append, this.#closedWith ?? ErrorCode.NOT_LEADER_OR_FOLLOWER),
+      this.#grace.refuse(append, this.#closedWith ?? ErrorCode.NOT_LEADER_OR_FOLLOWER),
     )
     this.#acknowledged = new AcknowledgedEnd(replicas.deadlines)
     this.replica = new ReplicaDriver({
@@ -147,6 +128,11 @@ export class Partition implements ReplicaEvents {
       traffic: this.traffic,
       events: this,
     })
+  }
+
+  /** Add observers before `start`, or they miss the first role. */
+  observe(observer: PartitionObserver): void {
+    this.#observers.push(observer)
   }
 
   /** Takes the role that the metadata gives it. */
@@ -183,6 +169,11 @@ export class Partition implements ReplicaEvents {
     return this.replica.isHighWatermarkCurrent
   }
 
+  /** `max.message.bytes` */
+  get maxBatchBytes(): number {
+    return this.#settings.batchLimits.maxBatchBytes
+  }
+
   /** The high watermark waits for no follower. */
   get isOnlyReplica(): boolean {
     return this.#image.replicas.length === 1
@@ -207,7 +198,7 @@ export class Partition implements ReplicaEvents {
   append(batch: Buffer, append: Append): void {
     if (!this.isLed) {
       if (!this.#mayLeadSoon || !this.#early.add(batch, append))
-        this.#refuse(append, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+        this.#grace.refuse(append, ErrorCode.NOT_LEADER_OR_FOLLOWER)
       return
     }
     if (this.log.failure !== null) return append.fail(ErrorCode.KAFKA_STORAGE_ERROR, this.log.failure.message)
@@ -215,7 +206,7 @@ export class Partition implements ReplicaEvents {
     const refusal = this.replica.appendRefusal(append.requiredAcks)
     if (refusal !== null) {
       append.tellsLogStart = refusal === 'NOT_ENOUGH_REPLICAS'
-      return this.#refuse(append, errorCodeOf(refusal))
+      return this.#grace.refuse(append, errorCodeOf(refusal))
     }
     const { validator, clock } = this.#dependencies
     const limits = batchLimitsAt(this.#settings, clock.wallMs())
@@ -225,7 +216,7 @@ export class Partition implements ReplicaEvents {
     }
     const validate = (copy: Buffer): Promise<BatchError | null> => validator.validateInPool(copy, limits)
     if (this.#validationQueue.push(append, batch, validate)) return
-    this.#refuse(append, COME_AGAIN, 'too many batches wait for their validation')
+    this.#grace.refuse(append, RETRY_HERE, 'too many batches wait for their validation')
   }
 
   /**
@@ -250,62 +241,6 @@ export class Partition implements ReplicaEvents {
       this.#dependencies.logger.error({ topic: this.topic, partition: this.index, error }, 'read failed')
     }
     return { kind: 'failed', errorCode: ErrorCode.KAFKA_STORAGE_ERROR }
-  }
-
-  /**
-   * Writes one of the broker's own batches at once, without the checks for clients' batches.
-   * @param onWritten gets the batch's end offset, and returns the waiters for its commit
-   * @returns null if the batch was written
-   */
-  appendOwn(
-    batch: Buffer,
-    onWritten: (endOffset: Offset) => readonly CommitWaiter[],
-  ): OwnAppendFailure | null {
-    this.writeStaged()
-    const refusal = this.isLed ? this.replica.appendRefusal(-1) : 'NOT_LEADER_OR_FOLLOWER'
-    if (refusal !== null) return { errorCode: errorCodeOf(refusal), isRefused: true }
-    if (this.log.failure !== null || this.log.corruption !== null)
-      return { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, isRefused: true }
-    if (batch.length > this.#settings.batchLimits.maxBatchBytes)
-      return { errorCode: ErrorCode.MESSAGE_TOO_LARGE, isRefused: true }
-    try {
-      this.log.append(batch, this.leaderEpoch)
-      this.log.writeStaged()
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error
-      this.#dependencies.logger.error({ topic: this.topic, partition: this.index, error }, 'append failed')
-      // A full disk leaves the log as it was.
-      const isRefused = this.log.failure === null
-      if (!isRefused) this.replica.logFailed()
-      return { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, isRefused }
-    }
-    this.#unread.add(this.log.logEndOffset, batch.length)
-    this.#awaitCommit(onWritten(this.log.logEndOffset))
-    return null
-  }
-
-  /** The largest batch that `appendOwn` takes (`max.message.bytes`). */
-  get maxBatchBytes(): number {
-    return this.#settings.batchLimits.maxBatchBytes
-  }
-
-  /** Notifies the waiter when everything now in the log is committed, or may never be. */
-  whenCommitted(waiter: CommitWaiter): void {
-    this.writeStaged()
-    if (this.replica.isLeader && this.isLed) this.#awaitCommit([waiter])
-    else waiter.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER)
-  }
-
-  #awaitCommit(waiters: readonly CommitWaiter[]): void {
-    // Waits must be in log order, so each waits for the log's end.
-    const endOffset = this.log.logEndOffset
-    this.replica.appended(
-      waiters.map((waiter) => ({
-        endOffset,
-        succeed: () => waiter.succeed(),
-        fail: (errorCode: ErrorCode) => waiter.fail(errorCode),
-      })),
-    )
   }
 
   /** Writes all staged batches in one call. If that fails, all of their appends fail. */
@@ -414,10 +349,8 @@ export class Partition implements ReplicaEvents {
   /* ------------------------------------------------ events of the replica */
 
   onRole(role: ReplicaRole): void {
-    const { clock } = this.#dependencies
-    if (this.#hasLeaderRole && role !== 'leader') this.#ledUntilMs = clock.monoMs()
-    this.#hasLeaderRole = role === 'leader'
-    this.#observer?.onLedNoMore()
+    this.#grace.onRole(role)
+    for (const observer of this.#observers) observer.onLedNoMore?.()
     if (role === 'leader') return
     this.#acknowledged.forget()
     this.#validationQueue.clear((append) => append.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER, null))
@@ -425,13 +358,14 @@ export class Partition implements ReplicaEvents {
   }
 
   onServing(): void {
-    this.#observer?.onLed(this)
+    for (const observer of this.#observers) observer.onLed?.()
   }
 
   onHighWatermark(offset: Offset): void {
     const bytes = this.#unread.takeBelow(offset)
     for (const wait of this.fetchWaits) wait.onReadable(bytes)
     this.#acknowledged.onHighWatermark(offset)
+    for (const observer of this.#observers) observer.onHighWatermark?.(offset)
   }
 
   onFetched(endOffset: Offset, bytes: number): void {
@@ -457,21 +391,7 @@ export class Partition implements ReplicaEvents {
   /** It can be elected or just was, and has not led so recently that clients still come with old metadata. */
   get #mayLeadSoon(): boolean {
     if (this.#closed || this.log.failure !== null || !this.#image.isr.includes(this.#nodeId)) return false
-    return this.#dependencies.clock.monoMs() - this.#ledUntilMs > FORMER_LEADER_MS
-  }
-
-  /**
-   * Whether a sequence gap is our own doing: we refused a batch less than `PIPELINE_MS` ago, for lack of leadership,
-   * replicas or disk space. Its producer resends both, in order. OUT_OF_ORDER_SEQUENCE_NUMBER would be fatal for
-   * librdkafka's producer.
-   */
-  get #isGapOfRefused(): boolean {
-    return this.#dependencies.clock.monoMs() - this.#refused.atMs < PIPELINE_MS
-  }
-
-  #refuse(append: Append, errorCode: number, message: string | null = null): void {
-    this.#refused = { atMs: this.#dependencies.clock.monoMs(), errorCode }
-    append.fail(errorCode, message)
+    return !this.#grace.hasLedRecently
   }
 
   /** Appends the held batches first, so that later ones can't overtake them. */
@@ -483,24 +403,13 @@ export class Partition implements ReplicaEvents {
 
   #onVerdict(append: Append, batch: Buffer, verdict: Verdict): void {
     if (verdict === null) this.#stage(append, batch)
-    else if (verdict instanceof Error) this.#refuse(append, COME_AGAIN, verdict.message)
+    else if (verdict instanceof Error) this.#grace.refuse(append, RETRY_HERE, verdict.message)
     else refuse(append, verdict)
   }
 
   #stage(append: Append, batch: Buffer): void {
     const verdict = this.log.checkProducers(batch, this.#admitProducer)
-    if (verdict.kind === 'refused') {
-      const nowMs = this.#dependencies.clock.monoMs()
-      if (verdict.refusal === 'no-room') this.#noRoomAtMs = nowMs
-      // The producer's first batch may have been refused for lack of memory. Known producers still get errors for their
-      // gaps.
-      if (verdict.refusal === 'unknown-producer-id' && nowMs - this.#noRoomAtMs < PIPELINE_MS)
-        return append.fail(COME_AGAIN, verdict.message)
-      // Use `fail`, not `#refuse`: this must not extend the grace period, so that a real gap is reported in the end.
-      if (verdict.refusal !== 'invalid-producer-epoch' && this.#isGapOfRefused)
-        return append.fail(this.#refused.errorCode, verdict.message)
-      return refuseProducer(append, verdict)
-    }
+    if (verdict.kind === 'refused') return this.#grace.refuseProducer(append, verdict)
     if (verdict.kind === 'duplicate') return this.#stageDuplicate(append, verdict)
     const info = this.#appendToLog(append, batch)
     if (info === null) return
@@ -547,14 +456,14 @@ export class Partition implements ReplicaEvents {
       return this.log.append(batch, this.leaderEpoch)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#refuse(append, ErrorCode.KAFKA_STORAGE_ERROR, error.message)
+      this.#grace.refuse(append, ErrorCode.KAFKA_STORAGE_ERROR, error.message)
       return null
     }
   }
 
   #onWriteFailed(staged: readonly Append[], error: DiskError): void {
     this.#dependencies.logger.error({ topic: this.topic, partition: this.index, error }, 'append failed')
-    for (const append of staged) this.#refuse(append, ErrorCode.KAFKA_STORAGE_ERROR, error.message)
+    for (const append of staged) this.#grace.refuse(append, ErrorCode.KAFKA_STORAGE_ERROR, error.message)
     if (this.log.failure !== null) this.replica.logFailed()
   }
 }

@@ -26,7 +26,7 @@ test("a batch of the broker's own has its offset at once, and its waiter hears w
   rig.append(batchOf(['staged before']))
   const waiter = new Waiter()
   const ends: number[] = []
-  const failure = rig.partition.appendOwn(batchOf(['a', 'b']), (endOffset) => {
+  const failure = rig.partition.own.append(batchOf(['a', 'b']), (endOffset) => {
     ends.push(endOffset)
     return [waiter]
   })
@@ -38,9 +38,9 @@ test("a batch of the broker's own has its offset at once, and its waiter hears w
 
 test('whoever waits for the end of the log hears when all of it is committed', () => {
   const rig = new PartitionRig({ 'flush.policy': 'commit' })
-  rig.partition.appendOwn(batchOf(['a']), () => [])
+  rig.partition.own.append(batchOf(['a']), () => [])
   const waiter = new Waiter()
-  rig.partition.whenCommitted(waiter)
+  rig.partition.own.whenCommitted(waiter)
   expect(waiter.told).toEqual([])
   rig.flushed()
   expect(waiter.told).toEqual(['committed'])
@@ -50,12 +50,12 @@ test('nothing is written where it could not be committed, nor what is larger tha
   const few = { ...IMAGE, replicas: [NODE, OTHER], isr: [NODE] }
   const rig = new PartitionRig({ 'min.insync.replicas': '2' }, few)
   const append = (batch: Buffer) =>
-    rig.partition.appendOwn(batch, () => {
+    rig.partition.own.append(batch, () => {
       throw new Error('it was written')
     })
   expect(append(batchOf(['a']))).toEqual({ errorCode: ErrorCode.NOT_ENOUGH_REPLICAS, isRefused: true })
   const small = new PartitionRig({ 'max.message.bytes': '80' })
-  expect(small.partition.appendOwn(batchOf(['x'.repeat(100)]), () => [])).toEqual({
+  expect(small.partition.own.append(batchOf(['x'.repeat(100)]), () => [])).toEqual({
     errorCode: ErrorCode.MESSAGE_TOO_LARGE,
     isRefused: true,
   })
@@ -64,18 +64,13 @@ test('nothing is written where it could not be committed, nor what is larger tha
 test('an observer hears when an epoch has begun here and when it ends, and waiters fail with it', () => {
   const heard: string[] = []
   const observer = { onLed: () => heard.push('led'), onLedNoMore: () => heard.push('led no more') }
-  const rig = new PartitionRig(
-    { 'flush.policy': 'commit' },
-    IMAGE,
-    0,
-    new WaitingBytes(),
-    silentLog,
+  const rig = new PartitionRig({ 'flush.policy': 'commit' }, IMAGE, 0, new WaitingBytes(), silentLog, [
     observer,
-  )
+  ])
   expect(heard).toEqual(['led no more', 'led'])
 
   const waiter = new Waiter()
-  rig.partition.appendOwn(batchOf(['a']), () => [waiter])
+  rig.partition.own.append(batchOf(['a']), () => [waiter])
   rig.partition.update({ ...IMAGE, leaderEpoch: 4 as LeaderEpoch, partitionEpoch: 1 })
   expect(heard.splice(0)).toEqual(['led no more', 'led', 'led no more', 'led'])
   expect(waiter.told).toEqual([ErrorCode.NOT_LEADER_OR_FOLLOWER])
@@ -83,6 +78,17 @@ test('an observer hears when an epoch has begun here and when it ends, and waite
   rig.partition.close(ErrorCode.NOT_LEADER_OR_FOLLOWER)
   expect(heard).toEqual(['led no more'])
   const late = new Waiter()
-  rig.partition.whenCommitted(late)
+  rig.partition.own.whenCommitted(late)
   expect(late.told).toEqual([ErrorCode.NOT_LEADER_OR_FOLLOWER])
+})
+
+test('all observers learn of the high watermark in their order, and only once the records are committed', () => {
+  const rig = new PartitionRig({ 'flush.policy': 'commit' })
+  const heard: string[] = []
+  for (const name of ['first', 'second'])
+    rig.partition.observe({ onHighWatermark: (offset) => heard.push(`${name} ${offset}`) })
+  rig.partition.own.append(batchOf(['a', 'b']), () => [])
+  expect(heard).toEqual([])
+  rig.flushed()
+  expect(heard).toEqual(['first 2', 'second 2'])
 })

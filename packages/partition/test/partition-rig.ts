@@ -10,7 +10,7 @@ import { Deadlines } from '../src/deadlines.ts'
 import { Append } from '../src/append.ts'
 import type { RequiredAcks } from '../src/append.ts'
 import { BatchValidator } from '../src/batch-validator.ts'
-import type { LeadershipObserver } from '../src/leadership-observer.ts'
+import type { PartitionObserver } from '../src/partition-observer.ts'
 import { Partition } from '../src/partition.ts'
 import { StagedWrites } from '../src/staged-writes.ts'
 import { WaitingBytes } from '../src/waiting-bytes.ts'
@@ -71,7 +71,7 @@ export class PartitionRig {
     index = 0,
     waitingBytes = new WaitingBytes(),
     logger = silentLog,
-    observer: LeadershipObserver | null = null,
+    observers: readonly PartitionObserver[] = [],
   ) {
     this.disk.mkdir('/data')
     const settings = settingsOf(configs)
@@ -87,7 +87,6 @@ export class PartitionRig {
       topicId: TOPIC_ID,
       index,
       image,
-      observer,
       settings,
       checkpoint: { highWatermark: offset(0), owedEndOffset: null },
       resumesEpochs: false,
@@ -105,6 +104,7 @@ export class PartitionRig {
         },
       },
     })
+    for (const observer of observers) this.partition.observe(observer)
     this.partition.start()
   }
 

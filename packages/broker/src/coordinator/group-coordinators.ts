@@ -10,7 +10,7 @@ import {
   type Requester,
   type StoredGroup,
 } from '@millrace/coordinator'
-import type { LeadershipObserver } from '@millrace/partition'
+import type { Partition } from '@millrace/partition'
 import { ErrorCode, LateAnswer } from '@millrace/protocol'
 import { GROUPS_TOPIC } from './group-partition.ts'
 import { type CoordinatorDependencies, PartitionCoordinator } from './partition-coordinator.ts'
@@ -45,12 +45,11 @@ export class GroupCoordinators {
     this.#dependencies = dependencies
   }
 
-  /** Creates the coordinator for a replica that is being opened; null for other topics. */
-  observerOf(topic: string, partition: number): LeadershipObserver | null {
-    if (topic !== GROUPS_TOPIC) return null
-    const coordinator = new PartitionCoordinator(this.#dependencies, () => this.budget.fill())
-    this.#byPartition.set(partition, coordinator)
-    return coordinator
+  onOpened(partition: Partition): void {
+    if (partition.topic !== GROUPS_TOPIC) return
+    const coordinator = new PartitionCoordinator(partition, this.#dependencies, () => this.budget.fill())
+    this.#byPartition.set(partition.index, coordinator)
+    partition.observe(coordinator)
   }
 
   /** The groups that this shard coordinates. */

@@ -18,7 +18,7 @@ import {
   type StoredGroup,
   type TopicsView,
 } from '@millrace/coordinator'
-import type { CommitWaiter, Deadline, Deadlines, LeadershipObserver, Partition } from '@millrace/partition'
+import type { CommitWaiter, Deadline, Deadlines, PartitionObserver, Partition } from '@millrace/partition'
 import { type CoordinatorRecord, EncodeError, ErrorCode, LateAnswer } from '@millrace/protocol'
 import { CoordinatorLoad } from './coordinator-load.ts'
 import { recordBatchesOf } from './coordinator-records.ts'
@@ -59,11 +59,11 @@ const RELOAD_PAUSE_MS = 10_000
 const RECOVERY_PAUSE_MS = 100
 const WARNING_PAUSE_MS = 60_000
 
-export class PartitionCoordinator implements LeadershipObserver {
+export class PartitionCoordinator implements PartitionObserver {
   readonly #dependencies: CoordinatorDependencies
   readonly #waiting = new Map<number, WaitingRequest>()
-  /** Null while another broker coordinates these groups. */
-  #partition: Partition | null = null
+  readonly #partition: Partition
+  #isLed = false
   #core: GroupCore | null = null
   #load: CoordinatorLoad | null = null
   #nextRequestId = 0
@@ -76,7 +76,8 @@ export class PartitionCoordinator implements LeadershipObserver {
   readonly #shardFill: () => number
 
   /** @param shardFill how full the budget of the shard's coordinators is, as a fraction */
-  constructor(dependencies: CoordinatorDependencies, shardFill = (): number => 0) {
+  constructor(partition: Partition, dependencies: CoordinatorDependencies, shardFill = (): number => 0) {
+    this.#partition = partition
     this.#shardFill = shardFill
     this.#dependencies = dependencies
   }
@@ -94,8 +95,8 @@ export class PartitionCoordinator implements LeadershipObserver {
     return this.#core?.groups?.() ?? []
   }
 
-  onLed(partition: Partition): void {
-    this.#partition = partition
+  onLed(): void {
+    this.#isLed = true
     this.#begin()
   }
 
@@ -139,7 +140,7 @@ export class PartitionCoordinator implements LeadershipObserver {
 
   #begin(): void {
     const { newCore, topics, deadlines, clock, pool, logger } = this.#dependencies
-    const partition = this.#partition!
+    const partition = this.#partition
     const core = newCore(topics(), this.#shardFill)
     this.#core = core
     this.#load = new CoordinatorLoad({
@@ -164,7 +165,7 @@ export class PartitionCoordinator implements LeadershipObserver {
 
   #resign(): void {
     this.#isToResign = false
-    this.#partition = null
+    this.#isLed = false
     this.#step({ kind: 'resign' })
     this.#end()
   }
@@ -201,11 +202,11 @@ export class PartitionCoordinator implements LeadershipObserver {
   #recover(error: unknown, { kind }: CoordinatorEvent): void {
     const { clock, logger } = this.#dependencies
     logger.error(
-      { partition: this.#partition?.index, event: kind, error },
+      { partition: this.#partition.index, event: kind, error },
       'a group coordinator failed and is loaded again',
     )
     this.#end()
-    if (this.#partition === null) return
+    if (!this.#isLed) return
     this.#setTimer(clock.monoMs() + (kind === 'loaded' ? RELOAD_PAUSE_MS : RECOVERY_PAUSE_MS), () =>
       this.#reload(),
     )
@@ -233,7 +234,7 @@ export class PartitionCoordinator implements LeadershipObserver {
     try {
       for (const [i, batch] of batches.entries()) {
         const isLast = i === batches.length - 1
-        const failure = this.#partition!.appendOwn(batch, (endOffset) =>
+        const failure = this.#partition.own.append(batch, (endOffset) =>
           isLast ? this.#onAppended(endOffset) : [],
         )
         if (failure === null) continue
@@ -262,7 +263,7 @@ export class PartitionCoordinator implements LeadershipObserver {
 
   /** @returns the batches, or why the records can't be written */
   #encode(records: readonly CoordinatorRecord[], isAtomic: boolean): Buffer[] | ErrorCode {
-    const { maxBatchBytes, topic } = this.#partition!
+    const { maxBatchBytes, topic } = this.#partition
     try {
       const batches = recordBatchesOf(records, this.#dependencies.clock.wallMs(), { maxBatchBytes, isAtomic })
       if (batches !== null) return batches
@@ -299,8 +300,7 @@ export class PartitionCoordinator implements LeadershipObserver {
 
   #respond(requestId: number, response: GroupResponse, committedOffset: Offset): void {
     const partition = this.#partition
-    if (partition === null || committedOffset <= partition.highWatermark)
-      return this.#answer(requestId, response)
+    if (!this.#isLed || committedOffset <= partition.highWatermark) return this.#answer(requestId, response)
     const { deadlines, commitTimeoutMs } = this.#dependencies
     const fail = (errorCode: ErrorCode): void => {
       const waiting = this.#waiting.get(requestId)
@@ -319,7 +319,7 @@ export class PartitionCoordinator implements LeadershipObserver {
         fail(errorCode)
       },
     }
-    if (this.#batchWaiters === null) partition.whenCommitted(waiter)
+    if (this.#batchWaiters === null) partition.own.whenCommitted(waiter)
     else this.#batchWaiters.push(waiter)
   }
 

@@ -13,7 +13,7 @@ import { ErrorCode } from '@millrace/protocol'
 import type { Log } from '@millrace/storage'
 import type { ShardConfig } from '../config.ts'
 import { Partition, topicSettings } from '@millrace/partition'
-import type { LeadershipObserver, PartitionDependencies, TopicSettings } from '@millrace/partition'
+import type { PartitionDependencies, TopicSettings } from '@millrace/partition'
 import type { Slot, TopicEntry, TopicTable } from '../view/topic-table.ts'
 import { FolderRemovals } from './folder-removals.ts'
 import type { Removal } from './folder-removals.ts'
@@ -27,8 +27,8 @@ export interface PartitionHostOptions {
   readonly topics: TopicTable
   readonly logs: LogOpener
   readonly dependencies: PartitionDependencies
-  /** The observer to notify when this broker leads the partition. */
-  observerOf(topic: string, partition: number): LeadershipObserver | null
+  /** Called for each new partition before it starts, to add observers. */
+  onOpened(partition: Partition): void
   readonly folders: Pick<SupervisorCalls, 'forgetPartition' | 'folderRemoved'>
 }
 
@@ -173,12 +173,8 @@ export class PartitionHost {
     const { name: topic, id: topicId } = entry
     const traffic = this.#topics.trafficOf(entry)
     const state = { image, settings, checkpoint, resumesEpochs }
-    const observer = this.#options.observerOf(topic, index)
-    const partition = new Partition({
-      ...{ topic, topicId, index, log, observer, traffic },
-      ...state,
-      dependencies,
-    })
+    const partition = new Partition({ topic, topicId, index, log, traffic, ...state, dependencies })
+    this.#options.onOpened(partition)
     // Fill the slot first: the effects of `start` may look the partition up.
     entry.slots[index] = partition
     partition.start()

@@ -448,7 +448,7 @@ export class Shard implements ShardControl {
       config,
       topics,
       folders: supervisor,
-      observerOf: (topic, partition) => this.#groups.observerOf(topic, partition),
+      onOpened: (partition) => this.#groups.onOpened(partition),
       logs: new LogOpener({
         env,
         startingPoints,

@@ -1,11 +1,9 @@
 import { BufferPool, type Offset } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
 import type { CoordinatorEffect, CoordinatorEvent, GroupRequest, GroupResponse } from '@millrace/coordinator'
-import type { LeadershipObserver, Partition } from '@millrace/partition'
 import { coordinatorRecord, encodeCoordinatorRecord, ErrorCode } from '@millrace/protocol'
 import { RecordBatchBuilder } from '@millrace/record'
 import { expect, test } from 'vitest'
-import { WaitingBytes } from '../../../partition/src/waiting-bytes.ts'
 import { IMAGE, PartitionRig } from '../../../partition/test/partition-rig.ts'
 import { batchOf } from '../../../partition/test/support/batches.ts'
 import { recordBatchesOf } from '../../src/coordinator/coordinator-records.ts'
@@ -35,23 +33,9 @@ class Rig {
 
   /** @param written what the log has when it is led */
   constructor(written: readonly Buffer[] = []) {
-    let coordinator: PartitionCoordinator | null = null
-    // As a shard does it: the partition is there before its coordinator hears that it is led.
-    let led: Partition | null = null
-    const observer: LeadershipObserver = {
-      onLed: (partition) => (coordinator === null ? void (led = partition) : coordinator.onLed(partition)),
-      onLedNoMore: () => coordinator?.onLedNoMore(),
-    }
-    this.rig = new PartitionRig(
-      { 'flush.policy': 'commit' },
-      IMAGE,
-      0,
-      new WaitingBytes(),
-      silentLog,
-      observer,
-    )
-    for (const batch of written) this.rig.partition.appendOwn(batch, () => [])
-    this.coordinator = coordinator = new PartitionCoordinator({
+    this.rig = new PartitionRig({ 'flush.policy': 'commit' })
+    for (const batch of written) this.rig.partition.own.append(batch, () => [])
+    this.coordinator = new PartitionCoordinator(this.rig.partition, {
       clock: this.rig.time,
       deadlines: this.rig.deadlines,
       logger: { ...silentLog, warn: (_fields, message) => void this.warnings.push(message) },
@@ -74,7 +58,8 @@ class Rig {
         }
       },
     })
-    coordinator.onLed(led!)
+    this.rig.partition.observe(this.coordinator)
+    this.coordinator.onLed()
   }
 
   /** @returns where its answer will be */
@@ -110,7 +95,7 @@ test('an answer leaves when the records that it tells of are committed', () => {
 
 test('one that tells of what others wrote waits for them, and one that tells of nothing new does not', () => {
   const rig = new Rig()
-  rig.rig.partition.appendOwn(recordBatchOf([deletion('a')], 0), () => [])
+  rig.rig.partition.own.append(recordBatchOf([deletion('a')], 0), () => [])
   rig.wants.set('request', [respond(0)])
   expect(rig.ask().answer).toEqual(DONE)
   const second = respond(1)

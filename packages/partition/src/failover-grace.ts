@@ -1,0 +1,66 @@
+/**
+ * Keeps a short disturbance, such as a failover, from becoming fatal for producers. A producer has several batches in
+ * flight. If we refuse one, the next has a sequence gap, and OUT_OF_ORDER_SEQUENCE_NUMBER is fatal for librdkafka. So for
+ * a moment after a refusal, a gap gets a retriable error too, and the producer resends both batches in order.
+ *
+ * Owns: the times of one partition's last refusal and of its last leadership. Must not know: the log, batches.
+ * Invariant: a gap never extends the grace period, so a real gap is reported in the end.
+ */
+import type { Clock } from '@millrace/base'
+import { ErrorCode } from '@millrace/protocol'
+import type { ReplicaRole } from '@millrace/replication'
+import type { ProducerVerdict } from '@millrace/storage'
+import type { Append } from './append.ts'
+import { refuseProducer } from './producer-refusal.ts'
+
+/** Clients retry this error without refreshing their metadata. */
+export const RETRY_HERE = ErrorCode.NOT_ENOUGH_REPLICAS
+
+/** How long after a refusal batches may still arrive that their producer sent before it saw the refusal. */
+const PIPELINE_MS = 2000
+/** How long after the end of a leadership its clients may still come with old metadata. */
+const FORMER_LEADER_MS = 5000
+
+export class FailoverGrace {
+  readonly #clock: Clock
+  #refusedAtMs = -Infinity
+  #refusedWith: number = ErrorCode.NONE
+  /** When a new producer was last refused for lack of memory. */
+  #noRoomAtMs = -Infinity
+  #isLeader = false
+  #ledUntilMs = -Infinity
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  /** Appends at a former leader come from old metadata, not from news of an election, so they should not wait. */
+  get hasLedRecently(): boolean {
+    return this.#clock.monoMs() - this.#ledUntilMs <= FORMER_LEADER_MS
+  }
+
+  onRole(role: ReplicaRole): void {
+    if (this.#isLeader && role !== 'leader') this.#ledUntilMs = this.#clock.monoMs()
+    this.#isLeader = role === 'leader'
+  }
+
+  /** Fails an append with an error that its producer retries, and starts the grace period. */
+  refuse(append: Append, errorCode: number, message: string | null = null): void {
+    this.#refusedAtMs = this.#clock.monoMs()
+    this.#refusedWith = errorCode
+    append.fail(errorCode, message)
+  }
+
+  /** Fails an append that the log's producer state rejects. The error is retriable if our own refusal may be the cause. */
+  refuseProducer(append: Append, verdict: ProducerVerdict & { readonly kind: 'refused' }): void {
+    const { refusal, message } = verdict
+    const nowMs = this.#clock.monoMs()
+    if (refusal === 'no-room') this.#noRoomAtMs = nowMs
+    // The producer's first batch may have found no room. That does not excuse the gaps of known producers.
+    if (refusal === 'unknown-producer-id' && nowMs - this.#noRoomAtMs < PIPELINE_MS)
+      append.fail(RETRY_HERE, message)
+    else if (refusal !== 'invalid-producer-epoch' && nowMs - this.#refusedAtMs < PIPELINE_MS)
+      append.fail(this.#refusedWith, message)
+    else refuseProducer(append, verdict)
+  }
+}

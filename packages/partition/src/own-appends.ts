@@ -1,0 +1,94 @@
+/**
+ * Appends of batches that the broker builds itself, such as a coordinator's records. They skip the checks for clients'
+ * batches, and are written at once instead of being staged.
+ *
+ * Must not know: what the batches contain.
+ * Invariant: staged batches of clients are written first, so the replica gets all waits in log order.
+ */
+import { DiskError, type Logger, type Offset } from '@millrace/base'
+import { ErrorCode } from '@millrace/protocol'
+import type { ReplicaDriver } from './replica/replica-driver.ts'
+import { errorCodeOf } from './replica/replica-error.ts'
+import type { WrittenBytes } from './written-bytes.ts'
+
+/** Called once: `succeed` when the records are committed, `fail` when their outcome has become unknown. */
+export interface CommitWaiter {
+  succeed(): void
+  fail(errorCode: ErrorCode): void
+}
+
+interface OwnAppendFailure {
+  readonly errorCode: ErrorCode
+  /** True if nothing was written; false if the outcome is unknown. */
+  readonly isRefused: boolean
+}
+
+/** What these appends need from their partition. */
+interface Target {
+  readonly replica: ReplicaDriver
+  readonly isLed: boolean
+  readonly maxBatchBytes: number
+  writeStaged(): void
+}
+
+export class OwnAppends {
+  readonly #partition: Target
+  readonly #unread: WrittenBytes
+  readonly #logger: Logger
+
+  constructor(partition: Target, unread: WrittenBytes, logger: Logger) {
+    this.#partition = partition
+    this.#unread = unread
+    this.#logger = logger
+  }
+
+  /**
+   * @param onWritten gets the batch's end offset, and returns the waiters for its commit
+   * @returns null if the batch was written
+   */
+  append(batch: Buffer, onWritten: (endOffset: Offset) => readonly CommitWaiter[]): OwnAppendFailure | null {
+    this.#partition.writeStaged()
+    const { replica, isLed, maxBatchBytes } = this.#partition
+    const { log, topic, index } = replica
+    const refusal = isLed ? replica.appendRefusal(-1) : 'NOT_LEADER_OR_FOLLOWER'
+    if (refusal !== null) return { errorCode: errorCodeOf(refusal), isRefused: true }
+    if (log.failure !== null || log.corruption !== null)
+      return { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, isRefused: true }
+    if (batch.length > maxBatchBytes) return { errorCode: ErrorCode.MESSAGE_TOO_LARGE, isRefused: true }
+    try {
+      log.append(batch, replica.leaderEpoch)
+      log.writeStaged()
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      this.#logger.error({ topic, partition: index, error }, 'append failed')
+      // A full disk leaves the log as it was.
+      const isRefused = log.failure === null
+      if (!isRefused) replica.logFailed()
+      return { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, isRefused }
+    }
+    this.#unread.add(log.logEndOffset, batch.length)
+    this.#awaitCommit(onWritten(log.logEndOffset))
+    return null
+  }
+
+  /** Notifies the waiter when everything now in the log is committed, or may never be. */
+  whenCommitted(waiter: CommitWaiter): void {
+    this.#partition.writeStaged()
+    const { replica, isLed } = this.#partition
+    if (replica.isLeader && isLed) this.#awaitCommit([waiter])
+    else waiter.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER)
+  }
+
+  #awaitCommit(waiters: readonly CommitWaiter[]): void {
+    const { replica } = this.#partition
+    // Waits must be in log order, so each waits for the log's end.
+    const endOffset = replica.log.logEndOffset
+    replica.appended(
+      waiters.map((waiter) => ({
+        endOffset,
+        succeed: () => waiter.succeed(),
+        fail: (errorCode: ErrorCode) => waiter.fail(errorCode),
+      })),
+    )
+  }
+}
