@@ -22,7 +22,7 @@ if (isNodeTooOld(process.versions.node)) {
 } else if (argv.length === 1 && argv[0] === '--version') {
   process.stdout.write(versionLine('text') + '\n')
 } else if (argv.length === 2 && argv.includes('--version') && argv.includes('--verbose')) {
-  const { nativeParts } = await import('./native-parts.ts')
+  const { nativeParts } = await import('./program/native-parts.ts')
   process.stdout.write(`${versionLine('text')}\n${nativeParts()}\n`)
 } else {
   // Imported late: Node 20 lacks this export, and would crash before it could print that it is too old.
@@ -32,7 +32,7 @@ if (isNodeTooOld(process.versions.node)) {
   const { directory } = enableCompileCache()
   // A broker's shards are worker threads, which find the cache only through this variable.
   if (directory !== undefined) process.env['NODE_COMPILE_CACHE'] ??= dirname(directory)
-  const { runProgram } = await import('./program.ts')
+  const { runProgram } = await import('./program/program.ts')
   const exitCode = await runProgram(argv)
   if (exitCode !== 0) process.exitCode = exitCode
 }

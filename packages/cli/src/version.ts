@@ -1,6 +1,6 @@
 /** The version of this program, from its package.json, and the Node version that it needs. */
 import { readFileSync } from 'node:fs'
-import type { OutputFormat } from './output.ts'
+import type { OutputFormat } from './terminal/output.ts'
 
 /** The same as `engines` in package.json, which npm does not enforce. */
 export const NODE_NEEDED = '24.11'

@@ -6,7 +6,7 @@ import { CompressionType, RecordBatchBuilder } from '@millrace/record'
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
 import logDump from '../src/commands/log-dump.ts'
 import { scanSegment } from '../src/log-files/segment-scan.ts'
-import { Output } from '../src/output.ts'
+import { Output } from '../src/terminal/output.ts'
 import { jsonLines, runCli } from './run-cli.ts'
 
 const TIME = Date.UTC(2026, 10, 23, 8)

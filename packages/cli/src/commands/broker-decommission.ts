@@ -1,13 +1,13 @@
 import { type Admin, BrokerError, PartialFailureError, type TopicDescription } from '@millrace/client'
-import { CliError } from '../cli-error.ts'
-import { defineCommand } from '../command.ts'
-import { describeAllTopics } from '../hosted-partitions.ts'
-import { addConnectionOptions, type ConnectionOptions, integer } from '../options.ts'
-import type { Output } from '../output.ts'
+import { CliError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
+import { describeAllTopics } from '../cluster/hosted-partitions.ts'
+import { addConnectionOptions, type ConnectionOptions, integer } from '../options/options.ts'
+import type { Output } from '../terminal/output.ts'
 import { nameOf, planDrain } from '../partitions/drain-plan.ts'
 import type { Reassignment } from '../partitions/reassignment-file.ts'
 import { watchReassignments } from '../partitions/watched-run.ts'
-import { plural } from '../units.ts'
+import { plural } from '../terminal/units.ts'
 
 interface Options extends ConnectionOptions {
   readonly force?: true
@@ -44,7 +44,7 @@ export default defineCommand<Options>({
 
   async run({ args: [text = ''], options, output, signal }) {
     const id = Number(text)
-    const { withAdmin } = await import('../client-session.ts')
+    const { withAdmin } = await import('../connection/client-session.ts')
     await withAdmin(options, async (admin) => {
       if (options.dryRun === true) {
         const moves = await drainMoves(admin, id)

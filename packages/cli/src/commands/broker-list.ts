@@ -1,8 +1,8 @@
 import { formatEndpoint } from '@millrace/client'
-import { brokerState } from '../broker-state.ts'
-import { defineCommand } from '../command.ts'
-import { describeAllTopics, partitionCounts } from '../hosted-partitions.ts'
-import { addConnectionOptions, type ConnectionOptions } from '../options.ts'
+import { brokerState } from '../cluster/broker-state.ts'
+import { defineCommand } from '../program/command.ts'
+import { describeAllTopics, partitionCounts } from '../cluster/hosted-partitions.ts'
+import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
 
 export default defineCommand<ConnectionOptions>({
   examples: [
@@ -13,7 +13,7 @@ export default defineCommand<ConnectionOptions>({
   configure: addConnectionOptions,
 
   async run({ options, output }) {
-    const { withAdmin } = await import('../client-session.ts')
+    const { withAdmin } = await import('../connection/client-session.ts')
     const [listed, topics] = await withAdmin(options, (admin) =>
       Promise.all([admin.listBrokers(), describeAllTopics(admin)]),
     )
@@ -23,7 +23,7 @@ export default defineCommand<ConnectionOptions>({
       leads: byBroker.get(broker.nodeId)?.leads ?? 0,
       replicas: byBroker.get(broker.nodeId)?.replicas ?? 0,
     }))
-    const { table } = await import('../table.ts')
+    const { table } = await import('../terminal/table.ts')
     output.result({ brokers }, () =>
       table(
         [

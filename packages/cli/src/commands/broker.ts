@@ -1,13 +1,13 @@
 import { Option } from 'commander'
-import { defineCommand } from '../command.ts'
+import { defineCommand } from '../program/command.ts'
 import {
   addGeneralNodeOptions,
   addNodeOptions,
   type NodeOptions,
   nodeSettings,
   serveNode,
-} from '../node-options.ts'
-import { integer } from '../options.ts'
+} from '../options/node-options.ts'
+import { integer } from '../options/options.ts'
 
 interface Options extends NodeOptions {
   readonly flush?: string

@@ -5,14 +5,14 @@ import {
   MillraceError,
   type QuorumDescription,
 } from '@millrace/client'
-import { brokerState } from '../broker-state.ts'
-import { defineCommand } from '../command.ts'
-import { describeAllTopics, type PartitionCounts, partitionCounts } from '../hosted-partitions.ts'
-import { addConnectionOptions, type ConnectionOptions } from '../options.ts'
-import { paint } from '../output.ts'
-import { quorumSummary } from '../quorum-text.ts'
-import { table } from '../table.ts'
-import { plural } from '../units.ts'
+import { brokerState } from '../cluster/broker-state.ts'
+import { defineCommand } from '../program/command.ts'
+import { describeAllTopics, type PartitionCounts, partitionCounts } from '../cluster/hosted-partitions.ts'
+import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
+import { paint } from '../terminal/output.ts'
+import { quorumSummary } from '../cluster/quorum-text.ts'
+import { table } from '../terminal/table.ts'
+import { plural } from '../terminal/units.ts'
 
 /**
  * Brokers answer without controllers, so a leaderless quorum is reported after this time and is not an error.
@@ -34,7 +34,7 @@ export default defineCommand<ConnectionOptions>({
   configure: addConnectionOptions,
 
   async run({ options, output }) {
-    const { withAdmin } = await import('../client-session.ts')
+    const { withAdmin } = await import('../connection/client-session.ts')
     const found = await withAdmin(options, (admin) => describe(admin, options.timeout))
     const { byBroker, ...counts } = found.counts
     const brokers = found.brokers.map((broker) => ({

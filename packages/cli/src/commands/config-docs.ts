@@ -1,4 +1,4 @@
-import { defineCommand } from '../command.ts'
+import { defineCommand } from '../program/command.ts'
 
 export default defineCommand<object>({
   examples: ['millrace config docs | less', 'millrace config docs --output json'],

@@ -1,15 +1,15 @@
 import { Option } from 'commander'
 import type { Consumer, GroupReader, IsolationLevel } from '@millrace/consumer-client'
-import { usageError } from '../cli-error.ts'
-import { defineCommand } from '../command.ts'
+import { usageError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
 import {
   addConnectionOptions,
   type ConnectionOptions,
   integer,
   partitionList,
   separator,
-} from '../options.ts'
-import type { Output } from '../output.ts'
+} from '../options/options.ts'
+import type { Output } from '../terminal/output.ts'
 import {
   MESSAGE_FORMATS,
   type MessageFormat,
@@ -18,7 +18,7 @@ import {
   type ValueFormat,
 } from '../records/message-printer.ts'
 import { parseStartPosition, type StartPosition } from '../records/start-position.ts'
-import { plural } from '../units.ts'
+import { plural } from '../terminal/units.ts'
 
 interface Options extends ConnectionOptions {
   readonly from: StartPosition
@@ -99,7 +99,7 @@ export default defineCommand<Options>({
       valueFormat: options.valueFormat ?? 'string',
       isTerminal: process.stdout.isTTY,
     })
-    const { withConsumer } = await import('../consumer-session.ts')
+    const { withConsumer } = await import('../connection/consumer-session.ts')
     let printed = 0
     try {
       await withConsumer(

@@ -1,11 +1,11 @@
-import { defineCommand } from '../command.ts'
+import { defineCommand } from '../program/command.ts'
 import {
   addGeneralNodeOptions,
   addNodeOptions,
   type NodeOptions,
   nodeSettings,
   serveNode,
-} from '../node-options.ts'
+} from '../options/node-options.ts'
 
 export default defineCommand<NodeOptions>({
   examples: [

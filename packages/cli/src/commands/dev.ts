@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { randomUuid } from '@millrace/base'
-import { CliError } from '../cli-error.ts'
-import { defineCommand } from '../command.ts'
+import { CliError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
 import { type DevCluster, type NodeEvents, ProcessCluster } from '../dev/dev-cluster.ts'
 import { DevFolder } from '../dev/dev-folder.ts'
 import {
@@ -18,7 +18,7 @@ import {
 import { firstSettings } from '../dev/node-command.ts'
 import type { DevScreen } from '../dev/dev-screen.ts'
 import { freePort, isPortFree } from '../dev/free-port.ts'
-import { integer, keyValue } from '../options.ts'
+import { integer, keyValue } from '../options/options.ts'
 
 interface Options {
   readonly controllers?: number

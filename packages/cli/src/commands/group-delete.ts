@@ -1,7 +1,7 @@
-import { usageError } from '../cli-error.ts'
-import { defineCommand } from '../command.ts'
-import { confirm, isInteractive } from '../confirm.ts'
-import { addConnectionOptions, type ConnectionOptions } from '../options.ts'
+import { usageError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
+import { confirm, isInteractive } from '../terminal/confirm.ts'
+import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
 
 interface Options extends ConnectionOptions {
   readonly yes?: true
@@ -23,7 +23,7 @@ export default defineCommand<Options>({
       const question = `Delete ${groups.join(', ')} with all committed offsets?`
       await confirm(question, usageError('nothing was deleted'), signal)
     }
-    const { withAdmin } = await import('../client-session.ts')
+    const { withAdmin } = await import('../connection/client-session.ts')
     await withAdmin(options, (admin) => admin.deleteGroups(groups))
     output.result({ deleted: groups }, () => groups.map((name) => `deleted group ${name}`).join('\n'))
   },

@@ -1,10 +1,10 @@
 import type { Admin } from '@millrace/client'
-import { defineCommand } from '../command.ts'
+import { defineCommand } from '../program/command.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
-import { addConnectionOptions, type ConnectionOptions, integer } from '../options.ts'
-import type { Output } from '../output.ts'
-import { table } from '../table.ts'
-import { formatCount, plural } from '../units.ts'
+import { addConnectionOptions, type ConnectionOptions, integer } from '../options/options.ts'
+import type { Output } from '../terminal/output.ts'
+import { table } from '../terminal/table.ts'
+import { formatCount, plural } from '../terminal/units.ts'
 
 interface Options extends ConnectionOptions {
   readonly watch?: number | true
@@ -33,7 +33,7 @@ export default defineCommand<Options>({
   },
 
   async run({ args: [group = ''], options, output, signal }) {
-    const { withAdmin } = await import('../client-session.ts')
+    const { withAdmin } = await import('../connection/client-session.ts')
     await withAdmin(options, async (admin) => {
       const { watch } = options
       let before = await show(admin, group, options.timeout, output, null)

@@ -1,6 +1,6 @@
-import { defineCommand } from '../command.ts'
-import { addConnectionOptions, type ConnectionOptions } from '../options.ts'
-import { table } from '../table.ts'
+import { defineCommand } from '../program/command.ts'
+import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
+import { table } from '../terminal/table.ts'
 
 export default defineCommand<ConnectionOptions>({
   examples: ['millrace group list', 'millrace group list --output json'],
@@ -10,7 +10,7 @@ export default defineCommand<ConnectionOptions>({
   },
 
   async run({ options, output }) {
-    const { withAdmin } = await import('../client-session.ts')
+    const { withAdmin } = await import('../connection/client-session.ts')
     const groups = await withAdmin(options, (admin) => admin.listGroups())
     if (groups.length === 0) output.note('no groups yet; `millrace consume TOPIC --group NAME` makes one')
     if (groups.length === 0 && output.format === 'text') return

@@ -1,9 +1,9 @@
-import { usageError } from '../cli-error.ts'
-import { defineCommand } from '../command.ts'
+import { usageError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
 import { topicChoices } from '../groups/topic-choice.ts'
-import { addConnectionOptions, type ConnectionOptions, integer, partitionList } from '../options.ts'
+import { addConnectionOptions, type ConnectionOptions, integer, partitionList } from '../options/options.ts'
 import { parseStartPosition, type StartPosition } from '../records/start-position.ts'
-import { table } from '../table.ts'
+import { table } from '../terminal/table.ts'
 
 interface Options extends ConnectionOptions {
   readonly topic?: readonly string[]
@@ -49,7 +49,7 @@ export default defineCommand<Options>({
     if ((to === undefined) === (shiftBy === undefined))
       throw usageError('the new position is missing or given twice', 'Give either --to or --shift-by.')
     const [{ withAdmin }, { planOffsets }] = await Promise.all([
-      import('../client-session.ts'),
+      import('../connection/client-session.ts'),
       import('../groups/offset-plan.ts'),
     ])
     const changes = await withAdmin(options, async (admin) => {

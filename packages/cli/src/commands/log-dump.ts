@@ -1,5 +1,5 @@
-import { CliError } from '../cli-error.ts'
-import { defineCommand } from '../command.ts'
+import { CliError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
 import {
   batchHeadLine,
   batchLine,
@@ -9,10 +9,10 @@ import {
 } from '../log-files/batch-description.ts'
 import { readingFiles } from '../log-files/readable.ts'
 import { type ScannedBatch, scanSegment, type ScanStep } from '../log-files/segment-scan.ts'
-import { type Output, paint } from '../output.ts'
+import { type Output, paint } from '../terminal/output.ts'
 import { type PrintedRecord, printedRecord, timestampText, visibleText } from '../records/record-format.ts'
-import { plainJson, plainText } from '../plain-text.ts'
-import { plural } from '../units.ts'
+import { plainJson, plainText } from '../terminal/plain-text.ts'
+import { plural } from '../terminal/units.ts'
 
 interface Options {
   readonly records?: true

@@ -1,14 +1,14 @@
 import { readdirSync, statSync } from 'node:fs'
 import { basename, dirname, join, relative } from 'node:path'
-import { CliError } from '../cli-error.ts'
-import { defineCommand } from '../command.ts'
+import { CliError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
 import { recordsOf } from '../log-files/batch-description.ts'
 import { readingFiles } from '../log-files/readable.ts'
 import { scanSegment, type SegmentDamage } from '../log-files/segment-scan.ts'
-import { paint } from '../output.ts'
-import type { Cell } from '../table.ts'
-import { ProgressBar } from '../progress-bar.ts'
-import { formatBytes, formatCount, plural } from '../units.ts'
+import { paint } from '../terminal/output.ts'
+import type { Cell } from '../terminal/table.ts'
+import { ProgressBar } from '../terminal/progress-bar.ts'
+import { formatBytes, formatCount, plural } from '../terminal/units.ts'
 
 interface SegmentReport {
   readonly file: string
@@ -48,7 +48,7 @@ export default defineCommand<object>({
     signal.throwIfAborted()
 
     const damaged = segments.filter(({ damage }) => damage.length > 0)
-    const { table } = await import('../table.ts')
+    const { table } = await import('../terminal/table.ts')
     output.result({ ok: damaged.length === 0, segments }, () => {
       const rows = byPartition(segments)
       const head = [

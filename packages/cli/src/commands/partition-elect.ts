@@ -1,15 +1,15 @@
 import type { Admin, ElectionOutcome } from '@millrace/client'
-import { CliError, usageError } from '../cli-error.ts'
-import { defineCommand } from '../command.ts'
-import { confirm, isInteractive } from '../confirm.ts'
-import { addConnectionOptions, type ConnectionOptions } from '../options.ts'
+import { CliError, usageError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
+import { confirm, isInteractive } from '../terminal/confirm.ts'
+import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
 import {
   addSelectionOptions,
   checkSelection,
   selectedPartitions,
   type SelectionOptions,
 } from '../partitions/selection.ts'
-import { plural } from '../units.ts'
+import { plural } from '../terminal/units.ts'
 
 interface Options extends ConnectionOptions, SelectionOptions {
   readonly preferred?: true
@@ -47,7 +47,7 @@ export default defineCommand<Options>({
     const type = electionType(options)
     checkSelection(options)
     if (type === 'unclean' && options.yes !== true) await acceptLoss(options, signal)
-    const { withAdmin } = await import('../client-session.ts')
+    const { withAdmin } = await import('../connection/client-session.ts')
     const partitions = await withAdmin(options, async (admin) => {
       const places = await selectedPartitions(admin, options)
       return await withLeaders(admin, await admin.electLeaders(type, places))

@@ -1,7 +1,7 @@
-import { CliError } from '../cli-error.ts'
-import { defineCommand } from '../command.ts'
-import { describeAllTopics } from '../hosted-partitions.ts'
-import { addConnectionOptions, type ConnectionOptions } from '../options.ts'
+import { CliError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
+import { describeAllTopics } from '../cluster/hosted-partitions.ts'
+import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
 import {
   elrText,
   lagText,
@@ -10,7 +10,7 @@ import {
   type PartitionRow,
   stateCell,
 } from '../partitions/partition-row.ts'
-import { table } from '../table.ts'
+import { table } from '../terminal/table.ts'
 
 interface Options extends ConnectionOptions {
   readonly underReplicated?: true
@@ -37,7 +37,7 @@ export default defineCommand<Options>({
   },
 
   async run({ args: names, options, output }) {
-    const { withAdmin } = await import('../client-session.ts')
+    const { withAdmin } = await import('../connection/client-session.ts')
     const all = await withAdmin(options, async (admin) => {
       const topics = names.length > 0 ? await admin.describeTopics(names) : await describeAllTopics(admin)
       return await partitionRows(admin, topics, names.length > 0 ? names : null, () => {

@@ -1,9 +1,9 @@
 import { type Command, InvalidArgumentError } from 'commander'
 import type { Admin } from '@millrace/client'
-import { usageError } from '../cli-error.ts'
-import { defineCommand } from '../command.ts'
-import { addConnectionOptions, byteRate, type ConnectionOptions, integer } from '../options.ts'
-import type { Output } from '../output.ts'
+import { usageError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
+import { addConnectionOptions, byteRate, type ConnectionOptions, integer } from '../options/options.ts'
+import type { Output } from '../terminal/output.ts'
 import { readReassignments, type Reassignment } from '../partitions/reassignment-file.ts'
 import {
   reassignmentStates,
@@ -20,7 +20,7 @@ import {
   type SelectionOptions,
 } from '../partitions/selection.ts'
 import { watchReassignments } from '../partitions/watched-run.ts'
-import { formatBytes, idList, plural } from '../units.ts'
+import { formatBytes, idList, plural } from '../terminal/units.ts'
 
 interface Options extends ConnectionOptions, SelectionOptions {
   readonly replicas?: readonly number[]
@@ -63,7 +63,7 @@ export default defineCommand<Options>({
 
   async run({ options, output, signal }) {
     checkOptions(options)
-    const { withAdmin } = await import('../client-session.ts')
+    const { withAdmin } = await import('../connection/client-session.ts')
     await withAdmin(options, async (admin) => {
       if (options.cancel === true) return await cancel(admin, options, output)
       if (options.verify === true) return await verify(admin, options, output)

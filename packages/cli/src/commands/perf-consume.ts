@@ -1,11 +1,11 @@
 import type { Consumer } from '@millrace/consumer-client'
-import { CliError } from '../cli-error.ts'
-import { defineCommand } from '../command.ts'
-import { withConsumer } from '../consumer-session.ts'
-import { addConnectionOptions, type ConnectionOptions, integer } from '../options.ts'
+import { CliError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
+import { withConsumer } from '../connection/consumer-session.ts'
+import { addConnectionOptions, type ConnectionOptions, integer } from '../options/options.ts'
 import { Measurement, type PerfResult, printPerfResult } from '../perf/perf-report.ts'
-import { ProgressBar } from '../progress-bar.ts'
-import { formatCount, formatRate } from '../units.ts'
+import { ProgressBar } from '../terminal/progress-bar.ts'
+import { formatCount, formatRate } from '../terminal/units.ts'
 
 interface Options extends ConnectionOptions {
   readonly records?: number

@@ -1,14 +1,18 @@
 import type { Assignment } from '@millrace/consumer-client'
-import { withAdmin } from '../client-session.ts'
-import { defineCommand } from '../command.ts'
-import { withConsumer } from '../consumer-session.ts'
-import { addConnectionOptions, integer } from '../options.ts'
+import { withAdmin } from '../connection/client-session.ts'
+import { defineCommand } from '../program/command.ts'
+import { withConsumer } from '../connection/consumer-session.ts'
+import { addConnectionOptions, integer } from '../options/options.ts'
 import { LatencyRun, STAMP_BYTES } from '../perf/latency-run.ts'
 import { addPerfOptions, ensureTopic, type PerfOptions } from '../perf/perf-options.ts'
 import { Measurement, printPerfResult } from '../perf/perf-report.ts'
-import { addProducerOptions, type ProducerCommandOptions, withProducer } from '../producer-session.ts'
-import { ProgressBar } from '../progress-bar.ts'
-import { formatMs } from '../units.ts'
+import {
+  addProducerOptions,
+  type ProducerCommandOptions,
+  withProducer,
+} from '../connection/producer-session.ts'
+import { ProgressBar } from '../terminal/progress-bar.ts'
+import { formatMs } from '../terminal/units.ts'
 
 interface Options extends ProducerCommandOptions, PerfOptions {
   readonly rate: number

@@ -1,13 +1,17 @@
 import type { Producer } from '@millrace/producer-client'
-import { defineCommand } from '../command.ts'
-import { addConnectionOptions, integer } from '../options.ts'
+import { defineCommand } from '../program/command.ts'
+import { addConnectionOptions, integer } from '../options/options.ts'
 import { LatencyHistogram } from '../perf/latency-histogram.ts'
 import { payloads } from '../perf/payload.ts'
 import { addPerfOptions, ensureTopic, type PerfOptions } from '../perf/perf-options.ts'
 import { Measurement, type PerfResult, printPerfResult } from '../perf/perf-report.ts'
-import { addProducerOptions, type ProducerCommandOptions, withProducer } from '../producer-session.ts'
-import { ProgressBar } from '../progress-bar.ts'
-import { formatCount, formatRate } from '../units.ts'
+import {
+  addProducerOptions,
+  type ProducerCommandOptions,
+  withProducer,
+} from '../connection/producer-session.ts'
+import { ProgressBar } from '../terminal/progress-bar.ts'
+import { formatCount, formatRate } from '../terminal/units.ts'
 
 interface Options extends ProducerCommandOptions, PerfOptions {
   readonly records: number

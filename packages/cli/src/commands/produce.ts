@@ -1,10 +1,10 @@
-import { usageError } from '../cli-error.ts'
-import { defineCommand } from '../command.ts'
-import { addConnectionOptions, integer, keyValue, separator } from '../options.ts'
-import { addProducerOptions, type ProducerCommandOptions } from '../producer-session.ts'
+import { usageError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
+import { addConnectionOptions, integer, keyValue, separator } from '../options/options.ts'
+import { addProducerOptions, type ProducerCommandOptions } from '../connection/producer-session.ts'
 import { type InputOptions, RECORD_BYTES_MAX, RecordInput } from '../records/record-input.ts'
 import { encodingName } from '../records/text-stream.ts'
-import { formatBytes, formatCount, plural } from '../units.ts'
+import { formatBytes, formatCount, plural } from '../terminal/units.ts'
 
 interface Options extends ProducerCommandOptions, InputOptions {}
 
@@ -58,7 +58,7 @@ export default defineCommand<Options>({
     if (options.file === undefined && process.stdin.isTTY) {
       output.note('type one record a line; Ctrl-D ends')
     }
-    const { withProducer } = await import('../producer-session.ts')
+    const { withProducer } = await import('../connection/producer-session.ts')
     const input = new RecordInput(options, (remark) => output.note(remark))
     let startedMs = 0
     const result = await withProducer(options, RECORD_BYTES_MAX, async (producer) => {

@@ -1,6 +1,6 @@
-import { defineCommand } from '../command.ts'
-import { addConnectionOptions, type ConnectionOptions } from '../options.ts'
-import { paint } from '../output.ts'
+import { defineCommand } from '../program/command.ts'
+import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
+import { paint } from '../terminal/output.ts'
 
 export default defineCommand<ConnectionOptions>({
   examples: ['millrace quorum describe', 'millrace quorum describe --output json | jq .leaderId'],
@@ -8,9 +8,9 @@ export default defineCommand<ConnectionOptions>({
   configure: addConnectionOptions,
 
   async run({ options, output }) {
-    const { withAdmin } = await import('../client-session.ts')
+    const { withAdmin } = await import('../connection/client-session.ts')
     const quorum = await withAdmin(options, (admin) => admin.describeQuorum())
-    const { quorumSummary, quorumTable } = await import('../quorum-text.ts')
+    const { quorumSummary, quorumTable } = await import('../cluster/quorum-text.ts')
     output.result(
       quorum,
       () => `${paint('bold', 'quorum')}  ${quorumSummary(quorum)}\n\n${quorumTable(quorum)}`,

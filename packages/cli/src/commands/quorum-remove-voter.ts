@@ -1,9 +1,9 @@
 import type { QuorumDescription, QuorumReplica } from '@millrace/client'
-import { CliError } from '../cli-error.ts'
-import { defineCommand } from '../command.ts'
-import { addConnectionOptions, type ConnectionOptions, integer } from '../options.ts'
-import { voterIds } from '../quorum-text.ts'
-import { idList } from '../units.ts'
+import { CliError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
+import { addConnectionOptions, type ConnectionOptions, integer } from '../options/options.ts'
+import { voterIds } from '../cluster/quorum-text.ts'
+import { idList } from '../terminal/units.ts'
 
 interface Options extends ConnectionOptions {
   readonly directoryId?: string
@@ -24,7 +24,7 @@ export default defineCommand<Options>({
   },
 
   async run({ args: [text = ''], options, output }) {
-    const { withAdmin } = await import('../client-session.ts')
+    const { withAdmin } = await import('../connection/client-session.ts')
     const { voter, voters } = await withAdmin(options, async (admin) => {
       const description = await admin.describeQuorum()
       const found = votingReplica(description, Number(text), options.directoryId)

@@ -1,8 +1,14 @@
 import type { Admin } from '@millrace/client'
-import { CliError, usageError } from '../cli-error.ts'
-import { defineCommand } from '../command.ts'
-import { addConnectionOptions, collect, type ConnectionOptions, integer, keyValue } from '../options.ts'
-import { plural } from '../units.ts'
+import { CliError, usageError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
+import {
+  addConnectionOptions,
+  collect,
+  type ConnectionOptions,
+  integer,
+  keyValue,
+} from '../options/options.ts'
+import { plural } from '../terminal/units.ts'
 
 /** Apache Kafka behaves the same way. */
 const KEYLESS_GO = 'a compacted topic refuses records without keys, and compaction removes the existing ones'
@@ -37,7 +43,7 @@ export default defineCommand<Options>({
     if (partitions === undefined && set.size === 0 && unset.length === 0) {
       throw usageError('nothing to change', 'Give --partitions, --set or --unset.')
     }
-    const { withAdmin } = await import('../client-session.ts')
+    const { withAdmin } = await import('../connection/client-session.ts')
     const changes = await withAdmin(options, async (admin) => {
       const done: string[] = []
       const growth = partitions === undefined ? [] : [{ name, totalPartitions: partitions }]

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
-import { defineCommand } from '../command.ts'
-import { addConnectionOptions, type ConnectionOptions, integer, keyValue } from '../options.ts'
-import { plural } from '../units.ts'
+import { defineCommand } from '../program/command.ts'
+import { addConnectionOptions, type ConnectionOptions, integer, keyValue } from '../options/options.ts'
+import { plural } from '../terminal/units.ts'
 
 interface Options extends ConnectionOptions {
   readonly partitions?: number
@@ -42,7 +42,7 @@ export default defineCommand<Options>({
 
   async run({ args: [name = ''], options, output }) {
     const { partitions, replicationFactor, config = new Map<string, string>() } = options
-    const { withAdmin } = await import('../client-session.ts')
+    const { withAdmin } = await import('../connection/client-session.ts')
     await withAdmin(options, async (admin) => {
       try {
         const configs = Object.fromEntries(config)

@@ -1,7 +1,7 @@
-import { usageError } from '../cli-error.ts'
-import { defineCommand } from '../command.ts'
-import { confirm, isInteractive } from '../confirm.ts'
-import { addConnectionOptions, type ConnectionOptions } from '../options.ts'
+import { usageError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
+import { confirm, isInteractive } from '../terminal/confirm.ts'
+import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
 
 interface Options extends ConnectionOptions {
   readonly yes?: true
@@ -23,7 +23,7 @@ export default defineCommand<Options>({
       await confirm(`Delete ${names.join(', ')} with all records?`, usageError('nothing was deleted'), signal)
     }
     const [{ withAdmin }, { PartialFailureError }] = await Promise.all([
-      import('../client-session.ts'),
+      import('../connection/client-session.ts'),
       import('@millrace/client'),
     ])
     const show = (deleted: readonly string[]): void =>

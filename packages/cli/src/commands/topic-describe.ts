@@ -1,5 +1,5 @@
 import type { Admin, ConfigEntry, TopicDescription } from '@millrace/client'
-import { defineCommand } from '../command.ts'
+import { defineCommand } from '../program/command.ts'
 import { compactionTable } from '../partitions/compaction-table.ts'
 import {
   elrText,
@@ -9,10 +9,10 @@ import {
   type PartitionRow,
   stateCell,
 } from '../partitions/partition-row.ts'
-import { addConnectionOptions, type ConnectionOptions } from '../options.ts'
-import { type Output, paint } from '../output.ts'
-import { table } from '../table.ts'
-import { formatCount, plural } from '../units.ts'
+import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
+import { type Output, paint } from '../terminal/output.ts'
+import { table } from '../terminal/table.ts'
+import { formatCount, plural } from '../terminal/units.ts'
 
 interface Options extends ConnectionOptions {
   readonly configs?: true
@@ -45,7 +45,7 @@ export default defineCommand<Options>({
   },
 
   async run({ args: [name = ''], options, output }) {
-    const { withAdmin } = await import('../client-session.ts')
+    const { withAdmin } = await import('../connection/client-session.ts')
     const description = await withAdmin(options, (admin) => describe(admin, name, options, output))
     output.result(description, () => descriptionText(description))
   },

@@ -1,5 +1,5 @@
-import { defineCommand } from '../command.ts'
-import { addConnectionOptions, type ConnectionOptions } from '../options.ts'
+import { defineCommand } from '../program/command.ts'
+import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
 
 interface Options extends ConnectionOptions {
   readonly internal?: true
@@ -14,13 +14,13 @@ export default defineCommand<Options>({
   },
 
   async run({ options, output }) {
-    const { withAdmin } = await import('../client-session.ts')
+    const { withAdmin } = await import('../connection/client-session.ts')
     const all = await withAdmin(options, (admin) => admin.listTopics())
     const topics = all.filter(({ isInternal }) => !isInternal || options.internal === true)
     if (output.format === 'text' && topics.length === 0) {
       return output.note('no topics yet; create one with `millrace topic create NAME --partitions N`')
     }
-    const { table } = await import('../table.ts')
+    const { table } = await import('../terminal/table.ts')
     output.result({ topics }, () =>
       table(
         [{ title: 'TOPIC' }, { title: 'PARTITIONS', align: 'right' }, { title: 'ID' }],

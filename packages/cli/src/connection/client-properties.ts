@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { decodeText, SAVE_AS_UTF8, TextEncodingError, textEncodingOf } from '@millrace/base'
 import dotProperties from 'dot-properties'
-import { CliError, ExitCode } from '../cli-error.ts'
+import { CliError, ExitCode } from '../program/cli-error.ts'
 
 /**
  * Lines with keys that only librdkafka has. Its files have no escapes, so a backslash in a password or path is literal.

@@ -1,7 +1,7 @@
 /** Asks a cluster about itself about once a second. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { Admin, MillraceError } from '@millrace/client'
-import { describeAllTopics, partitionCounts } from '../hosted-partitions.ts'
+import { describeAllTopics, partitionCounts } from '../cluster/hosted-partitions.ts'
 import type { ClusterReport } from './cluster-view.ts'
 
 const INTERVAL_MS = 1000

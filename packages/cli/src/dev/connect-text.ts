@@ -1,5 +1,5 @@
 /** The text that tells users how to connect to a development cluster. Pure. */
-import { paint } from '../output.ts'
+import { paint } from '../terminal/output.ts'
 
 /** @param bootstrap `host:port,…` */
 export function connectLines(bootstrap: string): string[] {

@@ -14,7 +14,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { CliError } from '../cli-error.ts'
+import { CliError } from '../program/cli-error.ts'
 import { type DevState, formatState, nodeName, parseState, type PlannedNode } from './dev-plan.ts'
 
 const STATE_FILE = 'cluster.json'

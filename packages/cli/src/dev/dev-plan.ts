@@ -5,7 +5,7 @@
  * Invariants: brokers have the ids 1, 2, …, controllers 101, 102, …; no two nodes have the same port.
  */
 import { parseUuid } from '@millrace/base'
-import { CliError } from '../cli-error.ts'
+import { CliError } from '../program/cli-error.ts'
 
 const NODE_ROLES = ['controller', 'broker'] as const
 export type NodeRole = (typeof NODE_ROLES)[number]

@@ -2,8 +2,8 @@
  * What `millrace dev` prints. On a terminal, a block that is redrawn in place below lines that stay; elsewhere, a line for
  * each change; in JSON mode, one line on standard output once the cluster is ready, and events on standard error.
  */
-import type { Output } from '../output.ts'
-import { paint } from '../output.ts'
+import type { Output } from '../terminal/output.ts'
+import { paint } from '../terminal/output.ts'
 import { type ClusterReport, reportSummary, type RunningNode } from './cluster-view.ts'
 import { connectLines } from './connect-text.ts'
 import type { DevCluster, DevNode } from './dev-cluster.ts'
@@ -12,7 +12,7 @@ import { type MovedNode, nodeName, type NodeRole, type PlannedNode } from './dev
 import { LiveBlock } from './live-block.ts'
 import type { NodeExit } from './node-process.ts'
 import { statusLines } from './status-block.ts'
-import { plural } from '../units.ts'
+import { plural } from '../terminal/units.ts'
 
 const FOOT = ['', paint('dim', 'Ctrl-C stops the cluster.')]
 

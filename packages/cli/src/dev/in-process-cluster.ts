@@ -1,5 +1,5 @@
 /** A development cluster inside this process: less memory and faster to start, but nothing can be killed on its own. */
-import { CliError } from '../cli-error.ts'
+import { CliError } from '../program/cli-error.ts'
 import type { DevCluster, DevNode } from './dev-cluster.ts'
 import type { DevFolder } from './dev-folder.ts'
 import type { DevState } from './dev-plan.ts'

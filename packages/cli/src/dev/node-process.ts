@@ -7,7 +7,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs'
-import type { NodeMessage } from '../node-options.ts'
+import type { NodeMessage } from '../options/node-options.ts'
 
 export interface NodeCommand {
   /** Arguments for Node: its options, the script, and the script's arguments. */

@@ -1,7 +1,7 @@
 /** The live picture of a development cluster as lines of text. Pure. */
-import { formatCount, plural } from '../units.ts'
-import { quorumSummary } from '../quorum-text.ts'
-import { table } from '../table.ts'
+import { formatCount, plural } from '../terminal/units.ts'
+import { quorumSummary } from '../cluster/quorum-text.ts'
+import { table } from '../terminal/table.ts'
 import { type ClusterReport, type NodeState, nodeStatus, type RunningNode } from './cluster-view.ts'
 
 const STYLES = {

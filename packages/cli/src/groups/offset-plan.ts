@@ -1,7 +1,7 @@
 /** Plans a group's new offsets, without changing anything. */
 import type { Admin, TopicPartition } from '@millrace/client'
 import { partitionName } from '@millrace/client'
-import { usageError } from '../cli-error.ts'
+import { usageError } from '../program/cli-error.ts'
 import { placesIn } from '../partitions/selection.ts'
 import type { StartPosition } from '../records/start-position.ts'
 import type { TopicChoice } from './topic-choice.ts'

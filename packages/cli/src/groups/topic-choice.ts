@@ -1,7 +1,7 @@
 /** The partitions that `group reset-offsets` is about: `--topic orders --partition 1,2`, or Kafka's `--topic orders:1,2`. */
 import { InvalidArgumentError } from 'commander'
-import { usageError } from '../cli-error.ts'
-import { partitionList } from '../options.ts'
+import { usageError } from '../program/cli-error.ts'
+import { partitionList } from '../options/options.ts'
 
 export interface TopicChoice {
   readonly topic: string

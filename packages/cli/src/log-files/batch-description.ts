@@ -1,7 +1,7 @@
 /** A batch of a segment file as `log dump` prints it. */
 import { compressionName, CorruptRecordError, readRecords, type RecordView } from '@millrace/record'
-import { formatCount } from '../units.ts'
-import { paint } from '../output.ts'
+import { formatCount } from '../terminal/units.ts'
+import { paint } from '../terminal/output.ts'
 import { timestampText } from '../records/record-format.ts'
 import type { ScannedBatch } from './segment-scan.ts'
 

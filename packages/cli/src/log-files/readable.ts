@@ -1,5 +1,5 @@
 /** Turns expected file errors into readable messages. */
-import { CliError } from '../cli-error.ts'
+import { CliError } from '../program/cli-error.ts'
 
 /** @throws CliError for a path that is not there or may not be read */
 export function readingFiles<Result>(path: string, work: () => Result): Result {

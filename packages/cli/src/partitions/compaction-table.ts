@@ -1,7 +1,7 @@
 /** The compaction progress of each replica of a compacted topic, and the reason if compaction fails. */
 import { timestampText } from '../records/record-format.ts'
-import { table } from '../table.ts'
-import { formatBytes } from '../units.ts'
+import { table } from '../terminal/table.ts'
+import { formatBytes } from '../terminal/units.ts'
 import type { PartitionRow } from './partition-row.ts'
 
 /** @returns null: nothing is known, or the topic is not compacted */

@@ -9,8 +9,8 @@ import {
   type ReplicaDescription,
   type TopicDescription,
 } from '@millrace/client'
-import type { Cell } from '../table.ts'
-import { formatCount } from '../units.ts'
+import type { Cell } from '../terminal/table.ts'
+import { formatCount } from '../terminal/units.ts'
 
 export interface PartitionRow extends PartitionDescription {
   readonly topic: string

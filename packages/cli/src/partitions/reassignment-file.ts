@@ -1,7 +1,7 @@
 /** Kafka's file of reassignments: `{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1,2]}]}`. */
 import { readFileSync } from 'node:fs'
 import { decodeText, SAVE_AS_UTF8, TextEncodingError } from '@millrace/base'
-import { CliError } from '../cli-error.ts'
+import { CliError } from '../program/cli-error.ts'
 
 export interface Reassignment {
   readonly topic: string

@@ -3,8 +3,8 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Admin, OngoingReassignment } from '@millrace/client'
-import { CliError } from '../cli-error.ts'
-import { plural } from '../units.ts'
+import { CliError } from '../program/cli-error.ts'
+import { plural } from '../terminal/units.ts'
 import { nameOf } from './drain-plan.ts'
 import type { Reassignment } from './reassignment-file.ts'
 

@@ -1,6 +1,6 @@
 /** The state of earlier reassignments, and of their throttles. */
 import type { Admin } from '@millrace/client'
-import { idList, plural } from '../units.ts'
+import { idList, plural } from '../terminal/units.ts'
 import { nameOf } from './drain-plan.ts'
 import type { ClearedThrottles } from './reassignment-throttle.ts'
 import type { Place } from './selection.ts'

@@ -1,9 +1,9 @@
 /** Which partitions a command is about: `--topic T --partition 0,2-5`, or `--all`. */
 import { type Command, Option } from 'commander'
 import type { Admin, TopicDescription } from '@millrace/client'
-import { CliError, usageError } from '../cli-error.ts'
-import { partitionList } from '../options.ts'
-import { plural } from '../units.ts'
+import { CliError, usageError } from '../program/cli-error.ts'
+import { partitionList } from '../options/options.ts'
+import { plural } from '../terminal/units.ts'
 
 export interface SelectionOptions {
   readonly topic?: string

@@ -1,8 +1,8 @@
 /** A run of reassignments with its progress on the terminal. */
 import type { Admin } from '@millrace/client'
-import type { Output } from '../output.ts'
-import { ProgressBar } from '../progress-bar.ts'
-import { formatCount, plural } from '../units.ts'
+import type { Output } from '../terminal/output.ts'
+import { ProgressBar } from '../terminal/progress-bar.ts'
+import { formatCount, plural } from '../terminal/units.ts'
 import type { Reassignment } from './reassignment-file.ts'
 import { runReassignments, type RunProgress } from './reassignment-run.ts'
 

@@ -4,7 +4,7 @@
  */
 import type { Assignment, Consumer } from '@millrace/consumer-client'
 import type { Producer } from '@millrace/producer-client'
-import { CliError } from '../cli-error.ts'
+import { CliError } from '../program/cli-error.ts'
 import { LatencyHistogram } from './latency-histogram.ts'
 import { payloads } from './payload.ts'
 

@@ -1,8 +1,8 @@
 /** Options that the measurements share, and the topic that they run against. */
 import type { Command } from 'commander'
-import { CliError } from '../cli-error.ts'
-import { withAdmin } from '../client-session.ts'
-import { type ConnectionOptions, integer } from '../options.ts'
+import { CliError } from '../program/cli-error.ts'
+import { withAdmin } from '../connection/client-session.ts'
+import { type ConnectionOptions, integer } from '../options/options.ts'
 
 export interface PerfOptions extends ConnectionOptions {
   readonly brokerPid?: number

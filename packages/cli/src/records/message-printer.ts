@@ -1,6 +1,6 @@
 /** Messages as `consume` prints them, collected into one chunk of output for each batch. */
 import type { Message } from '@millrace/consumer-client'
-import { plainJson, plainLines, plainText } from '../plain-text.ts'
+import { plainJson, plainLines, plainText } from '../terminal/plain-text.ts'
 import { compactJson } from './json-text.ts'
 import { type PrintedRecord, printedRecord, timestampText, visibleText } from './record-format.ts'
 

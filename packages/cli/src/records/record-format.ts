@@ -4,7 +4,7 @@
  */
 import { isUtf8 } from 'node:buffer'
 
-import { plainText } from '../plain-text.ts'
+import { plainText } from '../terminal/plain-text.ts'
 
 export type JsonBytes = string | { readonly base64: string } | null
 

@@ -4,7 +4,7 @@
  */
 import { isUtf8 } from 'node:buffer'
 import { looksLikeSeconds, nearestName, notUtf8 } from '@millrace/base'
-import { CliError } from '../cli-error.ts'
+import { CliError } from '../program/cli-error.ts'
 import { compactJson, elements, members } from './json-text.ts'
 import { parseMoment } from './moment.ts'
 import type { JsonBytes } from './record-format.ts'

@@ -2,7 +2,7 @@
 import { TextDecoder } from 'node:util'
 import { textEncodingOf } from '@millrace/base'
 import { InvalidArgumentError } from 'commander'
-import { CliError } from '../cli-error.ts'
+import { CliError } from '../program/cli-error.ts'
 
 /** Special values of `--encoding`. All others are WHATWG names, such as `windows-1252` and `shift_jis`. */
 export const AUTO = 'auto'

@@ -6,7 +6,7 @@ import {
   type RunningNode,
 } from '../../src/dev/cluster-view.ts'
 import { statusLines } from '../../src/dev/status-block.ts'
-import { partitionCounts } from '../../src/hosted-partitions.ts'
+import { partitionCounts } from '../../src/cluster/hosted-partitions.ts'
 import { broker, quorum, replica, topic } from '../quorum-descriptions.ts'
 
 beforeEach(() => void vi.stubEnv('NO_COLOR', '1'))

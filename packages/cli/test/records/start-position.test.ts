@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest'
-import { partitionList } from '../../src/options.ts'
+import { partitionList } from '../../src/options/options.ts'
 import { parseStartPosition } from '../../src/records/start-position.ts'
 
 afterEach(() => vi.unstubAllEnvs())

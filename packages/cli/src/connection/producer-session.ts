@@ -3,8 +3,8 @@ import type { Command } from 'commander'
 import { Option } from 'commander'
 import type { Producer } from '@millrace/producer-client'
 import { clientOptions, withClientErrors, withClusterErrors } from './client-session.ts'
-import { interruptSignalIfAny } from './interrupt.ts'
-import { type ConnectionOptions, integer } from './options.ts'
+import { interruptSignalIfAny } from '../program/interrupt.ts'
+import { type ConnectionOptions, integer } from '../options/options.ts'
 
 export interface ProducerCommandOptions extends ConnectionOptions {
   readonly acks: '0' | '1' | 'all'

@@ -1,6 +1,6 @@
 /** Asks for confirmation before an action that can't be undone. */
 import { once } from 'node:events'
-import type { CliError } from './cli-error.ts'
+import type { CliError } from '../program/cli-error.ts'
 
 /** Whether the command runs in a terminal, where it can ask. */
 export function isInteractive(): boolean {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { plainJson, plainLines, plainText } from '../src/plain-text.ts'
+import { plainJson, plainLines, plainText } from '../../src/terminal/plain-text.ts'
 
 const HOSTILE = 'a\u001b]0;title\u0007\u009b2Jb\u202ec\u007f'
 

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest'
-import { table } from '../src/table.ts'
+import { table } from '../../src/terminal/table.ts'
 
 test('columns are as wide as their widest cell, and numbers stand to the right', () => {
   const text = table(

@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream'
 import { afterEach, expect, test, vi } from 'vitest'
-import { usageError } from '../src/cli-error.ts'
-import { confirm } from '../src/confirm.ts'
+import { usageError } from '../../src/program/cli-error.ts'
+import { confirm } from '../../src/terminal/confirm.ts'
 
 afterEach(() => {
   vi.restoreAllMocks()

@@ -50,7 +50,7 @@ async function applySettings(command: Command): Promise<void> {
     SECURITY_VARIABLE.test(name) && value ? [[name, value] as const] : [],
   )
   if (file === undefined && variables.length === 0) return
-  const { connectionSettings } = await import('./connection/connection-settings.ts')
+  const { connectionSettings } = await import('../connection/connection-settings.ts')
   const { bootstrap, tls, sasl } = connectionSettings(file, variables)
   command.setOptionValue('tls', tls).setOptionValue('sasl', sasl)
   // The file's login belongs to the file's cluster, so its address overrides a MILLRACE_BOOTSTRAP left in the shell.

@@ -1,8 +1,8 @@
 /** The consumer as commands use it: opened and closed, its errors made readable. */
 import type { Consumer, ConsumerOptions } from '@millrace/consumer-client'
 import { clientOptions, withClientErrors, withClusterErrors } from './client-session.ts'
-import { interruptSignalIfAny } from './interrupt.ts'
-import type { ConnectionOptions } from './options.ts'
+import { interruptSignalIfAny } from '../program/interrupt.ts'
+import type { ConnectionOptions } from '../options/options.ts'
 
 /** Reaches the cluster first, so that a wrong address is an error at once. @throws CliError */
 export async function withConsumer<Result>(

@@ -3,7 +3,7 @@
  * Progress, notes and errors go to standard error, so that a pipe sees results only.
  */
 import { styleText } from 'node:util'
-import type { CliError } from './cli-error.ts'
+import type { CliError } from '../program/cli-error.ts'
 import { plainJson, plainLines } from './plain-text.ts'
 
 export type OutputFormat = 'text' | 'json'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { partitionCounts } from '../src/hosted-partitions.ts'
-import { topic } from './quorum-descriptions.ts'
+import { partitionCounts } from '../../src/cluster/hosted-partitions.ts'
+import { topic } from '../quorum-descriptions.ts'
 
 test('partitions are counted by leader and by replica, each topic once', () => {
   const counts = partitionCounts([

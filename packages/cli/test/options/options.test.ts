@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { byteRate, separator } from '../src/options.ts'
+import { byteRate, separator } from '../../src/options/options.ts'
 
 test('bytes a second are plain, or in decimal or binary units', () => {
   const rates = ['1', '1000', '10MB', '1.5 mb', '512KiB', '2GiB/s', '3 B/s'].map(byteRate)

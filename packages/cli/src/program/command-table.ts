@@ -25,29 +25,29 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
   {
     name: 'dev',
     summary: 'run a whole cluster on this machine, for development',
-    load: () => import('./commands/dev.ts'),
+    load: () => import('../commands/dev.ts'),
   },
   {
     name: 'broker',
     summary: 'run a broker in this process, or look at the brokers of a cluster',
-    load: () => import('./commands/broker.ts'),
+    load: () => import('../commands/broker.ts'),
     commands: [
       {
         name: 'list',
         summary: 'list brokers with their state and what they host',
-        load: () => import('./commands/broker-list.ts'),
+        load: () => import('../commands/broker-list.ts'),
       },
       {
         name: 'decommission',
         summary: 'move the replicas of a broker to others, then unregister it',
-        load: () => import('./commands/broker-decommission.ts'),
+        load: () => import('../commands/broker-decommission.ts'),
       },
     ],
   },
   {
     name: 'controller',
     summary: 'run a controller in this process',
-    load: () => import('./commands/controller.ts'),
+    load: () => import('../commands/controller.ts'),
   },
   {
     name: 'cluster',
@@ -57,7 +57,7 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
       {
         name: 'describe',
         summary: 'show brokers, controllers and topics of a cluster',
-        load: () => import('./commands/cluster-describe.ts'),
+        load: () => import('../commands/cluster-describe.ts'),
       },
     ],
   },
@@ -69,17 +69,17 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
       {
         name: 'describe',
         summary: 'show leader, voters and observers, with the lag of each',
-        load: () => import('./commands/quorum-describe.ts'),
+        load: () => import('../commands/quorum-describe.ts'),
       },
       {
         name: 'add-voter',
         summary: 'make an observing controller a voter',
-        load: () => import('./commands/quorum-add-voter.ts'),
+        load: () => import('../commands/quorum-add-voter.ts'),
       },
       {
         name: 'remove-voter',
         summary: 'remove a controller from the voters',
-        load: () => import('./commands/quorum-remove-voter.ts'),
+        load: () => import('../commands/quorum-remove-voter.ts'),
       },
     ],
   },
@@ -88,22 +88,22 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
     summary: 'create, list, describe, alter and delete topics',
     examples: ['millrace topic create flights --partitions 6', 'millrace topic list'],
     commands: [
-      { name: 'create', summary: 'create a topic', load: () => import('./commands/topic-create.ts') },
-      { name: 'list', summary: 'list topics', load: () => import('./commands/topic-list.ts') },
+      { name: 'create', summary: 'create a topic', load: () => import('../commands/topic-create.ts') },
+      { name: 'list', summary: 'list topics', load: () => import('../commands/topic-list.ts') },
       {
         name: 'describe',
         summary: 'show partitions, replicas, offsets and configuration of a topic',
-        load: () => import('./commands/topic-describe.ts'),
+        load: () => import('../commands/topic-describe.ts'),
       },
       {
         name: 'alter',
         summary: 'change the configuration of a topic, or add partitions',
-        load: () => import('./commands/topic-alter.ts'),
+        load: () => import('../commands/topic-alter.ts'),
       },
       {
         name: 'delete',
         summary: 'delete topics with all their records',
-        load: () => import('./commands/topic-delete.ts'),
+        load: () => import('../commands/topic-delete.ts'),
       },
     ],
   },
@@ -118,50 +118,50 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
       {
         name: 'list',
         summary: 'list partitions with leader, replicas and in-sync replicas',
-        load: () => import('./commands/partition-list.ts'),
+        load: () => import('../commands/partition-list.ts'),
       },
       {
         name: 'reassign',
         summary: 'move partitions to other brokers; throttle, check or cancel a move',
-        load: () => import('./commands/partition-reassign.ts'),
+        load: () => import('../commands/partition-reassign.ts'),
       },
       {
         name: 'elect',
         summary: 'elect partition leaders',
-        load: () => import('./commands/partition-elect.ts'),
+        load: () => import('../commands/partition-elect.ts'),
       },
     ],
   },
   {
     name: 'produce',
     summary: 'send lines of a file or of standard input as records',
-    load: () => import('./commands/produce.ts'),
+    load: () => import('../commands/produce.ts'),
   },
   {
     name: 'consume',
     summary: 'print the records of a topic',
-    load: () => import('./commands/consume.ts'),
+    load: () => import('../commands/consume.ts'),
   },
   {
     name: 'group',
     summary: 'look at consumer groups, reset their offsets, delete them',
     examples: ['millrace group describe billing', 'millrace group reset-offsets billing --to earliest'],
     commands: [
-      { name: 'list', summary: 'list groups', load: () => import('./commands/group-list.ts') },
+      { name: 'list', summary: 'list groups', load: () => import('../commands/group-list.ts') },
       {
         name: 'describe',
         summary: 'show the offsets, lag and members of a group',
-        load: () => import('./commands/group-describe.ts'),
+        load: () => import('../commands/group-describe.ts'),
       },
       {
         name: 'reset-offsets',
         summary: 'change the offsets that a group continues from',
-        load: () => import('./commands/group-reset-offsets.ts'),
+        load: () => import('../commands/group-reset-offsets.ts'),
       },
       {
         name: 'delete',
         summary: 'delete groups with their committed offsets',
-        load: () => import('./commands/group-delete.ts'),
+        load: () => import('../commands/group-delete.ts'),
       },
     ],
   },
@@ -173,12 +173,12 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
       {
         name: 'dump',
         summary: 'print the record batches of a segment file, and check their CRC',
-        load: () => import('./commands/log-dump.ts'),
+        load: () => import('../commands/log-dump.ts'),
       },
       {
         name: 'verify',
         summary: 'check every segment file under a folder',
-        load: () => import('./commands/log-verify.ts'),
+        load: () => import('../commands/log-verify.ts'),
       },
     ],
   },
@@ -190,17 +190,17 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
       {
         name: 'produce',
         summary: 'records per second into a topic',
-        load: () => import('./commands/perf-produce.ts'),
+        load: () => import('../commands/perf-produce.ts'),
       },
       {
         name: 'consume',
         summary: 'records per second out of a topic',
-        load: () => import('./commands/perf-consume.ts'),
+        load: () => import('../commands/perf-consume.ts'),
       },
       {
         name: 'latency',
         summary: 'time from sending a record to consuming it, at a steady rate',
-        load: () => import('./commands/perf-latency.ts'),
+        load: () => import('../commands/perf-latency.ts'),
       },
     ],
   },
@@ -212,7 +212,7 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
       {
         name: 'docs',
         summary: 'every key with type, bounds, default and meaning',
-        load: () => import('./commands/config-docs.ts'),
+        load: () => import('../commands/config-docs.ts'),
       },
     ],
   },

@@ -1,8 +1,8 @@
 /** Options of the commands that run a node in this process, and what they mean as configuration. */
 import { type Command, Option } from 'commander'
-import { CliError } from './cli-error.ts'
+import { CliError } from '../program/cli-error.ts'
 import { integer, keyValue } from './options.ts'
-import type { OutputFormat } from './output.ts'
+import type { OutputFormat } from '../terminal/output.ts'
 
 export interface NodeOptions {
   readonly config?: string

@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process'
 import { closeSync, existsSync, openSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
 import { describe, expect, test } from 'vitest'
-import { commandTable } from '../src/command-table.ts'
-import { callCli, MAIN, runCli } from './run-cli.ts'
+import { commandTable } from '../../src/program/command-table.ts'
+import { callCli, MAIN, runCli } from '../run-cli.ts'
 
 describe('the command line', () => {
   test('prints its version, as text or JSON', async () => {

@@ -1,7 +1,7 @@
 import { BrokerError, TimeoutError } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
 import { expect, test } from 'vitest'
-import { withClusterErrors } from '../src/client-session.ts'
+import { withClusterErrors } from '../../src/connection/client-session.ts'
 
 const OPTIONS = { bootstrap: '127.0.0.1:9092', wire: 'auto', timeout: 1000 } as const
 

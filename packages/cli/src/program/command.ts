@@ -3,7 +3,7 @@
  * `millrace broker` quick to start. `command-table.ts` has the names and summaries of all commands.
  */
 import type { Command } from 'commander'
-import type { Output } from './output.ts'
+import type { Output } from '../terminal/output.ts'
 
 interface Invocation<Options> {
   /** Positional arguments, in the order declared. A variadic one is an array. */

@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream'
 import { afterEach, expect, test, vi } from 'vitest'
-import { ProgressBar } from '../src/progress-bar.ts'
+import { ProgressBar } from '../../src/terminal/progress-bar.ts'
 
 afterEach(() => {
   vi.unstubAllEnvs()

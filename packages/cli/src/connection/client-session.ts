@@ -1,9 +1,9 @@
 /** Clients as commands use them: opened from the shared options, closed on every path, their errors made readable. */
 import { Admin, BrokerError, type ClientOptions, MillraceError, PartialFailureError } from '@millrace/client'
-import { CliError } from './cli-error.ts'
-import { SETTINGS_HINT, withSettingNames } from './connection/setting-names.ts'
-import { interruptSignalIfAny } from './interrupt.ts'
-import type { ConnectionOptions } from './options.ts'
+import { CliError } from '../program/cli-error.ts'
+import { SETTINGS_HINT, withSettingNames } from './setting-names.ts'
+import { interruptSignalIfAny } from '../program/interrupt.ts'
+import type { ConnectionOptions } from '../options/options.ts'
 
 const CONNECT_TIMEOUT_MS = 5000
 /**

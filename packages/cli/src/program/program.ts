@@ -6,10 +6,10 @@ import { Command, CommanderError, type HelpConfiguration, Option } from 'command
 import { CliError, ExitCode, usageError } from './cli-error.ts'
 import { commandTable, type CommandEntry, type CommandFamily, type CommandGroup } from './command-table.ts'
 import type { CommandSpec } from './command.ts'
-import { Output, paint, type OutputFormat } from './output.ts'
+import { Output, paint, type OutputFormat } from '../terminal/output.ts'
 import { interruptSignal } from './interrupt.ts'
 import { usageHint } from './usage-hint.ts'
-import { versionLine } from './version.ts'
+import { versionLine } from '../version.ts'
 
 /** Runs the command that `argv` (without node and script) names. @returns the exit code */
 export async function runProgram(argv: readonly string[]): Promise<ExitCode> {

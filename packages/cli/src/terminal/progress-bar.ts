@@ -1,5 +1,5 @@
 /** A one-line progress bar on standard error. It prints nothing unless that is a terminal. */
-import { truncated } from './dev/live-block.ts'
+import { truncated } from '../dev/live-block.ts'
 import { paint } from './output.ts'
 
 const BAR_CELLS = 28
