@@ -22,22 +22,22 @@ import {
   UNKNOWN_DIRECTORY,
   VoterSet,
 } from '@millrace/raft'
-import { AppliedWaits } from './applied-waits.ts'
-import { CommitApplier } from './commit-applier.ts'
-import { describeQuorum, FetchTimeTable } from './describe-quorum.ts'
+import { AppliedWaits } from './commit/applied-waits.ts'
+import { CommitApplier } from './commit/commit-applier.ts'
+import { describeQuorum, FetchTimeTable } from './peers/describe-quorum.ts'
 import { EffectRunner } from './effect-runner.ts'
-import { ImagePublisher, type UpdateListener } from './image-publisher.ts'
-import { InboundRequests } from './inbound-requests.ts'
-import { LeaderAppends } from './leader-appends.ts'
-import { LogStore } from './log-store.ts'
+import { ImagePublisher, type UpdateListener } from './commit/image-publisher.ts'
+import { InboundRequests } from './peers/inbound-requests.ts'
+import { LeaderAppends } from './commit/leader-appends.ts'
+import { LogStore } from './log/log-store.ts'
 import { MetadataLogError } from './metadata-log-error.ts'
 import type { MetadataQuorumOptions, QuorumConfig, QuorumLeader } from './metadata-quorum-options.ts'
 import { METADATA_FOLDER } from './metadata-topic.ts'
 import { NotControllerError } from './not-controller-error.ts'
-import { PeerConnections } from './peer-connections.ts'
-import { quorumHandlers, type QuorumHandlers } from './quorum-handlers.ts'
-import { type RecoveredLog, recoverMetadataLog } from './recovered-log.ts'
-import { SnapshotStore } from './snapshot-store.ts'
+import { PeerConnections } from './peers/peer-connections.ts'
+import { quorumHandlers, type QuorumHandlers } from './peers/quorum-handlers.ts'
+import { type RecoveredLog, recoverMetadataLog } from './log/recovered-log.ts'
+import { SnapshotStore } from './snapshot/snapshot-store.ts'
 
 const FETCH_BYTES_MAX = 8 * 1024 * 1024
 const SNAPSHOT_CHUNK_BYTES = 1024 * 1024

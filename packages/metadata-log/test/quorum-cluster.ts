@@ -30,8 +30,8 @@ import {
   type MetadataUpdate,
   type QuorumConfig,
 } from '../src/index.ts'
-import { raftApis, toWireRequest } from '../src/wire-request.ts'
-import { fromWireResponse } from '../src/wire-response.ts'
+import { raftApis, toWireRequest } from '../src/peers/wire-request.ts'
+import { fromWireResponse } from '../src/peers/wire-response.ts'
 import { topicNumbers, uuid } from './rig.ts'
 
 const CONFIG: QuorumConfig = {

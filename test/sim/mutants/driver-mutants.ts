@@ -38,7 +38,7 @@ export const driverMutants: readonly Mutant[] = [
     title: 'A flush is told when it begins (barrier: log synced → fetch offset, own count)',
     edits: [
       {
-        file: `${METADATA_LOG}/log-store.ts`,
+        file: `${METADATA_LOG}/log/log-store.ts`,
         find: 'this.#flushDue = true\n    queueMicrotask(() => {',
         replace:
           'this.#flushDue = true\n    queueMicrotask(() => {\n      this.#options.onFlushed(this.#generation, this.log.logEndOffset)',
@@ -52,7 +52,7 @@ export const driverMutants: readonly Mutant[] = [
     title: 'A snapshot takes the place of the log before its bytes are on disk (barrier: snapshot file)',
     edits: [
       {
-        file: `${METADATA_LOG}/snapshot-writer.ts`,
+        file: `${METADATA_LOG}/snapshot/snapshot-writer.ts`,
         find: 'disk.sync(this.#file!, (error) => {',
         replace:
           ';((done: (error: DiskError | null) => void) => queueMicrotask(() => done(null)))((error) => {',
@@ -66,7 +66,7 @@ export const driverMutants: readonly Mutant[] = [
     title: 'A snapshot takes the place of the log before its name is on disk (barrier: snapshot directory)',
     edits: [
       {
-        file: `${METADATA_LOG}/snapshot-writer.ts`,
+        file: `${METADATA_LOG}/snapshot/snapshot-writer.ts`,
         find: 'syncDirectory(disk, directory, known, (nameError) => {',
         replace:
           ';((done: (error: DiskError | null) => void) => queueMicrotask(() => done(null)))((nameError) => {',
@@ -80,7 +80,7 @@ export const driverMutants: readonly Mutant[] = [
     title: 'A snapshot says that it ends one record before it does',
     edits: [
       {
-        file: `${METADATA_LOG}/snapshot-writer.ts`,
+        file: `${METADATA_LOG}/snapshot/snapshot-writer.ts`,
         find: 'endOffset: (lastOffset + 1) as Offset, epoch }',
         replace: 'endOffset: Math.max(1, lastOffset) as Offset, epoch }',
       },
@@ -93,7 +93,7 @@ export const driverMutants: readonly Mutant[] = [
     title: 'Followers apply the first records of a batch only',
     edits: [
       {
-        file: `${METADATA_LOG}/commit-applier.ts`,
+        file: `${METADATA_LOG}/commit/commit-applier.ts`,
         find: 'delta.replayAll(batch.records)',
         replace: 'delta.replayAll(batch.records.slice(0, 2))',
       },

@@ -2,7 +2,7 @@
 import type { BufferPool, Offset } from '@millrace/base'
 import { RecordBatchView } from '@millrace/record'
 import type { Log } from '@millrace/storage'
-import { MetadataLogError } from './metadata-log-error.ts'
+import { MetadataLogError } from '../metadata-log-error.ts'
 
 const READ_BYTES = 256 * 1024
 

@@ -2,7 +2,7 @@
 import type { Offset } from '@millrace/base'
 import type { BatchSummary, FetchedRecords } from '@millrace/raft'
 import { checkBatch, CorruptRecordError, isBatchError, readRecords, RecordBatchView } from '@millrace/record'
-import { readControlRecords, votersIn } from './control-batch.ts'
+import { readControlRecords, votersIn } from '../log/control-batch.ts'
 
 export interface BadRecords {
   readonly kind: 'bad-records'

@@ -2,8 +2,13 @@ import { nodeId, type TimestampMs } from '@millrace/base'
 import { VoterSet } from '@millrace/raft'
 import { isBatchError, readRecords, RecordBatchBuilder } from '@millrace/record'
 import { expect, test } from 'vitest'
-import { controlRecords, encodeControlBatch, readControlRecords, votersIn } from '../src/control-batch.ts'
-import { uuid } from './rig.ts'
+import {
+  controlRecords,
+  encodeControlBatch,
+  readControlRecords,
+  votersIn,
+} from '../../src/log/control-batch.ts'
+import { uuid } from '../rig.ts'
 
 const now = 5 as TimestampMs
 const voters = new VoterSet(

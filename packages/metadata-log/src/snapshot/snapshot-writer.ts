@@ -12,7 +12,7 @@ import { encodeMetadataRecord, quorumRecord, type QuorumRecord } from '@millrace
 import type { SnapshotId, VoterSet } from '@millrace/raft'
 import { RecordBatchBuilder } from '@millrace/record'
 import { type DiskDone, failedSyncs, syncDirectory, writeFully } from '@millrace/storage'
-import { encodeControlBatch, kraftVersionRecord, votersRecord } from './control-batch.ts'
+import { encodeControlBatch, kraftVersionRecord, votersRecord } from '../log/control-batch.ts'
 import { snapshotFileName, UNFINISHED_SUFFIX } from './snapshot-file.ts'
 
 export interface SnapshotWriterOptions {

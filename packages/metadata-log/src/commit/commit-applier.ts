@@ -10,13 +10,13 @@
 import { assert, type Offset, type Timers } from '@millrace/base'
 import { imageDifferenceRecords, MetadataDelta, type MetadataImage } from '@millrace/metadata'
 import type { VoterSet } from '@millrace/raft'
-import { votersIn } from './control-batch.ts'
+import { votersIn } from '../log/control-batch.ts'
 import type { ImagePublisher } from './image-publisher.ts'
-import type { LogStore } from './log-store.ts'
-import { decodeMetadataBatches } from './metadata-batch.ts'
-import { readMetadataBytes, unreadable } from './metadata-log-reader.ts'
-import type { MetadataUpdate } from './metadata-update.ts'
-import type { SnapshotContent } from './snapshot-reader.ts'
+import type { LogStore } from '../log/log-store.ts'
+import { decodeMetadataBatches } from '../log/metadata-batch.ts'
+import { readMetadataBytes, unreadable } from '../log/metadata-log-reader.ts'
+import type { MetadataUpdate } from '../metadata-update.ts'
+import type { SnapshotContent } from '../snapshot/snapshot-reader.ts'
 
 /** An append of this leader, written and not committed yet. */
 export interface PendingAppend {

@@ -15,8 +15,8 @@ import type {
   ReplicaKey,
   VoterSet,
 } from '@millrace/raft'
-import { CONTROLLER_LISTENER } from './control-batch.ts'
-import { METADATA_PARTITION, METADATA_TOPIC } from './metadata-topic.ts'
+import { CONTROLLER_LISTENER } from '../log/control-batch.ts'
+import { METADATA_PARTITION, METADATA_TOPIC } from '../metadata-topic.ts'
 
 interface FetchTimes {
   readonly lastFetchMs: number

@@ -5,7 +5,7 @@
  */
 import { type Disk, type DiskError, offset, type Offset } from '@millrace/base'
 import { type Log, type LogCheckpoints, OffsetCheckpoint } from '@millrace/storage'
-import { METADATA_PARTITION, METADATA_TOPIC } from './metadata-topic.ts'
+import { METADATA_PARTITION, METADATA_TOPIC } from '../metadata-topic.ts'
 
 /** Kafka's names for such files. */
 const RECOVERY_POINT_FILE = 'recovery-point-offset-checkpoint'

@@ -5,7 +5,7 @@ import { isBatchError, readRecords, RecordBatchView } from '@millrace/record'
 import type { Log } from '@millrace/storage'
 import { readControlRecords, votersIn } from './control-batch.ts'
 import { readMetadataBytes, unreadable } from './metadata-log-reader.ts'
-import type { SnapshotContent } from './snapshot-reader.ts'
+import type { SnapshotContent } from '../snapshot/snapshot-reader.ts'
 
 const POOLED_BYTES_MAX = 1024 * 1024
 

@@ -15,10 +15,10 @@ import { Server } from '@millrace/net'
 import { advertisedVersions, type RequestOf } from '@millrace/protocol'
 import type { RaftRequest, RaftResponse } from '@millrace/raft'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { LoopbackNet } from '../../net/test/virtual/loopback-net.ts'
-import { VirtualWorld } from '../../net/test/virtual/world.ts'
-import { PeerConnection, type PeerOptions } from '../src/peer-connection.ts'
-import { toWireResponse } from '../src/wire-response.ts'
+import { LoopbackNet } from '../../../net/test/virtual/loopback-net.ts'
+import { VirtualWorld } from '../../../net/test/virtual/world.ts'
+import { PeerConnection, type PeerOptions } from '../../src/peers/peer-connection.ts'
+import { toWireResponse } from '../../src/peers/wire-response.ts'
 
 const env = nodeEnv({ log: silentLog })
 

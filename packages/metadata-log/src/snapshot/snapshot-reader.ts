@@ -10,8 +10,8 @@ import type { QuorumRecord } from '@millrace/protocol'
 import type { SnapshotId, VoterSet } from '@millrace/raft'
 import { batchSizeAt } from '@millrace/record'
 import { readFully } from '@millrace/storage'
-import { votersIn } from './control-batch.ts'
-import { decodeMetadataBatches, type MetadataBatch } from './metadata-batch.ts'
+import { votersIn } from '../log/control-batch.ts'
+import { decodeMetadataBatches, type MetadataBatch } from '../log/metadata-batch.ts'
 
 export interface SnapshotContent {
   readonly snapshotId: SnapshotId

@@ -25,8 +25,8 @@ import type {
   Voter,
   VoteRequest,
 } from '@millrace/raft'
-import { CONTROLLER_LISTENER } from './control-batch.ts'
-import { METADATA_PARTITION, METADATA_TOPIC, METADATA_TOPIC_ID } from './metadata-topic.ts'
+import { CONTROLLER_LISTENER } from '../log/control-batch.ts'
+import { METADATA_PARTITION, METADATA_TOPIC, METADATA_TOPIC_ID } from '../metadata-topic.ts'
 
 /** The API of each request of the core. */
 export const raftApis = {

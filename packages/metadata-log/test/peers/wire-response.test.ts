@@ -15,7 +15,7 @@ import {
 } from '@millrace/protocol'
 import { type RaftRequest, type RaftResponse, type Voter, VoterSet } from '@millrace/raft'
 import { describe, expect, test } from 'vitest'
-import { encodeControlBatch, votersRecord } from '../src/control-batch.ts'
+import { encodeControlBatch, votersRecord } from '../../src/log/control-batch.ts'
 import {
   fromAddRaftVoterRequest,
   fromBeginQuorumEpochRequest,
@@ -28,9 +28,9 @@ import {
   type RaftApi,
   raftApis,
   toWireRequest,
-} from '../src/wire-request.ts'
-import { fromWireResponse, toWireResponse, wireRefusal } from '../src/wire-response.ts'
-import { uuid } from './rig.ts'
+} from '../../src/peers/wire-request.ts'
+import { fromWireResponse, toWireResponse, wireRefusal } from '../../src/peers/wire-response.ts'
+import { uuid } from '../rig.ts'
 
 const me = { id: nodeId(1), directoryId: uuid(1) }
 const peer = { id: nodeId(2), directoryId: uuid(2) }

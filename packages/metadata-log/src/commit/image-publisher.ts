@@ -7,7 +7,7 @@
  */
 import type { NodeId, Offset } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
-import type { MetadataUpdate } from './metadata-update.ts'
+import type { MetadataUpdate } from '../metadata-update.ts'
 
 export type UpdateListener = (update: MetadataUpdate) => void | Promise<void>
 

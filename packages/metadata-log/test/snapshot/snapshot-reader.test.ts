@@ -4,10 +4,14 @@ import { MetadataDelta, MetadataImage } from '@millrace/metadata'
 import { VoterSet } from '@millrace/raft'
 import { SimDisk } from '@millrace/sim'
 import { expect, test } from 'vitest'
-import { VirtualWorld } from '../../net/test/virtual/world.ts'
-import { DamagedSnapshotError, readSnapshot, type SnapshotContent } from '../src/snapshot-reader.ts'
-import { SnapshotWriter } from '../src/snapshot-writer.ts'
-import { topicNumbers, topicRecords, uuid } from './rig.ts'
+import { VirtualWorld } from '../../../net/test/virtual/world.ts'
+import {
+  DamagedSnapshotError,
+  readSnapshot,
+  type SnapshotContent,
+} from '../../src/snapshot/snapshot-reader.ts'
+import { SnapshotWriter } from '../../src/snapshot/snapshot-writer.ts'
+import { topicNumbers, topicRecords, uuid } from '../rig.ts'
 
 const PATH = '/data/00000000000000000400-0000000007.checkpoint'
 const empty = MetadataImage.empty('cluster')

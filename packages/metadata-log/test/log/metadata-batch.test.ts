@@ -2,7 +2,7 @@ import { type LeaderEpoch, type NodeId, type Offset, type TimestampMs, type Uuid
 import { metadataRecord } from '@millrace/protocol'
 import { RecordBatchBuilder, RecordBatchView } from '@millrace/record'
 import { expect, test } from 'vitest'
-import { decodeMetadataBatches, encodeMetadataBatch } from '../src/metadata-batch.ts'
+import { decodeMetadataBatches, encodeMetadataBatch } from '../../src/log/metadata-batch.ts'
 
 const bytes = (...hex: string[]) => Buffer.from(hex.join('').replaceAll(/\s/g, ''), 'hex')
 const uuid = (hex: string) => bytes(hex).toString('base64url') as Uuid

@@ -16,8 +16,8 @@ import {
 } from '@millrace/metadata'
 import { isOutOfSpace } from '@millrace/storage'
 import type { CommitApplier } from './commit-applier.ts'
-import type { LogStore } from './log-store.ts'
-import { encodeMetadataBatch } from './metadata-batch.ts'
+import type { LogStore } from '../log/log-store.ts'
+import { encodeMetadataBatch } from '../log/metadata-batch.ts'
 
 export interface LeaderAppendsOptions {
   readonly clock: Clock

@@ -18,14 +18,14 @@ import {
   takeNamesBack,
 } from '@millrace/storage'
 import { readLogSummary } from './log-summary-reader.ts'
-import { MetadataLogError } from './metadata-log-error.ts'
+import { MetadataLogError } from '../metadata-log-error.ts'
 import { unreadable } from './metadata-log-reader.ts'
-import { METADATA_TOPIC_ID } from './metadata-topic.ts'
+import { METADATA_TOPIC_ID } from '../metadata-topic.ts'
 import { QuorumStateFile } from './quorum-state-file.ts'
 import { RecoveryPoint } from './recovery-point.ts'
-import { listSnapshots, removeUnfinishedSnapshots } from './snapshot-file.ts'
-import type { SnapshotContent } from './snapshot-reader.ts'
-import { loadLatestSnapshot } from './snapshot-store.ts'
+import { listSnapshots, removeUnfinishedSnapshots } from '../snapshot/snapshot-file.ts'
+import type { SnapshotContent } from '../snapshot/snapshot-reader.ts'
+import { loadLatestSnapshot } from '../snapshot/snapshot-store.ts'
 
 export interface RecoveryOptions {
   readonly disk: Disk

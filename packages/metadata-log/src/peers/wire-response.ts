@@ -12,7 +12,7 @@ import type {
   RaftResponse,
 } from '@millrace/raft'
 import { type BadRecords, bytesOf, readFetchedRecords } from './fetched-records.ts'
-import { METADATA_PARTITION, METADATA_TOPIC, METADATA_TOPIC_ID } from './metadata-topic.ts'
+import { METADATA_PARTITION, METADATA_TOPIC, METADATA_TOPIC_ID } from '../metadata-topic.ts'
 import { type RaftApi, raftApis, type RequestOfApi } from './wire-request.ts'
 
 const NO_BYTES = Buffer.alloc(0)

@@ -1,9 +1,9 @@
 /** How close the recovery point on disk is to what is flushed, and what that is good for. */
 import type { SimDisk } from '@millrace/sim'
 import { describe, expect, test } from 'vitest'
-import { MetadataLogError } from '../src/metadata-log-error.ts'
-import { QuorumCluster, type QuorumNode } from './quorum-cluster.ts'
-import { topicRecords } from './rig.ts'
+import { MetadataLogError } from '../../src/metadata-log-error.ts'
+import { QuorumCluster, type QuorumNode } from '../quorum-cluster.ts'
+import { topicRecords } from '../rig.ts'
 
 const FOLDER = '/data/__cluster_metadata-0'
 const LOG = `${FOLDER}/00000000000000000000.log`

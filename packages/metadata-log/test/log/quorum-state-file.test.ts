@@ -3,8 +3,8 @@ import type { QuorumState } from '@millrace/raft'
 import { SimDisk } from '@millrace/sim'
 import { DamagedFileError } from '@millrace/storage'
 import { expect, test } from 'vitest'
-import { QuorumStateFile } from '../src/quorum-state-file.ts'
-import { uuid } from './rig.ts'
+import { QuorumStateFile } from '../../src/log/quorum-state-file.ts'
+import { uuid } from '../rig.ts'
 
 const PATH = '/data/quorum-state'
 const voted: QuorumState = { epoch: 7, leaderId: NO_NODE, voted: { id: nodeId(3), directoryId: uuid(3) } }

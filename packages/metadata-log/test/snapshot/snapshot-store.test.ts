@@ -4,8 +4,8 @@ import { MetadataImage } from '@millrace/metadata'
 import type { SnapshotId } from '@millrace/raft'
 import { SimDisk } from '@millrace/sim'
 import { expect, test } from 'vitest'
-import { VirtualWorld } from '../../net/test/virtual/world.ts'
-import { SnapshotStore } from '../src/snapshot-store.ts'
+import { VirtualWorld } from '../../../net/test/virtual/world.ts'
+import { SnapshotStore } from '../../src/snapshot/snapshot-store.ts'
 
 const SNAPSHOT_BYTES = 1000
 const empty = MetadataImage.empty('cluster')

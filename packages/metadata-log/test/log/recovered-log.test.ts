@@ -2,9 +2,9 @@
 import { DiskError } from '@millrace/base'
 import type { SimDisk } from '@millrace/sim'
 import { describe, expect, test } from 'vitest'
-import { QuorumCluster, type QuorumNode } from './quorum-cluster.ts'
-import { topicRecords } from './rig.ts'
-import { stoppingDisk } from './stopping-disk.ts'
+import { QuorumCluster, type QuorumNode } from '../quorum-cluster.ts'
+import { topicRecords } from '../rig.ts'
+import { stoppingDisk } from '../stopping-disk.ts'
 
 const FOLDER = '/data/__cluster_metadata-0'
 const TOPICS = 12
