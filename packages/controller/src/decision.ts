@@ -2,10 +2,11 @@
  * What every decision of the controller has in common: what it may look at, and what comes out. A decision looks at
  * nothing else, so the same input gives the same records on any machine, at any time.
  */
-import type { NodeId, Offset, Uuid } from '@millrace/base'
+import type { ConfigOf, NodeId, Offset, Uuid } from '@millrace/base'
 import type { ConfigEntries, ConfigTable, MetadataImage, MetadataRecord } from '@millrace/metadata'
 import { ErrorCode } from '@millrace/protocol'
 import type { UncleanElection } from './partition-changes.ts'
+import type { controllerArea } from './controller-keys.ts'
 
 /** Records to append, all or none. */
 export interface DecidedChanges {
@@ -50,19 +51,10 @@ export interface RandomInput {
   readonly placementStart: number
 }
 
-export interface ControllerConfig {
+export interface ControllerConfig extends ConfigOf<typeof controllerArea> {
   readonly nodeId: NodeId
-  /** `num.partitions` */
-  readonly defaultPartitions: number
-  /** `default.replication.factor` */
-  readonly defaultReplicationFactor: number
   /** `offsets.topic.replication.factor`: applies to internal topics once there are enough brokers. */
   readonly internalReplicationFactor: number
-  /**
-   * Most partitions, and thereby topics, that one request may create: bounds the size of one append to the metadata log
-   * and of the answer.
-   */
-  readonly partitionsPerRequestMax: number
   /** Every key that a broker has. */
   readonly brokerKeys: ConfigTable
   /** Only the keys set in this node's file, flags and environment. */

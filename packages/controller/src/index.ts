@@ -1,5 +1,6 @@
 export { BrokerSessions, type BrokerSessionsConfig, type EndedSession } from './broker-sessions.ts'
 export { controllerHandlers, type DecidedApi } from './controller-handlers.ts'
+export { controllerArea } from './controller-keys.ts'
 export { topicIdsNeeded } from './create-topics.ts'
 export type {
   ControllerConfig,

@@ -1,5 +1,5 @@
 /** A cluster's metadata under test: decisions are applied one after another, as the driver does it. */
-import { NO_TIMESTAMP, type NodeId, type Offset, type Uuid } from '@millrace/base'
+import { intKey, NO_TIMESTAMP, type NodeId, type Offset, type Uuid } from '@millrace/base'
 import {
   ConfigTable,
   MetadataDelta,
@@ -7,7 +7,6 @@ import {
   MetadataImage,
   type MetadataRecord,
   topicDefaultKeys,
-  intKey,
   type PartitionImage,
 } from '@millrace/metadata'
 import { metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/protocol'

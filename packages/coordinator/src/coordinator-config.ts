@@ -1,31 +1,75 @@
-/** The coordinator's settings. Names and defaults are those of Kafka's broker configs unless noted. */
-export interface GroupCoordinatorConfig {
-  /** group.min.session.timeout.ms: 6000 */
-  readonly minSessionTimeoutMs: number
-  /** group.max.session.timeout.ms: 1800000 */
-  readonly maxSessionTimeoutMs: number
-  /**
-   * group.initial.rebalance.delay.ms: 3000 in Kafka. The first rebalance of an empty group waits for more members; here
-   * it ends when no member has joined for 500 ms, or after this long.
-   */
-  readonly initialRebalanceDelayMs: number
-  /**
-   * group.reconnect.timeout.ms (not in Kafka): 2000. How late the next heartbeat may be after a member's last
-   * connection has closed, if its client sends heartbeats in the background.
-   */
-  readonly reconnectTimeoutMs?: number
-  /** group.max.size: 2147483647 */
-  readonly groupMaxSize: number
-  /** offset.metadata.max.bytes: 4096 */
-  readonly offsetMetadataMaxBytes: number
-  /** offsets.retention.minutes: 10080 in Kafka, 43200 here */
-  readonly offsetsRetentionMs: number
-  /** offsets.retention.check.interval.ms: 600000 */
-  readonly offsetsRetentionCheckIntervalMs: number
-  /**
-   * Not in Kafka. Memory limit for the groups and committed offsets of this partition. Past it, new groups are refused
-   * (GROUP_MAX_SIZE_REACHED), and only existing offsets can be committed (INVALID_COMMIT_OFFSET_SIZE). Members have a
-   * separate limit of the same size.
-   */
-  readonly stateBytesMax: number
-}
+/** The group coordinator's config keys and settings. */
+import { configArea, type ConfigOf, INT_MAX, intKey, longKey } from '@millrace/base'
+
+const MINUTE_MS = 60_000
+
+export const groupCoordinatorArea = configArea(
+  {
+    'group.min.session.timeout.ms': intKey({
+      default: 6000,
+      min: 0,
+      unit: 'ms',
+      text: 'Shortest session timeout that members may ask for. A member that sends no heartbeat for a whole session is removed.',
+    }),
+    'group.max.session.timeout.ms': intKey({
+      default: 1_800_000,
+      min: 0,
+      unit: 'ms',
+      text: 'Longest session timeout that members may ask for.',
+    }),
+    'group.initial.rebalance.delay.ms': intKey({
+      default: 3000,
+      min: 0,
+      unit: 'ms',
+      text: 'Longest time that the first member of an empty group waits for others. The wait ends early once no member has joined for 500 ms.',
+    }),
+    'group.reconnect.timeout.ms': intKey({
+      default: 2000,
+      min: 0,
+      unit: 'ms',
+      text: "How late a member's next heartbeat may be after all its connections have closed. Applies only to clients that send heartbeats in the background, and never extends a session. Raise it if a proxy in front of the brokers takes longer to restart. (ours)",
+    }),
+    'group.max.size': intKey({ default: INT_MAX, min: 1, text: 'Most members of a group.' }),
+    'offset.metadata.max.bytes': intKey({
+      default: 4096,
+      min: 0,
+      unit: 'bytes',
+      text: 'Longest text that a consumer may keep beside a committed offset.',
+    }),
+    'offsets.retention.minutes': intKey({
+      default: 43_200,
+      min: 1,
+      text: "How long committed offsets are kept, in minutes. The time counts from when the group lost its last member, or from the commit for consumers outside a group. Kafka's default is a week.",
+    }),
+    'offsets.retention.check.interval.ms': longKey({
+      default: 600_000,
+      min: 1,
+      max: INT_MAX,
+      unit: 'ms',
+      text: 'How often committed offsets are checked against their retention.',
+    }),
+    'group.state.max.bytes': longKey({
+      default: 134_217_728,
+      min: 1_048_576,
+      unit: 'bytes',
+      text: 'Memory that the groups in one partition of `__consumer_offsets` may take. Beyond it, new groups are refused, and so is the first commit for a partition. (ours)',
+    }),
+  },
+  (values) => ({
+    minSessionTimeoutMs: values['group.min.session.timeout.ms'],
+    maxSessionTimeoutMs: values['group.max.session.timeout.ms'],
+    initialRebalanceDelayMs: values['group.initial.rebalance.delay.ms'],
+    reconnectTimeoutMs: values['group.reconnect.timeout.ms'],
+    groupMaxSize: values['group.max.size'],
+    offsetMetadataMaxBytes: values['offset.metadata.max.bytes'],
+    offsetsRetentionMs: values['offsets.retention.minutes'] * MINUTE_MS,
+    offsetsRetentionCheckIntervalMs: values['offsets.retention.check.interval.ms'],
+    /**
+     * Beyond it, new groups get GROUP_MAX_SIZE_REACHED and commits of new offsets get INVALID_COMMIT_OFFSET_SIZE. Members
+     * may take as much again.
+     */
+    stateBytesMax: values['group.state.max.bytes'],
+  }),
+)
+
+export type GroupCoordinatorConfig = ConfigOf<typeof groupCoordinatorArea>

@@ -15,19 +15,15 @@ import {
   type RequestInputOf,
   type ResponseOf,
 } from '@millrace/protocol'
-import type { GroupCoordinatorConfig } from '../src/coordinator-config.ts'
+import { groupCoordinatorArea, type GroupCoordinatorConfig } from '../src/coordinator-config.ts'
 import type { CoordinatorEvent, LoadedRecord } from '../src/event.ts'
 import { GroupCoordinator } from '../src/group-coordinator.ts'
 import type { GroupApiName, GroupRequest, TopicsView } from '../src/message.ts'
 
 const CONFIG: GroupCoordinatorConfig = {
-  minSessionTimeoutMs: 6000,
-  maxSessionTimeoutMs: 1_800_000,
+  ...groupCoordinatorArea.defaults,
   initialRebalanceDelayMs: 0,
   groupMaxSize: 1000,
-  offsetMetadataMaxBytes: 4096,
-  offsetsRetentionMs: 30 * 24 * 3_600_000,
-  offsetsRetentionCheckIntervalMs: 600_000,
   stateBytesMax: 100_000_000,
 }
 

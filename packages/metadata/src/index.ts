@@ -1,23 +1,4 @@
 export type { MetadataRecord } from '@millrace/protocol'
-export {
-  booleanKey,
-  doubleKey,
-  type ConfigKey,
-  type ConfigKeys,
-  type ConfigType,
-  type ConfigUnit,
-  type ConfigUpdate,
-  type ConfigValues,
-  describeValidValues,
-  enumKey,
-  formatConfigValue,
-  intKey,
-  listKey,
-  longKey,
-  NO_LIMIT,
-  optionalStringKey,
-  passwordKey,
-} from './config/config-key.ts'
 export { ConfigTable } from './config/config-table.ts'
 export { describeConfigs, type DescribingBroker } from './config/describe-configs.ts'
 export {

@@ -20,7 +20,7 @@ import { RequestMemory } from './memory-budget.ts'
 import type { Dispatch } from './request-context.ts'
 import type { RequestMetrics } from './request-metrics.ts'
 import { ServerConnection, type ConnectionHost } from './server-connection.ts'
-import { DEFAULT_SERVER_LIMITS, type ServerLimits } from './server-limits.ts'
+import { type ServerLimits, serverLimitsArea } from './server-limits.ts'
 
 const SWEEP_MS = 1000
 const POOLED_BYTES_MAX = 32 * 1024 * 1024
@@ -63,7 +63,7 @@ export class Server {
 
   constructor(options: ServerOptions) {
     const { env, limits, pool, dispatch, beforeReuse, metrics = null } = options
-    const allLimits = { ...DEFAULT_SERVER_LIMITS, ...limits }
+    const allLimits = { ...serverLimitsArea.defaults, ...limits }
     this.#env = env
     this.#authenticated = options.authentication !== 'required'
     this.#quota = new ConnectionQuota(allLimits)

@@ -1,6 +1,6 @@
 /** The configuration of a topic in the shapes that its partitions use. */
-import type { NodeId, TimestampMs } from '@millrace/base'
-import { NO_LIMIT, throttledPartitions } from '@millrace/metadata'
+import { NO_LIMIT, type NodeId, type TimestampMs } from '@millrace/base'
+import { throttledPartitions } from '@millrace/metadata'
 import type { ThrottledPartitions, TopicConfig } from '@millrace/metadata'
 import type { BatchLimits } from '@millrace/record'
 import type { LogConfig } from '@millrace/storage'

@@ -1,6 +1,7 @@
 /** A replica's initial state and dependencies. */
 import type { NodeId, Offset } from '@millrace/base'
 import type { EpochStart } from './message.ts'
+import type { ReplicationSettings } from './replication-keys.ts'
 
 /** What recovery found on disk. */
 export interface LogSummary {
@@ -20,15 +21,13 @@ export interface LogSummary {
   readonly damagedFrom: Offset | null
 }
 
-export interface ReplicationConfig {
+export interface ReplicationConfig extends ReplicationSettings {
   /** This broker can store no records for now: as a follower it asks for none, as a leader it hands over. */
   readonly isDiskFull?: boolean
   /** Under `commit` an acknowledgement means flushed; under the others it means written. */
   readonly flushPolicy: 'commit' | 'interval' | 'os'
   /** A topic with fewer replicas needs all that it has. */
   readonly minInsyncReplicas: number
-  /** A follower that has not reached the log's end for this long leaves the ISR. */
-  readonly replicaLagTimeMaxMs: number
   /** Pause after a failed proposal to the controller. */
   readonly proposalBackoffMs: number
 }

@@ -4,9 +4,8 @@
  * Owns: which logs are paused after a failure, and the offset from which tombstones must stay. Must not know: other shards,
  * how a log is compacted.
  */
-import { DiskError, messageOf } from '@millrace/base'
+import { DiskError, messageOf, NO_LIMIT } from '@millrace/base'
 import type { Env, Offset, TimestampMs } from '@millrace/base'
-import { NO_LIMIT } from '@millrace/metadata'
 import type { Partition } from '@millrace/partition'
 import { AbandonedCleaningError, cleaningSteps, cleanSegments, CorruptLogError } from '@millrace/storage'
 import type { CleanableRange, CleaningLimits, CleaningTask, TopicPartition } from '@millrace/storage'

@@ -23,15 +23,13 @@ import type {
   TopicPartition,
 } from '@millrace/storage'
 import type { ReplicaCheckpoint } from '@millrace/partition'
+import type { ShardConfig } from '../config.ts'
 import type { PartitionCheckpoint, StartingPoint } from './shard-control.ts'
 
 export interface LogOpenerOptions {
   readonly env: Pick<Env, 'disk' | 'clock' | 'jobs' | 'log'>
-  readonly dataDirectory: string
-  readonly producerIdExpirationMs: number
+  readonly config: Pick<ShardConfig, 'dataDirectory' | 'jobThreads' | 'producerIdExpirationMs'>
   readonly startingPoints: readonly StartingPoint[]
-  /** Whether recovery runs in the maintenance pool. */
-  readonly recoverInPool: boolean
   readonly saveCheckpoint: (checkpoint: PartitionCheckpoint) => Promise<void>
   /** Called when a log fails with a disk error. */
   readonly onFailed: (error: DiskError) => void
@@ -52,7 +50,8 @@ export class LogOpener {
 
   /** Opens a log that was there when the shard started. @throws DiskError, TopicIdMismatchError, DamagedFileError */
   async recover(identity: LogIdentity, config: LogConfig): Promise<Log> {
-    const { env, recoverInPool } = this.#options
+    const { env } = this.#options
+    const recoverInPool = this.#options.config.jobThreads.maintenance > 0
     const point = this.#startingPoints.get(folderName(identity))
     if (point === undefined) return this.#open(identity, config, NEW)
     const directory = this.#directory(identity)
@@ -114,7 +113,7 @@ export class LogOpener {
     recovery?: RecoveryReport,
   ): Log {
     const { recoveryPoint, logStartOffset, cleanShutdown, isClaimed, cleanedEndOffset } = point
-    const { env, producerIdExpirationMs, onFailed } = this.#options
+    const { env, onFailed } = this.#options
     return Log.open({
       disk: env.disk,
       clock: env.clock,
@@ -128,7 +127,7 @@ export class LogOpener {
       ...(logStartOffset !== null && { logStartOffset }),
       ...(recovery !== undefined && { recovery }),
       checkpoints: this.#checkpointsFor(identity),
-      producerIdExpirationMs,
+      producerIdExpirationMs: this.#options.config.producerIdExpirationMs,
       log: env.log,
       onFailed,
     })
@@ -145,7 +144,7 @@ export class LogOpener {
   }
 
   #directory(identity: LogIdentity): string {
-    return `${this.#options.dataDirectory}/${folderName(identity)}`
+    return `${this.#options.config.dataDirectory}/${folderName(identity)}`
   }
 
   /**

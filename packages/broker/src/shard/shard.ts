@@ -410,11 +410,11 @@ export class Shard implements ShardControl {
 
   #replicaDependencies(supervisor: SupervisorCalls): ReplicaDependencies {
     const { clock, log } = this.#env
-    const { nodeId, replicaLagTimeMaxMs } = this.#config
+    const { nodeId, replication } = this.#config
     return {
       nodeId,
       clock,
-      replicaLagTimeMaxMs,
+      config: replication,
       logger: log,
       flushTimes: this.#flushTimes,
       deadlines: this.#deadlines,
@@ -452,9 +452,7 @@ export class Shard implements ShardControl {
       logs: new LogOpener({
         env,
         startingPoints,
-        dataDirectory: config.dataDirectory,
-        producerIdExpirationMs: config.producerIdExpirationMs,
-        recoverInPool: config.jobThreads.maintenance > 0,
+        config,
         saveCheckpoint: (checkpoint) => supervisor.saveCheckpoint(checkpoint),
         onFailed: ({ path, message }) => void supervisor.logFailed({ path, message }),
       }),

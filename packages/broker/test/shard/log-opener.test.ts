@@ -83,10 +83,12 @@ describe('a log of this broker', () => {
 function openerOn(disk: SimDisk, saveCheckpoint: (checkpoint: PartitionCheckpoint) => Promise<void>) {
   return new LogOpener({
     env: { ...nodeEnv({ log: silentLog }), disk },
-    dataDirectory: '/data',
-    producerIdExpirationMs: 60_000,
+    config: {
+      dataDirectory: '/data',
+      producerIdExpirationMs: 60_000,
+      jobThreads: { codec: 0, maintenance: 0 },
+    },
     startingPoints: [],
-    recoverInPool: false,
     saveCheckpoint,
     onFailed: () => {},
   })

@@ -9,8 +9,6 @@ import type { ClassicMember } from './classic-member.ts'
 import type { LiveGroups } from './live-groups.ts'
 import { maybeCompleteJoin, onMembersChanged, prepareRebalance, writeEmpty } from './rebalance.ts'
 
-/** Default of group.reconnect.timeout.ms. */
-const RECONNECT_MS = 2000
 /** The least time that a member or an unused id is kept after its connection has closed. */
 const RETURN_MS_MIN = 3000
 /** The default heartbeat interval of most clients. */
@@ -111,7 +109,7 @@ function loseConnection(
   }
   if (member.connectionIds.length > 0 || member.groupInstanceId !== null || !member.heartbeatsInBackground)
     return
-  const { reconnectTimeoutMs = RECONNECT_MS } = live.config
+  const { reconnectTimeoutMs } = live.config
   live.shortenSession(
     member,
     monoMs + Math.max(RETURN_MS_MIN, heartbeatIntervalMs(member) + reconnectTimeoutMs),

@@ -2,8 +2,14 @@
  * A set of declared keys: which names exist, what an unknown one probably meant, and the typed values of a whole
  * configuration. Names keep the order of their declaration, which is the order of generated pages.
  */
-import { assert, nearestName } from '@millrace/base'
-import { type ConfigKey, type ConfigKeys, type ConfigValues, parseConfigValue } from './config-key.ts'
+import {
+  assert,
+  type ConfigKey,
+  type ConfigKeys,
+  type ConfigValues,
+  nearestName,
+  parseConfigValue,
+} from '@millrace/base'
 
 export class ConfigTable<Keys extends ConfigKeys = ConfigKeys> {
   readonly #keys: ReadonlyMap<string, ConfigKey>

@@ -2,12 +2,11 @@
  * The answer to DescribeConfigs, from an image and this broker's own configuration: any broker can give it without
  * asking the controller.
  */
-import type { NodeId } from '@millrace/base'
+import type { ConfigType, NodeId } from '@millrace/base'
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { ALL_BROKERS, type ConfigEntries, ConfigResourceType } from '../image/configs-image.ts'
 import type { MetadataImage } from '../image/metadata-image.ts'
 import { invalidTopicName } from '../topic-name.ts'
-import type { ConfigType } from './config-key.ts'
 import type { ConfigTable } from './config-table.ts'
 import {
   brokerConfigSources,

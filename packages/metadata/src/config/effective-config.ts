@@ -3,10 +3,9 @@
  * broker, the run-time value for all brokers, this broker's static configuration, the default. DescribeConfigs shows
  * the whole chain.
  */
-import type { NodeId } from '@millrace/base'
+import { type ConfigKey, formatConfigValue, NO_LIMIT, type NodeId } from '@millrace/base'
 import type { ConfigEntries } from '../image/configs-image.ts'
 import type { MetadataImage } from '../image/metadata-image.ts'
-import { type ConfigKey, formatConfigValue, NO_LIMIT } from './config-key.ts'
 import { type TopicConfig, topicConfigTable } from './topic-config-keys.ts'
 import { type TopicConfigSynonym, topicConfigSynonyms, topicDefaultKeys } from './topic-defaults.ts'
 

@@ -4,8 +4,7 @@
  *
  * Owns: their form and defaults. Must not know: how bytes are counted.
  */
-import type { NodeId } from '@millrace/base'
-import { type ConfigKey, type ConfigKeys, listKey, longKey, NO_LIMIT } from './config-key.ts'
+import { type ConfigKey, type ConfigKeys, listKey, longKey, NO_LIMIT, type NodeId } from '@millrace/base'
 import { ConfigTable } from './config-table.ts'
 
 const RATE = {

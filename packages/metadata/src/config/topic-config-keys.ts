@@ -12,7 +12,7 @@ import {
   listKey,
   longKey,
   NO_LIMIT,
-} from './config-key.ts'
+} from '@millrace/base'
 import { ConfigTable } from './config-table.ts'
 import { throttledReplicasKey } from './replication-throttle.ts'
 

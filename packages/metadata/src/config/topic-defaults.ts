@@ -3,7 +3,7 @@
  * else `log.retention.minutes`, else `log.retention.hours`. Names and order are Kafka's. The keys are derived from the
  * topic keys, so that type, bounds and text are declared once.
  */
-import { type ConfigKey, type ConfigKeys, intKey, NO_LIMIT } from './config-key.ts'
+import { type ConfigKey, type ConfigKeys, intKey, NO_LIMIT } from '@millrace/base'
 import { topicConfigKeys } from './topic-config-keys.ts'
 
 /** A broker key that a topic key falls back on. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { intKey, listKey, optionalStringKey, passwordKey } from '../../src/config/config-key.ts'
+import { intKey, listKey, optionalStringKey, passwordKey } from '@millrace/base'
 import { ConfigTable } from '../../src/config/config-table.ts'
 
 const table = new ConfigTable({

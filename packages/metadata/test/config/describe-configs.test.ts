@@ -1,7 +1,6 @@
-import { NO_TIMESTAMP, type NodeId, type Offset } from '@millrace/base'
+import { intKey, NO_TIMESTAMP, type NodeId, type Offset, passwordKey } from '@millrace/base'
 import { ErrorCode, metadataRecord } from '@millrace/protocol'
 import { expect, test } from 'vitest'
-import { intKey, passwordKey } from '../../src/config/config-key.ts'
 import { ConfigTable } from '../../src/config/config-table.ts'
 import { describeConfigs } from '../../src/config/describe-configs.ts'
 import { topicConfigTable } from '../../src/config/topic-config-keys.ts'

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { intKey } from '@millrace/base'
 import {
   type BrokerConfigSources,
   ConfigSource,
@@ -6,7 +7,6 @@ import {
   effectiveTopicConfig,
   resolveTopicConfig,
 } from '../../src/config/effective-config.ts'
-import { intKey } from '../../src/config/config-key.ts'
 import { ConfigTable } from '../../src/config/config-table.ts'
 import { topicConfigTable } from '../../src/config/topic-config-keys.ts'
 import { topicDefaultKeys } from '../../src/config/topic-defaults.ts'

@@ -1,6 +1,5 @@
-import { nodeId } from '@millrace/base'
+import { describeValidValues, formatConfigValue, NO_LIMIT, nodeId } from '@millrace/base'
 import { expect, test } from 'vitest'
-import { describeValidValues, formatConfigValue, NO_LIMIT } from '../../src/config/config-key.ts'
 import {
   isThrottled,
   replicationThrottleKeys,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { parseConfigValue, formatConfigValue } from '../../src/config/config-key.ts'
+import { formatConfigValue, parseConfigValue } from '@millrace/base'
 import { invalidTopicConfig, topicConfigTable } from '../../src/config/topic-config-keys.ts'
 import { topicConfigSynonyms, topicDefaultKeys } from '../../src/config/topic-defaults.ts'
 

@@ -8,6 +8,7 @@ import type {
   LeadershipRefusal,
   ReplicaRole,
   ReplicationEffect,
+  ReplicationSettings,
 } from '@millrace/replication'
 import type { Deadlines } from '../deadlines.ts'
 import type { ReplicaDriver } from './replica-driver.ts'
@@ -27,8 +28,7 @@ export interface ReplicaDependencies {
   readonly fetches: ReplicaFetches
   readonly proposals: PartitionProposals
   readonly ticks: ReplicaTicks
-  /** `replica.lag.time.max.ms` */
-  readonly replicaLagTimeMaxMs: number
+  readonly config: ReplicationSettings
   /** Default: never full. */
   isDiskFull?(): boolean
   /** Called repeatedly while a leader suspects that it has been replaced. */

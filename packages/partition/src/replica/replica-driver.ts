@@ -386,12 +386,11 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
 
   #config(): ReplicationConfig {
     const { flushPolicy, minInsyncReplicas } = this.#settings
-    const { replicaLagTimeMaxMs } = this.#dependencies
     const isDiskFull = this.#dependencies.isDiskFull?.() ?? false
     return {
+      ...this.#dependencies.config,
       flushPolicy,
       minInsyncReplicas,
-      replicaLagTimeMaxMs,
       isDiskFull,
       proposalBackoffMs: PROPOSAL_BACKOFF_MS,
     }

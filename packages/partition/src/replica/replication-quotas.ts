@@ -1,6 +1,6 @@
 /** One shard's view of the broker's leader and follower quotas, with the rates from the metadata. */
-import type { Clock, NodeId } from '@millrace/base'
-import { brokerConfigSources, NO_LIMIT, replicationThrottleTable } from '@millrace/metadata'
+import { type Clock, NO_LIMIT, type NodeId } from '@millrace/base'
+import { brokerConfigSources, replicationThrottleTable } from '@millrace/metadata'
 import type { ConfigEntries, MetadataImage } from '@millrace/metadata'
 import { ReplicationQuota } from './replication-quota.ts'
 

@@ -2,7 +2,13 @@
 import { BufferPool, nodeId, offset, seededRng } from '@millrace/base'
 import type { DiskError, LeaderEpoch, NodeId, Uuid } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
-import type { AckWait, FetchReply, FollowerFetch, ReplicaRole } from '@millrace/replication'
+import {
+  type AckWait,
+  type FetchReply,
+  type FollowerFetch,
+  type ReplicaRole,
+  replicationArea,
+} from '@millrace/replication'
 import { SimDisk } from '@millrace/sim'
 import { Log } from '@millrace/storage'
 import { Deadlines } from '../../src/deadlines.ts'
@@ -179,7 +185,7 @@ export class ReplicaRig implements ReplicaFetchWaiter {
       },
       ticks: new ReplicaClock(this.time),
       onDoubted: () => void (this.doubts += 1),
-      replicaLagTimeMaxMs: 10_000,
+      config: replicationArea.defaults,
       saveCheckpoint: async () => void (this.checkpoints += 1),
     }
   }

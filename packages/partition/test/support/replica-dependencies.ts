@@ -1,4 +1,5 @@
 /** What replicas without peers need: nobody is asked for anything. */
+import { replicationArea } from '@millrace/replication'
 import type { Clock, Timers } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
 import type { Deadlines } from '../../src/deadlines.ts'
@@ -21,7 +22,7 @@ export function replicaDependencies(time: Clock & Timers, deadlines: Deadlines):
     proposals: { alterPartition: unexpected, refuseLeadership: unexpected },
     ticks: new ReplicaClock(time),
     onDoubted: () => {},
-    replicaLagTimeMaxMs: 10_000,
+    config: replicationArea.defaults,
     saveCheckpoint: unexpected,
   }
 }

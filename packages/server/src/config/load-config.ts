@@ -3,7 +3,7 @@
  * entry is checked, and each problem is reported with the place where the value was written.
  */
 import { existsSync } from 'node:fs'
-import type { ConfigValues } from '@millrace/metadata'
+import type { ConfigValues } from '@millrace/base'
 import { StartupError } from '../startup/startup-error.ts'
 import { environmentSettings } from './environment.ts'
 import { configAliases, configTable, type ServerKeys } from './server-config.ts'

@@ -1,11 +1,11 @@
 /** From keys as people write them to the typed configuration of a node: the whole of it is checked here, before anything starts. */
-import { type NodeId, nodeId } from '@millrace/base'
+import { type ConfigOf, type NodeId, nodeId } from '@millrace/base'
 import type { BrokerConfig, ListenerConfig } from '@millrace/broker'
-import type { ControllerConfig } from '@millrace/controller'
-import type { QuorumConfig } from '@millrace/metadata-log'
-import type { ServerLimits } from '@millrace/net'
-import type { LeaderBalanceConfig } from '../controller/leader-balancer.ts'
-import { brokerConfig, dataDirectory, serverLimits } from './broker-config.ts'
+import { controllerArea, type ControllerConfig } from '@millrace/controller'
+import { quorumArea, type QuorumConfig } from '@millrace/metadata-log'
+import { type ServerLimits, serverLimitsArea } from '@millrace/net'
+import { brokerConfig, dataDirectory } from './broker-config.ts'
+import { clusterWaitsArea, leaderBalanceArea } from './cluster-keys.ts'
 import { invalidConfig, type LoadedConfig } from './load-config.ts'
 import { type NodeRoles, nodeRoles } from './node-roles.ts'
 import { nodeListeners } from './node-listeners.ts'
@@ -28,19 +28,9 @@ export interface NodeConfig {
   readonly decisions: ControllerConfig
   /** Connection limits of the controller listener. A broker's limits go to its shards. */
   readonly limits: Partial<ServerLimits>
-  readonly membership: MembershipConfig
-  readonly leaderBalance: LeaderBalanceConfig
+  readonly membership: ConfigOf<typeof clusterWaitsArea> & { readonly sessionTimeoutMs: number }
+  readonly leaderBalance: ConfigOf<typeof leaderBalanceArea>
 }
-
-interface MembershipConfig {
-  readonly registrationTimeoutMs: number
-  readonly sessionTimeoutMs: number
-  /** Applies to requests that carry no timeout of their own. */
-  readonly propagationTimeoutMs: number
-}
-
-/** Longest time that the leader holds an empty fetch; well below its peers' fetch timeout. */
-const FETCH_WAIT_MAX_MS = 500
 
 /** @throws StartupError CONFIG_INVALID if values conflict with each other, LISTENER_INSECURE */
 export function nodeConfig(loaded: LoadedConfig): NodeConfig {
@@ -55,29 +45,19 @@ export function nodeConfig(loaded: LoadedConfig): NodeConfig {
     dataDirectory: dataDirectory(loaded),
     reserveBytes: values['log.dir.reserve.bytes'],
     roles,
-    quorum: quorumConfig(loaded),
+    quorum: quorumArea.read(values),
     controllerListener: listeners.controller,
     broker: listeners.broker === null ? null : brokerConfig(loaded, '', listeners.broker),
-    limits: serverLimits(loaded),
+    limits: serverLimitsArea.read(values),
     decisions: {
+      ...controllerArea.read(values),
       nodeId: id,
-      defaultPartitions: values['num.partitions'],
-      defaultReplicationFactor: values['default.replication.factor'],
       internalReplicationFactor: values['offsets.topic.replication.factor'],
-      partitionsPerRequestMax: values['max.partitions.per.request'],
       brokerKeys: configTable,
       staticEntries: explicit,
     },
-    membership: {
-      registrationTimeoutMs: values['initial.broker.registration.timeout.ms'],
-      sessionTimeoutMs: values['broker.session.timeout.ms'],
-      propagationTimeoutMs: values['metadata.propagation.timeout.ms'],
-    },
-    leaderBalance: {
-      isEnabled: values['auto.leader.rebalance.enable'],
-      intervalMs: values['leader.imbalance.check.interval.seconds'] * 1000,
-      imbalancePercentage: values['leader.imbalance.per.broker.percentage'],
-    },
+    membership: { ...clusterWaitsArea.read(values), sessionTimeoutMs: values['broker.session.timeout.ms'] },
+    leaderBalance: leaderBalanceArea.read(values),
   }
 }
 
@@ -89,19 +69,4 @@ function requireHeartbeatsInSession({ values, origins }: LoadedConfig): void {
   throw invalidConfig([
     `${place}: ${session} (${values[session]}) must be at least twice ${interval} (${values[interval]})`,
   ])
-}
-
-function quorumConfig({ values }: LoadedConfig): QuorumConfig {
-  const fetchTimeoutMs = values['controller.quorum.fetch.timeout.ms']
-  return {
-    fetchTimeoutMs,
-    electionTimeoutMs: values['controller.quorum.election.timeout.ms'],
-    electionBackoffMaxMs: values['controller.quorum.election.backoff.max.ms'],
-    requestTimeoutMs: values['controller.quorum.request.timeout.ms'],
-    fetchMaxWaitMs: Math.min(FETCH_WAIT_MAX_MS, Math.floor(fetchTimeoutMs / 2)),
-    snapshotBytes: values['metadata.log.max.record.bytes.between.snapshots'],
-    snapshotIntervalMs: values['metadata.log.max.snapshot.interval.ms'],
-    segmentBytes: values['metadata.log.segment.bytes'],
-    autoJoin: values['controller.quorum.auto.join.enable'],
-  }
 }

@@ -1,5 +1,5 @@
 /** Generates `docs/config.md` from the key declarations, so that it is never out of date. */
-import { type ConfigKey, describeValidValues, formatConfigValue, NO_LIMIT } from '@millrace/metadata'
+import { type ConfigKey, describeValidValues, formatConfigValue, NO_LIMIT } from '@millrace/base'
 import { environmentVariable } from './environment.ts'
 import { aliasesOf, configSections, configTable } from './server-config.ts'
 
@@ -53,7 +53,7 @@ export function configReference(): string {
 
 const INTRODUCTION = `# Configuration of a broker
 
-<!-- Do not edit: written by \`scripts/millrace config docs > docs/config.md\` from the declarations in packages/server. -->
+<!-- Do not edit: written by \`scripts/millrace config docs > docs/config.md\` from the keys' declarations. -->
 
 Every key has a default, so \`millrace broker\` runs without any. Values come, most specific first, from
 

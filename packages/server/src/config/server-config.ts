@@ -1,26 +1,22 @@
 /** All keys of the process in one table, by section, with the other names under which some may be written. */
+import { brokerArea, brokerKeys } from '@millrace/broker'
+import { controllerArea } from '@millrace/controller'
 import { ConfigTable, replicationThrottleKeys, topicDefaultKeys } from '@millrace/metadata'
-import { groupKeys } from './group-keys.ts'
-import { membershipKeys, quorumKeys } from './quorum-keys.ts'
-import {
-  housekeepingKeys,
-  identityKeys,
-  loggingKeys,
-  networkKeys,
-  resourceKeys,
-  topicCreationKeys,
-} from './server-keys.ts'
+import { quorumArea } from '@millrace/metadata-log'
+import { clusterWaitsArea, leaderBalanceArea } from './cluster-keys.ts'
+import { identityKeys, listenerKeys, loggingKeys, roleKeys, shardKeys } from './server-keys.ts'
 
 const serverKeys = {
   ...identityKeys,
-  ...quorumKeys,
-  ...membershipKeys,
-  ...networkKeys,
-  ...topicCreationKeys,
-  ...groupKeys,
-  ...housekeepingKeys,
+  ...roleKeys,
+  ...quorumArea.keys,
+  ...clusterWaitsArea.keys,
+  ...leaderBalanceArea.keys,
+  ...listenerKeys,
+  ...controllerArea.keys,
+  ...brokerArea.keys,
   ...replicationThrottleKeys,
-  ...resourceKeys,
+  ...shardKeys,
   ...loggingKeys,
 }
 export type ServerKeys = typeof serverKeys
@@ -35,22 +31,43 @@ interface ConfigSection {
 
 export const configSections: readonly ConfigSection[] = [
   section('Identity and data', 'The identity of this node, and where it stores its data.', identityKeys),
-  section('Controllers', 'Which nodes are controllers, and how they elect the active one.', quorumKeys),
-  section('Membership', 'How brokers and the active controller keep in touch.', membershipKeys),
-  section('Network', 'Where clients connect, and what a connection may demand.', networkKeys),
-  section('New topics', 'How topics are created, and their defaults.', topicCreationKeys),
+  section(
+    'Controllers',
+    'Which nodes are controllers, and how they elect the active one.',
+    roleKeys,
+    quorumArea.keys,
+  ),
+  section(
+    'Membership',
+    'How brokers and the active controller keep in touch.',
+    brokerKeys.membership,
+    clusterWaitsArea.keys,
+    leaderBalanceArea.keys,
+  ),
+  section(
+    'Network',
+    'Where clients connect, and what a connection may demand.',
+    listenerKeys,
+    brokerKeys.network,
+  ),
+  section(
+    'New topics',
+    'How topics are created, and their defaults.',
+    brokerKeys.topicCreation,
+    controllerArea.keys,
+  ),
   section(
     'Consumer groups',
     'What members of a group may ask for, and how their offsets are kept.',
-    groupKeys,
+    brokerKeys.groups,
   ),
-  section('Housekeeping', 'How often the files are looked after.', housekeepingKeys),
+  section('Housekeeping', 'How often the files are looked after.', brokerKeys.housekeeping),
   section(
     'Replication throttles',
     'How much of the network replicas that catch up may take (KIP-73). `millrace partition reassign --throttle` sets all of it.',
     replicationThrottleKeys,
   ),
-  section('Resources', 'Threads, memory and timeouts.', resourceKeys),
+  section('Resources', 'Threads, memory and timeouts.', shardKeys, brokerKeys.resources),
   section('Logging', "The broker's own log, on standard output.", loggingKeys),
   section(
     'Defaults of topics',
@@ -71,6 +88,6 @@ export function aliasesOf(name: string): string[] {
   return [...configAliases].filter(([, standsFor]) => standsFor === name).map(([alias]) => alias)
 }
 
-function section(title: string, intro: string, keys: object): ConfigSection {
-  return { title, intro, names: Object.keys(keys) }
+function section(title: string, intro: string, ...keys: object[]): ConfigSection {
+  return { title, intro, names: keys.flatMap((group) => Object.keys(group)) }
 }

@@ -5,16 +5,10 @@
  * Owns: one timer.
  * Must not know: what is decided.
  */
-import type { Env, TimerId } from '@millrace/base'
+import type { ConfigOf, Env, TimerId } from '@millrace/base'
+import type { leaderBalanceArea } from '../config/cluster-keys.ts'
 
-export interface LeaderBalanceConfig {
-  /** `auto.leader.rebalance.enable` */
-  readonly isEnabled: boolean
-  /** `leader.imbalance.check.interval.seconds` */
-  readonly intervalMs: number
-  /** `leader.imbalance.per.broker.percentage` */
-  readonly imbalancePercentage: number
-}
+export type LeaderBalanceConfig = ConfigOf<typeof leaderBalanceArea>
 
 /** Pause between rounds, so that clients find the new leaders before more partitions move. */
 const NEXT_PART_MS = 1000

@@ -1,5 +1,5 @@
 /**
- * The language in which configuration keys are declared, for topics here and for the process in `server`: a key has a
+ * The language in which configuration keys are declared, for topics and for nodes. A key has a
  * type, a default, bounds or allowed values, a unit, when a change takes effect, and a text for people. Parsing,
  * messages, `--help`, generated pages and DescribeConfigs all come from the one declaration.
  *
@@ -56,10 +56,33 @@ export type ConfigValues<Keys extends ConfigKeys> = {
   readonly [Name in keyof Keys]: Keys[Name] extends ConfigKey<infer Value> ? Value : never
 }
 
+/**
+ * The keys of one area, together with their mapping to the settings that the area's code reads. The type of the
+ * settings is inferred from the mapping (`ConfigOf`), and the settings travel to that code as a whole. So a new key
+ * needs only an entry in its area, and its use.
+ */
+export interface ConfigArea<Keys extends ConfigKeys, Config> {
+  readonly keys: Keys
+  /** The settings for these values. They are plain data, so that they can be sent to a thread. */
+  read(values: ConfigValues<Keys>): Readonly<Config>
+  /** The settings if no key is set. */
+  readonly defaults: Readonly<Config>
+}
+
+export type ConfigOf<Area extends { readonly defaults: unknown }> = Area['defaults']
+
+export function configArea<Keys extends ConfigKeys, Config>(
+  keys: Keys,
+  read: (values: ConfigValues<Keys>) => Config,
+): ConfigArea<Keys, Config> {
+  const defaults = Object.fromEntries(Object.entries(keys).map(([name, key]) => [name, key.default]))
+  return { keys, read, defaults: read(defaults as ConfigValues<Keys>) }
+}
+
 /** 2^63 − 1 in text: Kafka's "no limit" for a long. */
 export const NO_LIMIT = Number.MAX_SAFE_INTEGER
 const LONG_MAX = 2n ** 63n - 1n
-const INT_MAX = 2 ** 31 - 1
+export const INT_MAX = 2 ** 31 - 1
 
 interface KeyOptions<Value> {
   readonly default: Value

@@ -13,7 +13,7 @@ import {
   optionalStringKey,
   parseConfigValue,
   passwordKey,
-} from '../../src/config/config-key.ts'
+} from '../src/config-key.ts'
 
 const text = ''
 const int = intKey({ default: 5, min: 1, max: 10, text })

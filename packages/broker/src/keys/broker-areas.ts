@@ -1,0 +1,41 @@
+/** All areas of config keys that a broker reads, and where each area's settings go in its configuration. */
+import { configArea } from '@millrace/base'
+import { groupCoordinatorArea } from '@millrace/coordinator/config'
+import { type ServerLimits, serverLimitsArea } from '@millrace/net'
+import { replicationArea } from '@millrace/replication'
+import { housekeepingArea } from './housekeeping-keys.ts'
+import { membershipArea } from './membership-keys.ts'
+import { offsetsTopicArea } from './offsets-topic-keys.ts'
+import { requestArea } from './request-keys.ts'
+import { resourceArea } from './resource-keys.ts'
+import { topicCreationArea } from './topic-creation-keys.ts'
+
+/** The keys by section of the manual. */
+export const brokerKeys = {
+  membership: membershipArea.keys,
+  network: { ...serverLimitsArea.keys, ...requestArea.keys },
+  topicCreation: topicCreationArea.keys,
+  groups: { ...groupCoordinatorArea.keys, ...offsetsTopicArea.keys },
+  housekeeping: { ...replicationArea.keys, ...housekeepingArea.keys },
+  resources: resourceArea.keys,
+}
+
+const { membership, network, topicCreation, groups, housekeeping, resources } = brokerKeys
+
+export const brokerArea = configArea(
+  { ...membership, ...network, ...topicCreation, ...groups, ...housekeeping, ...resources },
+  (values) => {
+    const limits: Partial<ServerLimits> = serverLimitsArea.read(values)
+    return {
+      ...membershipArea.read(values),
+      ...requestArea.read(values),
+      ...topicCreationArea.read(values),
+      ...housekeepingArea.read(values),
+      ...resourceArea.read(values),
+      /** Limits on connections, per shard. */
+      limits,
+      groups: { ...offsetsTopicArea.read(values), coordinator: groupCoordinatorArea.read(values) },
+      replication: replicationArea.read(values),
+    }
+  },
+)

@@ -1,0 +1,67 @@
+/** Config keys for checkpoints, compaction, retention and the expiry of producers. */
+import { configArea, doubleKey, INT_MAX, intKey, longKey } from '@millrace/base'
+
+export const housekeepingArea = configArea(
+  {
+    'producer.id.expiration.ms': intKey({
+      default: 86_400_000,
+      min: 1,
+      unit: 'ms',
+      text: 'How long a partition remembers an idempotent producer that sends nothing: a batch that it sends once more after that is stored again. Until then the producer counts against `shard.heap.max.bytes`.',
+    }),
+    'log.flush.offset.checkpoint.interval.ms': intKey({
+      default: 60_000,
+      min: 1,
+      unit: 'ms',
+      text: 'How often recovery points and log start offsets are written down. What lies above them is scanned after a crash, and damage there is taken for a torn write. They are written together with high watermarks, at the shorter of the two intervals.',
+    }),
+    'replica.high.watermark.checkpoint.interval.ms': longKey({
+      default: 5000,
+      min: 1,
+      max: INT_MAX,
+      unit: 'ms',
+      text: 'How often high watermarks are written down, and with them recovery points and log start offsets. Nothing is written while none of them changes.',
+    }),
+    'log.cleaner.backoff.ms': longKey({
+      default: 15_000,
+      min: 1,
+      max: INT_MAX,
+      unit: 'ms',
+      text: 'Pause between two searches for logs to compact. Logs are compacted one at a time, starting with the one that has the most new records.',
+    }),
+    'log.cleaner.dedupe.buffer.size': longKey({
+      default: 128 * 2 ** 20,
+      min: 2 ** 20,
+      max: INT_MAX,
+      unit: 'bytes',
+      text: 'Memory for the keys of the log that is compacted: 30 bytes each. A log with more new keys takes several runs.',
+    }),
+    'log.cleaner.io.max.bytes.per.second': doubleKey({
+      default: Number.MAX_VALUE,
+      min: 1,
+      unit: 'bytes',
+      text: 'Bytes of log that compaction reads in a second, on average.',
+    }),
+    'log.retention.check.interval.ms': longKey({
+      default: 300_000,
+      min: 1,
+      max: INT_MAX,
+      unit: 'ms',
+      text: 'How often segments are checked against retention. Each removal is logged with the rule that caused it.',
+    }),
+  },
+  (values) => ({
+    producerIdExpirationMs: values['producer.id.expiration.ms'],
+    /** All checkpoints are written in one pass. */
+    checkpointIntervalMs: Math.min(
+      values['log.flush.offset.checkpoint.interval.ms'],
+      values['replica.high.watermark.checkpoint.interval.ms'],
+    ),
+    cleaner: {
+      intervalMs: values['log.cleaner.backoff.ms'],
+      keyMapBytesMax: values['log.cleaner.dedupe.buffer.size'],
+      bytesPerSecondMax: values['log.cleaner.io.max.bytes.per.second'],
+    },
+    retentionCheckIntervalMs: values['log.retention.check.interval.ms'],
+  }),
+)

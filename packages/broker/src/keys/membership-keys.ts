@@ -1,0 +1,69 @@
+/** Config keys for a broker's session with the active controller, and its requests to it. */
+import { configArea, INT_MAX, intKey } from '@millrace/base'
+
+const DAY_MS = 86_400_000
+
+export const membershipArea = configArea(
+  {
+    'broker.heartbeat.interval.ms': intKey({
+      default: 400,
+      min: 10,
+      max: DAY_MS,
+      unit: 'ms',
+      text: 'How often a broker tells the active controller that it is alive.',
+    }),
+    'broker.session.timeout.ms': intKey({
+      default: 2000,
+      min: 50,
+      max: DAY_MS,
+      unit: 'ms',
+      text: 'A broker that was silent for this long is fenced: it leads nothing, and clients no longer see it. A process that is gone is noticed sooner, by its connection.',
+    }),
+    'controlled.shutdown.timeout.ms': intKey({
+      default: 5000,
+      min: 0,
+      max: INT_MAX,
+      unit: 'ms',
+      text: 'How long a stopping broker waits for the active controller to give its leaderships to others. (ours)',
+    }),
+    'request.timeout.ms': intKey({
+      default: 30_000,
+      min: 1,
+      max: INT_MAX,
+      unit: 'ms',
+      text: 'Longest time for which a broker keeps a request that only the active controller can answer, whatever the client asks for.',
+    }),
+    'controller.wait.timeout.ms': intKey({
+      default: 5000,
+      min: 0,
+      max: INT_MAX,
+      unit: 'ms',
+      text: 'How long a broker keeps a request for the controller while no controller is active, as in an election, before it answers NOT_CONTROLLER. (ours)',
+    }),
+    'controller.retry.backoff.ms': intKey({
+      default: 20,
+      min: 1,
+      max: DAY_MS,
+      unit: 'ms',
+      text: 'Pause before a broker tries again to reach the active controller; doubles with each attempt. (ours)',
+    }),
+    'controller.retry.backoff.max.ms': intKey({
+      default: 500,
+      min: 1,
+      max: DAY_MS,
+      unit: 'ms',
+      text: 'Upper limit of that doubling pause. (ours)',
+    }),
+  },
+  (values) => ({
+    heartbeatIntervalMs: values['broker.heartbeat.interval.ms'],
+    sessionTimeoutMs: values['broker.session.timeout.ms'],
+    controlledShutdownTimeoutMs: values['controlled.shutdown.timeout.ms'],
+    controllerRequestTimeoutMs: values['request.timeout.ms'],
+    controllerWaitMs: values['controller.wait.timeout.ms'],
+    controllerRetryBackoffMs: {
+      first: values['controller.retry.backoff.ms'],
+      max: values['controller.retry.backoff.max.ms'],
+    },
+  }),
+)

@@ -1,0 +1,17 @@
+/** Config keys that limit single requests and their responses. */
+import { configArea, INT_MAX, intKey } from '@millrace/base'
+
+export const requestArea = configArea(
+  {
+    'fetch.max.bytes': intKey({
+      default: 57_671_680,
+      min: 1024,
+      max: INT_MAX,
+      unit: 'bytes',
+      text: 'Upper bound of the records in one fetch response, whatever the client asks for. A single larger batch is still answered. Each shard holds at most eight full responses plus one batch. As unread responses pile up, new ones get smaller and large batches wait for their turn.',
+    }),
+  },
+  (values) => ({
+    fetchResponseBytesMax: values['fetch.max.bytes'],
+  }),
+)

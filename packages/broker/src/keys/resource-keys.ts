@@ -1,0 +1,66 @@
+/** Config keys for a broker's job threads and buffers, and for restarting and stopping its shards. */
+import { configArea, INT_MAX, intKey, longKey } from '@millrace/base'
+
+const DAY_MS = 86_400_000
+
+export const resourceArea = configArea(
+  {
+    'codec.threads': intKey({
+      default: 1,
+      min: 0,
+      max: 1024,
+      text: 'Most threads that validate large compressed batches; started when needed. 0: done by the shards themselves. (ours)',
+    }),
+    'num.recovery.threads.per.data.dir': intKey({
+      default: 2,
+      min: 0,
+      max: 1024,
+      text: 'Most threads that scan logs after a crash. 0: scanned by the shards themselves.',
+    }),
+    'codec.inline.max.bytes': intKey({
+      default: 65_536,
+      min: 0,
+      max: INT_MAX,
+      unit: 'bytes',
+      text: 'Compressed batches up to this size are validated where they arrive, larger ones on a codec thread. (ours)',
+    }),
+    'buffer.pool.max.bytes': longKey({
+      default: 33_554_432,
+      min: 1_048_576,
+      unit: 'bytes',
+      text: 'Memory that a shard keeps pooled for responses. (ours)',
+    }),
+    'shard.restart.backoff.ms': longKey({
+      default: 100,
+      min: 1,
+      max: DAY_MS,
+      unit: 'ms',
+      text: 'Pause before a shard that died is started again; doubles with each death in a row. (ours)',
+    }),
+    'shard.restart.backoff.max.ms': longKey({
+      default: 10_000,
+      min: 1,
+      max: DAY_MS,
+      unit: 'ms',
+      text: 'Upper limit of that doubling pause. (ours)',
+    }),
+    'shutdown.drain.timeout.ms': longKey({
+      default: 5000,
+      min: 0,
+      max: INT_MAX,
+      unit: 'ms',
+      text: 'How long a stopping broker lets requests under way finish before it closes their connections. (ours)',
+    }),
+  },
+  (values) => ({
+    /** Threads of the job pools; 0 runs jobs through `env.jobs`. */
+    jobThreads: { codec: values['codec.threads'], maintenance: values['num.recovery.threads.per.data.dir'] },
+    inlineValidationBytesMax: values['codec.inline.max.bytes'],
+    bufferPoolBytesMax: values['buffer.pool.max.bytes'],
+    shardRestartBackoffMs: {
+      first: values['shard.restart.backoff.ms'],
+      max: values['shard.restart.backoff.max.ms'],
+    },
+    drainTimeoutMs: values['shutdown.drain.timeout.ms'],
+  }),
+)

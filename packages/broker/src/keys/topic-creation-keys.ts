@@ -1,0 +1,22 @@
+/** Config keys for topics that a Metadata request creates. */
+import { booleanKey, configArea, INT_MAX, longKey } from '@millrace/base'
+
+export const topicCreationArea = configArea(
+  {
+    'auto.create.topics.enable': booleanKey({
+      default: true,
+      text: 'Asking for the metadata of a topic that does not exist creates it, where the request allows that too.',
+    }),
+    'auto.create.timeout.ms': longKey({
+      default: 5000,
+      min: 0,
+      max: INT_MAX,
+      unit: 'ms',
+      text: 'How long a metadata request waits for the topics that it creates. (ours)',
+    }),
+  },
+  (values) => ({
+    autoCreateTopics: values['auto.create.topics.enable'],
+    autoCreateWaitMs: values['auto.create.timeout.ms'],
+  }),
+)

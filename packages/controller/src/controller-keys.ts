@@ -1,0 +1,31 @@
+/** The config keys that the controller's decisions depend on. */
+import { configArea, INT_MAX, intKey } from '@millrace/base'
+
+export const controllerArea = configArea(
+  {
+    'num.partitions': intKey({
+      default: 1,
+      min: 1,
+      max: INT_MAX,
+      text: "Default number of partitions of a new topic. The active controller's value applies; for automatically created topics the broker's value does, if it is set.",
+    }),
+    'default.replication.factor': intKey({
+      default: 1,
+      min: 1,
+      max: 32_767,
+      text: 'Default number of replicas of a new topic, chosen like `num.partitions`. `millrace dev` and `docker/compose.yaml` set it to 3, and `min.insync.replicas` to 2, if there are enough brokers.',
+    }),
+    'max.partitions.per.request': intKey({
+      default: 10_000,
+      min: 1,
+      max: 1_000_000,
+      text: 'Most partitions, and thereby topics, that one request may create. (ours)',
+    }),
+  },
+  (values) => ({
+    defaultPartitions: values['num.partitions'],
+    defaultReplicationFactor: values['default.replication.factor'],
+    /** Bounds the size of one append to the metadata log, and of the answer. */
+    partitionsPerRequestMax: values['max.partitions.per.request'],
+  }),
+)

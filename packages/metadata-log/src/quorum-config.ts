@@ -1,0 +1,80 @@
+/** The config keys and settings of a replica of the metadata log. */
+import { booleanKey, configArea, type ConfigOf, INT_MAX, intKey, longKey } from '@millrace/base'
+
+const DAY_MS = 86_400_000
+
+/** Longest time that the leader holds an empty fetch; well below its peers' fetch timeout. */
+const FETCH_WAIT_MAX_MS = 500
+
+export const quorumArea = configArea(
+  {
+    'controller.quorum.fetch.timeout.ms': intKey({
+      default: 1000,
+      min: 10,
+      max: DAY_MS,
+      unit: 'ms',
+      text: 'A controller that has not heard from the active one for this long asks the others whether it may take over. An active controller that has not heard from a majority for one and a half times as long steps down.',
+    }),
+    'controller.quorum.election.timeout.ms': intKey({
+      default: 500,
+      min: 10,
+      max: DAY_MS,
+      unit: 'ms',
+      text: 'How long an election may take before it is tried again.',
+    }),
+    'controller.quorum.election.backoff.max.ms': intKey({
+      default: 300,
+      min: 1,
+      max: DAY_MS,
+      unit: 'ms',
+      text: 'Longest pause after a lost election.',
+    }),
+    'controller.quorum.request.timeout.ms': intKey({
+      default: 1000,
+      min: 10,
+      max: DAY_MS,
+      unit: 'ms',
+      text: 'How long a controller waits for the answer of another.',
+    }),
+    'controller.quorum.auto.join.enable': booleanKey({
+      default: true,
+      text: 'A controller that is no voter, such as one whose disk was replaced, becomes one by itself as soon as it has caught up.',
+    }),
+    'metadata.log.max.record.bytes.between.snapshots': longKey({
+      default: 20_971_520,
+      min: 1,
+      unit: 'bytes',
+      text: 'Bytes of the metadata log after which a snapshot is written.',
+    }),
+    'metadata.log.max.snapshot.interval.ms': longKey({
+      default: 3_600_000,
+      min: 1000,
+      max: INT_MAX,
+      unit: 'ms',
+      text: 'Longest time between two snapshots while there is anything new.',
+    }),
+    'metadata.log.segment.bytes': intKey({
+      default: 1_073_741_824,
+      min: 1024,
+      max: INT_MAX,
+      unit: 'bytes',
+      text: 'Size at which a new segment of the metadata log begins.',
+    }),
+  },
+  (values) => ({
+    fetchTimeoutMs: values['controller.quorum.fetch.timeout.ms'],
+    /** How long the leader holds a fetch that finds nothing new. */
+    fetchMaxWaitMs: Math.min(FETCH_WAIT_MAX_MS, Math.floor(values['controller.quorum.fetch.timeout.ms'] / 2)),
+    /** Jitter makes it up to twice as long. */
+    electionTimeoutMs: values['controller.quorum.election.timeout.ms'],
+    electionBackoffMaxMs: values['controller.quorum.election.backoff.max.ms'],
+    /** Fetches may take `fetchMaxWaitMs` longer. */
+    requestTimeoutMs: values['controller.quorum.request.timeout.ms'],
+    autoJoin: values['controller.quorum.auto.join.enable'],
+    snapshotBytes: values['metadata.log.max.record.bytes.between.snapshots'],
+    snapshotIntervalMs: values['metadata.log.max.snapshot.interval.ms'],
+    segmentBytes: values['metadata.log.segment.bytes'],
+  }),
+)
+
+export type QuorumConfig = ConfigOf<typeof quorumArea>

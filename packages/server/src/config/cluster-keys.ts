@@ -1,0 +1,54 @@
+/** Config keys for joining a cluster, and for the timers of the active controller. */
+import { booleanKey, configArea, INT_MAX, intKey, longKey } from '@millrace/base'
+
+const DAY_MS = 86_400_000
+
+export const clusterWaitsArea = configArea(
+  {
+    'initial.broker.registration.timeout.ms': intKey({
+      default: 60_000,
+      min: 1,
+      max: INT_MAX,
+      unit: 'ms',
+      text: 'How long a broker that starts waits for an active controller to accept it before it gives up.',
+    }),
+    'metadata.propagation.timeout.ms': intKey({
+      default: 5000,
+      min: 0,
+      max: INT_MAX,
+      unit: 'ms',
+      text: 'How long the answer to a change of configuration waits until every broker knows of it; requests that create or delete topics carry their own timeout. (ours)',
+    }),
+  },
+  (values) => ({
+    registrationTimeoutMs: values['initial.broker.registration.timeout.ms'],
+    /** Applies to requests that carry no timeout of their own. */
+    propagationTimeoutMs: values['metadata.propagation.timeout.ms'],
+  }),
+)
+
+export const leaderBalanceArea = configArea(
+  {
+    'auto.leader.rebalance.enable': booleanKey({
+      default: true,
+      text: 'Whether leaderships go back by themselves to the preferred replica, the first of each partition, once that is in sync again.',
+    }),
+    'leader.imbalance.check.interval.seconds': longKey({
+      default: 300,
+      min: 1,
+      max: DAY_MS / 1000,
+      text: 'How often the controller checks for leaderships to give back, in seconds.',
+    }),
+    'leader.imbalance.per.broker.percentage': intKey({
+      default: 0,
+      min: 0,
+      max: 100,
+      text: 'Share of the preferred partitions of a broker, in percent, that other brokers may lead before the leaderships go back. By default all go back, as with Kafka 4, which has no such key any more.',
+    }),
+  },
+  (values) => ({
+    isEnabled: values['auto.leader.rebalance.enable'],
+    intervalMs: values['leader.imbalance.check.interval.seconds'] * 1000,
+    imbalancePercentage: values['leader.imbalance.per.broker.percentage'],
+  }),
+)
