@@ -379,19 +379,71 @@ type OptionalKeys<F extends Fields> = { [K in keyof F]: TypesOf<F[K]>['optional'
 type ValueOf$1<F extends Fields> = { -readonly [K in keyof F]: TypesOf<F[K]>['value']; } & {};
 /** A struct to encode: fields with a default may be left out. */
 type InputOf<F extends Fields> = Simplify<{ readonly [K in Exclude<keyof F, OptionalKeys<F>>]: TypesOf<F[K]>['input']; } & { readonly [K in OptionalKeys<F>]?: TypesOf<F[K]>['input'] | undefined; }>;
+type Operation = 'Read' | 'Write' | 'Create' | 'Delete' | 'Alter' | 'Describe' | 'ClusterAction' | 'DescribeConfigs' | 'AlterConfigs' | 'IdempotentWrite';
+interface ResourceUse {
+  readonly operation: Operation;
+  readonly type: 'cluster' | 'topic' | 'group' | 'transactional-id';
+  /** Null for a listing of all resources of the type. The permission then applies to each entry of the answer. */
+  readonly name: string | null;
+  /** Set if the request gives a topic's id. The native wire can carry both a name and an id: check both. */
+  readonly topicId?: Uuid;
+}
+/** Which part of a node serves an API, and how a request is divided if several parts must answer it. */
+/** The part of a node that answers an API, for each kind of listener. A listener that is left out does not serve it. */
+interface ServedBy {
+  readonly broker?:
+  /** The shard that received the request. */
+  'any-shard' |
+  /** The shards that own the named partitions. Needs `route.partitions` and `route.merge`. */
+  'partition-shard' |
+  /** All shards, each for its own part. Needs `route.merge`. */
+  'every-shard' |
+  /** The coordinators that `route.key` or `route.split` selects; without either, all on this broker. */
+  'group-coordinator' |
+  /** The broker forwards the request unchanged. */
+  'active-controller';
+  readonly controller?:
+  /** The controller that received the request. */
+  'any-controller' |
+  /** Its replica of the metadata log. */
+  'quorum' |
+  /** Decided on the newest metadata. Other controllers answer NOT_CONTROLLER. */
+  'active-controller';
+}
 /** Kinds of ports: brokers serve clients and each other, controllers serve the quorum and the brokers. */
-type ListenerType = 'broker' | 'controller';
+type ListenerType = keyof ServedBy;
+interface Refusal {
+  readonly errorCode: number;
+  /** For people. Many responses have no place for it. */
+  readonly errorMessage: string | null;
+}
+/** How a request arrived. */
+interface Arrival {
+  readonly version: number;
+  readonly listener: ListenerType;
+}
+/** Overrides of the limits on a request's list entries; see `entry-budget.ts`. */
+interface EntryLimits {
+  readonly max?: number;
+  /** Scales the number of entries that a request of a given size may have. */
+  readonly share?: number;
+}
 declare const bodies: unique symbol;
-interface Api<Name extends string = string, Bodies = unknown, Listener extends ListenerType = ListenerType> {
+interface Api<Name extends string = string, Bodies = unknown, By extends ServedBy = ServedBy> {
   readonly key: number;
   readonly name: Name;
-  readonly listeners: readonly Listener[];
+  readonly servedBy: By;
   readonly versions: VersionRange;
   readonly flexible: VersionRange;
   readonly served: VersionRange;
   readonly advertised: VersionRange;
+  readonly clientThrottlesFrom: number;
+  readonly entries: EntryLimits;
   readonly request: readonly FieldSpec[];
   readonly response: readonly FieldSpec[];
+  readonly route: object;
+  readonly resources: (request: never, arrival: Arrival) => ResourceUse[];
+  readonly refuse: (request: never, refusal: Refusal) => unknown;
   readonly [bodies]?: Bodies;
 }
 interface BodiesOf<Request extends Fields, Response extends Fields> {
@@ -482,7 +534,9 @@ declare const apis: {
       readonly port: number;
       readonly rack?: string | null | undefined;
     }[], true>;
-  }>, "broker">;
+  }>, {
+    readonly broker: "partition-shard";
+  }>;
   readonly Fetch: Api<"Fetch", BodiesOf<{
     clusterId: Field<string | null, string | null, true>;
     replicaId: Field<NodeId, NodeId, true>;
@@ -617,7 +671,10 @@ declare const apis: {
       readonly port: number;
       readonly rack?: string | null | undefined;
     }[], true>;
-  }>, "broker" | "controller">;
+  }>, {
+    readonly broker: "partition-shard";
+    readonly controller: "quorum";
+  }>;
   readonly ListOffsets: Api<"ListOffsets", BodiesOf<{
     replicaId: Field<NodeId, NodeId, true>;
     isolationLevel: Field<number, number, true>;
@@ -662,7 +719,9 @@ declare const apis: {
         readonly timestamp?: TimestampMs | undefined;
       }[];
     }[], false>;
-  }>, "broker">;
+  }>, {
+    readonly broker: "partition-shard";
+  }>;
   readonly Metadata: Api<"Metadata", BodiesOf<{
     topics: Field<{
       topicId: Uuid;
@@ -724,7 +783,9 @@ declare const apis: {
     }[], false>;
     clusterAuthorizedOperations: Field<number, number, true>;
     errorCode: Field<number, number, true>;
-  }>, "broker">;
+  }>, {
+    readonly broker: "any-shard";
+  }>;
   readonly OffsetCommit: Api<"OffsetCommit", BodiesOf<{
     groupId: Field<string, string, false>;
     generationIdOrMemberEpoch: Field<number, number, true>;
@@ -769,7 +830,9 @@ declare const apis: {
       }[];
       readonly topicId?: Uuid | undefined;
     }[], false>;
-  }>, "broker">;
+  }>, {
+    readonly broker: "group-coordinator";
+  }>;
   readonly OffsetFetch: Api<"OffsetFetch", BodiesOf<{
     groupId: Field<string, string, true>;
     topics: Field<{
@@ -850,7 +913,9 @@ declare const apis: {
         readonly topicId?: Uuid | undefined;
       }[];
     }[], true>;
-  }>, "broker">;
+  }>, {
+    readonly broker: "group-coordinator";
+  }>;
   readonly FindCoordinator: Api<"FindCoordinator", BodiesOf<{
     key: Field<string, string, true>;
     keyType: Field<number, number, true>;
@@ -877,7 +942,9 @@ declare const apis: {
       readonly nodeId: NodeId;
       readonly port: number;
     }[], true>;
-  }>, "broker">;
+  }>, {
+    readonly broker: "any-shard";
+  }>;
   readonly JoinGroup: Api<"JoinGroup", BodiesOf<{
     groupId: Field<string, string, false>;
     sessionTimeoutMs: Field<number, number, false>;
@@ -911,7 +978,9 @@ declare const apis: {
       readonly memberId: string;
       readonly metadata: Uint8Array<ArrayBufferLike>;
     }[], false>;
-  }>, "broker">;
+  }>, {
+    readonly broker: "group-coordinator";
+  }>;
   readonly Heartbeat: Api<"Heartbeat", BodiesOf<{
     groupId: Field<string, string, false>;
     generationId: Field<number, number, false>;
@@ -920,7 +989,9 @@ declare const apis: {
   }, {
     throttleTimeMs: Field<number, number, true>;
     errorCode: Field<number, number, false>;
-  }>, "broker">;
+  }>, {
+    readonly broker: "group-coordinator";
+  }>;
   readonly LeaveGroup: Api<"LeaveGroup", BodiesOf<{
     groupId: Field<string, string, false>;
     memberId: Field<string, string, true>;
@@ -945,7 +1016,9 @@ declare const apis: {
       readonly groupInstanceId: string | null;
       readonly memberId: string;
     }[], true>;
-  }>, "broker">;
+  }>, {
+    readonly broker: "group-coordinator";
+  }>;
   readonly SyncGroup: Api<"SyncGroup", BodiesOf<{
     groupId: Field<string, string, false>;
     generationId: Field<number, number, false>;
@@ -966,7 +1039,9 @@ declare const apis: {
     protocolType: Field<string | null, string | null, true>;
     protocolName: Field<string | null, string | null, true>;
     assignment: Field<Buffer<ArrayBufferLike>, Uint8Array<ArrayBufferLike>, false>;
-  }>, "broker">;
+  }>, {
+    readonly broker: "group-coordinator";
+  }>;
   readonly DescribeGroups: Api<"DescribeGroups", BodiesOf<{
     groups: Field<string[], readonly string[], false>;
     includeAuthorizedOperations: Field<boolean, boolean, true>;
@@ -1005,7 +1080,9 @@ declare const apis: {
       readonly protocolData: string;
       readonly protocolType: string;
     }[], false>;
-  }>, "broker">;
+  }>, {
+    readonly broker: "group-coordinator";
+  }>;
   readonly ListGroups: Api<"ListGroups", BodiesOf<{
     statesFilter: Field<string[], readonly string[], true>;
     typesFilter: Field<string[], readonly string[], true>;
@@ -1023,13 +1100,17 @@ declare const apis: {
       readonly groupType?: string | undefined;
       readonly protocolType: string;
     }[], false>;
-  }>, "broker">;
+  }>, {
+    readonly broker: "group-coordinator";
+  }>;
   readonly SaslHandshake: Api<"SaslHandshake", BodiesOf<{
     mechanism: Field<string, string, false>;
   }, {
     errorCode: Field<number, number, false>;
     mechanisms: Field<string[], readonly string[], false>;
-  }>, "broker">;
+  }>, {
+    readonly broker: "any-shard";
+  }>;
   readonly ApiVersions: Api<"ApiVersions", BodiesOf<{
     clientSoftwareName: Field<string, string, true>;
     clientSoftwareVersion: Field<string, string, true>;
@@ -1066,7 +1147,10 @@ declare const apis: {
     }[], true>;
     zkMigrationReady: Field<boolean, boolean, true>;
     nativeWire: Field<number, number, true>;
-  }>, "broker" | "controller">;
+  }>, {
+    readonly broker: "any-shard";
+    readonly controller: "any-controller";
+  }>;
   readonly CreateTopics: Api<"CreateTopics", BodiesOf<{
     topics: Field<{
       name: string;
@@ -1128,7 +1212,10 @@ declare const apis: {
       readonly topicConfigErrorCode?: number | undefined;
       readonly topicId?: Uuid | undefined;
     }[], false>;
-  }>, "broker" | "controller">;
+  }>, {
+    readonly broker: "active-controller";
+    readonly controller: "active-controller";
+  }>;
   readonly DeleteTopics: Api<"DeleteTopics", BodiesOf<{
     topics: Field<{
       name: string | null;
@@ -1152,7 +1239,10 @@ declare const apis: {
       readonly name: string | null;
       readonly topicId?: Uuid | undefined;
     }[], false>;
-  }>, "broker" | "controller">;
+  }>, {
+    readonly broker: "active-controller";
+    readonly controller: "active-controller";
+  }>;
   readonly DeleteRecords: Api<"DeleteRecords", BodiesOf<{
     topics: Field<{
       name: string;
@@ -1185,7 +1275,9 @@ declare const apis: {
         readonly partitionIndex: number;
       }[];
     }[], false>;
-  }>, "broker">;
+  }>, {
+    readonly broker: "partition-shard";
+  }>;
   readonly InitProducerId: Api<"InitProducerId", BodiesOf<{
     transactionalId: Field<string | null, string | null, false>;
     transactionTimeoutMs: Field<number, number, false>;
@@ -1196,7 +1288,9 @@ declare const apis: {
     errorCode: Field<number, number, true>;
     producerId: Field<number, number, true>;
     producerEpoch: Field<number, number, true>;
-  }>, "broker">;
+  }>, {
+    readonly broker: "any-shard";
+  }>;
   readonly OffsetForLeaderEpoch: Api<"OffsetForLeaderEpoch", BodiesOf<{
     replicaId: Field<NodeId, NodeId, true>;
     topics: Field<{
@@ -1233,7 +1327,9 @@ declare const apis: {
       }[];
       readonly topic: string;
     }[], false>;
-  }>, "broker">;
+  }>, {
+    readonly broker: "partition-shard";
+  }>;
   readonly DescribeConfigs: Api<"DescribeConfigs", BodiesOf<{
     resources: Field<{
       resourceType: number;
@@ -1289,7 +1385,10 @@ declare const apis: {
       readonly resourceName: string;
       readonly resourceType: number;
     }[], false>;
-  }>, "broker" | "controller">;
+  }>, {
+    readonly broker: "any-shard";
+    readonly controller: "any-controller";
+  }>;
   readonly AlterConfigs: Api<"AlterConfigs", BodiesOf<{
     resources: Field<{
       resourceType: number;
@@ -1320,7 +1419,10 @@ declare const apis: {
       readonly resourceName: string;
       readonly resourceType: number;
     }[], false>;
-  }>, "broker" | "controller">;
+  }>, {
+    readonly broker: "active-controller";
+    readonly controller: "active-controller";
+  }>;
   readonly AlterReplicaLogDirs: Api<"AlterReplicaLogDirs", BodiesOf<{
     dirs: Field<{
       path: string;
@@ -1350,7 +1452,9 @@ declare const apis: {
       }[];
       readonly topicName: string;
     }[], false>;
-  }>, "broker">;
+  }>, {
+    readonly broker: "any-shard";
+  }>;
   readonly DescribeLogDirs: Api<"DescribeLogDirs", BodiesOf<{
     topics: Field<{
       topic: string;
@@ -1409,7 +1513,9 @@ declare const apis: {
       readonly totalBytes?: number | undefined;
       readonly usableBytes?: number | undefined;
     }[], false>;
-  }>, "broker">;
+  }>, {
+    readonly broker: "every-shard";
+  }>;
   readonly SaslAuthenticate: Api<"SaslAuthenticate", BodiesOf<{
     authBytes: Field<Buffer<ArrayBufferLike>, Uint8Array<ArrayBufferLike>, false>;
   }, {
@@ -1417,7 +1523,7 @@ declare const apis: {
     errorMessage: Field<string | null, string | null, true>;
     authBytes: Field<Buffer<ArrayBufferLike>, Uint8Array<ArrayBufferLike>, false>;
     sessionLifetimeMs: Field<number, number, true>;
-  }>, never>;
+  }>, {}>;
   readonly CreatePartitions: Api<"CreatePartitions", BodiesOf<{
     topics: Field<{
       name: string;
@@ -1445,7 +1551,10 @@ declare const apis: {
       readonly errorMessage?: string | null | undefined;
       readonly name: string;
     }[], false>;
-  }>, "broker" | "controller">;
+  }>, {
+    readonly broker: "active-controller";
+    readonly controller: "active-controller";
+  }>;
   readonly DeleteGroups: Api<"DeleteGroups", BodiesOf<{
     groupsNames: Field<string[], readonly string[], false>;
   }, {
@@ -1457,7 +1566,9 @@ declare const apis: {
       readonly errorCode: number;
       readonly groupId: string;
     }[], false>;
-  }>, "broker">;
+  }>, {
+    readonly broker: "group-coordinator";
+  }>;
   readonly ElectLeaders: Api<"ElectLeaders", BodiesOf<{
     electionType: Field<number, number, true>;
     topicPartitions: Field<{
@@ -1486,7 +1597,10 @@ declare const apis: {
       }[];
       readonly topic: string;
     }[], false>;
-  }>, "broker" | "controller">;
+  }>, {
+    readonly broker: "active-controller";
+    readonly controller: "active-controller";
+  }>;
   readonly IncrementalAlterConfigs: Api<"IncrementalAlterConfigs", BodiesOf<{
     resources: Field<{
       resourceType: number;
@@ -1519,7 +1633,10 @@ declare const apis: {
       readonly resourceName: string;
       readonly resourceType: number;
     }[], false>;
-  }>, "broker" | "controller">;
+  }>, {
+    readonly broker: "active-controller";
+    readonly controller: "active-controller";
+  }>;
   readonly AlterPartitionReassignments: Api<"AlterPartitionReassignments", BodiesOf<{
     timeoutMs: Field<number, number, true>;
     allowReplicationFactorChange: Field<boolean, boolean, true>;
@@ -1556,7 +1673,10 @@ declare const apis: {
         readonly partitionIndex: number;
       }[];
     }[], false>;
-  }>, "broker" | "controller">;
+  }>, {
+    readonly broker: "active-controller";
+    readonly controller: "active-controller";
+  }>;
   readonly ListPartitionReassignments: Api<"ListPartitionReassignments", BodiesOf<{
     timeoutMs: Field<number, number, true>;
     topics: Field<{
@@ -1587,7 +1707,10 @@ declare const apis: {
         readonly replicas: readonly NodeId[];
       }[];
     }[], false>;
-  }>, "broker" | "controller">;
+  }>, {
+    readonly broker: "active-controller";
+    readonly controller: "active-controller";
+  }>;
   readonly OffsetDelete: Api<"OffsetDelete", BodiesOf<{
     groupId: Field<string, string, false>;
     topics: Field<{
@@ -1617,7 +1740,9 @@ declare const apis: {
         readonly partitionIndex: number;
       }[];
     }[], false>;
-  }>, "broker">;
+  }>, {
+    readonly broker: "group-coordinator";
+  }>;
   readonly Vote: Api<"Vote", BodiesOf<{
     clusterId: Field<string | null, string | null, true>;
     voterId: Field<NodeId, NodeId, true>;
@@ -1678,7 +1803,9 @@ declare const apis: {
       readonly nodeId: NodeId;
       readonly port: number;
     }[], true>;
-  }>, "controller">;
+  }>, {
+    readonly controller: "quorum";
+  }>;
   readonly BeginQuorumEpoch: Api<"BeginQuorumEpoch", BodiesOf<{
     clusterId: Field<string | null, string | null, true>;
     voterId: Field<NodeId, NodeId, true>;
@@ -1736,7 +1863,9 @@ declare const apis: {
       readonly nodeId: NodeId;
       readonly port: number;
     }[], true>;
-  }>, "controller">;
+  }>, {
+    readonly controller: "quorum";
+  }>;
   readonly EndQuorumEpoch: Api<"EndQuorumEpoch", BodiesOf<{
     clusterId: Field<string | null, string | null, true>;
     topics: Field<{
@@ -1801,7 +1930,9 @@ declare const apis: {
       readonly nodeId: NodeId;
       readonly port: number;
     }[], true>;
-  }>, "controller">;
+  }>, {
+    readonly controller: "quorum";
+  }>;
   readonly DescribeQuorum: Api<"DescribeQuorum", BodiesOf<{
     topics: Field<{
       topicName: string;
@@ -1881,7 +2012,71 @@ declare const apis: {
       }[];
       readonly nodeId: NodeId;
     }[], true>;
-  }>, "broker" | "controller">;
+  }>, {
+    readonly broker: "active-controller";
+    readonly controller: "quorum";
+  }>;
+  readonly AlterPartition: Api<"AlterPartition", BodiesOf<{
+    brokerId: Field<NodeId, NodeId, false>;
+    brokerEpoch: Field<number, number, true>;
+    topics: Field<{
+      topicId: Uuid;
+      partitions: {
+        partitionIndex: number;
+        leaderEpoch: LeaderEpoch;
+        newIsr: NodeId[];
+        newIsrWithEpochs: {
+          brokerId: NodeId;
+          brokerEpoch: number;
+        }[];
+        leaderRecoveryState: number;
+        partitionEpoch: number;
+        leadershipRefusal: number;
+      }[];
+    }[], readonly {
+      readonly partitions: readonly {
+        readonly leaderEpoch: LeaderEpoch;
+        readonly leaderRecoveryState?: number | undefined;
+        readonly leadershipRefusal?: number | undefined;
+        readonly newIsr?: readonly NodeId[] | undefined;
+        readonly newIsrWithEpochs?: readonly {
+          readonly brokerEpoch?: number | undefined;
+          readonly brokerId: NodeId;
+        }[] | undefined;
+        readonly partitionEpoch: number;
+        readonly partitionIndex: number;
+      }[];
+      readonly topicId?: Uuid | undefined;
+    }[], false>;
+  }, {
+    throttleTimeMs: Field<number, number, true>;
+    errorCode: Field<number, number, true>;
+    topics: Field<{
+      topicId: Uuid;
+      partitions: {
+        partitionIndex: number;
+        errorCode: number;
+        leaderId: NodeId;
+        leaderEpoch: LeaderEpoch;
+        isr: NodeId[];
+        leaderRecoveryState: number;
+        partitionEpoch: number;
+      }[];
+    }[], readonly {
+      readonly partitions: readonly {
+        readonly errorCode?: number | undefined;
+        readonly isr?: readonly NodeId[] | undefined;
+        readonly leaderEpoch?: LeaderEpoch | undefined;
+        readonly leaderId?: NodeId | undefined;
+        readonly leaderRecoveryState?: number | undefined;
+        readonly partitionEpoch?: number | undefined;
+        readonly partitionIndex?: number | undefined;
+      }[];
+      readonly topicId?: Uuid | undefined;
+    }[], true>;
+  }>, {
+    readonly controller: "active-controller";
+  }>;
   readonly FetchSnapshot: Api<"FetchSnapshot", BodiesOf<{
     clusterId: Field<string | null, string | null, true>;
     replicaId: Field<NodeId, NodeId, true>;
@@ -1958,7 +2153,9 @@ declare const apis: {
       readonly nodeId: NodeId;
       readonly port: number;
     }[], true>;
-  }>, "controller">;
+  }>, {
+    readonly controller: "quorum";
+  }>;
   readonly DescribeCluster: Api<"DescribeCluster", BodiesOf<{
     includeClusterAuthorizedOperations: Field<boolean, boolean, true>;
     endpointType: Field<number, number, true>;
@@ -1986,7 +2183,10 @@ declare const apis: {
       readonly rack?: string | null | undefined;
     }[], false>;
     clusterAuthorizedOperations: Field<number, number, true>;
-  }>, "broker" | "controller">;
+  }>, {
+    readonly broker: "any-shard";
+    readonly controller: "any-controller";
+  }>;
   readonly BrokerRegistration: Api<"BrokerRegistration", BodiesOf<{
     brokerId: Field<NodeId, NodeId, false>;
     clusterId: Field<string, string, false>;
@@ -2020,7 +2220,9 @@ declare const apis: {
     throttleTimeMs: Field<number, number, true>;
     errorCode: Field<number, number, true>;
     brokerEpoch: Field<number, number, true>;
-  }>, "controller">;
+  }>, {
+    readonly controller: "active-controller";
+  }>;
   readonly BrokerHeartbeat: Api<"BrokerHeartbeat", BodiesOf<{
     brokerId: Field<NodeId, NodeId, false>;
     brokerEpoch: Field<number, number, true>;
@@ -2035,139 +2237,19 @@ declare const apis: {
     isCaughtUp: Field<boolean, boolean, true>;
     isFenced: Field<boolean, boolean, true>;
     shouldShutDown: Field<boolean, boolean, true>;
-  }>, "controller">;
-  readonly AlterPartition: Api<"AlterPartition", BodiesOf<{
-    brokerId: Field<NodeId, NodeId, false>;
-    brokerEpoch: Field<number, number, true>;
-    topics: Field<{
-      topicId: Uuid;
-      partitions: {
-        partitionIndex: number;
-        leaderEpoch: LeaderEpoch;
-        newIsr: NodeId[];
-        newIsrWithEpochs: {
-          brokerId: NodeId;
-          brokerEpoch: number;
-        }[];
-        leaderRecoveryState: number;
-        partitionEpoch: number;
-        leadershipRefusal: number;
-      }[];
-    }[], readonly {
-      readonly partitions: readonly {
-        readonly leaderEpoch: LeaderEpoch;
-        readonly leaderRecoveryState?: number | undefined;
-        readonly leadershipRefusal?: number | undefined;
-        readonly newIsr?: readonly NodeId[] | undefined;
-        readonly newIsrWithEpochs?: readonly {
-          readonly brokerEpoch?: number | undefined;
-          readonly brokerId: NodeId;
-        }[] | undefined;
-        readonly partitionEpoch: number;
-        readonly partitionIndex: number;
-      }[];
-      readonly topicId?: Uuid | undefined;
-    }[], false>;
-  }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, true>;
-    topics: Field<{
-      topicId: Uuid;
-      partitions: {
-        partitionIndex: number;
-        errorCode: number;
-        leaderId: NodeId;
-        leaderEpoch: LeaderEpoch;
-        isr: NodeId[];
-        leaderRecoveryState: number;
-        partitionEpoch: number;
-      }[];
-    }[], readonly {
-      readonly partitions: readonly {
-        readonly errorCode?: number | undefined;
-        readonly isr?: readonly NodeId[] | undefined;
-        readonly leaderEpoch?: LeaderEpoch | undefined;
-        readonly leaderId?: NodeId | undefined;
-        readonly leaderRecoveryState?: number | undefined;
-        readonly partitionEpoch?: number | undefined;
-        readonly partitionIndex?: number | undefined;
-      }[];
-      readonly topicId?: Uuid | undefined;
-    }[], true>;
-  }>, "controller">;
+  }>, {
+    readonly controller: "active-controller";
+  }>;
   readonly UnregisterBroker: Api<"UnregisterBroker", BodiesOf<{
     brokerId: Field<NodeId, NodeId, false>;
   }, {
     throttleTimeMs: Field<number, number, true>;
     errorCode: Field<number, number, true>;
     errorMessage: Field<string | null, string | null, true>;
-  }>, "broker" | "controller">;
-  readonly AddRaftVoter: Api<"AddRaftVoter", BodiesOf<{
-    clusterId: Field<string | null, string | null, true>;
-    timeoutMs: Field<number, number, false>;
-    voterId: Field<NodeId, NodeId, false>;
-    voterDirectoryId: Field<Uuid, Uuid, false>;
-    listeners: Field<{
-      name: string;
-      host: string;
-      port: number;
-    }[], readonly {
-      readonly host: string;
-      readonly name: string;
-      readonly port: number;
-    }[], false>;
-    ackWhenCommitted: Field<boolean, boolean, true>;
-  }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, true>;
-    errorMessage: Field<string | null, string | null, true>;
-  }>, "broker" | "controller">;
-  readonly RemoveRaftVoter: Api<"RemoveRaftVoter", BodiesOf<{
-    clusterId: Field<string | null, string | null, true>;
-    voterId: Field<NodeId, NodeId, false>;
-    voterDirectoryId: Field<Uuid, Uuid, false>;
-    onlyIfSilent: Field<boolean, boolean, true>;
-  }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, true>;
-    errorMessage: Field<string | null, string | null, true>;
-  }>, "broker" | "controller">;
-  readonly UpdateRaftVoter: Api<"UpdateRaftVoter", BodiesOf<{
-    clusterId: Field<string | null, string | null, true>;
-    currentLeaderEpoch: Field<LeaderEpoch, LeaderEpoch, false>;
-    voterId: Field<NodeId, NodeId, false>;
-    voterDirectoryId: Field<Uuid, Uuid, false>;
-    listeners: Field<{
-      name: string;
-      host: string;
-      port: number;
-    }[], readonly {
-      readonly host: string;
-      readonly name: string;
-      readonly port: number;
-    }[], false>;
-    kRaftVersionFeature: Field<{
-      minSupportedVersion: number;
-      maxSupportedVersion: number;
-    }, {
-      readonly maxSupportedVersion: number;
-      readonly minSupportedVersion: number;
-    }, false>;
-  }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, true>;
-    currentLeader: Field<{
-      leaderId: NodeId;
-      leaderEpoch: LeaderEpoch;
-      host: string;
-      port: number;
-    }, {
-      readonly host?: string | undefined;
-      readonly leaderEpoch?: LeaderEpoch | undefined;
-      readonly leaderId?: NodeId | undefined;
-      readonly port?: number | undefined;
-    }, true>;
-  }>, "controller">;
+  }>, {
+    readonly broker: "active-controller";
+    readonly controller: "active-controller";
+  }>;
   readonly AllocateProducerIds: Api<"AllocateProducerIds", BodiesOf<{
     brokerId: Field<NodeId, NodeId, false>;
     brokerEpoch: Field<number, number, true>;
@@ -2176,7 +2258,9 @@ declare const apis: {
     errorCode: Field<number, number, true>;
     producerIdStart: Field<number, number, true>;
     producerIdLen: Field<number, number, true>;
-  }>, "controller">;
+  }>, {
+    readonly controller: "active-controller";
+  }>;
   readonly DescribeTopicPartitions: Api<"DescribeTopicPartitions", BodiesOf<{
     topics: Field<{
       name: string;
@@ -2235,7 +2319,83 @@ declare const apis: {
       readonly partitionIndex: number;
       readonly topicName: string;
     } | null, true>;
-  }>, "broker">;
+  }>, {
+    readonly broker: "any-shard";
+  }>;
+  readonly AddRaftVoter: Api<"AddRaftVoter", BodiesOf<{
+    clusterId: Field<string | null, string | null, true>;
+    timeoutMs: Field<number, number, false>;
+    voterId: Field<NodeId, NodeId, false>;
+    voterDirectoryId: Field<Uuid, Uuid, false>;
+    listeners: Field<{
+      name: string;
+      host: string;
+      port: number;
+    }[], readonly {
+      readonly host: string;
+      readonly name: string;
+      readonly port: number;
+    }[], false>;
+    ackWhenCommitted: Field<boolean, boolean, true>;
+  }, {
+    throttleTimeMs: Field<number, number, true>;
+    errorCode: Field<number, number, true>;
+    errorMessage: Field<string | null, string | null, true>;
+  }>, {
+    readonly broker: "active-controller";
+    readonly controller: "quorum";
+  }>;
+  readonly RemoveRaftVoter: Api<"RemoveRaftVoter", BodiesOf<{
+    clusterId: Field<string | null, string | null, true>;
+    voterId: Field<NodeId, NodeId, false>;
+    voterDirectoryId: Field<Uuid, Uuid, false>;
+    onlyIfSilent: Field<boolean, boolean, true>;
+  }, {
+    throttleTimeMs: Field<number, number, true>;
+    errorCode: Field<number, number, true>;
+    errorMessage: Field<string | null, string | null, true>;
+  }>, {
+    readonly broker: "active-controller";
+    readonly controller: "quorum";
+  }>;
+  readonly UpdateRaftVoter: Api<"UpdateRaftVoter", BodiesOf<{
+    clusterId: Field<string | null, string | null, true>;
+    currentLeaderEpoch: Field<LeaderEpoch, LeaderEpoch, false>;
+    voterId: Field<NodeId, NodeId, false>;
+    voterDirectoryId: Field<Uuid, Uuid, false>;
+    listeners: Field<{
+      name: string;
+      host: string;
+      port: number;
+    }[], readonly {
+      readonly host: string;
+      readonly name: string;
+      readonly port: number;
+    }[], false>;
+    kRaftVersionFeature: Field<{
+      minSupportedVersion: number;
+      maxSupportedVersion: number;
+    }, {
+      readonly maxSupportedVersion: number;
+      readonly minSupportedVersion: number;
+    }, false>;
+  }, {
+    throttleTimeMs: Field<number, number, true>;
+    errorCode: Field<number, number, true>;
+    currentLeader: Field<{
+      leaderId: NodeId;
+      leaderEpoch: LeaderEpoch;
+      host: string;
+      port: number;
+    }, {
+      readonly host?: string | undefined;
+      readonly leaderEpoch?: LeaderEpoch | undefined;
+      readonly leaderId?: NodeId | undefined;
+      readonly port?: number | undefined;
+    }, true>;
+  }>, {
+    readonly controller: "quorum";
+  }>;
 };
 type Apis = typeof apis;
 type ApiName = keyof Apis;
@@ -5177,9 +5337,9 @@ declare class MetadataDelta {
   apply(position: ImagePosition): MetadataImage;
 }
 type WireName = 'kafka' | 'native';
-/** Who asks, and how: a plain value, which goes to other threads and to the controller unchanged. */
+/** The sender of a request and how it connected. A plain value, passed unchanged to other threads and to the controller. */
 interface Requester {
-  /** As the request says; null when it does not. */
+  /** From the request header; null if it has none. */
   readonly clientId: string | null;
   readonly apiVersion: number;
   /** Name of the listener that accepted the connection. */
@@ -5192,28 +5352,28 @@ interface Requester {
 }
 interface RequestContext {
   readonly requester: Requester;
-  /** Null where another thread has it, or there is none. */
+  /** Null if the connection is on another thread, or there is none. */
   readonly connection: Connection | null;
   /** Monotonic time at which the request was complete. */
   readonly receivedAtMs: number;
   /**
-   * Runs `callback` once the memory under the answer may be reused: the answer has left, or never will. To be called
-   * before the answer is returned or resolved.
+   * Runs `callback` once the response's memory may be reused, because it was written or never will be. Call this before the
+   * response is returned or resolved.
    */
   afterWritten(callback: () => void): void;
-  /** Runs `callback` if the connection closes before the answer is there: nobody waits for it any more. */
+  /** Runs `callback` if the connection closes before the response is ready. */
   onClosed(callback: () => void): void;
 }
-/** The connection that a request came by. */
+/** The connection that a request arrived on. */
 interface Connection {
   readonly id: number;
-  /** Of answers, those that the operating system has not taken yet. */
+  /** Response bytes that the operating system has not taken yet. */
   readonly unsentBytes: number;
   /** The client library's name, from its ApiVersions request (KIP-511). Empty or missing: it gave none. */
   readonly clientSoftwareName?: string;
   /** Whether the peer may send frames of full length. */
   authenticated: boolean;
-  /** Runs `callback` when the connection is gone, whoever closed it. */
+  /** Runs `callback` when the connection is closed, by either side. */
   whenClosed(callback: () => void): void;
   /** Drops the connection, as Kafka does after an error of a request that gets no response (acks 0). */
   close(reason: string): void;
@@ -5258,45 +5418,45 @@ interface MetadataUpdate {
 type UpdateListener = (update: MetadataUpdate) => void | Promise<void>;
 type QuorumEnv = Pick<Env, 'clock' | 'timers' | 'rng' | 'entropy' | 'net' | 'disk' | 'log' | 'host'>;
 interface QuorumConfig {
-  /** Without an answer of the leader for this long, a follower looks for another one. */
+  /** A follower looks for a new leader if its leader has not answered for this long. */
   readonly fetchTimeoutMs: number;
-  /** An election without an outcome is tried again after this, and up to as much again. */
+  /** An undecided election is retried after one to two times this long. */
   readonly electionTimeoutMs: number;
-  /** After a lost election at most this long is waited. */
+  /** Longest pause after a lost election. */
   readonly electionBackoffMaxMs: number;
-  /** A peer that has not answered by then has not answered. Fetches may take `fetchMaxWaitMs` longer. */
+  /** Timeout of a request to a peer. Fetches may take `fetchMaxWaitMs` longer. */
   readonly requestTimeoutMs: number;
-  /** How long the leader keeps a fetch that has nothing to give yet. */
+  /** How long the leader holds a fetch while it has no new records. */
   readonly fetchMaxWaitMs: number;
   /** Log bytes since the last snapshot after which the next is written. */
   readonly snapshotBytes: number;
-  /** Time after which a snapshot is written when there is anything new. */
+  /** Time after which a snapshot is written if there are new records. */
   readonly snapshotIntervalMs: number;
   /** Size of a segment of the metadata log. */
   readonly segmentBytes: number;
-  /** A controller that is no voter asks to become one (KIP-853). */
+  /** Whether a controller that is not a voter asks to become one (KIP-853). */
   readonly autoJoin: boolean;
 }
-/** A voter as configured: genesis member, and where it is first looked for. */
+/** A configured voter: a founding member of the quorum, and the address to try first. */
 interface BootstrapVoter extends Endpoint {
   readonly id: NodeId;
 }
 interface MetadataQuorumOptions {
   readonly env: QuorumEnv;
-  /** Data folder; the log lies in `__cluster_metadata-0` in it. */
+  /** Data folder; the log is in its subfolder `__cluster_metadata-0`. */
   readonly dataDirectory: string;
   readonly clusterId: string;
   readonly nodeId: NodeId;
-  /** Of the data folder. */
+  /** Id of the data folder. */
   readonly directoryId: Uuid;
-  /** Controllers; brokers only observe. */
+  /** True for controllers; brokers only observe. */
   readonly canVote: boolean;
   readonly bootstrapVoters: readonly BootstrapVoter[];
   /** Where others reach this controller; null for observers. */
   readonly listener: Endpoint | null;
   readonly config: QuorumConfig;
 }
-/** Of `leader`. */
+/** The quorum's leader, as far as this replica knows. */
 interface QuorumLeader {
   /** NO_NODE while unknown. */
   readonly id: NodeId;
@@ -5319,17 +5479,17 @@ type QuorumApi = RaftApi | 'DescribeQuorum';
 type QuorumHandlers = { readonly [N in QuorumApi]: Handler<N, RequestContext>; };
 declare class MetadataQuorum {
   #private;
-  /** For the listener of the controllers. */
+  /** Request handlers for the controller listener. */
   readonly handlers: QuorumHandlers;
   private constructor();
   /**
-   * Recovers log and snapshot. The image has what the snapshot holds: what is behind it in the log may not be committed.
-   * @throws MetadataLogError where the log is damaged, or written by a newer version; DamagedFileError, DiskError
+   * Recovers log and snapshot. The image starts at the snapshot, because later records may not be committed.
+   * @throws MetadataLogError if the log is damaged, or written by a newer version; DamagedFileError, DiskError
    */
   static open(options: MetadataQuorumOptions): Promise<MetadataQuorum>;
-  /** Takes part from now on. */
+  /** Starts taking part in the quorum. */
   start(): void;
-  /** What is committed and applied here; `controllerId` is the leader as far as known. */
+  /** The committed image, as applied here. Its `controllerId` is the last known leader. */
   get image(): MetadataImage;
   /** The image, and the log's offset after it. */
   current(): {
@@ -5337,43 +5497,43 @@ declare class MetadataQuorum {
     readonly endOffset: Offset;
   };
   get leader(): QuorumLeader;
-  /** As of the newest voter set in the log; the configured ones while it names none. */
+  /** The newest voter set in the log, or the configured voters if the log has none. */
   get voters(): VoterSet;
-  /** Leads, and has applied what earlier leaders left: may decide. */
+  /** Whether this replica leads and has applied all records of earlier leaders, so that it may decide. */
   get isActive(): boolean;
-  /** Of the active leader: with everything appended in this epoch, committed or not: what the next decision builds on. */
+  /** The image that the next decision builds on, including uncommitted appends. Only the active leader has one. */
   get latestImage(): MetadataImage;
   /**
-   * Tells of every later commit, in order, each exactly once. A promise that the listener returns delays what this
-   * replica reports as applied; it must not be rejected. @returns a function that ends the subscription
+   * Calls the listener for every later commit, in order, exactly once. If the listener returns a promise, the commit
+   * counts as applied when it resolves; it must not reject. @returns a function that unsubscribes
    */
   subscribe(listener: UpdateListener): () => void;
-  /** Tells of every change of leader, epoch or `isActive`. @returns a function that ends it */
+  /** Calls the listener when leader, epoch or `isActive` changes. @returns a function that unsubscribes */
   onLeaderChange(listener: () => void): () => void;
   /**
-   * Appends records that stand or fall together, decided on `latestImage`. The image with them is published before the
-   * promise resolves.
-   * @returns the offset of the last of them, once they are committed
-   * @throws NotControllerError when this replica is not active, or stopped leading before the outcome was known: the
-   * records may be committed by the next leader all the same. DiskError when there was no space, with nothing changed.
-   * MetadataLogError when the disk failed, and at every later call
+   * Atomically appends records that were decided on `latestImage`. The resulting image is published before the promise
+   * resolves.
+   * @returns the offset of the last record, once all are committed
+   * @throws NotControllerError if this replica is not active, or stopped leading before the outcome was known (the
+   * next leader may still commit the records). DiskError if there was no space, with nothing changed. MetadataLogError
+   * if the disk failed, and at every later call
    */
   append(records: readonly MetadataRecord[]): Promise<Offset>;
   /**
-   * Waits until everything that was appended so far is committed: for answers that were found in `latestImage`.
-   * @throws as `append`, when it never will be
+   * Waits until all appends so far are committed. Use it before answering from `latestImage`.
+   * @throws like `append`, if they will never be committed
    */
   settled(): Promise<void>;
   /**
    * On the leader: waits until all of these replicas have applied the record at `offset`.
-   * @returns false when they have not within `timeoutMs`, or this replica does not lead (any more)
+   * @returns false after `timeoutMs`, or if this replica is not the leader or stops leading
    */
   whenApplied(offset: Offset, nodes: readonly NodeId[], timeoutMs: number): Promise<boolean>;
-  /** Hands leadership over, and stands for no election any more. Resolves when the voters know, or had time to. */
+  /** Hands over leadership and stops running in elections. Resolves when the voters were notified or timed out. */
   resign(): Promise<void>;
   /**
-   * Waits for what is being flushed, then lets go of everything. Appends whose outcome is not known are rejected.
-   * @throws DiskError when something could not be made durable
+   * Waits for the pending flush, then releases everything. Appends with an unknown outcome are rejected.
+   * @throws DiskError if something could not be made durable
    */
   close(): Promise<void>;
 }

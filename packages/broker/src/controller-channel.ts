@@ -3,30 +3,13 @@
  * both roles joins them through this interface.
  */
 import type { Requester } from '@millrace/net'
-import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
+import type { ApiNameOn, RequestOf, ResponseInputOf } from '@millrace/protocol'
 
 /** Client requests that a broker forwards unchanged. */
-export type ForwardedApi =
-  | 'CreateTopics'
-  | 'DeleteTopics'
-  | 'CreatePartitions'
-  | 'AlterConfigs'
-  | 'IncrementalAlterConfigs'
-  | 'ElectLeaders'
-  | 'AlterPartitionReassignments'
-  | 'ListPartitionReassignments'
-  | 'DescribeQuorum'
-  | 'UnregisterBroker'
-  | 'AddRaftVoter'
-  | 'RemoveRaftVoter'
+export type ForwardedApi = ApiNameOn<'broker', 'active-controller'>
 
 /** Everything that a broker asks the controller. */
-export type ControllerApi =
-  | ForwardedApi
-  | 'BrokerRegistration'
-  | 'BrokerHeartbeat'
-  | 'AlterPartition'
-  | 'AllocateProducerIds'
+export type ControllerApi = ForwardedApi | ApiNameOn<'controller', 'active-controller'>
 
 export interface ControllerChannel<Api extends ControllerApi = ControllerApi> {
   /**

@@ -1,5 +1,5 @@
 /** The handlers of all requests that the controller decides, from clients and brokers: one file each, and this list. */
-import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
+import type { ApiNameOn, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { handleAllocateProducerIds } from './allocate-producer-ids.ts'
 import { handleIncrementalAlterConfigs } from './alter-configs.ts'
 import { handleAlterPartition } from './alter-partition.ts'
@@ -16,20 +16,7 @@ import { handleAlterConfigs } from './replace-configs.ts'
 import { handleUnregisterBroker } from './unregister-broker.ts'
 
 /** The requests that the controller decides on. */
-export type DecidedApi =
-  | 'CreateTopics'
-  | 'DeleteTopics'
-  | 'CreatePartitions'
-  | 'AlterConfigs'
-  | 'IncrementalAlterConfigs'
-  | 'BrokerRegistration'
-  | 'BrokerHeartbeat'
-  | 'AlterPartition'
-  | 'UnregisterBroker'
-  | 'ElectLeaders'
-  | 'AlterPartitionReassignments'
-  | 'ListPartitionReassignments'
-  | 'AllocateProducerIds'
+export type DecidedApi = ApiNameOn<'controller', 'active-controller'>
 
 type ControllerHandlers = {
   readonly [N in DecidedApi]: (

@@ -1,18 +1,8 @@
 /** The requests that a group coordinator serves, and what the driver knows about their senders. */
 import type { Uuid } from '@millrace/base'
-import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
+import type { ApiNameOn, RequestOf, ResponseInputOf } from '@millrace/protocol'
 
-export type GroupApiName =
-  | 'JoinGroup'
-  | 'SyncGroup'
-  | 'Heartbeat'
-  | 'LeaveGroup'
-  | 'OffsetCommit'
-  | 'OffsetFetch'
-  | 'OffsetDelete'
-  | 'ListGroups'
-  | 'DescribeGroups'
-  | 'DeleteGroups'
+export type GroupApiName = ApiNameOn<'broker', 'group-coordinator'>
 
 /** Discriminated by `api`. A request for several groups contains only this partition's groups. */
 export type GroupRequest = {

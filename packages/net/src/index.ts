@@ -1,6 +1,7 @@
 export * from './client-connection.ts'
 export * from './connect.ts'
 export * from './connection-error.ts'
+export { dispatchOn, type DispatchStep } from './dispatch.ts'
 export { requestChannel, type ServedRequest } from './request-channel.ts'
 export * from './request-context.ts'
 export { type ApiMetrics, RequestMetrics } from './request-metrics.ts'

@@ -6,38 +6,7 @@
  * Invariant: waiters resume in order of arrival, before any later request.
  */
 import type { ClientEnv, TimerId } from '@millrace/base'
-import type { ApiName } from '@millrace/protocol'
-
-/**
- * From these versions on the client is meant to wait. Before them it has waited already: the broker gave its answer late. APIs
- * that are not named here have never known that.
- */
-const FIRST_MUTING_VERSION: Partial<Record<ApiName, number>> = {
-  Produce: 6,
-  Fetch: 8,
-  ListOffsets: 3,
-  Metadata: 6,
-  OffsetCommit: 4,
-  OffsetFetch: 4,
-  FindCoordinator: 2,
-  JoinGroup: 3,
-  Heartbeat: 2,
-  LeaveGroup: 2,
-  SyncGroup: 2,
-  DescribeGroups: 2,
-  ListGroups: 2,
-  ApiVersions: 2,
-  CreateTopics: 3,
-  DeleteTopics: 2,
-  DeleteRecords: 1,
-  InitProducerId: 1,
-  DescribeConfigs: 2,
-  AlterConfigs: 1,
-  AlterReplicaLogDirs: 1,
-  DescribeLogDirs: 1,
-  CreatePartitions: 1,
-  DeleteGroups: 1,
-}
+import { type ApiName, apiOf } from '@millrace/protocol'
 
 export class Mute {
   readonly #env: Pick<ClientEnv, 'clock' | 'timers'>
@@ -61,7 +30,7 @@ export class Mute {
 
   /** Call when a response reports a throttle time. */
   onThrottled(api: ApiName, version: number, throttleTimeMs: number): void {
-    if (version < (FIRST_MUTING_VERSION[api] ?? 0)) return
+    if (version < apiOf(api).clientThrottlesFrom) return
     this.#untilMs = Math.max(this.#untilMs, this.#env.clock.monoMs() + throttleTimeMs)
     this.#over ??= Promise.withResolvers<void>()
     if (this.#timer === null) this.#arm()

@@ -1,7 +1,7 @@
 /** What a node must have: one handler for each API of its listener. A missing one does not compile. */
 import type { ApiName, ApiNameOn, RequestOf, ResponseInputOf } from './apis.ts'
 import type { LateAnswer } from './late-answer.ts'
-import type { ListenerType } from './schema/define-api.ts'
+import type { ListenerType } from './schema/route.ts'
 
 /** Returned instead of a response to a Produce request with `acks: 0`: nothing is sent. */
 export const NO_RESPONSE: unique symbol = Symbol('no response')
@@ -14,9 +14,9 @@ export type Handler<N extends ApiName, Context> = (
   context: Context,
 ) => HandlerResult<N> | LateAnswer<HandlerResult<N>> | Promise<HandlerResult<N>>
 
-export type HandlersOn<Listener extends ListenerType, Context> = {
-  readonly [N in ApiNameOn<Listener>]: Handler<N, Context>
-}
+export type HandlersOf<Names extends ApiName, Context> = { readonly [N in Names]: Handler<N, Context> }
+
+export type HandlersOn<Listener extends ListenerType, Context> = HandlersOf<ApiNameOn<Listener>, Context>
 /** The handlers of a broker. */
 export type Handlers<Context> = HandlersOn<'broker', Context>
 export type ControllerHandlers<Context> = HandlersOn<'controller', Context>

@@ -1,8 +1,7 @@
 import { describe, expectTypeOf, it } from 'vitest'
 import type { LeaderEpoch, NodeId, Offset, TimestampMs, Uuid } from '@millrace/base'
-import type { BrokerApiName, ControllerApiName } from '../src/apis.ts'
+import type { ApiNameOn, BrokerApiName, ControllerApiName } from '../src/apis.ts'
 import type { RequestInputOf, RequestOf, ResponseInputOf, ResponseOf } from '../src/apis.ts'
-import { defineApi } from '../src/schema/define-api.ts'
 import type { ControllerHandlers, Handlers } from '../src/handlers.ts'
 import type { ProduceRequest } from '../src/index.ts'
 
@@ -78,18 +77,11 @@ describe('the list of handlers', () => {
     expectTypeOf<'DescribeQuorum'>().toExtend<BrokerApiName & ControllerApiName>()
   })
 
-  it('knows the listeners of each API', () => {
-    const declaration = {
-      key: 1000,
-      versions: '0',
-      flexible: '0',
-      served: '0',
-      request: {},
-      response: {},
-    } as const
-    const served = defineApi({ ...declaration, name: 'Served', listeners: ['broker'] as const })
-    const unserved = defineApi({ ...declaration, name: 'Unserved', listeners: [] })
-    expectTypeOf(served.listeners).toEqualTypeOf<readonly 'broker'[]>()
-    expectTypeOf(unserved.listeners).toEqualTypeOf<readonly never[]>()
+  it('knows which part of a node serves each API', () => {
+    expectTypeOf<ApiNameOn<'broker', 'every-shard'>>().toEqualTypeOf<'DescribeLogDirs'>()
+    expectTypeOf<'Fetch'>().toExtend<
+      ApiNameOn<'broker', 'partition-shard'> & ApiNameOn<'controller', 'quorum'>
+    >()
+    expectTypeOf<'SaslAuthenticate'>().not.toExtend<BrokerApiName | ControllerApiName>()
   })
 })

@@ -1,6 +1,34 @@
+import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { advertisedVersions, apiNameOf, apiNames, apiOf, isServedOn } from '../src/apis.ts'
+import { API_LIST_FILE, apiListText } from '../scripts/api-list.ts'
+import { advertisedVersions, apiNameOf, apiNames, apiOf, isServedOn, routeOf } from '../src/apis.ts'
 import { NO_RESPONSE, type Handlers } from '../src/handlers.ts'
+
+describe('the list of APIs', () => {
+  it('is up to date: run packages/protocol/scripts/update-schemas.ts', () => {
+    expect(readFileSync(API_LIST_FILE, 'utf8')).toBe(apiListText())
+  })
+
+  it.for(apiNames)('%s has the route that its server needs', (name) => {
+    const route = routeOf(name)
+    const parts = Object.keys(route).toSorted()
+    switch (apiOf(name).servedBy.broker) {
+      case 'partition-shard':
+        return expect(parts.filter((part) => part !== 'slice' && part !== 'parks')).toEqual([
+          'merge',
+          'partitions',
+        ])
+      case 'every-shard':
+        return expect(parts).toEqual(['merge'])
+      case 'group-coordinator':
+        return expect(['key', 'merge', 'merge,split', 'key,merge,split']).toContain(parts.join())
+      case 'any-shard':
+      case 'active-controller':
+      case undefined:
+        return expect(parts).toEqual([])
+    }
+  })
+})
 
 describe('the version table', () => {
   const advertised = new Map(
@@ -10,7 +38,7 @@ describe('the version table', () => {
   )
 
   it('advertises exactly what is served, and the old Produce versions that gate compression in librdkafka', () => {
-    const names = apiNames.filter((name) => apiOf(name).listeners.length > 0)
+    const names = apiNames.filter((name) => Object.keys(apiOf(name).servedBy).length > 0)
     expect(advertised.size).toBe(names.length)
     for (const name of names) {
       const { served } = apiOf(name)
@@ -148,7 +176,7 @@ describe('a listener', () => {
 
 describe('the list of handlers', () => {
   it('needs none for an API that is declared without a listener, which is not advertised either', () => {
-    const nowhere = apiNames.filter((name) => apiOf(name).listeners.length === 0)
+    const nowhere = apiNames.filter((name) => Object.keys(apiOf(name).servedBy).length === 0)
     const advertised = [...advertisedVersions('broker'), ...advertisedVersions('controller')]
     expect(advertised.filter(({ apiKey }) => nowhere.includes(apiNameOf(apiKey)!))).toEqual([])
   })

@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { type ApiName, apiNames, apiOf, type RequestOf } from '../src/apis.ts'
+import { type ApiName, apiNames, apiOf, refuse, type RequestOf } from '../src/apis.ts'
 import { ErrorCode } from '../src/error-code.ts'
+import { errorCodesIn as declaredErrorCodes } from '../src/error-codes-in.ts'
 import { decodeKafkaResponse, encodeKafkaResponse } from '../src/kafka/frame.ts'
-import { refuse } from '../src/refusals.ts'
 import { includesVersion } from '../src/schema/version-range.ts'
 import { arbitraryBody } from './arbitrary-message.ts'
 
@@ -22,6 +22,7 @@ describe('a request that is refused as a whole', () => {
         const frame = Buffer.concat(encodeKafkaResponse(name, version, 1, response)).subarray(4)
         const { body: read } = decodeKafkaResponse(name, version, frame) as { body: object }
         const { errorCode: whole, ...items } = read as { errorCode?: number }
+        expect(declaredErrorCodes(name, read as never).toSorted()).toEqual(errorCodesIn(read).toSorted())
         // A fetch has an error for all of it, too, but one that is about its session.
         if (hasErrorForAll(name, version) && name !== 'Fetch') expect(whole).toBe(refusal.errorCode)
         expect(errorCodesIn(items).filter((errorCode) => errorCode !== refusal.errorCode)).toEqual([])

@@ -16,7 +16,7 @@ describe('the committed schema lock', () => {
     expect(incompatibilities(committed, current)).toEqual([])
   })
 
-  it('is up to date: run packages/protocol/scripts/update-schema-lock.ts', () => {
+  it('is up to date: run packages/protocol/scripts/update-schemas.ts', () => {
     expect(committed).toEqual(JSON.parse(JSON.stringify(current)))
   })
 })
@@ -24,7 +24,9 @@ describe('the committed schema lock', () => {
 const released = {
   key: 500,
   name: 'Sample',
-  listeners: ['broker'],
+  servedBy: { broker: 'any-shard' },
+  resources: () => [],
+  refuse: () => ({ errorCode: 0 }),
   versions: '0-3',
   flexible: '2+',
   served: '0-3',

@@ -190,9 +190,9 @@ export const producerMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/server/src/controller/active-controller.ts',
-        find: "AllocateProducerIds: (request) => this.#decide('AllocateProducerIds', request),",
+        find: 'BrokerHeartbeat: (request) => this.#heartbeat(request),',
         replace:
-          "AllocateProducerIds: (request) => {\n        if (!this.#mayDecide) return refuse('AllocateProducerIds', request, NOT_ACTIVE)\n        const decision = controllerHandlers.AllocateProducerIds(request, this.#context())\n        void this.#append(decision).catch(() => {})\n        return decision.response\n      },",
+          "BrokerHeartbeat: (request) => this.#heartbeat(request),\n      AllocateProducerIds: (request) => {\n        if (!this.#mayDecide) return refuse('AllocateProducerIds', request, NOT_ACTIVE)\n        const decision = controllerHandlers.AllocateProducerIds(request, this.#context())\n        void this.#append(decision).catch(() => {})\n        return decision.response\n      },",
       },
     ],
   },

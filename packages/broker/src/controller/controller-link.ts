@@ -10,13 +10,12 @@
  */
 import type { Env, TimerId } from '@millrace/base'
 import { localRequester, type Requester } from '@millrace/net'
-import { ErrorCode, refuse } from '@millrace/protocol'
+import { ErrorCode, errorCodesIn, refuse, timeoutOf } from '@millrace/protocol'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { BrokerConfig } from '../config.ts'
 import type { ControllerApi, ControllerChannel, ForwardedApi } from '../controller-channel.ts'
 import type { QuorumView } from '../quorum-view.ts'
 import type { ControllerRoute } from './controller-route.ts'
-import { forwardedApis } from './forwarded-apis.ts'
 
 export interface ControllerLinkOptions {
   readonly env: Pick<Env, 'clock' | 'timers'>
@@ -58,9 +57,8 @@ export class ControllerLink implements ControllerChannel<ForwardedApi> {
     request: RequestOf<N>,
     requester: Requester,
   ): Promise<ResponseInputOf<N>> {
-    const { timeoutMs, errorCodes } = forwardedApis[api]
     const { env, config, route } = this.#options
-    const wantedMs = Math.max(0, timeoutMs(request) ?? Infinity)
+    const wantedMs = Math.max(0, timeoutOf<N>(request) ?? Infinity)
     const startMs = env.clock.monoMs()
     const deadlineMs = startMs + Math.min(wantedMs, config.controllerRequestTimeoutMs)
     const patienceEndMs = Math.min(deadlineMs, startMs + config.controllerWaitMs)
@@ -70,7 +68,7 @@ export class ControllerLink implements ControllerChannel<ForwardedApi> {
       const ask = { requester, timeoutMs: leftMs + ANSWER_MARGIN_MS }
       const outcome = await route.request(api, request, ask)
       if (outcome.kind === 'answered') {
-        if (!errorCodes(outcome.response).some(isOfNoController)) return outcome.response
+        if (!errorCodesIn(api, outcome.response).some(isOfNoController)) return outcome.response
         reason = 'the node asked is not the controller'
       } else if (outcome.kind === 'unknown') {
         const errorMessage = `the outcome is not known: ${outcome.reason}`
@@ -132,6 +130,6 @@ export class ControllerLink implements ControllerChannel<ForwardedApi> {
 }
 
 /** Quorum APIs such as DescribeQuorum answer NOT_LEADER_OR_FOLLOWER instead of NOT_CONTROLLER. */
-function isOfNoController(errorCode: number | undefined): boolean {
+function isOfNoController(errorCode: number): boolean {
   return errorCode === ErrorCode.NOT_CONTROLLER || errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER
 }

@@ -11,11 +11,10 @@ import {
   type GroupRequest,
   type GroupResponse,
   type Requester,
-  withShortFilters,
 } from '@millrace/coordinator'
 import type { MetadataImage } from '@millrace/metadata'
 import type { Connection, RequestContext } from '@millrace/net'
-import { type Handler, LateAnswer, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
+import { type Handler, LateAnswer, type RequestOf, type ResponseInputOf, routeOf } from '@millrace/protocol'
 import type { TopicTable } from '../view/topic-table.ts'
 import { heartbeatsInBackground } from './background-heartbeats.ts'
 import { type GroupCoordinators, type GroupSlice, notCoordinator } from './group-coordinators.ts'
@@ -41,7 +40,6 @@ export interface GroupRouterOptions {
   readonly image: () => MetadataImage
 }
 
-export type GroupHandlers = { readonly [N in GroupApiName]: Handler<N, RequestContext> }
 type Answer = LateAnswer<GroupResponse> | Promise<GroupResponse>
 type AnswerOf<N extends GroupApiName> = ReturnType<Handler<N, RequestContext>>
 
@@ -54,77 +52,13 @@ export class GroupRouter {
     this.#options = options
   }
 
-  handlers(): GroupHandlers {
-    const whole =
-      <N extends 'JoinGroup' | 'SyncGroup' | 'Heartbeat' | 'LeaveGroup' | 'OffsetCommit' | 'OffsetDelete'>(
-        api: N,
-      ): Handler<N, RequestContext> =>
-      (body, context) =>
-        this.#askOne(api, body, this.#partitionOf((body as { readonly groupId: string }).groupId), context)
-    return {
-      JoinGroup: whole('JoinGroup'),
-      SyncGroup: whole('SyncGroup'),
-      Heartbeat: whole('Heartbeat'),
-      LeaveGroup: whole('LeaveGroup'),
-      OffsetCommit: whole('OffsetCommit'),
-      OffsetDelete: whole('OffsetDelete'),
-      OffsetFetch: (body, context) => {
-        if (context.requester.apiVersion < 8)
-          return this.#askOne('OffsetFetch', body, this.#partitionOf(body.groupId), context)
-        return this.#askEach('OffsetFetch', context, {
-          slices: this.#cut(
-            body.groups,
-            ({ groupId }) => groupId,
-            (groups) => ({ ...body, groups }),
-          ),
-          merge: (answers) => ({ groups: answers.flatMap(({ groups }) => groups ?? []) }),
-        })
-      },
-      DescribeGroups: (body, context) =>
-        this.#askEach('DescribeGroups', context, {
-          slices: this.#cut(
-            body.groups,
-            (groupId) => groupId,
-            (groups) => ({ ...body, groups }),
-          ),
-          merge: (answers) => ({ groups: answers.flatMap(({ groups }) => groups) }),
-        }),
-      DeleteGroups: (body, context) =>
-        this.#askEach('DeleteGroups', context, {
-          slices: this.#cut(
-            body.groupsNames,
-            (groupId) => groupId,
-            (groupsNames) => ({ groupsNames }),
-          ),
-          merge: (answers) => ({ results: answers.flatMap(({ results }) => results) }),
-        }),
-      ListGroups: async (request, context) => {
-        const body = withShortFilters(request)
-        return this.#askEach('ListGroups', context, {
-          slices: new Map((await this.#partitionsHere()).map((partition) => [partition, body])),
-          merge: (answers) => ({
-            errorCode: answers.find(({ errorCode }) => errorCode !== 0)?.errorCode ?? 0,
-            groups: answers.flatMap(({ groups }) => groups),
-          }),
-        })
-      },
+  handler<N extends GroupApiName>(api: N): Handler<N, RequestContext> {
+    const route = routeOf(api)
+    return (request, context) => {
+      const groupId = route.key?.(request, context.requester.apiVersion) ?? null
+      if (groupId === null) return this.#askEach(api, request, context)
+      return this.#askOne(api, request, this.#partitionOf(groupId), context)
     }
-  }
-
-  /** Splits a request into one request per partition. */
-  #cut<T, Body>(
-    items: readonly T[],
-    groupId: (item: T) => string,
-    bodyOf: (items: T[]) => Body,
-  ): Map<number, Body> {
-    const byPartition = new Map<number, T[]>()
-    for (const item of items) {
-      const partition = this.#partitionOf(groupId(item))
-      const slice = byPartition.get(partition)
-      if (slice === undefined) byPartition.set(partition, [item])
-      else slice.push(item)
-    }
-    return new Map([...byPartition].map(([partition, slice]) => [partition, bodyOf(slice)]))
   }
 
   /** @returns −1 if the topic does not exist yet */
@@ -141,16 +75,17 @@ export class GroupRouter {
 
   async #askEach<N extends GroupApiName>(
     api: N,
+    request: RequestOf<N>,
     context: RequestContext,
-    parts: {
-      readonly slices: ReadonlyMap<number, RequestOf<N>>
-      merge(answers: readonly ResponseInputOf<N>[]): ResponseInputOf<N>
-    },
   ): Promise<ResponseInputOf<N>> {
-    const answers = [...parts.slices].map(([partition, body]) =>
+    const { split, merge } = routeOf(api)
+    const slices =
+      split?.(request, (groupId) => this.#partitionOf(groupId)) ??
+      new Map((await this.#partitionsHere()).map((partition) => [partition, request]))
+    const answers = [...slices].map(([partition, body]) =>
       given(this.#askOne(api, body, partition, context) as LateAnswer<ResponseInputOf<N>>),
     )
-    return parts.merge(await Promise.all(answers))
+    return merge!(await Promise.all(answers))
   }
 
   #askOne<N extends GroupApiName>(

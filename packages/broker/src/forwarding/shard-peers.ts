@@ -8,7 +8,14 @@ import type { Timers } from '@millrace/base'
 import type { GroupResponse } from '@millrace/coordinator'
 import type { RequestContext } from '@millrace/net'
 import { LateAnswer } from '@millrace/protocol'
-import type { Handler, NoResponse, RequestOf, ResponseInputOf } from '@millrace/protocol'
+import type {
+  ApiNameOn,
+  Handler,
+  HandlersOf,
+  NoResponse,
+  RequestOf,
+  ResponseInputOf,
+} from '@millrace/protocol'
 import type { GroupCoordinators, GroupSlice } from '../coordinator/group-coordinators.ts'
 import type { GroupPeers } from '../coordinator/group-router.ts'
 import type { UnsentRecords } from '../unsent-records.ts'
@@ -19,23 +26,18 @@ import type { SliceOrigin } from './slice-context.ts'
 import { copiedProduce, movedFetch, receivedProduce, recordBytes } from './slice-records.ts'
 
 /** The APIs that are split into slices. */
-export type SlicedApi =
-  | 'Produce'
-  | 'Fetch'
-  | 'ListOffsets'
-  | 'DeleteRecords'
-  | 'OffsetForLeaderEpoch'
-  | 'DescribeLogDirs'
-type SlicedHandlers = { readonly [N in SlicedApi]: Handler<N, RequestContext> }
+export type SlicedApi = ApiNameOn<'broker', 'partition-shard' | 'every-shard'>
 
-interface Slice<N extends SlicedApi> {
+interface Slice<N extends SlicedApi = SlicedApi> {
+  readonly api: N
   readonly id: number
   readonly request: RequestOf<N>
   readonly origin: SliceOrigin
 }
 
 /** The calls that one shard can make to another. */
-type PeerCalls = { [N in SlicedApi]: (slice: Slice<N>) => ResponseInputOf<N> } & {
+interface PeerCalls {
+  answer(slice: Slice): ResponseInputOf<SlicedApi>
   /** Answer the slice with this id now, with what is available. */
   hurry(id: number): void
   /** The caller is short of memory: disconnect clients that don't read their records. */
@@ -85,7 +87,7 @@ class LentRecords {
 
 export interface ShardPeersOptions {
   readonly timers: Timers
-  readonly handlers: SlicedHandlers
+  readonly handlers: HandlersOf<SlicedApi, RequestContext>
   readonly unsentRecords: UnsentRecords
   readonly groups: GroupCoordinators
   /** The broker's number of shards, including this one. */
@@ -111,23 +113,18 @@ export class ShardPeers implements GroupPeers {
     const { timers, unsentRecords, groups, shardCount } = this.#options
     const underWay = new Map<number, SliceContext>()
     const lent = new LentRecords(unsentRecords)
-    const answer = <N extends SlicedApi>(api: N, slice: Slice<N>) => this.#answer(api, slice, underWay)
     this.#peers.set(
       shard,
       new Calls<PeerCalls, PeerCalls>(
         port,
         timers,
         {
-          Produce: (slice) => answer('Produce', { ...slice, request: receivedProduce(slice.request) }),
-          Fetch: async (slice) => {
-            const response = await answer('Fetch', slice)
-            lent.add(recordBytes(response))
-            return movedFetch(response)
+          answer: async (slice) => {
+            const response = await this.#answer(slice, underWay)
+            if (slice.api !== 'Fetch') return response
+            lent.add(recordBytes(response as ResponseInputOf<'Fetch'>))
+            return movedFetch(response as ResponseInputOf<'Fetch'>)
           },
-          ListOffsets: (slice) => answer('ListOffsets', slice),
-          DeleteRecords: (slice) => answer('DeleteRecords', slice),
-          OffsetForLeaderEpoch: (slice) => answer('OffsetForLeaderEpoch', slice),
-          DescribeLogDirs: (slice) => answer('DescribeLogDirs', slice),
           hurry: (id) => underWay.get(id)?.hurry(),
           press: () => this.#options.onPressure(),
           written: (bytes) => lent.remove(bytes),
@@ -191,17 +188,8 @@ export class ShardPeers implements GroupPeers {
     const id = this.#nextSliceId++
     const { requester, receivedAtMs } = context
     const copy = api === 'Produce' ? copiedProduce(request as RequestOf<'Produce'>) : new Moved(request, [])
-    const slice = {
-      id,
-      request: copy.value,
-      origin: { requester, receivedAtMs },
-    }
-    const call = peer.call as (
-      name: N,
-      slice: unknown,
-      transfer: Moved<unknown>['transfer'],
-    ) => Promise<unknown>
-    const answer = call.call(peer, api, slice, copy.transfer) as Promise<ResponseInputOf<N>>
+    const slice = { api, id, request: copy.value, origin: { requester, receivedAtMs } } as Slice
+    const answer = peer.call('answer', slice, copy.transfer) as Promise<ResponseInputOf<N>>
     const onAnswer = (response: ResponseInputOf<N>): ResponseInputOf<N> => {
       const bytes = api === 'Fetch' ? recordBytes(response as ResponseInputOf<'Fetch'>) : 0
       if (bytes > 0) context.afterWritten(() => void peer.call('written', bytes).catch(goneToNull))
@@ -214,19 +202,21 @@ export class ShardPeers implements GroupPeers {
   }
 
   async #answer<N extends SlicedApi>(
-    api: N,
-    slice: Slice<N>,
+    { api, id, request, origin }: Slice<N>,
     underWay: Map<number, SliceContext>,
   ): Promise<ResponseInputOf<N>> {
-    const context = new SliceContext(slice.origin, null)
-    underWay.set(slice.id, context)
+    const context = new SliceContext(origin, null)
+    underWay.set(id, context)
     try {
       const handler = this.#options.handlers[api] as unknown as Handler<N, RequestContext>
-      const answered = handler(slice.request, context)
+      const answered = handler(
+        api === 'Produce' ? (receivedProduce(request as RequestOf<'Produce'>) as RequestOf<N>) : request,
+        context,
+      )
       this.#options.onStaged()
       return await promised(answered)
     } finally {
-      underWay.delete(slice.id)
+      underWay.delete(id)
     }
   }
 }

@@ -7,81 +7,73 @@
  */
 import type { BufferPool } from '@millrace/base'
 import type { RequestContext } from '@millrace/net'
-import { ErrorCode, NO_RESPONSE, refuse } from '@millrace/protocol'
-import type { Handler, RequestOf, ResponseInputOf } from '@millrace/protocol'
+import { ErrorCode, errorCodesIn, mapApisOn, NO_RESPONSE, refuse, routeOf } from '@millrace/protocol'
+import type { Handler, HandlersOf, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { ReplicaServing } from '../handlers/replica-fetch/replica-serving.ts'
-import type { LocalHandlers } from '../handlers/index.ts'
 import type { TopicTable } from '../view/topic-table.ts'
-import { split } from './partitioned-api.ts'
-import type { PartitionedApi } from './partitioned-api.ts'
-import {
-  mergedLogDirs,
-  partitionedDeleteRecords,
-  partitionedFetch,
-  partitionedListOffsets,
-  partitionedOffsetForLeaderEpoch,
-  partitionedProduce,
-} from './partitioned-apis.ts'
+import { type PartitionedApi, partitionSlices } from './partition-slices.ts'
 import { SliceContext } from './slice-context.ts'
 import { fetchedPartitions } from './slice-records.ts'
 import { promised } from './shard-peers.ts'
 import type { SlicedApi, ShardPeers } from './shard-peers.ts'
 
-interface Dependencies {
+type SlicedHandlers = HandlersOf<SlicedApi, RequestContext>
+
+export interface Shards {
   readonly topics: TopicTable
   readonly peers: ShardPeers
   readonly pool: BufferPool
 }
 
 /** Extends the handlers of partitioned APIs to the partitions of other shards. */
-export function shardedHandlers(local: LocalHandlers, dependencies: Dependencies): LocalHandlers {
+export function shardedHandlers(local: SlicedHandlers, shards: Shards): SlicedHandlers {
   return {
-    ...local,
-    Produce: shardedProduce(local.Produce, dependencies),
-    Fetch: shardedFetch(local.Fetch, dependencies),
-    ListOffsets: sharded(partitionedListOffsets, local.ListOffsets, dependencies),
-    DeleteRecords: sharded(partitionedDeleteRecords, local.DeleteRecords, dependencies),
-    OffsetForLeaderEpoch: sharded(partitionedOffsetForLeaderEpoch, local.OffsetForLeaderEpoch, dependencies),
-    DescribeLogDirs: everywhere(local.DescribeLogDirs, dependencies),
-  }
+    ...mapApisOn('broker', 'partition-shard', (api) => sharded(api, local[api] as never, shards)),
+    ...mapApisOn('broker', 'every-shard', (api) => everywhere(api, local[api], shards)),
+    Produce: shardedProduce(local.Produce, shards),
+    Fetch: shardedFetch(local.Fetch, shards),
+  } as SlicedHandlers
 }
 
-function sharded<N extends SlicedApi, T, P>(
-  api: PartitionedApi<N, T, P>,
+function sharded<N extends PartitionedApi>(
+  api: N,
   local: Handler<N, RequestContext>,
-  { topics, peers }: Dependencies,
+  { topics, peers }: Shards,
 ): Handler<N, RequestContext> {
   return (request, context) => {
-    const slices = split(api, request, topics)
+    const slices = partitionSlices(api, request, topics)
     if (slices === null) return local(request, context)
     return answerSlices(api, slices, local, topics.ownShard, peers, context)
   }
 }
 
-/** Asks all shards, because they share the data folder. The partitions of a dead shard are left out. */
-function everywhere(
-  local: Handler<'DescribeLogDirs', RequestContext>,
-  { peers }: Dependencies,
-): Handler<'DescribeLogDirs', RequestContext> {
+/** Asks all shards. The part of a dead shard is left out. */
+function everywhere<N extends SlicedApi>(
+  api: N,
+  local: Handler<N, RequestContext>,
+  { peers }: Shards,
+): Handler<N, RequestContext> {
   return async (request, context) => {
-    const remote = peers.shards().map((shard) => peers.ask(shard, 'DescribeLogDirs', request, context).answer)
-    const own = promised<'DescribeLogDirs'>(local(request, context))
-    const answers = await Promise.all([own, ...remote])
-    return mergedLogDirs(answers.filter((answer) => answer !== null))
+    const remote = peers.shards().map((shard) => peers.ask(shard, api, request, context).answer)
+    const answers = await Promise.all([promised<N>(local(request, context)), ...remote])
+    return routeOf(api).merge!(answers.filter((answer) => answer !== null))
   }
 }
 
 /** A produce request with acks=0 gets no response. An error closes the connection. */
 function shardedProduce(
   local: Handler<'Produce', RequestContext>,
-  dependencies: Dependencies,
+  shards: Shards,
 ): Handler<'Produce', RequestContext> {
-  const handler = sharded(partitionedProduce, local, dependencies)
+  const handler = sharded('Produce', local, shards)
   return (request, context) => {
     const answer = handler(request, context)
     if (request.acks !== 0 || !(answer instanceof Promise)) return answer
     return answer.then((response) => {
-      if (response !== NO_RESPONSE && hasError(response)) {
+      if (
+        response !== NO_RESPONSE &&
+        errorCodesIn('Produce', response).some((code) => code !== ErrorCode.NONE)
+      ) {
         context.connection?.close('a produce request with acks=0 failed')
       }
       return NO_RESPONSE
@@ -92,16 +84,16 @@ function shardedProduce(
 /** This shard owns the memory of records that came from other shards, and pools it once they are sent. */
 function shardedFetch(
   local: Handler<'Fetch', RequestContext>,
-  dependencies: Dependencies,
+  shards: Shards,
 ): Handler<'Fetch', RequestContext> {
-  const handler = sharded(partitionedFetch, local, dependencies)
+  const handler = sharded('Fetch', local, shards)
   return (request, context) => {
     // Followers' fetches are not forwarded. The response names the port of the shard that has the partition.
     if (ReplicaServing.isReplicas(request, context)) return local(request, context)
     const answer = handler(request, context)
     if (!(answer instanceof Promise)) return answer
     return answer.then((response) => {
-      if (response !== NO_RESPONSE) context.afterWritten(() => adoptRecords(response, dependencies.pool))
+      if (response !== NO_RESPONSE) context.afterWritten(() => adoptRecords(response, shards.pool))
       return response
     })
   }
@@ -115,8 +107,8 @@ function adoptRecords(response: ResponseInputOf<'Fetch'>, pool: BufferPool): voi
   }
 }
 
-async function answerSlices<N extends SlicedApi, T, P>(
-  api: PartitionedApi<N, T, P>,
+async function answerSlices<N extends PartitionedApi>(
+  api: N,
   slices: ReadonlyMap<number, RequestOf<N>>,
   local: Handler<N, RequestContext>,
   ownShard: number,
@@ -134,20 +126,15 @@ async function answerSlices<N extends SlicedApi, T, P>(
       context.afterWritten(() => own.release())
       return promised<N>(local(slice, own))
     }
-    const remote = peers.ask(shard, api.name, slice, context)
+    const remote = peers.ask(shard, api, slice, context)
     hurries.push(remote.hurry)
-    return (await remote.answer) ?? refuse(api.name, slice, { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER })
+    return (await remote.answer) ?? refuse(api, slice, { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER })
   })
-  if (api.parks) {
+  const { parks = false, merge } = routeOf(api)
+  if (parks) {
     context.onClosed(hurryAll)
     await Promise.race(answers)
     hurryAll()
   }
-  return api.merge(await Promise.all(answers))
-}
-
-function hasError(response: ResponseInputOf<'Produce'>): boolean {
-  return response.responses.some(({ partitionResponses }) =>
-    partitionResponses.some(({ errorCode }) => errorCode !== ErrorCode.NONE),
-  )
+  return merge!(await Promise.all(answers))
 }

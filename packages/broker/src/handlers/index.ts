@@ -1,10 +1,15 @@
-/** The list of handlers: one per API of brokers. An API that is declared for them but missing here does not compile. */
-import type { GroupApiName } from '@millrace/coordinator'
+/**
+ * The handlers of a broker. `servedBy` in an API's declaration decides where its handler comes from: APIs that a shard
+ * answers are listed here, and a missing one does not compile. The others are routed to a coordinator or the controller.
+ */
+import { type GroupApiName, withShortFilters } from '@millrace/coordinator'
 import type { RequestContext } from '@millrace/net'
-import type { Handlers } from '@millrace/protocol'
+import { type ApiNameOn, type Handler, type Handlers, type HandlersOf, mapApisOn } from '@millrace/protocol'
+import type { ControllerChannel, ForwardedApi } from '../controller-channel.ts'
+import type { GroupRouter } from '../coordinator/group-router.ts'
+import { shardedHandlers, type Shards } from '../forwarding/sharded-handler.ts'
 import { alterReplicaLogDirsHandler } from './alter-replica-log-dirs.ts'
 import { apiVersionsHandler } from './api-versions.ts'
-import { controllerHandler } from './controller-request.ts'
 import { deleteRecordsHandler } from './delete-records.ts'
 import { describeClusterHandler } from './describe-cluster.ts'
 import { describeConfigsHandler } from './describe-configs.ts'
@@ -29,16 +34,16 @@ export type HandlerDependencies = Parameters<typeof produceHandler>[0] &
   Parameters<typeof describeConfigsHandler>[0] &
   Parameters<typeof describeLogDirsHandler>[0] &
   Parameters<typeof initProducerIdHandler>[0] & {
-    readonly controller: Parameters<typeof controllerHandler>[1]
     readonly replicaServing: Parameters<typeof fetchHandler>[1]
   }
 
-/** The handlers of group APIs are in `coordinator/group-router.ts`. */
-export type LocalHandlers = Omit<Handlers<RequestContext>, GroupApiName>
+export type LocalHandlers = HandlersOf<
+  ApiNameOn<'broker', 'any-shard' | 'partition-shard' | 'every-shard'>,
+  RequestContext
+>
 
 /** Handlers that answer from this shard's own partitions; `forwarding` extends them to the other shards'. */
 export function localHandlers(dependencies: HandlerDependencies): LocalHandlers {
-  const { controller } = dependencies
   return {
     Produce: produceHandler(dependencies),
     Fetch: fetchHandler(dependencies, dependencies.replicaServing),
@@ -47,15 +52,7 @@ export function localHandlers(dependencies: HandlerDependencies): LocalHandlers 
     FindCoordinator: findCoordinatorHandler(dependencies),
     SaslHandshake: handleSaslHandshake,
     ApiVersions: apiVersionsHandler(dependencies),
-    CreateTopics: controllerHandler('CreateTopics', controller),
-    DeleteTopics: controllerHandler('DeleteTopics', controller),
-    CreatePartitions: controllerHandler('CreatePartitions', controller),
     DescribeConfigs: describeConfigsHandler(dependencies),
-    AlterConfigs: controllerHandler('AlterConfigs', controller),
-    IncrementalAlterConfigs: controllerHandler('IncrementalAlterConfigs', controller),
-    ElectLeaders: controllerHandler('ElectLeaders', controller),
-    AlterPartitionReassignments: controllerHandler('AlterPartitionReassignments', controller),
-    ListPartitionReassignments: controllerHandler('ListPartitionReassignments', controller),
     DeleteRecords: deleteRecordsHandler(dependencies),
     InitProducerId: initProducerIdHandler(dependencies),
     OffsetForLeaderEpoch: offsetForLeaderEpochHandler(dependencies),
@@ -63,9 +60,33 @@ export function localHandlers(dependencies: HandlerDependencies): LocalHandlers 
     AlterReplicaLogDirs: alterReplicaLogDirsHandler(dependencies),
     DescribeLogDirs: describeLogDirsHandler(dependencies),
     DescribeTopicPartitions: describeTopicPartitionsHandler(dependencies),
-    DescribeQuorum: controllerHandler('DescribeQuorum', controller),
-    UnregisterBroker: controllerHandler('UnregisterBroker', controller),
-    AddRaftVoter: controllerHandler('AddRaftVoter', controller),
-    RemoveRaftVoter: controllerHandler('RemoveRaftVoter', controller),
+  }
+}
+
+interface Routes {
+  /** Null if this is the broker's only shard. */
+  readonly shards: Shards | null
+  readonly groups: GroupRouter
+  readonly controller: ControllerChannel<ForwardedApi>
+}
+
+/** The handlers for requests from clients, wherever the answer is made. */
+export function brokerHandlers(
+  local: LocalHandlers,
+  { shards, groups, controller }: Routes,
+): Handlers<RequestContext> {
+  const forwarded =
+    <N extends ForwardedApi>(api: N): Handler<N, RequestContext> =>
+    (request, { requester }) =>
+      controller.request(api, request, requester)
+  const routed = {
+    ...mapApisOn('broker', 'group-coordinator', (api) => groups.handler(api)),
+    ...mapApisOn('broker', 'active-controller', forwarded),
+  } as HandlersOf<GroupApiName | ForwardedApi, RequestContext>
+  return {
+    ...local,
+    ...(shards !== null && shardedHandlers(local, shards)),
+    ...routed,
+    ListGroups: (request, context) => routed.ListGroups(withShortFilters(request), context),
   }
 }

@@ -9,11 +9,9 @@
 import { BufferPool, DurationHistogram } from '@millrace/base'
 import type { Endpoint, Env, NodeId } from '@millrace/base'
 import { GroupCoordinator } from '@millrace/coordinator'
-import { RequestMetrics, Server } from '@millrace/net'
-import type { ConnectedContext, Dispatch, RequestContext } from '@millrace/net'
+import { dispatchOn, RequestMetrics, Server } from '@millrace/net'
+import type { Dispatch } from '@millrace/net'
 import { isAvailable, MetadataDelta } from '@millrace/metadata'
-import { isServedOn, NO_RESPONSE } from '@millrace/protocol'
-import type { DecodedRequest, Handlers } from '@millrace/protocol'
 import type { ListenerConfig, ShardConfig } from '../config.ts'
 import type { ControllerChannel, ForwardedApi } from '../controller-channel.ts'
 import {
@@ -29,11 +27,10 @@ import {
 import type { ReplicaDriver, ReplicaDependencies } from '@millrace/partition'
 import type { TopicPartition } from '@millrace/storage'
 import { GroupCoordinators } from '../coordinator/group-coordinators.ts'
-import { type GroupHandlers, GroupRouter } from '../coordinator/group-router.ts'
+import { GroupRouter } from '../coordinator/group-router.ts'
 import { GroupsTopic } from '../coordinator/groups-topic.ts'
-import { shardedHandlers } from '../forwarding/sharded-handler.ts'
 import { ShardPeers } from '../forwarding/shard-peers.ts'
-import { type LocalHandlers, localHandlers } from '../handlers/index.ts'
+import { brokerHandlers, type LocalHandlers, localHandlers } from '../handlers/index.ts'
 import { TopicCreation } from '../handlers/topic-creation.ts'
 import { UnsentRecords } from '../unsent-records.ts'
 import { ReplicaServing } from '../handlers/replica-fetch/replica-serving.ts'
@@ -68,6 +65,8 @@ import type { AnnouncedPorts, BrokerStanding } from '../view/cluster-view.ts'
 const STALLED_MS = 10_000
 
 export class Shard implements ShardControl {
+  /** Answers one request from either wire. Call `writeStaged` before the request's memory is reused. */
+  readonly dispatch: Dispatch
   readonly #env: Env
   readonly #config: ShardConfig
   readonly #start: ShardStart
@@ -87,7 +86,6 @@ export class Shard implements ShardControl {
   readonly #groups: GroupCoordinators
   readonly #producerBudget: ProducerBudget
   readonly #peers: ShardPeers
-  readonly #handlers: Handlers<RequestContext>
   readonly #server: Server
   readonly #topics: TopicTable
   readonly #requestMetrics: RequestMetrics | null
@@ -157,15 +155,17 @@ export class Shard implements ShardControl {
       onStaged: () => this.#stagedWrites.writeSoon(),
       onPressure: () => this.#server.closeStalled(STALLED_MS),
     })
-    this.#handlers = {
-      ...(this.#shardCount > 1 ? shardedHandlers(local, { topics, pool, peers: this.#peers }) : local),
-      ...this.#groupHandlers(topics),
-    }
+    const handlers = brokerHandlers(local, {
+      shards: this.#shardCount > 1 ? { topics, pool, peers: this.#peers } : null,
+      groups: this.#groupRouter(topics),
+      controller: controllerThrough(supervisor),
+    })
+    this.dispatch = dispatchOn('broker', handlers)
     this.#server = new Server({
       env,
       pool,
       limits: config.limits,
-      dispatch: (request, context) => this.dispatch(request, context),
+      dispatch: this.dispatch,
       beforeReuse: () => this.writeStaged(),
       metrics: this.#requestMetrics ?? undefined,
     })
@@ -181,16 +181,6 @@ export class Shard implements ShardControl {
     this.#fetcher.onImage(this.#cluster.image)
     this.#configureQuotas()
     await this.#partitions.openAll(this.#cluster.image, placements, this.#start.isRestart)
-  }
-
-  /** Answers one request from either wire. Call `writeStaged` before the request's memory is reused. */
-  dispatch(request: DecodedRequest, context: ConnectedContext): ReturnType<Dispatch> {
-    if (!isServedOn('broker', request.api)) {
-      context.connection.close(`${request.api} is not served on this listener`)
-      return NO_RESPONSE
-    }
-    // Each handler matches its API's bodies, but the compiler can't see that here.
-    return this.#handlers[request.api](request.body as never, context) as ReturnType<Dispatch>
   }
 
   writeStaged(): void {
@@ -315,7 +305,6 @@ export class Shard implements ShardControl {
     return localHandlers({
       topics,
       pool,
-      controller,
       config,
       cluster: this.#cluster,
       deadlines: this.#deadlines,
@@ -366,8 +355,8 @@ export class Shard implements ShardControl {
     })
   }
 
-  #groupHandlers(topics: TopicTable): GroupHandlers {
-    const router = new GroupRouter({
+  #groupRouter(topics: TopicTable): GroupRouter {
+    return new GroupRouter({
       topics,
       coordinators: this.#groups,
       peers: this.#peers,
@@ -375,7 +364,6 @@ export class Shard implements ShardControl {
       shardCount: this.#shardCount,
       image: () => this.#cluster.image,
     })
-    return router.handlers()
   }
 
   /** Requests carry the name of the listener that received them. */

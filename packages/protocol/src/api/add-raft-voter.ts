@@ -3,12 +3,13 @@
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bool, int16, int32, nodeId, string, struct, uuid } from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
 import { listenerFields } from './endpoint-fields.ts'
 
 export const addRaftVoter = defineApi({
   key: 80,
   name: 'AddRaftVoter',
-  listeners: ['broker', 'controller'],
+  servedBy: { broker: 'active-controller', controller: 'quorum' },
   versions: '0-1',
   flexible: '0+',
   served: '0-1',
@@ -26,6 +27,8 @@ export const addRaftVoter = defineApi({
     errorCode: int16({ default: 0 }),
     errorMessage: string({ nullable: '0+', default: null, ignorable: true }),
   },
+  resources: () => onCluster('Alter'),
+  refuse: (_request, refusal) => refusal,
 })
 
 export type AddRaftVoterRequest = RequestBody<typeof addRaftVoter>

@@ -1,11 +1,12 @@
 /** AllocateProducerIds: a broker gets a block of producer ids for its exclusive use (KIP-730). */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { int16, int32, int64, nodeId } from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
 
 export const allocateProducerIds = defineApi({
   key: 67,
   name: 'AllocateProducerIds',
-  listeners: ['controller'],
+  servedBy: { controller: 'active-controller' },
   versions: '0',
   flexible: '0+',
   served: '0',
@@ -20,6 +21,8 @@ export const allocateProducerIds = defineApi({
     producerIdStart: int64({ default: -1 }),
     producerIdLen: int32({ default: 0 }),
   },
+  resources: () => onCluster('ClusterAction'),
+  refuse: (_request, { errorCode }) => ({ errorCode }),
 })
 
 export type AllocateProducerIdsRequest = RequestBody<typeof allocateProducerIds>

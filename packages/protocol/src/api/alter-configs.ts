@@ -5,14 +5,18 @@
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bool, int16, int32, int8, string, struct } from '../schema/field.ts'
+import { onConfigs } from '../schema/resource.ts'
 
 export const alterConfigs = defineApi({
   key: 33,
   name: 'AlterConfigs',
-  listeners: ['broker', 'controller'],
+  servedBy: { broker: 'active-controller', controller: 'active-controller' },
   versions: '0-2',
   flexible: '2+',
   served: '0-2',
+  clientThrottlesFrom: 1,
+  // Brokers forward the request, so each entry and its error message are encoded twice.
+  entries: { share: 1 / 2 },
   request: {
     resources: array(
       struct({
@@ -34,6 +38,14 @@ export const alterConfigs = defineApi({
       }),
     ),
   },
+  resources: ({ resources }) => onConfigs('AlterConfigs', resources),
+  refuse: ({ resources }, refusal) => ({
+    responses: resources.map(({ resourceType, resourceName }) => ({
+      resourceType,
+      resourceName,
+      ...refusal,
+    })),
+  }),
 })
 
 export type AlterConfigsRequest = RequestBody<typeof alterConfigs>

@@ -3,14 +3,17 @@
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bool, int16, int32, nodeId, string, struct } from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
 
 export const alterPartitionReassignments = defineApi({
   key: 45,
   name: 'AlterPartitionReassignments',
-  listeners: ['broker', 'controller'],
+  servedBy: { broker: 'active-controller', controller: 'active-controller' },
   versions: '0-1',
   flexible: '0+',
   served: '0-1',
+  // Brokers forward the request, so each entry and its error message are encoded twice.
+  entries: { share: 3 / 4 },
   request: {
     timeoutMs: int32({ default: 60_000 }),
     /** False: refuse a target with a different number of replicas (KIP-860). */
@@ -46,6 +49,8 @@ export const alterPartitionReassignments = defineApi({
       }),
     ),
   },
+  resources: () => onCluster('Alter'),
+  refuse: (_request, refusal) => ({ ...refusal, responses: [] }),
 })
 
 export type AlterPartitionReassignmentsRequest = RequestBody<typeof alterPartitionReassignments>

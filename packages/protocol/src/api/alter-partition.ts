@@ -5,14 +5,17 @@
 import { NO_LEADER_EPOCH, NO_NODE, ZERO_UUID } from '@millrace/base'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, int16, int32, int64, int8, leaderEpoch, nodeId, struct, uuid } from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
 
 export const alterPartition = defineApi({
   key: 56,
   name: 'AlterPartition',
-  listeners: ['controller'],
+  servedBy: { controller: 'active-controller' },
   versions: '2-3',
   flexible: '0+',
   served: '2-3',
+  // A request may name every partition of a large broker or group, and each costs little.
+  entries: { max: 150_000 },
   request: {
     brokerId: nodeId(),
     brokerEpoch: int64({ default: -1 }),
@@ -64,6 +67,8 @@ export const alterPartition = defineApi({
       { default: [] },
     ),
   },
+  resources: () => onCluster('ClusterAction'),
+  refuse: (_request, { errorCode }) => ({ errorCode }),
 })
 
 export type AlterPartitionRequest = RequestBody<typeof alterPartition>

@@ -1,14 +1,16 @@
 /** AlterReplicaLogDirs: chooses the log directory of replicas on a broker (KIP-113). */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, int16, int32, string, struct } from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
 
 export const alterReplicaLogDirs = defineApi({
   key: 34,
   name: 'AlterReplicaLogDirs',
-  listeners: ['broker'],
+  servedBy: { broker: 'any-shard' },
   versions: '0-2',
   flexible: '2+',
   served: '1-2',
+  clientThrottlesFrom: 1,
   request: {
     dirs: array(
       struct({
@@ -27,6 +29,15 @@ export const alterReplicaLogDirs = defineApi({
       }),
     ),
   },
+  resources: () => onCluster('Alter'),
+  refuse: ({ dirs }, { errorCode }) => ({
+    results: dirs.flatMap(({ topics }) =>
+      topics.map(({ name, partitions }) => ({
+        topicName: name,
+        partitions: partitions.map((partitionIndex) => ({ partitionIndex, errorCode })),
+      })),
+    ),
+  }),
 })
 
 export type AlterReplicaLogDirsRequest = RequestBody<typeof alterReplicaLogDirs>

@@ -8,10 +8,11 @@ import { array, bool, int16, int32, int64, int8, string, struct } from '../schem
 export const apiVersions = defineApi({
   key: 18,
   name: 'ApiVersions',
-  listeners: ['broker', 'controller'],
+  servedBy: { broker: 'any-shard', controller: 'any-controller' },
   versions: '0-4',
   flexible: '3+',
   served: '0-4',
+  clientThrottlesFrom: 2,
   request: {
     /** `NATIVE_CLIENT_NAME` asks whether the broker speaks the native wire. */
     clientSoftwareName: string({ versions: '3+', default: '', ignorable: true }),
@@ -38,6 +39,8 @@ export const apiVersions = defineApi({
     /** Version of the native wire that the broker speaks on this port; 0: none. Not part of Kafka's schema. */
     nativeWire: int8({ versions: '3+', tag: 10_000, default: 0, ignorable: true }),
   },
+  resources: () => [],
+  refuse: (_request, { errorCode }) => ({ errorCode, apiKeys: [] }),
 })
 
 export type ApiVersionsRequest = RequestBody<typeof apiVersions>

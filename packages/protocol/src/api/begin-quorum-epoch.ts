@@ -4,12 +4,13 @@
 import { NO_NODE, ZERO_UUID } from '@millrace/base'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, int16, int32, leaderEpoch, nodeId, string, struct, uuid } from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
 import { listenerFields, nodeEndpointFields } from './endpoint-fields.ts'
 
 export const beginQuorumEpoch = defineApi({
   key: 53,
   name: 'BeginQuorumEpoch',
-  listeners: ['controller'],
+  servedBy: { controller: 'quorum' },
   versions: '0-1',
   flexible: '1+',
   served: '0-1',
@@ -56,6 +57,8 @@ export const beginQuorumEpoch = defineApi({
       ignorable: true,
     }),
   },
+  resources: () => onCluster('ClusterAction'),
+  refuse: (_request, { errorCode }) => ({ errorCode, topics: [] }),
 })
 
 export type BeginQuorumEpochRequest = RequestBody<typeof beginQuorumEpoch>

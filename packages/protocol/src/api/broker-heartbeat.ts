@@ -4,11 +4,12 @@
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bool, int16, int32, int64, nodeId, offset, uuid } from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
 
 export const brokerHeartbeat = defineApi({
   key: 63,
   name: 'BrokerHeartbeat',
-  listeners: ['controller'],
+  servedBy: { controller: 'active-controller' },
   versions: '0-1',
   flexible: '0+',
   served: '0-1',
@@ -32,6 +33,8 @@ export const brokerHeartbeat = defineApi({
     /** The broker leads nothing any more: it may stop. */
     shouldShutDown: bool({ default: false }),
   },
+  resources: () => onCluster('ClusterAction'),
+  refuse: (_request, { errorCode }) => ({ errorCode }),
 })
 
 export type BrokerHeartbeatRequest = RequestBody<typeof brokerHeartbeat>

@@ -4,12 +4,13 @@
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bool, int16, int32, int64, nodeId, string, struct, uuid } from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
 import { listenerFields } from './endpoint-fields.ts'
 
 export const brokerRegistration = defineApi({
   key: 62,
   name: 'BrokerRegistration',
-  listeners: ['controller'],
+  servedBy: { controller: 'active-controller' },
   versions: '0-4',
   flexible: '0+',
   served: '0-4',
@@ -38,6 +39,8 @@ export const brokerRegistration = defineApi({
     /** −1: not registered. */
     brokerEpoch: int64({ default: -1 }),
   },
+  resources: () => onCluster('ClusterAction'),
+  refuse: (_request, { errorCode }) => ({ errorCode }),
 })
 
 export type BrokerRegistrationRequest = RequestBody<typeof brokerRegistration>

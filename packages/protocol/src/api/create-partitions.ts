@@ -3,14 +3,18 @@
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bool, int16, int32, nodeId, string, struct } from '../schema/field.ts'
+import { onTopics } from '../schema/resource.ts'
 
 export const createPartitions = defineApi({
   key: 37,
   name: 'CreatePartitions',
-  listeners: ['broker', 'controller'],
+  servedBy: { broker: 'active-controller', controller: 'active-controller' },
   versions: '0-3',
   flexible: '2+',
   served: '0-3',
+  clientThrottlesFrom: 1,
+  // Brokers forward the request, so each entry and its error message are encoded twice.
+  entries: { share: 1 / 2 },
   request: {
     topics: array(
       struct({
@@ -34,6 +38,8 @@ export const createPartitions = defineApi({
       }),
     ),
   },
+  resources: ({ topics }) => onTopics('Alter', topics),
+  refuse: ({ topics }, refusal) => ({ results: topics.map(({ name }) => ({ name, ...refusal })) }),
 })
 
 export type CreatePartitionsRequest = RequestBody<typeof createPartitions>

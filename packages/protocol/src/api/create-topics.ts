@@ -2,14 +2,18 @@
 import { ZERO_UUID } from '@millrace/base'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bool, int16, int32, int8, nodeId, string, struct, uuid } from '../schema/field.ts'
+import { onTopics } from '../schema/resource.ts'
 
 export const createTopics = defineApi({
   key: 19,
   name: 'CreateTopics',
-  listeners: ['broker', 'controller'],
+  servedBy: { broker: 'active-controller', controller: 'active-controller' },
   versions: '0-7',
   flexible: '5+',
   served: '2-7',
+  clientThrottlesFrom: 3,
+  // Brokers forward the request, so each entry and its error message are encoded twice.
+  entries: { share: 3 / 4 },
   request: {
     topics: array(
       struct({
@@ -51,6 +55,11 @@ export const createTopics = defineApi({
       }),
     ),
   },
+  resources: ({ topics }) => onTopics('Create', topics),
+  refuse: ({ topics }, refusal) => ({
+    // Java's admin client can't read an answer without configurations.
+    topics: topics.map(({ name }) => ({ name, ...refusal, configs: [] })),
+  }),
 })
 
 export type CreateTopicsRequest = RequestBody<typeof createTopics>

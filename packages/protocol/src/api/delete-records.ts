@@ -1,16 +1,22 @@
 /**
  * DeleteRecords: moves the start of partitions' logs up to an offset (KIP-107).
  */
+import { NO_OFFSET } from '@millrace/base'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, int16, int32, offset, string, struct } from '../schema/field.ts'
+import { onTopics } from '../schema/resource.ts'
+import { joinTopics } from '../schema/route.ts'
 
 export const deleteRecords = defineApi({
   key: 21,
   name: 'DeleteRecords',
-  listeners: ['broker'],
+  servedBy: { broker: 'partition-shard' },
   versions: '0-2',
   flexible: '2+',
   served: '0-2',
+  clientThrottlesFrom: 1,
+  // A topic with a short name and one partition has too few bytes to pay for its entries.
+  entries: { max: 100_000, share: 5 / 4 },
   request: {
     topics: array(
       struct({
@@ -37,6 +43,24 @@ export const deleteRecords = defineApi({
       }),
     ),
   },
+  route: {
+    partitions: { topics: 'topics', name: 'name', partitions: 'partitions', index: 'partitionIndex' },
+    merge: (answers) => {
+      const topics = answers.flatMap((answer) => answer.topics)
+      return { topics: joinTopics(topics, 'partitions', ({ name }) => name) }
+    },
+  },
+  resources: ({ topics }) => onTopics('Delete', topics),
+  refuse: ({ topics }, { errorCode }) => ({
+    topics: topics.map(({ name, partitions }) => ({
+      name,
+      partitions: partitions.map(({ partitionIndex }) => ({
+        partitionIndex,
+        errorCode,
+        lowWatermark: NO_OFFSET,
+      })),
+    })),
+  }),
 })
 
 export type DeleteRecordsRequest = RequestBody<typeof deleteRecords>

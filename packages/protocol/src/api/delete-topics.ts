@@ -4,14 +4,18 @@
 import { ZERO_UUID } from '@millrace/base'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, int16, int32, string, struct, uuid } from '../schema/field.ts'
+import { onTopics } from '../schema/resource.ts'
 
 export const deleteTopics = defineApi({
   key: 20,
   name: 'DeleteTopics',
-  listeners: ['broker', 'controller'],
+  servedBy: { broker: 'active-controller', controller: 'active-controller' },
   versions: '0-6',
   flexible: '4+',
   served: '1-6',
+  clientThrottlesFrom: 2,
+  // Brokers forward the request, so each entry and its error message are encoded twice.
+  entries: { share: 3 / 4 },
   request: {
     /** Each with either a name or an id. */
     topics: array(
@@ -35,6 +39,14 @@ export const deleteTopics = defineApi({
       }),
     ),
   },
+  resources: ({ topics, topicNames }) =>
+    onTopics('Delete', [...topicNames.map((name) => ({ name })), ...topics]),
+  refuse: ({ topics, topicNames }, refusal) => ({
+    responses: [
+      ...topicNames.map((name) => ({ name, ...refusal })),
+      ...topics.map(({ name, topicId }) => ({ name, topicId, ...refusal })),
+    ],
+  }),
 })
 
 export type DeleteTopicsRequest = RequestBody<typeof deleteTopics>

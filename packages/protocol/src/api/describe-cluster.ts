@@ -2,11 +2,12 @@
 import { NO_NODE } from '@millrace/base'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bool, int16, int32, int8, nodeId, string, struct } from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
 
 export const describeCluster = defineApi({
   key: 60,
   name: 'DescribeCluster',
-  listeners: ['broker', 'controller'],
+  servedBy: { broker: 'any-shard', controller: 'any-controller' },
   versions: '0-2',
   flexible: '0+',
   served: '0-2',
@@ -37,6 +38,8 @@ export const describeCluster = defineApi({
     /** A bit for each operation; the smallest int32 if not requested. */
     clusterAuthorizedOperations: int32({ default: -0x80000000 }),
   },
+  resources: (_request, { listener }) => (listener === 'controller' ? onCluster('Alter') : []),
+  refuse: (_request, refusal) => ({ ...refusal, clusterId: '', brokers: [] }),
 })
 
 export type DescribeClusterRequest = RequestBody<typeof describeCluster>

@@ -6,14 +6,16 @@
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bool, int16, int32, int8, string, struct } from '../schema/field.ts'
+import { onConfigs } from '../schema/resource.ts'
 
 export const describeConfigs = defineApi({
   key: 32,
   name: 'DescribeConfigs',
-  listeners: ['broker', 'controller'],
+  servedBy: { broker: 'any-shard', controller: 'any-controller' },
   versions: '0-4',
   flexible: '4+',
   served: '1-4',
+  clientThrottlesFrom: 2,
   request: {
     resources: array(
       struct({
@@ -54,6 +56,15 @@ export const describeConfigs = defineApi({
       }),
     ),
   },
+  resources: ({ resources }) => onConfigs('DescribeConfigs', resources),
+  refuse: ({ resources }, refusal) => ({
+    results: resources.map(({ resourceType, resourceName }) => ({
+      resourceType,
+      resourceName,
+      ...refusal,
+      configs: [],
+    })),
+  }),
 })
 
 export type DescribeConfigsRequest = RequestBody<typeof describeConfigs>

@@ -4,14 +4,17 @@
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bool, bytes, int16, int32, string, struct } from '../schema/field.ts'
+import { onGroups } from '../schema/resource.ts'
+import { splitList } from '../schema/route.ts'
 
 export const describeGroups = defineApi({
   key: 15,
   name: 'DescribeGroups',
-  listeners: ['broker'],
+  servedBy: { broker: 'group-coordinator' },
   versions: '0-6',
   flexible: '5+',
   served: '0-6',
+  clientThrottlesFrom: 2,
   request: {
     groups: array(string()),
     includeAuthorizedOperations: bool({ versions: '3+', default: false }),
@@ -43,6 +46,21 @@ export const describeGroups = defineApi({
       }),
     ),
   },
+  route: {
+    split: (request, partitionOf) => splitList(request, 'groups', partitionOf),
+    merge: (answers) => ({ groups: answers.flatMap(({ groups }) => groups) }),
+  },
+  resources: ({ groups }) => onGroups('Describe', groups),
+  refuse: ({ groups }, { errorCode }) => ({
+    groups: groups.map((groupId) => ({
+      groupId,
+      errorCode,
+      groupState: '',
+      protocolType: '',
+      protocolData: '',
+      members: [],
+    })),
+  }),
 })
 
 export type DescribeGroupsRequest = RequestBody<typeof describeGroups>

@@ -4,14 +4,17 @@
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bool, int16, int32, int64, nodeId, string, struct, timestampMs } from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
+import { joinTopics } from '../schema/route.ts'
 
 export const describeLogDirs = defineApi({
   key: 35,
   name: 'DescribeLogDirs',
-  listeners: ['broker'],
+  servedBy: { broker: 'every-shard' },
   versions: '0-4',
   flexible: '2+',
   served: '1-4',
+  clientThrottlesFrom: 1,
   request: {
     /** Null: all. */
     topics: array(struct({ topic: string(), partitions: array(int32()) }), { nullable: '0+' }),
@@ -70,6 +73,20 @@ export const describeLogDirs = defineApi({
       }),
     ),
   },
+  route: {
+    // All shards report on the same data folder.
+    merge: (answers) => {
+      const results = answers.flatMap((answer) => answer.results)
+      return {
+        results: joinTopics(results, 'topics', ({ logDir }) => logDir).map((directory) => ({
+          ...directory,
+          topics: joinTopics(directory.topics, 'partitions', ({ name }) => name),
+        })),
+      }
+    },
+  },
+  resources: () => onCluster('Describe'),
+  refuse: (_request, { errorCode }) => ({ errorCode, results: [] }),
 })
 
 export type DescribeLogDirsRequest = RequestBody<typeof describeLogDirs>

@@ -15,6 +15,7 @@ import {
   timestampMs,
   uuid,
 } from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
 import { listenerFields } from './endpoint-fields.ts'
 
 const replicaState = struct({
@@ -31,10 +32,12 @@ const replicaState = struct({
 export const describeQuorum = defineApi({
   key: 55,
   name: 'DescribeQuorum',
-  listeners: ['broker', 'controller'],
+  servedBy: { broker: 'active-controller', controller: 'quorum' },
   versions: '0-2',
   flexible: '0+',
   served: '0-2',
+  // There is only one quorum.
+  entries: { max: 1000 },
   request: {
     topics: array(struct({ topicName: string(), partitions: array(struct({ partitionIndex: int32() })) })),
   },
@@ -64,6 +67,8 @@ export const describeQuorum = defineApi({
       ignorable: true,
     }),
   },
+  resources: () => onCluster('Describe'),
+  refuse: (_request, refusal) => ({ ...refusal, topics: [] }),
 })
 
 export type DescribeQuorumRequest = RequestBody<typeof describeQuorum>

@@ -5,6 +5,7 @@
 import { NO_LEADER_EPOCH, ZERO_UUID } from '@millrace/base'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bool, int16, int32, leaderEpoch, nodeId, string, struct, uuid } from '../schema/field.ts'
+import { onTopics } from '../schema/resource.ts'
 
 /** Where a page begins. */
 const cursor = { topicName: string(), partitionIndex: int32() }
@@ -12,7 +13,7 @@ const cursor = { topicName: string(), partitionIndex: int32() }
 export const describeTopicPartitions = defineApi({
   key: 75,
   name: 'DescribeTopicPartitions',
-  listeners: ['broker'],
+  servedBy: { broker: 'any-shard' },
   versions: '0',
   flexible: '0+',
   served: '0',
@@ -52,6 +53,10 @@ export const describeTopicPartitions = defineApi({
     /** Null: this was the last page. */
     nextCursor: struct(cursor, { nullable: '0+', default: null }),
   },
+  resources: ({ topics }) => onTopics('Describe', topics.length === 0 ? null : topics),
+  refuse: ({ topics }, { errorCode }) => ({
+    topics: topics.map(({ name }) => ({ name, errorCode, partitions: [] })),
+  }),
 })
 
 export type DescribeTopicPartitionsRequest = RequestBody<typeof describeTopicPartitions>

@@ -4,11 +4,12 @@
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, int16, int32, int8, string, struct } from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
 
 export const electLeaders = defineApi({
   key: 43,
   name: 'ElectLeaders',
-  listeners: ['broker', 'controller'],
+  servedBy: { broker: 'active-controller', controller: 'active-controller' },
   versions: '0-2',
   flexible: '2+',
   served: '0-2',
@@ -36,6 +37,15 @@ export const electLeaders = defineApi({
       }),
     ),
   },
+  resources: () => onCluster('Alter'),
+  refuse: ({ topicPartitions }, refusal) => ({
+    // Version 0 has no top-level error, so each partition gets one too.
+    errorCode: refusal.errorCode,
+    replicaElectionResults: (topicPartitions ?? []).map(({ topic, partitions }) => ({
+      topic,
+      partitionResult: partitions.map((partitionId) => ({ partitionId, ...refusal })),
+    })),
+  }),
 })
 
 export type ElectLeadersRequest = RequestBody<typeof electLeaders>

@@ -1,12 +1,13 @@
 /** EndQuorumEpoch: the leader of the metadata quorum resigns and names its preferred successors (KIP-595, KIP-853). */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, int16, int32, leaderEpoch, nodeId, string, struct, uuid } from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
 import { listenerFields, nodeEndpointFields } from './endpoint-fields.ts'
 
 export const endQuorumEpoch = defineApi({
   key: 54,
   name: 'EndQuorumEpoch',
-  listeners: ['controller'],
+  servedBy: { controller: 'quorum' },
   versions: '0-1',
   flexible: '1+',
   served: '0-1',
@@ -56,6 +57,8 @@ export const endQuorumEpoch = defineApi({
       ignorable: true,
     }),
   },
+  resources: () => onCluster('ClusterAction'),
+  refuse: (_request, { errorCode }) => ({ errorCode, topics: [] }),
 })
 
 export type EndQuorumEpochRequest = RequestBody<typeof endQuorumEpoch>

@@ -16,12 +16,13 @@ import {
   struct,
   uuid,
 } from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
 import { nodeEndpointFields } from './endpoint-fields.ts'
 
 export const fetchSnapshot = defineApi({
   key: 59,
   name: 'FetchSnapshot',
-  listeners: ['controller'],
+  servedBy: { controller: 'quorum' },
   versions: '0-1',
   flexible: '0+',
   served: '0-1',
@@ -82,6 +83,8 @@ export const fetchSnapshot = defineApi({
       ignorable: true,
     }),
   },
+  resources: () => onCluster('ClusterAction'),
+  refuse: (_request, { errorCode }) => ({ errorCode, topics: [] }),
 })
 
 export type FetchSnapshotRequest = RequestBody<typeof fetchSnapshot>

@@ -18,14 +18,19 @@ import {
   struct,
   uuid,
 } from '../schema/field.ts'
+import { onCluster, onTopics } from '../schema/resource.ts'
+import { joinEndpoints, joinTopics } from '../schema/route.ts'
 
 export const fetch = defineApi({
   key: 1,
   name: 'Fetch',
-  listeners: ['broker', 'controller'],
+  servedBy: { broker: 'partition-shard', controller: 'quorum' },
   versions: '0-18',
   flexible: '12+',
   served: '4-18',
+  clientThrottlesFrom: 8,
+  // A request may name every partition of a large broker or group, and each costs little.
+  entries: { max: 150_000 },
   request: {
     clusterId: string({ versions: '12+', nullable: '12+', default: null, tag: 0, ignorable: true }),
     /** −1 for consumers. */
@@ -157,6 +162,41 @@ export const fetch = defineApi({
       { versions: '16+', tag: 0, default: [], ignorable: true },
     ),
   },
+  route: {
+    partitions: { topics: 'topics', name: 'topic', partitions: 'partitions', index: 'partition' },
+    parks: true,
+    slice: (slice, sliceCount) => ({
+      ...slice,
+      maxBytes: Math.ceil(slice.maxBytes / sliceCount),
+      // If all slices together have `minBytes`, at least one has its part. So a response may be early, but never late.
+      minBytes: Math.ceil(slice.minBytes / sliceCount),
+    }),
+    merge: (answers) => ({
+      errorCode: answers.find(({ errorCode = 0 }) => errorCode !== 0)?.errorCode,
+      responses: joinTopics(
+        answers.flatMap(({ responses }) => responses),
+        'partitions',
+        ({ topic, topicId }) => `${topic} ${topicId}`,
+      ),
+      nodeEndpoints: joinEndpoints(answers),
+    }),
+  },
+  resources: ({ replicaId, replicaState, topics }, { listener }) =>
+    listener === 'controller' || Math.max(replicaId, replicaState.replicaId) >= 0
+      ? onCluster('ClusterAction')
+      : onTopics('Read', topics),
+  refuse: ({ topics }, { errorCode }) => ({
+    responses: topics.map(({ topic, topicId, partitions }) => ({
+      topic,
+      topicId,
+      partitions: partitions.map(({ partition }) => ({
+        partitionIndex: partition,
+        errorCode,
+        highWatermark: NO_OFFSET,
+        records: null,
+      })),
+    })),
+  }),
 })
 
 export type FetchRequest = RequestBody<typeof fetch>

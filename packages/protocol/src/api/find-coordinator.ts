@@ -5,14 +5,16 @@
 import { NO_NODE } from '@millrace/base'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, int16, int32, int8, nodeId, string, struct } from '../schema/field.ts'
+import { onCluster, onGroups, onTransactions } from '../schema/resource.ts'
 
 export const findCoordinator = defineApi({
   key: 10,
   name: 'FindCoordinator',
-  listeners: ['broker'],
+  servedBy: { broker: 'any-shard' },
   versions: '0-6',
   flexible: '3+',
   served: '0-6',
+  clientThrottlesFrom: 2,
   request: {
     key: string({ versions: '0-3', default: '', ignorable: true }),
     keyType: int8({ versions: '1+', default: 0 }),
@@ -36,6 +38,15 @@ export const findCoordinator = defineApi({
       }),
       { versions: '4+', default: [], ignorable: true },
     ),
+  },
+  resources: ({ key, keyType, coordinatorKeys }, { version }) => {
+    const keys = version < 4 ? [key] : coordinatorKeys
+    if (keyType === 0) return onGroups('Describe', keys)
+    return keyType === 1 ? onTransactions('Describe', keys) : onCluster('ClusterAction')
+  },
+  refuse: ({ coordinatorKeys }, refusal) => {
+    const none = { ...refusal, nodeId: NO_NODE, host: '', port: -1 }
+    return { ...none, coordinators: coordinatorKeys.map((key) => ({ key, ...none })) }
   },
 })
 

@@ -1,14 +1,16 @@
 /** Heartbeat: a member of a classic group is alive, and learns when the group rebalances. */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { int16, int32, string } from '../schema/field.ts'
+import { onGroups } from '../schema/resource.ts'
 
 export const heartbeat = defineApi({
   key: 12,
   name: 'Heartbeat',
-  listeners: ['broker'],
+  servedBy: { broker: 'group-coordinator' },
   versions: '0-4',
   flexible: '4+',
   served: '0-4',
+  clientThrottlesFrom: 2,
   request: {
     groupId: string(),
     generationId: int32(),
@@ -19,6 +21,9 @@ export const heartbeat = defineApi({
     throttleTimeMs: int32({ versions: '1+', default: 0, ignorable: true }),
     errorCode: int16(),
   },
+  route: { key: ({ groupId }) => groupId },
+  resources: ({ groupId }) => onGroups('Read', [groupId]),
+  refuse: (_request, { errorCode }) => ({ errorCode }),
 })
 
 export type HeartbeatRequest = RequestBody<typeof heartbeat>

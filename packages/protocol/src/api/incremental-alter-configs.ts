@@ -5,14 +5,17 @@
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bool, int16, int32, int8, string, struct } from '../schema/field.ts'
+import { onConfigs } from '../schema/resource.ts'
 
 export const incrementalAlterConfigs = defineApi({
   key: 44,
   name: 'IncrementalAlterConfigs',
-  listeners: ['broker', 'controller'],
+  servedBy: { broker: 'active-controller', controller: 'active-controller' },
   versions: '0-1',
   flexible: '1+',
   served: '0-1',
+  // Brokers forward the request, so each entry and its error message are encoded twice.
+  entries: { share: 1 / 2 },
   request: {
     resources: array(
       struct({
@@ -40,6 +43,14 @@ export const incrementalAlterConfigs = defineApi({
       }),
     ),
   },
+  resources: ({ resources }) => onConfigs('AlterConfigs', resources),
+  refuse: ({ resources }, refusal) => ({
+    responses: resources.map(({ resourceType, resourceName }) => ({
+      resourceType,
+      resourceName,
+      ...refusal,
+    })),
+  }),
 })
 
 export type IncrementalAlterConfigsRequest = RequestBody<typeof incrementalAlterConfigs>

@@ -4,14 +4,16 @@
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { int16, int32, int64, string } from '../schema/field.ts'
+import { onCluster, onTransactions } from '../schema/resource.ts'
 
 export const initProducerId = defineApi({
   key: 22,
   name: 'InitProducerId',
-  listeners: ['broker'],
+  servedBy: { broker: 'any-shard' },
   versions: '0-5',
   flexible: '2+',
   served: '0-5',
+  clientThrottlesFrom: 1,
   request: {
     /** Null: idempotence without transactions. */
     transactionalId: string({ nullable: '0+' }),
@@ -26,6 +28,9 @@ export const initProducerId = defineApi({
     producerId: int64({ default: -1 }),
     producerEpoch: int16({ default: -1 }),
   },
+  resources: ({ transactionalId }) =>
+    transactionalId === null ? onCluster('IdempotentWrite') : onTransactions('Write', [transactionalId]),
+  refuse: (_request, { errorCode }) => ({ errorCode }),
 })
 
 export type InitProducerIdRequest = RequestBody<typeof initProducerId>

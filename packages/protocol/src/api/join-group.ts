@@ -5,14 +5,16 @@
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bool, bytes, int16, int32, string, struct } from '../schema/field.ts'
+import { onGroups } from '../schema/resource.ts'
 
 export const joinGroup = defineApi({
   key: 11,
   name: 'JoinGroup',
-  listeners: ['broker'],
+  servedBy: { broker: 'group-coordinator' },
   versions: '0-9',
   flexible: '6+',
   served: '0-9',
+  clientThrottlesFrom: 3,
   request: {
     groupId: string(),
     sessionTimeoutMs: int32(),
@@ -47,6 +49,15 @@ export const joinGroup = defineApi({
       }),
     ),
   },
+  route: { key: ({ groupId }) => groupId },
+  resources: ({ groupId }) => onGroups('Read', [groupId]),
+  refuse: ({ memberId }, { errorCode }) => ({
+    errorCode,
+    protocolName: '',
+    leader: '',
+    memberId,
+    members: [],
+  }),
 })
 
 export type JoinGroupRequest = RequestBody<typeof joinGroup>

@@ -4,14 +4,16 @@
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, int16, int32, string, struct } from '../schema/field.ts'
+import { onGroups } from '../schema/resource.ts'
 
 export const leaveGroup = defineApi({
   key: 13,
   name: 'LeaveGroup',
-  listeners: ['broker'],
+  servedBy: { broker: 'group-coordinator' },
   versions: '0-5',
   flexible: '4+',
   served: '0-5',
+  clientThrottlesFrom: 2,
   request: {
     groupId: string(),
     memberId: string({ versions: '0-2', default: '', ignorable: true }),
@@ -33,6 +35,9 @@ export const leaveGroup = defineApi({
       { versions: '3+', default: [] },
     ),
   },
+  route: { key: ({ groupId }) => groupId },
+  resources: ({ groupId }) => onGroups('Read', [groupId]),
+  refuse: (_request, { errorCode }) => ({ errorCode }),
 })
 
 export type LeaveGroupRequest = RequestBody<typeof leaveGroup>

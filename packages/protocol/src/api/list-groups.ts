@@ -1,14 +1,16 @@
 /** ListGroups: the groups that the asked broker coordinates; filtered by state (KIP-518) and type (KIP-848). */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, int16, int32, string, struct } from '../schema/field.ts'
+import { onGroups } from '../schema/resource.ts'
 
 export const listGroups = defineApi({
   key: 16,
   name: 'ListGroups',
-  listeners: ['broker'],
+  servedBy: { broker: 'group-coordinator' },
   versions: '0-5',
   flexible: '3+',
   served: '0-5',
+  clientThrottlesFrom: 2,
   request: {
     /** Empty: all. */
     statesFilter: array(string(), { versions: '4+', default: [] }),
@@ -27,6 +29,14 @@ export const listGroups = defineApi({
       }),
     ),
   },
+  route: {
+    merge: (answers) => ({
+      errorCode: answers.find(({ errorCode }) => errorCode !== 0)?.errorCode ?? 0,
+      groups: answers.flatMap(({ groups }) => groups),
+    }),
+  },
+  resources: () => onGroups('Describe', null),
+  refuse: (_request, { errorCode }) => ({ errorCode, groups: [] }),
 })
 
 export type ListGroupsRequest = RequestBody<typeof listGroups>

@@ -16,14 +16,19 @@ import {
   struct,
   timestampMs,
 } from '../schema/field.ts'
+import { onTopics } from '../schema/resource.ts'
+import { joinTopics } from '../schema/route.ts'
 
 export const listOffsets = defineApi({
   key: 2,
   name: 'ListOffsets',
-  listeners: ['broker'],
+  servedBy: { broker: 'partition-shard' },
   versions: '0-11',
   flexible: '6+',
   served: '1-9',
+  clientThrottlesFrom: 3,
+  // A request may name every partition of a large broker or group, and each costs little.
+  entries: { max: 150_000 },
   request: {
     replicaId: nodeId({ default: NO_NODE }),
     isolationLevel: int8({ versions: '2+', default: 0 }),
@@ -62,6 +67,20 @@ export const listOffsets = defineApi({
       }),
     ),
   },
+  route: {
+    partitions: { topics: 'topics', name: 'name', partitions: 'partitions', index: 'partitionIndex' },
+    merge: (answers) => {
+      const topics = answers.flatMap((answer) => answer.topics)
+      return { topics: joinTopics(topics, 'partitions', ({ name }) => name) }
+    },
+  },
+  resources: ({ topics }) => onTopics('Describe', topics),
+  refuse: ({ topics }, { errorCode }) => ({
+    topics: topics.map(({ name, partitions }) => ({
+      name,
+      partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
+    })),
+  }),
 })
 
 export type ListOffsetsRequest = RequestBody<typeof listOffsets>

@@ -3,11 +3,12 @@
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, int16, int32, nodeId, string, struct } from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
 
 export const listPartitionReassignments = defineApi({
   key: 46,
   name: 'ListPartitionReassignments',
-  listeners: ['broker', 'controller'],
+  servedBy: { broker: 'active-controller', controller: 'active-controller' },
   versions: '0',
   flexible: '0+',
   served: '0',
@@ -38,6 +39,8 @@ export const listPartitionReassignments = defineApi({
       }),
     ),
   },
+  resources: () => onCluster('Describe'),
+  refuse: (_request, refusal) => ({ ...refusal, topics: [] }),
 })
 
 export type ListPartitionReassignmentsRequest = RequestBody<typeof listPartitionReassignments>

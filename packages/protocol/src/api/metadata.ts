@@ -16,14 +16,16 @@ import {
   uint16,
   uuid,
 } from '../schema/field.ts'
+import { onTopics } from '../schema/resource.ts'
 
 export const metadata = defineApi({
   key: 3,
   name: 'Metadata',
-  listeners: ['broker'],
+  servedBy: { broker: 'any-shard' },
   versions: '0-13',
   flexible: '9+',
   served: '0-12',
+  clientThrottlesFrom: 6,
   request: {
     topics: array(
       struct({
@@ -76,6 +78,19 @@ export const metadata = defineApi({
     clusterAuthorizedOperations: int32({ versions: '8-10', default: -0x80000000, ignorable: true }),
     errorCode: int16({ versions: '13+', default: 0, ignorable: true }),
   },
+  resources: ({ topics }, { version }) =>
+    onTopics('Describe', version === 0 && topics?.length === 0 ? null : topics),
+  refuse: ({ topics }, { errorCode }) => ({
+    errorCode,
+    brokers: [],
+    topics: (topics ?? []).map(({ name, topicId }) => ({
+      // A request by id has no name, but versions 10 and 11 can't answer with null.
+      name: name ?? '',
+      topicId,
+      errorCode,
+      partitions: [],
+    })),
+  }),
 })
 
 export type MetadataRequest = RequestBody<typeof metadata>

@@ -16,14 +16,18 @@ import {
   timestampMs,
   uuid,
 } from '../schema/field.ts'
+import { onGroups, onTopics } from '../schema/resource.ts'
 
 export const offsetCommit = defineApi({
   key: 8,
   name: 'OffsetCommit',
-  listeners: ['broker'],
+  servedBy: { broker: 'group-coordinator' },
   versions: '0-10',
   flexible: '8+',
   served: '2-9',
+  clientThrottlesFrom: 4,
+  // A request may name every partition of a large broker or group, and each costs little.
+  entries: { max: 150_000 },
   request: {
     groupId: string(),
     /** −1: the committer is not a member of the group. */
@@ -59,6 +63,15 @@ export const offsetCommit = defineApi({
       }),
     ),
   },
+  route: { key: ({ groupId }) => groupId },
+  resources: ({ groupId, topics }) => [...onGroups('Read', [groupId]), ...onTopics('Read', topics)],
+  refuse: ({ topics }, { errorCode }) => ({
+    topics: topics.map(({ name, topicId, partitions }) => ({
+      name,
+      topicId,
+      partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
+    })),
+  }),
 })
 
 export type OffsetCommitRequest = RequestBody<typeof offsetCommit>

@@ -1,11 +1,12 @@
 /** OffsetDelete: removes committed offsets of partitions that the group doesn't subscribe to (KIP-496). */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, int16, int32, string, struct } from '../schema/field.ts'
+import { onGroups, onTopics } from '../schema/resource.ts'
 
 export const offsetDelete = defineApi({
   key: 47,
   name: 'OffsetDelete',
-  listeners: ['broker'],
+  servedBy: { broker: 'group-coordinator' },
   versions: '0',
   // Kafka 4.4 makes version 1 the first one (KIP-1313).
   flexible: '1+',
@@ -21,6 +22,9 @@ export const offsetDelete = defineApi({
       struct({ name: string(), partitions: array(struct({ partitionIndex: int32(), errorCode: int16() })) }),
     ),
   },
+  route: { key: ({ groupId }) => groupId },
+  resources: ({ groupId, topics }) => [...onGroups('Delete', [groupId]), ...onTopics('Read', topics)],
+  refuse: (_request, { errorCode }) => ({ errorCode, topics: [] }),
 })
 
 export type OffsetDeleteRequest = RequestBody<typeof offsetDelete>

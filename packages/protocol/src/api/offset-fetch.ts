@@ -2,17 +2,22 @@
  * OffsetFetch: the offsets that consumer groups have committed. One group up to version 7; a list of them from version 8 on
  * (KIP-709).
  */
-import { NO_LEADER_EPOCH, ZERO_UUID } from '@millrace/base'
+import { NO_LEADER_EPOCH, NO_OFFSET, ZERO_UUID } from '@millrace/base'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bool, int16, int32, leaderEpoch, offset, string, struct, uuid } from '../schema/field.ts'
+import { onGroups, onTopics } from '../schema/resource.ts'
+import { splitList } from '../schema/route.ts'
 
 export const offsetFetch = defineApi({
   key: 9,
   name: 'OffsetFetch',
-  listeners: ['broker'],
+  servedBy: { broker: 'group-coordinator' },
   versions: '0-10',
   flexible: '6+',
   served: '1-9',
+  clientThrottlesFrom: 4,
+  // A topic with a short name and one partition has too few bytes to pay for its entries.
+  entries: { max: 150_000, share: 5 / 4 },
   request: {
     groupId: string({ versions: '0-7', default: '', ignorable: true }),
     /** Null: all partitions with a committed offset. */
@@ -89,6 +94,29 @@ export const offsetFetch = defineApi({
       { versions: '8+', default: [], ignorable: true },
     ),
   },
+  route: {
+    key: ({ groupId }, version) => (version < 8 ? groupId : null),
+    split: (request, partitionOf) => splitList(request, 'groups', ({ groupId }) => partitionOf(groupId)),
+    merge: (answers) => ({ groups: answers.flatMap(({ groups }) => groups ?? []) }),
+  },
+  resources: (request, { version }) =>
+    (version < 8 ? [request] : request.groups).flatMap(({ groupId, topics }) => [
+      ...onGroups('Describe', [groupId]),
+      ...onTopics('Describe', topics),
+    ]),
+  refuse: ({ topics, groups }, { errorCode }) => ({
+    errorCode,
+    topics: (topics ?? []).map(({ name, partitionIndexes }) => ({
+      name,
+      partitions: partitionIndexes.map((partitionIndex) => ({
+        partitionIndex,
+        committedOffset: NO_OFFSET,
+        metadata: '',
+        errorCode,
+      })),
+    })),
+    groups: groups.map(({ groupId }) => ({ groupId, topics: [], errorCode })),
+  }),
 })
 
 export type OffsetFetchRequest = RequestBody<typeof offsetFetch>

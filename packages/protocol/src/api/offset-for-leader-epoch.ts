@@ -4,14 +4,18 @@
 import { NO_LEADER_EPOCH, NO_OFFSET, type NodeId } from '@millrace/base'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, int16, int32, leaderEpoch, nodeId, offset, string, struct } from '../schema/field.ts'
+import { onTopics } from '../schema/resource.ts'
+import { joinTopics } from '../schema/route.ts'
 
 export const offsetForLeaderEpoch = defineApi({
   key: 23,
   name: 'OffsetForLeaderEpoch',
-  listeners: ['broker'],
+  servedBy: { broker: 'partition-shard' },
   versions: '0-4',
   flexible: '4+',
   served: '2-4',
+  // A request may name every partition of a large broker or group, and each costs little.
+  entries: { max: 150_000 },
   request: {
     /** −1 for consumers, −2 for debugging. */
     replicaId: nodeId({ versions: '3+', default: -2 as NodeId, ignorable: true }),
@@ -45,6 +49,20 @@ export const offsetForLeaderEpoch = defineApi({
       }),
     ),
   },
+  route: {
+    partitions: { topics: 'topics', name: 'topic', partitions: 'partitions', index: 'partition' },
+    merge: (answers) => {
+      const topics = answers.flatMap((answer) => answer.topics)
+      return { topics: joinTopics(topics, 'partitions', ({ topic }) => topic) }
+    },
+  },
+  resources: ({ topics }) => onTopics('Describe', topics),
+  refuse: ({ topics }, { errorCode }) => ({
+    topics: topics.map(({ topic, partitions }) => ({
+      topic,
+      partitions: partitions.map(({ partition }) => ({ partition, errorCode })),
+    })),
+  }),
 })
 
 export type OffsetForLeaderEpochRequest = RequestBody<typeof offsetForLeaderEpoch>

@@ -18,15 +18,20 @@ import {
   timestampMs,
   uuid,
 } from '../schema/field.ts'
+import { onTopics, onTransactions } from '../schema/resource.ts'
+import { joinEndpoints, joinTopics } from '../schema/route.ts'
 
 export const produce = defineApi({
   key: 0,
   name: 'Produce',
-  listeners: ['broker'],
+  servedBy: { broker: 'partition-shard' },
   versions: '0-13',
   flexible: '9+',
   served: '3-11',
   advertised: '0-11',
+  clientThrottlesFrom: 6,
+  // A request may name every partition of a large broker or group, and each costs little.
+  entries: { max: 150_000 },
   request: {
     transactionalId: string({ versions: '3+', nullable: '3+', default: null }),
     /** 0: no response; 1: once the leader has it; −1: once every in-sync replica has it. */
@@ -86,6 +91,35 @@ export const produce = defineApi({
       { versions: '10+', tag: 0, default: [], ignorable: true },
     ),
   },
+  route: {
+    partitions: { topics: 'topicData', name: 'name', partitions: 'partitionData', index: 'index' },
+    // With acks=0 an error closes the connection. Only the connection's shard can do that, so it needs a response.
+    slice: (slice) => (slice.acks === 0 ? { ...slice, acks: 1 } : slice),
+    merge: (answers) => ({
+      responses: joinTopics(
+        answers.flatMap(({ responses }) => responses),
+        'partitionResponses',
+        ({ name, topicId }) => `${name} ${topicId}`,
+      ),
+      nodeEndpoints: joinEndpoints(answers),
+    }),
+  },
+  resources: ({ transactionalId, topicData }) => [
+    ...onTransactions('Write', transactionalId === null ? [] : [transactionalId]),
+    ...onTopics('Write', topicData),
+  ],
+  refuse: ({ topicData }, { errorCode, errorMessage }) => ({
+    responses: topicData.map(({ name, topicId, partitionData }) => ({
+      name,
+      topicId,
+      partitionResponses: partitionData.map(({ index }) => ({
+        index,
+        errorCode,
+        errorMessage,
+        baseOffset: NO_OFFSET,
+      })),
+    })),
+  }),
 })
 
 export type ProduceRequest = RequestBody<typeof produce>

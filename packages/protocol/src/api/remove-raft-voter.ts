@@ -3,11 +3,12 @@
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { bool, int16, int32, nodeId, string, uuid } from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
 
 export const removeRaftVoter = defineApi({
   key: 81,
   name: 'RemoveRaftVoter',
-  listeners: ['broker', 'controller'],
+  servedBy: { broker: 'active-controller', controller: 'quorum' },
   versions: '0',
   flexible: '0+',
   served: '0',
@@ -23,6 +24,8 @@ export const removeRaftVoter = defineApi({
     errorCode: int16({ default: 0 }),
     errorMessage: string({ nullable: '0+', default: null, ignorable: true }),
   },
+  resources: () => onCluster('Alter'),
+  refuse: (_request, refusal) => refusal,
 })
 
 export type RemoveRaftVoterRequest = RequestBody<typeof removeRaftVoter>

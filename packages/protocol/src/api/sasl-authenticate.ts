@@ -8,7 +8,7 @@ import { bytes, clampedInt64, int16, string } from '../schema/field.ts'
 export const saslAuthenticate = defineApi({
   key: 36,
   name: 'SaslAuthenticate',
-  listeners: [],
+  servedBy: {},
   versions: '0-2',
   flexible: '2+',
   served: '0-2',
@@ -20,4 +20,6 @@ export const saslAuthenticate = defineApi({
     /** Time until the client must have logged in again on this connection (KIP-368); 0: never. */
     sessionLifetimeMs: clampedInt64({ versions: '1+', default: 0, ignorable: true }),
   },
+  resources: () => [],
+  refuse: (_request, { errorCode }) => ({ errorCode, authBytes: new Uint8Array(0) }),
 })

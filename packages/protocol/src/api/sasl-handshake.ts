@@ -8,7 +8,7 @@ import { array, int16, string } from '../schema/field.ts'
 export const saslHandshake = defineApi({
   key: 17,
   name: 'SaslHandshake',
-  listeners: ['broker'],
+  servedBy: { broker: 'any-shard' },
   versions: '0-1',
   flexible: '2+',
   served: '0-1',
@@ -18,6 +18,8 @@ export const saslHandshake = defineApi({
     /** The mechanisms that the broker offers. */
     mechanisms: array(string()),
   },
+  resources: () => [],
+  refuse: (_request, { errorCode }) => ({ errorCode, mechanisms: [] }),
 })
 
 export type SaslHandshakeRequest = RequestBody<typeof saslHandshake>

@@ -4,14 +4,16 @@
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bytes, int16, int32, string, struct } from '../schema/field.ts'
+import { onGroups } from '../schema/resource.ts'
 
 export const syncGroup = defineApi({
   key: 14,
   name: 'SyncGroup',
-  listeners: ['broker'],
+  servedBy: { broker: 'group-coordinator' },
   versions: '0-5',
   flexible: '4+',
   served: '0-5',
+  clientThrottlesFrom: 2,
   request: {
     groupId: string(),
     generationId: int32(),
@@ -29,6 +31,9 @@ export const syncGroup = defineApi({
     protocolName: string({ versions: '5+', nullable: '5+', default: null, ignorable: true }),
     assignment: bytes(),
   },
+  route: { key: ({ groupId }) => groupId },
+  resources: ({ groupId }) => onGroups('Read', [groupId]),
+  refuse: (_request, { errorCode }) => ({ errorCode, assignment: new Uint8Array(0) }),
 })
 
 export type SyncGroupRequest = RequestBody<typeof syncGroup>

@@ -3,11 +3,12 @@
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { int16, int32, nodeId, string } from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
 
 export const unregisterBroker = defineApi({
   key: 64,
   name: 'UnregisterBroker',
-  listeners: ['broker', 'controller'],
+  servedBy: { broker: 'active-controller', controller: 'active-controller' },
   versions: '0',
   flexible: '0+',
   served: '0',
@@ -19,6 +20,8 @@ export const unregisterBroker = defineApi({
     errorCode: int16({ default: 0 }),
     errorMessage: string({ nullable: '0+', default: null }),
   },
+  resources: () => onCluster('Alter'),
+  refuse: (_request, refusal) => refusal,
 })
 
 export type UnregisterBrokerRequest = RequestBody<typeof unregisterBroker>

@@ -4,12 +4,13 @@
 import { NO_LEADER_EPOCH, NO_NODE } from '@millrace/base'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, int16, int32, leaderEpoch, nodeId, string, struct, uuid } from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
 import { listenerFields } from './endpoint-fields.ts'
 
 export const updateRaftVoter = defineApi({
   key: 82,
   name: 'UpdateRaftVoter',
-  listeners: ['controller'],
+  servedBy: { controller: 'quorum' },
   versions: '0',
   flexible: '0+',
   served: '0',
@@ -35,6 +36,11 @@ export const updateRaftVoter = defineApi({
       { tag: 0 },
     ),
   },
+  resources: () => onCluster('ClusterAction'),
+  refuse: (_request, { errorCode }) => ({
+    errorCode,
+    currentLeader: { leaderId: NO_NODE, leaderEpoch: NO_LEADER_EPOCH },
+  }),
 })
 
 export type UpdateRaftVoterRequest = RequestBody<typeof updateRaftVoter>

@@ -15,12 +15,13 @@ import {
   struct,
   uuid,
 } from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
 import { nodeEndpointFields } from './endpoint-fields.ts'
 
 export const vote = defineApi({
   key: 52,
   name: 'Vote',
-  listeners: ['controller'],
+  servedBy: { controller: 'quorum' },
   versions: '0-2',
   flexible: '0+',
   served: '0-2',
@@ -79,6 +80,8 @@ export const vote = defineApi({
       ignorable: true,
     }),
   },
+  resources: () => onCluster('ClusterAction'),
+  refuse: (_request, { errorCode }) => ({ errorCode, topics: [] }),
 })
 
 export type VoteRequest = RequestBody<typeof vote>

@@ -1,6 +1,6 @@
 /**
- * One API: its key, its versions, and its request and response in the field language. The declaration is the only
- * place that knows them; types, both codecs, the version table and the schema lock are derived from it.
+ * One API: its key and versions, its request and response in the field language, and how a node serves it. Types, both
+ * codecs, the version table, routing and the lists of required handlers are all derived from this declaration.
  */
 import { assert } from '@millrace/base'
 import {
@@ -11,24 +11,39 @@ import {
   type InputOf,
   type ValueOf,
 } from './field.ts'
+import type { ResourceUse } from './resource.ts'
+import type { ListenerType, PartitionFieldsOf, Route, ServedBy } from './route.ts'
 import { parseVersions, type VersionRange, type VersionsText } from './version-range.ts'
 
-/** Kinds of ports: brokers serve clients and each other, controllers serve the quorum and the brokers. */
-export type ListenerType = 'broker' | 'controller'
+export interface Refusal {
+  readonly errorCode: number
+  /** For people. Many responses have no place for it. */
+  readonly errorMessage: string | null
+}
+
+/** How a request arrived. */
+export interface Arrival {
+  readonly version: number
+  readonly listener: ListenerType
+}
+
+/** Overrides of the limits on a request's list entries; see `entry-budget.ts`. */
+interface EntryLimits {
+  readonly max?: number
+  /** Scales the number of entries that a request of a given size may have. */
+  readonly share?: number
+}
 
 interface ApiDeclaration<
   Name extends string,
-  Listener extends ListenerType,
+  By extends ServedBy,
   Request extends Fields,
   Response extends Fields,
 > {
   readonly key: number
   readonly name: Name
-  /**
-   * Where the API is served, as in Kafka. If empty, the codecs support it, but it is not advertised and needs no
-   * handler.
-   */
-  readonly listeners: readonly Listener[]
+  /** If empty, the codecs support the API, but it is not advertised and needs no handler. */
+  readonly servedBy: By
   /** Versions that the codecs speak. */
   readonly versions: VersionsText
   /** Versions in the compact encoding with tagged fields (KIP-482). */
@@ -37,26 +52,36 @@ interface ApiDeclaration<
   readonly served: VersionsText
   /** The versions that ApiVersions lists. Default: `served`. Set it if clients need to see more than is served. */
   readonly advertised?: VersionsText
+  /** From this version on, a throttled client waits by itself; before it, the broker delays the answer (KIP-219). Default: 0. */
+  readonly clientThrottlesFrom?: number
+  readonly entries?: EntryLimits
   readonly request: Request
   readonly response: Response
+  readonly route?: NoInfer<Route<ValueOf<Request>, InputOf<Response>, PartitionFieldsOf<ValueOf<Request>>>>
+  /** What the request does to which resources, as Kafka authorizes it. */
+  readonly resources: NoInfer<(request: ValueOf<Request>, arrival: Arrival) => ResourceUse[]>
+  /** The answer that refuses the whole request. The error must be in every place that some version has for it. */
+  readonly refuse: NoInfer<(request: ValueOf<Request>, refusal: Refusal) => InputOf<Response>>
 }
 
 declare const bodies: unique symbol
 
-export interface Api<
-  Name extends string = string,
-  Bodies = unknown,
-  Listener extends ListenerType = ListenerType,
-> {
+export interface Api<Name extends string = string, Bodies = unknown, By extends ServedBy = ServedBy> {
   readonly key: number
   readonly name: Name
-  readonly listeners: readonly Listener[]
+  readonly servedBy: By
   readonly versions: VersionRange
   readonly flexible: VersionRange
   readonly served: VersionRange
   readonly advertised: VersionRange
+  readonly clientThrottlesFrom: number
+  readonly entries: EntryLimits
   readonly request: readonly FieldSpec[]
   readonly response: readonly FieldSpec[]
+  // `apis.ts` gives these three the types of the API's messages.
+  readonly route: object
+  readonly resources: (request: never, arrival: Arrival) => ResourceUse[]
+  readonly refuse: (request: never, refusal: Refusal) => unknown
   readonly [bodies]?: Bodies
 }
 
@@ -81,12 +106,10 @@ export type ResponseInput<A extends Api> = Body<A, 'responseInput'>
 
 export function defineApi<
   const Name extends string,
-  const Listener extends ListenerType,
+  const By extends ServedBy,
   Request extends Fields,
   Response extends Fields,
->(
-  declaration: ApiDeclaration<Name, Listener, Request, Response>,
-): Api<Name, BodiesOf<Request, Response>, Listener> {
+>(declaration: ApiDeclaration<Name, By, Request, Response>): Api<Name, BodiesOf<Request, Response>, By> {
   const versions = parseVersions(declaration.versions)
   const served = parseVersions(declaration.served)
   const advertised = declaration.advertised === undefined ? served : parseVersions(declaration.advertised)
@@ -101,11 +124,16 @@ export function defineApi<
   return {
     key: declaration.key,
     name: declaration.name,
-    listeners: declaration.listeners,
+    servedBy: declaration.servedBy,
     versions,
     flexible,
     served,
     advertised,
+    clientThrottlesFrom: declaration.clientThrottlesFrom ?? 0,
+    entries: declaration.entries ?? {},
+    route: declaration.route ?? {},
+    resources: declaration.resources,
+    refuse: declaration.refuse,
     get request() {
       return request()
     },

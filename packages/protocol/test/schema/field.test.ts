@@ -54,7 +54,9 @@ describe('a declaration is refused', () => {
   const api = {
     key: 1,
     name: 'Sample',
-    listeners: ['broker'],
+    servedBy: { broker: 'any-shard' },
+    resources: () => [],
+    refuse: () => ({}),
     versions: '0-3',
     flexible: '2+',
     served: '0-3',

@@ -30,14 +30,18 @@ import { MetadataLogError, type MetadataQuorum, NotControllerError } from '@mill
 import type { RequestContext, Requester } from '@millrace/net'
 import {
   type ApiName,
+  type ApiNameOn,
   ErrorCode,
   type Handler,
+  isServedOn,
   LateAnswer,
+  mapApisOn,
   NO_RESPONSE,
   type NoResponse,
   refuse,
   type RequestOf,
   type ResponseInputOf,
+  timeoutOf,
 } from '@millrace/protocol'
 import { BrokerWatch } from './broker-watch.ts'
 import { type LeaderBalanceConfig, LeaderBalancer } from './leader-balancer.ts'
@@ -74,6 +78,7 @@ type Answer<N extends ControllerApi> = ResponseInputOf<N> | Promise<ResponseInpu
 type Handlers = {
   readonly [N in ControllerApi]: (request: RequestOf<N>, requester: Requester) => Answer<N>
 }
+type QuorumApi = ApiNameOn<'controller', 'quorum'>
 type TopicIds = DecisionContext['random']['topicIds']
 
 const PLACEMENT_START_MAX = 2 ** 16
@@ -181,28 +186,25 @@ export class ActiveController implements ControllerChannel {
 
   #makeHandlers(): Handlers {
     const { quorum, env } = this.#options
-    const here = (requester: Requester): RequestContext => localContext(requester, env.clock)
+    const ofQuorum = <N extends QuorumApi>(api: N) => {
+      return (request: RequestOf<N>, requester: Requester) =>
+        answerOf<N>(quorum.handlers[api](request, localContext(requester, env.clock)))
+    }
+    const decided = <N extends DecidedApi>(api: N) => {
+      return (request: RequestOf<N>) => this.#decide(api, request)
+    }
+    const declared = {
+      ...mapApisOn('controller', 'quorum', ofQuorum),
+      ...mapApisOn('controller', 'active-controller', decided),
+    }
     return {
+      // The compiler can't tell that each handler belongs to the API that it was made for.
+      ...(declared as unknown as Handlers),
+      // These need more than a decision: fresh ids, or a change of the brokers' sessions.
       CreateTopics: (request) => this.#createTopics(request),
-      DeleteTopics: (request) => this.#change('DeleteTopics', request, request.timeoutMs),
-      CreatePartitions: (request) => this.#change('CreatePartitions', request, request.timeoutMs),
-      AlterConfigs: (request) => this.#change('AlterConfigs', request),
-      IncrementalAlterConfigs: (request) => this.#change('IncrementalAlterConfigs', request),
       UnregisterBroker: (request) => this.#unregisterBroker(request),
       BrokerRegistration: (request) => this.#registerBroker(request),
       BrokerHeartbeat: (request) => this.#heartbeat(request),
-      AlterPartition: (request) => this.#decide('AlterPartition', request),
-      AllocateProducerIds: (request) => this.#decide('AllocateProducerIds', request),
-      ElectLeaders: (request) => this.#change('ElectLeaders', request, request.timeoutMs),
-      AlterPartitionReassignments: (request) =>
-        this.#change('AlterPartitionReassignments', request, request.timeoutMs),
-      ListPartitionReassignments: (request) => this.#decide('ListPartitionReassignments', request),
-      DescribeQuorum: (request, requester) =>
-        answerOf<'DescribeQuorum'>(quorum.handlers.DescribeQuorum(request, here(requester))),
-      AddRaftVoter: (request, requester) =>
-        answerOf<'AddRaftVoter'>(quorum.handlers.AddRaftVoter(request, here(requester))),
-      RemoveRaftVoter: (request, requester) =>
-        answerOf<'RemoveRaftVoter'>(quorum.handlers.RemoveRaftVoter(request, here(requester))),
     }
   }
 
@@ -210,23 +212,24 @@ export class ActiveController implements ControllerChannel {
     const { decisions, env } = this.#options
     const count = topicIdsNeeded(request, decisions)
     const topicIds = Array.from({ length: count }, () => randomUuid(env.entropy))
-    return this.#change('CreateTopics', request, request.timeoutMs, topicIds)
+    return this.#decide('CreateTopics', request, topicIds)
   }
 
-  /** Answers once every live broker has applied the change, or at the timeout. The change is committed either way. */
-  #change<N extends DecidedApi>(
-    api: N,
-    request: RequestOf<N>,
-    timeoutMs = this.#options.propagationTimeoutMs,
-    topicIds: TopicIds = [],
-  ): Answer<N> {
+  /**
+   * A client's change is answered once every live broker has applied it, or at the timeout; it is committed either way.
+   * A broker's own request does not wait for the others, because they read the metadata log.
+   */
+  #decide<N extends DecidedApi>(api: N, request: RequestOf<N>, topicIds: TopicIds = []): Answer<N> {
     if (!this.#mayDecide) return refuse(api, request, NOT_ACTIVE)
-    return this.#commit(api, request, controllerHandlers[api](request, this.#context(topicIds)), timeoutMs)
+    const waitMs = isServedOn('broker', api)
+      ? (timeoutOf<N>(request) ?? this.#options.propagationTimeoutMs)
+      : null
+    return this.#commit(api, request, controllerHandlers[api](request, this.#context(topicIds)), waitMs)
   }
 
   #unregisterBroker(request: RequestOf<'UnregisterBroker'>): Answer<'UnregisterBroker'> {
-    const answer = this.#change('UnregisterBroker', request)
-    // `#change` decides synchronously, so the latest image already shows the result.
+    const answer = this.#decide('UnregisterBroker', request)
+    // `#decide` is synchronous, so the latest image already shows the result.
     if (this.#mayDecide && !this.#options.quorum.latestImage.brokers.has(request.brokerId)) {
       this.#watch.onUnregistered(request.brokerId)
       this.#applies.release(request.brokerId)
@@ -279,12 +282,6 @@ export class ActiveController implements ControllerChannel {
         "the state of a broker's disk could not be stored",
       )
     }
-  }
-
-  /** Does not wait for brokers: the caller reads the answer, and all others read the metadata log. */
-  #decide<N extends DecidedApi>(api: N, request: RequestOf<N>): Answer<N> {
-    if (!this.#mayDecide) return refuse(api, request, NOT_ACTIVE)
-    return this.#commit(api, request, controllerHandlers[api](request, this.#context()), null)
   }
 
   async #fence(broker: BrokerProcess): Promise<void> {

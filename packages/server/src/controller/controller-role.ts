@@ -4,7 +4,7 @@ import type { DecidedApi } from '@millrace/controller'
 import { describeConfigs, describeFeatures, FEATURE_LEVEL_MAX, featureLevel } from '@millrace/metadata'
 import type { MetadataQuorum } from '@millrace/metadata-log'
 import type { RequestContext } from '@millrace/net'
-import { ErrorCode, type Handler } from '@millrace/protocol'
+import { ErrorCode, type Handler, type HandlersOf, mapApisOn } from '@millrace/protocol'
 import { configTable } from '../config/server-config.ts'
 import type { NodeConfig } from '../config/node-config.ts'
 import { listenFailure } from '../startup/startup-failure.ts'
@@ -99,6 +99,7 @@ export class ControllerRole {
         active.request(api, request, requester)
     return {
       ...quorum.handlers,
+      ...(mapApisOn('controller', 'active-controller', decided) as HandlersOf<DecidedApi, RequestContext>),
       Fetch: (request, context) =>
         this.#levels.onFetch(request)
           ? quorum.handlers.Fetch(request, context)
@@ -108,22 +109,10 @@ export class ControllerRole {
         if (errorMessage === null) return quorum.handlers.AddRaftVoter(request, context)
         return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage }
       },
-      CreateTopics: decided('CreateTopics'),
-      DeleteTopics: decided('DeleteTopics'),
-      CreatePartitions: decided('CreatePartitions'),
-      AlterConfigs: decided('AlterConfigs'),
-      IncrementalAlterConfigs: decided('IncrementalAlterConfigs'),
-      UnregisterBroker: decided('UnregisterBroker'),
       BrokerRegistration: (request, { requester }) => {
         this.#levels.onRegistration(request)
         return active.request('BrokerRegistration', request, requester)
       },
-      BrokerHeartbeat: decided('BrokerHeartbeat'),
-      AlterPartition: decided('AlterPartition'),
-      AllocateProducerIds: decided('AllocateProducerIds'),
-      ElectLeaders: decided('ElectLeaders'),
-      AlterPartitionReassignments: decided('AlterPartitionReassignments'),
-      ListPartitionReassignments: decided('ListPartitionReassignments'),
       DescribeConfigs: (request) =>
         describeConfigs(request, quorum.image, {
           id: nodeId,

@@ -16,21 +16,12 @@ import {
   type NodeId,
 } from '@millrace/base'
 import type { describeFeatures } from '@millrace/metadata'
-import {
-  type ConnectedContext,
-  type Dispatch,
-  type RequestContext,
-  Server,
-  type ServerLimits,
-} from '@millrace/net'
+import { dispatchOn, type RequestContext, Server, type ServerLimits } from '@millrace/net'
 import {
   advertisedVersions,
   type ControllerHandlers,
-  type DecodedRequest,
-  isServedOn,
   NATIVE_CLIENT_NAME,
   NATIVE_WIRE_VERSION,
-  NO_RESPONSE,
 } from '@millrace/protocol'
 import { formatEndpoint } from '../config/listener.ts'
 
@@ -52,7 +43,6 @@ const API_KEYS = advertisedVersions('controller')
 
 export class ControllerServer {
   readonly #options: ControllerServerOptions
-  readonly #handlers: ControllerHandlers<RequestContext>
   readonly #server: Server
   /** Brokers by the remote address of their heartbeat connection. */
   readonly #brokers = new Map<string, NodeId>()
@@ -61,7 +51,7 @@ export class ControllerServer {
   constructor(options: ControllerServerOptions) {
     const { env, limits, handlers } = options
     this.#options = options
-    this.#handlers = {
+    const dispatch = dispatchOn('controller', {
       ...handlers,
       ApiVersions: ({ clientSoftwareName }) => ({
         apiKeys: API_KEYS,
@@ -72,12 +62,8 @@ export class ControllerServer {
         this.#brokers.set(formatEndpoint(context.requester.remote), request.brokerId)
         return handlers.BrokerHeartbeat(request, context)
       },
-    }
-    this.#server = new Server({
-      env,
-      limits,
-      dispatch: (request, context) => this.#dispatch(request, context),
     })
+    this.#server = new Server({ env, limits, dispatch })
   }
 
   /** @returns where it listens. @throws NetError */
@@ -122,14 +108,5 @@ export class ControllerServer {
     if (broker !== undefined && (reason === 'reset' || reason === 'eof')) {
       this.#options.onBrokerDisconnected(broker)
     }
-  }
-
-  #dispatch(request: DecodedRequest, context: ConnectedContext): ReturnType<Dispatch> {
-    if (!isServedOn('controller', request.api)) {
-      context.connection.close(`${request.api} is not served by a controller`)
-      return NO_RESPONSE
-    }
-    // The compiler can't tell that the handler and the body belong to the same API.
-    return this.#handlers[request.api](request.body as never, context) as ReturnType<Dispatch>
   }
 }

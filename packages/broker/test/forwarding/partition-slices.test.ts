@@ -2,14 +2,9 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { NO_LEADER_EPOCH, offset, ZERO_UUID } from '@millrace/base'
 import type { Offset, Uuid } from '@millrace/base'
-import { ErrorCode } from '@millrace/protocol'
+import { ErrorCode, routeOf } from '@millrace/protocol'
 import type { RequestOf } from '@millrace/protocol'
-import { split } from '../../src/forwarding/partitioned-api.ts'
-import {
-  partitionedFetch,
-  partitionedListOffsets,
-  partitionedProduce,
-} from '../../src/forwarding/partitioned-apis.ts'
+import { partitionSlices } from '../../src/forwarding/partition-slices.ts'
 import { TopicTable } from '../../src/view/topic-table.ts'
 
 const OWN = 0
@@ -51,8 +46,8 @@ describe('split', () => {
   it('leaves a request whole that concerns no other shard, what does not exist included', () => {
     const table = tableOf([[OWN, OWN], [-1]])
     expect(
-      split(
-        partitionedProduce,
+      partitionSlices(
+        'Produce',
         produceRequest([
           [0, [0, 1, 7]],
           [1, [0]],
@@ -74,7 +69,7 @@ describe('split', () => {
     fc.assert(
       fc.property(tables, requests, (topics, asked) => {
         const request = produceRequest(asked)
-        const slices = split(partitionedProduce, request, tableOf(topics)) ?? new Map([[OWN, request]])
+        const slices = partitionSlices('Produce', request, tableOf(topics)) ?? new Map([[OWN, request]])
         const all = [...slices.values()].flatMap(named)
         expect(all.toSorted()).toEqual(named(request).toSorted())
         for (const [shard, slice] of slices) {
@@ -89,7 +84,7 @@ describe('split', () => {
 
   it('has the shards of an unanswered produce request answer, because one of them has the connection', () => {
     const request = { ...produceRequest([[0, [0, 1]]]), acks: 0 }
-    const slices = split(partitionedProduce, request, tableOf([[OWN, 1]]))!
+    const slices = partitionSlices('Produce', request, tableOf([[OWN, 1]]))!
     expect([...slices.values()].map(({ acks }) => acks)).toEqual([1, 1])
   })
 })
@@ -105,7 +100,7 @@ describe('merge', () => {
         },
       ],
     })
-    const { responses } = partitionedProduce.merge([responseOf(0, 10), responseOf(1, 20)])
+    const { responses } = routeOf('Produce').merge!([responseOf(0, 10), responseOf(1, 20)])
     expect(responses).toHaveLength(1)
     expect(responses[0]!.partitionResponses.map(({ index, baseOffset }) => [index, baseOffset])).toEqual([
       [0, 10],
@@ -116,7 +111,7 @@ describe('merge', () => {
   it('takes no longer for a topic that was named a hundred thousand times than for as many partitions', () => {
     const partitions = [{ partitionIndex: 0, errorCode: ErrorCode.NONE }]
     const topics = Array.from({ length: 100_000 }, () => ({ name: 'flights', partitions }))
-    const merged = partitionedListOffsets.merge([{ topics }, { topics }])
+    const merged = routeOf('ListOffsets').merge!([{ topics }, { topics }])
     expect(merged.topics.map((topic) => topic.partitions.length)).toEqual([200_000])
   })
 })
@@ -155,7 +150,7 @@ describe('a fetch over several shards', () => {
   }
 
   it('never returns much more than it was allowed, and never waits for more than it asked for', () => {
-    const slices = [...split(partitionedFetch, request, tableOf([[OWN, 1]]))!.values()]
+    const slices = [...partitionSlices('Fetch', request, tableOf([[OWN, 1]]))!.values()]
     expect(slices.map(({ maxBytes }) => maxBytes)).toEqual([501, 501])
     expect(slices.map(({ minBytes }) => minBytes)).toEqual([50, 50])
   })

@@ -1,19 +1,18 @@
 /**
- * Writes `schema.lock.json` from the declarations:
+ * Writes what is generated from the declarations: `src/api-list.ts` and `schema.lock.json`.
  *
- *     node --conditions=source packages/protocol/scripts/update-schema-lock.ts [--unreleased]
+ *     node --conditions=source packages/protocol/scripts/update-schemas.ts [--unreleased]
  *
- * Refuses edits that would break peers of an earlier release or the reading of their metadata logs. `--unreleased` writes them all the same: only right when
- * no release has what was edited.
+ * Refuses edits that would break peers of an earlier release or the reading of their metadata logs. `--unreleased`
+ * overrides that: use it only if no release has what was edited.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
-import {
-  declaredSchemas,
-  EMPTY_LOCK,
-  incompatibilities,
-  schemaLock,
-  type SchemaLock,
-} from '../test/schema-lock.ts'
+import type { SchemaLock } from '../test/schema-lock.ts'
+import { API_LIST_FILE, apiListText } from './api-list.ts'
+
+writeFileSync(API_LIST_FILE, apiListText())
+// Imported only now, because it reads the list.
+const { declaredSchemas, EMPTY_LOCK, incompatibilities, schemaLock } = await import('../test/schema-lock.ts')
 
 const file = new URL('../schema.lock.json', import.meta.url)
 const current = schemaLock(declaredSchemas)

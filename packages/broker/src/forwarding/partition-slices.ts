@@ -1,0 +1,62 @@
+/** Splits a request that names partitions into one slice per shard. The API's route says where it lists them. */
+import { type Uuid, ZERO_UUID } from '@millrace/base'
+import { type ApiNameOn, type PartitionFields, type RequestOf, routeOf } from '@millrace/protocol'
+import type { TopicTable } from '../view/topic-table.ts'
+
+export type PartitionedApi = ApiNameOn<'broker', 'partition-shard'>
+
+/** A request, or one of its topics or partitions. The field names were checked where the API is declared. */
+type Struct = Readonly<Record<string, unknown>>
+
+/** @returns the slices by shard; null if the request concerns no other shard, so that it can be answered as it is */
+export function partitionSlices<N extends PartitionedApi>(
+  api: N,
+  request: RequestOf<N>,
+  table: TopicTable,
+): Map<number, RequestOf<N>> | null {
+  const route = routeOf(api)
+  const fields = route.partitions!
+  const topics = (request as Struct)[fields.topics] as Struct[]
+  if (!concernsOthers(topics, fields, table)) return null
+  const topicsByShard = new Map<number, Struct[]>()
+  for (const topic of topics) {
+    const entry = find(topic, fields, table)
+    const byShard = Map.groupBy(topic[fields.partitions] as Struct[], (partition) => {
+      const shard = table.shardOf(entry, partition[fields.index] as number)
+      // Any shard can report an unknown partition, so keep it here.
+      return shard < 0 ? table.ownShard : shard
+    })
+    for (const [shard, partitions] of byShard) {
+      if (!topicsByShard.has(shard)) topicsByShard.set(shard, [])
+      topicsByShard.get(shard)!.push(withField(topic, fields.partitions, partitions))
+    }
+  }
+  const slices = new Map<number, RequestOf<N>>()
+  for (const [shard, own] of topicsByShard) {
+    const slice = withField(request as Struct, fields.topics, own) as RequestOf<N>
+    slices.set(shard, route.slice?.(slice, topicsByShard.size) ?? slice)
+  }
+  return slices
+}
+
+function concernsOthers(topics: readonly Struct[], fields: PartitionFields, table: TopicTable): boolean {
+  for (const topic of topics) {
+    const entry = find(topic, fields, table)
+    if (entry === undefined) continue
+    for (const partition of topic[fields.partitions] as Struct[]) {
+      const shard = table.shardOf(entry, partition[fields.index] as number)
+      if (shard >= 0 && shard !== table.ownShard) return true
+    }
+  }
+  return false
+}
+
+function find(topic: Struct, { name }: PartitionFields, table: TopicTable): ReturnType<TopicTable['find']> {
+  return table.find(topic[name] as string, (topic['topicId'] as Uuid | undefined) ?? ZERO_UUID)
+}
+
+function withField(struct: Struct, name: string, value: unknown): Struct {
+  const copy = { ...struct }
+  copy[name] = value
+  return copy
+}

@@ -1,0 +1,38 @@
+/**
+ * The pipeline that every decoded request passes, on brokers and controllers: checks first, then the API's handler.
+ *
+ * A rule for all APIs is one step. It needs no list of APIs, because their declarations say what it must know:
+ * - A login step comes first, and closes connections that are not `authenticated`.
+ * - A permission step checks `resourcesOf` the request against `requester.principal`, and answers with `refuse`.
+ * - A quota step comes last and wraps the answer. `clientThrottlesFrom` says whether to delay it.
+ *
+ * Steps run once, where the request arrives. Slices that go to other shards skip them.
+ */
+import { type HandlersOf, type HandlersOn, isServedOn, NO_RESPONSE } from '@millrace/protocol'
+import type { ApiName, ListenerType } from '@millrace/protocol'
+import type { Dispatch, RequestContext } from './request-context.ts'
+
+/** Wraps the rest of the pipeline: a step answers by itself or calls `next`. It must not await before `next`; see `Dispatch`. */
+export type DispatchStep = (next: Dispatch) => Dispatch
+
+/** @param steps run in this order, and see only APIs that the listener serves */
+export function dispatchOn<Listener extends ListenerType>(
+  listener: Listener,
+  handlers: HandlersOn<Listener, RequestContext>,
+  steps: readonly DispatchStep[] = [],
+): Dispatch {
+  // The compiler can't tell that a handler and a body belong to the same API.
+  const byName = handlers as unknown as HandlersOf<ApiName, RequestContext>
+  const handle: Dispatch = ({ api, body }, context) =>
+    byName[api](body as never, context) as ReturnType<Dispatch>
+  return [onlyServedOn(listener), ...steps].reduceRight((next, step) => step(next), handle)
+}
+
+/** Closes the connection on an API of another listener, as Kafka does. */
+function onlyServedOn(listener: ListenerType): DispatchStep {
+  return (next) => (request, context) => {
+    if (isServedOn(listener, request.api)) return next(request, context)
+    context.connection.close(`${request.api} is not served by a ${listener}`)
+    return NO_RESPONSE
+  }
+}

@@ -1,0 +1,145 @@
+/** All declared APIs, in the order of their keys. Do not edit: written by `scripts/update-schemas.ts`. */
+import { addRaftVoter } from './api/add-raft-voter.ts'
+import { allocateProducerIds } from './api/allocate-producer-ids.ts'
+import { alterConfigs } from './api/alter-configs.ts'
+import { alterPartitionReassignments } from './api/alter-partition-reassignments.ts'
+import { alterPartition } from './api/alter-partition.ts'
+import { alterReplicaLogDirs } from './api/alter-replica-log-dirs.ts'
+import { apiVersions } from './api/api-versions.ts'
+import { beginQuorumEpoch } from './api/begin-quorum-epoch.ts'
+import { brokerHeartbeat } from './api/broker-heartbeat.ts'
+import { brokerRegistration } from './api/broker-registration.ts'
+import { createPartitions } from './api/create-partitions.ts'
+import { createTopics } from './api/create-topics.ts'
+import { deleteGroups } from './api/delete-groups.ts'
+import { deleteRecords } from './api/delete-records.ts'
+import { deleteTopics } from './api/delete-topics.ts'
+import { describeCluster } from './api/describe-cluster.ts'
+import { describeConfigs } from './api/describe-configs.ts'
+import { describeGroups } from './api/describe-groups.ts'
+import { describeLogDirs } from './api/describe-log-dirs.ts'
+import { describeQuorum } from './api/describe-quorum.ts'
+import { describeTopicPartitions } from './api/describe-topic-partitions.ts'
+import { electLeaders } from './api/elect-leaders.ts'
+import { endQuorumEpoch } from './api/end-quorum-epoch.ts'
+import { fetchSnapshot } from './api/fetch-snapshot.ts'
+import { fetch } from './api/fetch.ts'
+import { findCoordinator } from './api/find-coordinator.ts'
+import { heartbeat } from './api/heartbeat.ts'
+import { incrementalAlterConfigs } from './api/incremental-alter-configs.ts'
+import { initProducerId } from './api/init-producer-id.ts'
+import { joinGroup } from './api/join-group.ts'
+import { leaveGroup } from './api/leave-group.ts'
+import { listGroups } from './api/list-groups.ts'
+import { listOffsets } from './api/list-offsets.ts'
+import { listPartitionReassignments } from './api/list-partition-reassignments.ts'
+import { metadata } from './api/metadata.ts'
+import { offsetCommit } from './api/offset-commit.ts'
+import { offsetDelete } from './api/offset-delete.ts'
+import { offsetFetch } from './api/offset-fetch.ts'
+import { offsetForLeaderEpoch } from './api/offset-for-leader-epoch.ts'
+import { produce } from './api/produce.ts'
+import { removeRaftVoter } from './api/remove-raft-voter.ts'
+import { saslAuthenticate } from './api/sasl-authenticate.ts'
+import { saslHandshake } from './api/sasl-handshake.ts'
+import { syncGroup } from './api/sync-group.ts'
+import { unregisterBroker } from './api/unregister-broker.ts'
+import { updateRaftVoter } from './api/update-raft-voter.ts'
+import { vote } from './api/vote.ts'
+
+export type * from './api/add-raft-voter.ts'
+export type * from './api/allocate-producer-ids.ts'
+export type * from './api/alter-configs.ts'
+export type * from './api/alter-partition-reassignments.ts'
+export type * from './api/alter-partition.ts'
+export type * from './api/alter-replica-log-dirs.ts'
+export type * from './api/api-versions.ts'
+export type * from './api/begin-quorum-epoch.ts'
+export type * from './api/broker-heartbeat.ts'
+export type * from './api/broker-registration.ts'
+export type * from './api/create-partitions.ts'
+export type * from './api/create-topics.ts'
+export type * from './api/delete-groups.ts'
+export type * from './api/delete-records.ts'
+export type * from './api/delete-topics.ts'
+export type * from './api/describe-cluster.ts'
+export type * from './api/describe-configs.ts'
+export type * from './api/describe-groups.ts'
+export type * from './api/describe-log-dirs.ts'
+export type * from './api/describe-quorum.ts'
+export type * from './api/describe-topic-partitions.ts'
+export type * from './api/elect-leaders.ts'
+export type * from './api/end-quorum-epoch.ts'
+export type * from './api/fetch-snapshot.ts'
+export type * from './api/fetch.ts'
+export type * from './api/find-coordinator.ts'
+export type * from './api/heartbeat.ts'
+export type * from './api/incremental-alter-configs.ts'
+export type * from './api/init-producer-id.ts'
+export type * from './api/join-group.ts'
+export type * from './api/leave-group.ts'
+export type * from './api/list-groups.ts'
+export type * from './api/list-offsets.ts'
+export type * from './api/list-partition-reassignments.ts'
+export type * from './api/metadata.ts'
+export type * from './api/offset-commit.ts'
+export type * from './api/offset-delete.ts'
+export type * from './api/offset-fetch.ts'
+export type * from './api/offset-for-leader-epoch.ts'
+export type * from './api/produce.ts'
+export type * from './api/remove-raft-voter.ts'
+export type * from './api/sasl-handshake.ts'
+export type * from './api/sync-group.ts'
+export type * from './api/unregister-broker.ts'
+export type * from './api/update-raft-voter.ts'
+export type * from './api/vote.ts'
+
+export const apis = {
+  Produce: produce,
+  Fetch: fetch,
+  ListOffsets: listOffsets,
+  Metadata: metadata,
+  OffsetCommit: offsetCommit,
+  OffsetFetch: offsetFetch,
+  FindCoordinator: findCoordinator,
+  JoinGroup: joinGroup,
+  Heartbeat: heartbeat,
+  LeaveGroup: leaveGroup,
+  SyncGroup: syncGroup,
+  DescribeGroups: describeGroups,
+  ListGroups: listGroups,
+  SaslHandshake: saslHandshake,
+  ApiVersions: apiVersions,
+  CreateTopics: createTopics,
+  DeleteTopics: deleteTopics,
+  DeleteRecords: deleteRecords,
+  InitProducerId: initProducerId,
+  OffsetForLeaderEpoch: offsetForLeaderEpoch,
+  DescribeConfigs: describeConfigs,
+  AlterConfigs: alterConfigs,
+  AlterReplicaLogDirs: alterReplicaLogDirs,
+  DescribeLogDirs: describeLogDirs,
+  SaslAuthenticate: saslAuthenticate,
+  CreatePartitions: createPartitions,
+  DeleteGroups: deleteGroups,
+  ElectLeaders: electLeaders,
+  IncrementalAlterConfigs: incrementalAlterConfigs,
+  AlterPartitionReassignments: alterPartitionReassignments,
+  ListPartitionReassignments: listPartitionReassignments,
+  OffsetDelete: offsetDelete,
+  Vote: vote,
+  BeginQuorumEpoch: beginQuorumEpoch,
+  EndQuorumEpoch: endQuorumEpoch,
+  DescribeQuorum: describeQuorum,
+  AlterPartition: alterPartition,
+  FetchSnapshot: fetchSnapshot,
+  DescribeCluster: describeCluster,
+  BrokerRegistration: brokerRegistration,
+  BrokerHeartbeat: brokerHeartbeat,
+  UnregisterBroker: unregisterBroker,
+  AllocateProducerIds: allocateProducerIds,
+  DescribeTopicPartitions: describeTopicPartitions,
+  AddRaftVoter: addRaftVoter,
+  RemoveRaftVoter: removeRaftVoter,
+  UpdateRaftVoter: updateRaftVoter,
+} as const

@@ -1,0 +1,24 @@
+/** Finds the error codes of a response, wherever its API keeps them. */
+import { type ApiName, apiOf, type ResponseInputOf } from './apis.ts'
+import type { FieldSpec, TypeSpec } from './schema/field.ts'
+
+/** The top-level error code and those of all entries. Codes that were left at their default are skipped. */
+export function errorCodesIn<N extends ApiName>(api: N, response: ResponseInputOf<N>): number[] {
+  return collect(apiOf(api).response, [response])
+}
+
+function collect(fields: readonly FieldSpec[], structs: readonly unknown[]): number[] {
+  return fields.filter(hasErrorCode).flatMap(({ name, type }) => {
+    const values = structs.flatMap((struct) => (struct as Record<string, unknown>)[name] ?? [])
+    return name === 'errorCode' ? (values as number[]) : collect(innerFields(type), values)
+  })
+}
+
+function hasErrorCode({ name, type }: FieldSpec): boolean {
+  return name === 'errorCode' || innerFields(type).some(hasErrorCode)
+}
+
+function innerFields(type: TypeSpec): readonly FieldSpec[] {
+  if (type.kind === 'array') return innerFields(type.element)
+  return type.kind === 'struct' ? type.fields : []
+}
