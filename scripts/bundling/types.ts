@@ -6,6 +6,9 @@ import { join } from 'node:path'
 import { rolldown } from 'rolldown'
 import { dts } from 'rolldown-plugin-dts'
 
+/** A member with the tag `@unpublished`. Applications can't reach it, and it would pull internal types into the published ones. */
+const UNPUBLISHED = /\/\*\*(?:(?!\*\/)[\s\S])*@unpublished[\s\S]*?\*\/\s*.*;\n/g
+
 /** @param ours compiled entries of our packages by specifier */
 export async function rollUpTypes(
   entry: string,
@@ -17,10 +20,14 @@ export async function rollUpTypes(
     order: 'pre' as const,
     handler: (id: string): string | null => (ours.has(id) ? declarations(ours.get(id)!) : null),
   }
+  const transform = { order: 'pre' as const, handler: (code: string) => code.replaceAll(UNPUBLISHED, '') }
   const build = await rolldown({
     input: { index: declarations(entry) },
     // Nothing is left to be generated: any generator does.
-    plugins: [{ name: 'our-packages', resolveId }, dts({ dtsOnly: true, generator: 'oxc', tsconfig: false })],
+    plugins: [
+      { name: 'our-packages', resolveId, transform },
+      dts({ dtsOnly: true, generator: 'oxc', tsconfig: false }),
+    ],
     // It says which plugin takes most of the time; there is one.
     checks: { bundlerTimings: false },
     external: (id) => !id.startsWith('.') && !id.startsWith('/') && !ours.has(id),

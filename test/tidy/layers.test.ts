@@ -144,3 +144,12 @@ describe('the outside world', () => {
     },
   )
 })
+
+it('servers open connections to each other only through a DialNode', () => {
+  const importsConnect = /import \{[^}]*\bconnect\b[^}]*\} from '@millrace\/net'/
+  const direct = packages
+    .filter(({ folder }) => folder !== 'client')
+    .flatMap(({ folder }) => sourcesOf(folder))
+    .filter(({ text }) => importsConnect.test(text))
+  expect(direct.map(({ path }) => path)).toEqual([])
+})

@@ -1,4 +1,5 @@
 /** What the hosting process gives a broker, besides its configuration. */
+import type { DialNode } from '@millrace/net'
 import type { LogDirectory, SpaceWatch } from '@millrace/storage'
 import type { ControllerChannel } from './controller-channel.ts'
 import type { BrokerIdentity } from './lifecycle/broker-lifecycle.ts'
@@ -6,6 +7,7 @@ import type { MetadataPublisher } from './metadata-publisher.ts'
 import type { QuorumView } from './quorum-view.ts'
 
 export interface BrokerConnections {
+  readonly dialNode: DialNode
   readonly metadata: MetadataPublisher
   readonly quorum: QuorumView
   /** The controller of this process, asked directly while it is the active one; null in a process without one. */

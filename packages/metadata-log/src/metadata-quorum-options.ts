@@ -1,8 +1,9 @@
 /** Options for opening a replica of the metadata quorum. */
 import type { Endpoint, Env, NodeId, Uuid } from '@millrace/base'
+import type { DialNode } from '@millrace/net'
 import type { QuorumConfig } from './quorum-config.ts'
 
-export type QuorumEnv = Pick<Env, 'clock' | 'timers' | 'rng' | 'entropy' | 'net' | 'disk' | 'log' | 'host'>
+export type QuorumEnv = Pick<Env, 'clock' | 'timers' | 'rng' | 'entropy' | 'disk' | 'log' | 'host'>
 
 /** A configured voter: a founding member of the quorum, and the address to try first. */
 export interface BootstrapVoter extends Endpoint {
@@ -11,6 +12,7 @@ export interface BootstrapVoter extends Endpoint {
 
 export interface MetadataQuorumOptions {
   readonly env: QuorumEnv
+  readonly dialNode: DialNode
   /** Data folder; the log is in its subfolder `__cluster_metadata-0`. */
   readonly dataDirectory: string
   readonly clusterId: string

@@ -122,6 +122,7 @@ export class MetadataQuorum {
     })
     this.#peers = new PeerConnections({
       env,
+      dialNode: options.dialNode,
       log: env.log,
       clusterId,
       nodeId,
@@ -156,6 +157,7 @@ export class MetadataQuorum {
   /**
    * Recovers log and snapshot. The image starts at the snapshot, because later records may not be committed.
    * @throws MetadataLogError if the log is damaged, or written by a newer version; DamagedFileError, DiskError
+   * @unpublished
    */
   static async open(options: MetadataQuorumOptions): Promise<MetadataQuorum> {
     const { env, dataDirectory, clusterId, canVote, config } = options

@@ -18,7 +18,14 @@ import {
   type Timers,
   type Uuid,
 } from '@millrace/base'
-import { type ClientConnection, connect, type Dispatch, type RequestContext, Server } from '@millrace/net'
+import {
+  nodeDialler,
+  type ClientConnection,
+  connect,
+  type Dispatch,
+  type RequestContext,
+  Server,
+} from '@millrace/net'
 import { advertisedVersions } from '@millrace/protocol'
 import type { RaftRequest, RaftResponse } from '@millrace/raft'
 import { type CrashMode, SimDisk } from '@millrace/sim'
@@ -230,6 +237,7 @@ export class QuorumCluster {
     const quorum = await this.settled(
       MetadataQuorum.open({
         env,
+        dialNode: nodeDialler(env),
         dataDirectory: '/data',
         clusterId: options.clusterId ?? 'cluster',
         nodeId: nodeId(id),

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Endpoint, NodeId, Offset } from '@millrace/base'
 import { nodeEnv } from '@millrace/base/node'
-import { type Dispatch, type RequestContext, Server } from '@millrace/net'
+import { nodeDialler, type Dispatch, type RequestContext, Server } from '@millrace/net'
 import { advertisedVersions } from '@millrace/protocol'
 import { expect, onTestFinished, test } from 'vitest'
 import { type BootstrapVoter, MetadataQuorum } from '../src/index.ts'
@@ -55,6 +55,7 @@ async function open(node: Node, folder: string, bootstrapVoters: BootstrapVoter[
   env.disk.mkdir(dataDirectory)
   node.quorum = await MetadataQuorum.open({
     env,
+    dialNode: nodeDialler(env),
     dataDirectory,
     clusterId: 'cluster',
     nodeId: id,

@@ -7,14 +7,15 @@
  */
 import { messageOf, NO_NODE } from '@millrace/base'
 import type { Endpoint, Env, NodeId } from '@millrace/base'
-import { connect, ConnectionError, RequestTimeoutError } from '@millrace/net'
-import type { ClientConnection, Requester } from '@millrace/net'
+import { ConnectionError, NodeLink, RequestTimeoutError } from '@millrace/net'
+import type { ClientConnection, DialNode, Requester } from '@millrace/net'
 import type { RequestInputOf, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { ControllerApi, ControllerChannel } from '../controller-channel.ts'
 import type { QuorumView } from '../quorum-view.ts'
 
 export interface ControllerRouteOptions {
-  readonly env: Pick<Env, 'clock' | 'timers' | 'net' | 'log'>
+  readonly env: Pick<Env, 'clock' | 'timers' | 'log'>
+  readonly dialNode: DialNode
   readonly nodeId: NodeId
   readonly quorum: QuorumView
   readonly localController: ControllerChannel | null
@@ -36,21 +37,12 @@ export type Outcome<N extends ControllerApi> =
   | { readonly kind: 'not-sent'; readonly reason: string }
   | { readonly kind: 'unknown'; readonly reason: string }
 
-interface Link {
-  readonly endpoint: Endpoint
-  readonly connected: Promise<ClientConnection>
-  /** Null while dialling. */
-  connection: ClientConnection | null
-  /** Aborts the dial, or closes the connection. */
-  drop(): void
-}
-
 export class ControllerRoute {
   readonly #options: ControllerRouteOptions
-  readonly #links = new Set<Link>()
+  readonly #links = new Set<NodeLink>()
   readonly #unsubscribe: () => void
   /** The link in use. */
-  #link: Link | null = null
+  #link: NodeLink | null = null
   #closed = false
 
   constructor(options: ControllerRouteOptions) {
@@ -138,50 +130,21 @@ export class ControllerRoute {
     }
   }
 
-  #linkTo(endpoint: Endpoint): Link {
-    const current = this.#link
-    if (current !== null && sameEndpoint(current.endpoint, endpoint)) return current
+  #linkTo(endpoint: Endpoint): NodeLink {
+    if (this.#link?.isTo(endpoint) === true) return this.#link
     this.#retire()
-    const link = this.#dial(endpoint)
+    const { dialNode, connectTimeoutMs, nodeId } = this.#options
+    const link: NodeLink = new NodeLink(dialNode, endpoint, {
+      clientId: `broker-${nodeId}`,
+      connectTimeoutMs,
+      onEnd: () => this.#forget(link),
+    })
+    this.#links.add(link)
     this.#link = link
     return link
   }
 
-  #dial(endpoint: Endpoint): Link {
-    const { env, connectTimeoutMs, nodeId } = this.#options
-    const abort = new AbortController()
-    const { signal } = abort
-    const connecting = connect({
-      env,
-      endpoint,
-      clientId: `broker-${nodeId}`,
-      wire: 'native',
-      connectTimeoutMs,
-      signal,
-    })
-    const link: Link = {
-      endpoint,
-      connected: connecting,
-      connection: null,
-      drop: () => {
-        abort.abort(new ConnectionError('local', endpoint))
-        link.connection?.close()
-      },
-    }
-    this.#links.add(link)
-    connecting.then(
-      (connection) => {
-        link.connection = connection
-        connection.onceClosed(() => this.#forget(link))
-        if (signal.aborted) connection.close()
-      },
-      // The error reaches callers through `link.connected`.
-      () => this.#forget(link),
-    )
-    return link
-  }
-
-  #forget(link: Link): void {
+  #forget(link: NodeLink): void {
     this.#links.delete(link)
     if (this.#link === link) this.#link = null
   }
@@ -189,7 +152,7 @@ export class ControllerRoute {
   #onLeaderChange(): void {
     const { id, endpoint } = this.#options.quorum.leader
     if (this.#link === null || id === NO_NODE) return
-    if (endpoint === null || !sameEndpoint(this.#link.endpoint, endpoint)) this.#retire()
+    if (endpoint === null || !this.#link.isTo(endpoint)) this.#retire()
   }
 
   /** Stops using the current link. Its requests in flight get `retireMs` to finish. */
@@ -197,7 +160,7 @@ export class ControllerRoute {
     const link = this.#link
     this.#link = null
     if (link === null) return
-    if (this.#options.retireMs === 0 || (link.connection?.inFlightRequests ?? 0) === 0) link.drop()
+    if (this.#options.retireMs === 0 || link.inFlightRequests === 0) link.drop()
     else this.#options.env.timers.after(this.#options.retireMs, () => link.drop())
   }
 
@@ -217,8 +180,4 @@ function notSent<N extends ControllerApi>(reason: string): Outcome<N> {
 
 function unknown<N extends ControllerApi>(reason: string): Outcome<N> {
   return { kind: 'unknown', reason }
-}
-
-function sameEndpoint(a: Endpoint, b: Endpoint): boolean {
-  return a.host === b.host && a.port === b.port
 }

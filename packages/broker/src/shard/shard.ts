@@ -9,7 +9,7 @@
 import { BufferPool, DurationHistogram } from '@millrace/base'
 import type { Endpoint, Env, NodeId } from '@millrace/base'
 import { GroupCoordinator } from '@millrace/coordinator'
-import { dispatchOn, RequestMetrics, Server } from '@millrace/net'
+import { dispatchOn, nodeDialler, RequestMetrics, Server } from '@millrace/net'
 import type { Dispatch } from '@millrace/net'
 import { isAvailable, MetadataDelta } from '@millrace/metadata'
 import type { ListenerConfig, ShardConfig } from '../config.ts'
@@ -117,7 +117,8 @@ export class Shard implements ShardControl {
       if (config.shards > 1) void supervisor.leaderLost({ shard: start.shard, leaderId, isLost })
     }
     const { nodeId, clusterId } = config
-    this.#fetcher = new ReplicaFetcher({ env, nodeId, clusterId, pool, quota, onLostChanged })
+    const dialNode = nodeDialler(env)
+    this.#fetcher = new ReplicaFetcher({ env, dialNode, nodeId, clusterId, pool, quota, onLostChanged })
     this.#lostLeaders = new LostLeaders(env.clock, this.#fetcher, this.#cluster.image)
     this.#cluster.lostForMs = (id) => this.#lostLeaders.lostForMs(id)
     this.#proposals = new AlterPartitionQueue({

@@ -504,10 +504,10 @@ const NONE_CLAIMED: ReadonlySet<string> = new Set()
 const OLD_LEADER_ANSWERS_MS = 150
 
 function controllerRoute(options: SupervisorOptions, retireMs: number): ControllerRoute {
-  const { env, config, quorum, localController } = options
+  const { env, dialNode, config, quorum, localController } = options
   const { nodeId, heartbeatIntervalMs } = config
   const connectTimeoutMs = 3 * heartbeatIntervalMs
-  return new ControllerRoute({ env, nodeId, quorum, localController, connectTimeoutMs, retireMs })
+  return new ControllerRoute({ env, dialNode, nodeId, quorum, localController, connectTimeoutMs, retireMs })
 }
 
 /** The address that other nodes, and clients of other brokers, are given. */

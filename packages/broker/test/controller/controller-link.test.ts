@@ -1,6 +1,6 @@
 import { NO_NODE, nodeId } from '@millrace/base'
 import { nodeEnv, silentLog } from '@millrace/base/node'
-import { localRequester } from '@millrace/net'
+import { nodeDialler, localRequester } from '@millrace/net'
 import { ErrorCode, errorInfo } from '@millrace/protocol'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -35,6 +35,7 @@ class Rig {
     const { quorum, local: localController } = this
     const route = new ControllerRoute({
       env,
+      dialNode: nodeDialler(env),
       nodeId: SELF,
       quorum,
       localController,

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { randomUuid } from '@millrace/base'
 import type { Endpoint, Logger } from '@millrace/base'
 import { nodeClientEnv, nodeEnv, silentLog } from '@millrace/base/node'
-import { connect } from '@millrace/net'
+import { nodeDialler, connect } from '@millrace/net'
 import type { ClientConnection, WireName } from '@millrace/net'
 import type { ResponseOf } from '@millrace/protocol'
 import { LogDirectory } from '@millrace/storage'
@@ -60,6 +60,7 @@ export async function brokerParts(
   )
   const config = testConfig(path, changes)
   const connections = {
+    dialNode: nodeDialler(env),
     metadata: publisher,
     quorum,
     localController: metadata,

@@ -284,10 +284,7 @@ export class Fetcher {
     if (!this.#isWanted && this.#reservedBytes === 0) this.#cluster.closeLane(this.#lane)
   }
 
-  /**
-   * Size limit for the next answer. 0 means wait until more is delivered, because a small answer costs as much as a
-   * large one.
-   */
+  /** Size limit for the next answer. 0: wait for more room, because a small answer costs as much as a large one. */
   #roomForAnswer(): number {
     const { maxBytes, partitionMaxBytes, prefetchBytes } = this.#options
     // A parked fetch keeps its share. There is one share per leader, and one for the records being read.
@@ -527,10 +524,7 @@ export class Fetcher {
     this.#cluster.events.publish('retry', { operation: fetchFrom(cursor), ...retry })
   }
 
-  /**
-   * A topic counts as gone only after `unknownTopicTimeoutMs`, because a broker that just started or is cut off may not
-   * know it.
-   */
+  /** Waits for `unknownTopicTimeoutMs`, because a broker that just started or is cut off may not know the topic. */
   #isGone(cursor: PartitionCursor, nowMs: number): boolean {
     const { metadata, options } = this.#cluster
     const isMissing = metadata.isMissing(cursor.topic, cursor.partition)

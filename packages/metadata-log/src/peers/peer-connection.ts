@@ -5,13 +5,12 @@
  * Invariants: each request is answered exactly once, with null when there is no answer; nothing is called back after
  * `close`.
  */
-import type { BufferPool, Endpoint, Logger, TimerId } from '@millrace/base'
+import type { BufferPool, Endpoint, Env, Logger, TimerId } from '@millrace/base'
 import {
   type ClientConnection,
-  connect,
   ConnectionError,
   type ConnectionErrorReason,
-  type ConnectOptions,
+  type DialNode,
   RequestTimeoutError,
 } from '@millrace/net'
 import { ErrorCode, errorInfo } from '@millrace/protocol'
@@ -21,7 +20,8 @@ import { raftApis, toWireRequest } from './wire-request.ts'
 import { fromWireResponse } from './wire-response.ts'
 
 export interface PeerOptions {
-  readonly env: ConnectOptions['env']
+  readonly env: Pick<Env, 'clock' | 'timers'>
+  readonly dialNode: DialNode
   readonly log: Logger
   readonly pool: BufferPool
   /** Identifies this node in the peer's log. */
@@ -132,18 +132,10 @@ export class PeerConnection {
   }
 
   #dial(): void {
-    const { env, clientId, requestTimeoutMs, pool } = this.#options
+    const { dialNode, clientId, requestTimeoutMs, pool } = this.#options
     this.#dialing = true
     const { signal } = this.#aborted
-    const attempt = connect({
-      env,
-      endpoint: this.endpoint,
-      clientId,
-      wire: 'native',
-      connectTimeoutMs: requestTimeoutMs,
-      signal,
-      pool,
-    })
+    const attempt = dialNode(this.endpoint, { clientId, connectTimeoutMs: requestTimeoutMs, signal, pool })
     attempt.then(
       (connection) => this.#onOpen(connection),
       (error: unknown) => {

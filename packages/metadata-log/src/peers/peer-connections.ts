@@ -1,11 +1,12 @@
 /** The connections to all other replicas of the metadata log, by node id. */
-import { BufferPool, type Logger, type NodeId } from '@millrace/base'
-import type { ConnectOptions } from '@millrace/net'
+import { BufferPool, type Env, type Logger, type NodeId } from '@millrace/base'
+import type { DialNode } from '@millrace/net'
 import type { RaftEffect } from '@millrace/raft'
 import { type Answered, PeerConnection } from './peer-connection.ts'
 
 export interface PeerConnectionsOptions {
-  readonly env: ConnectOptions['env']
+  readonly env: Pick<Env, 'clock' | 'timers'>
+  readonly dialNode: DialNode
   readonly log: Logger
   readonly clusterId: string
   readonly nodeId: NodeId
@@ -41,9 +42,10 @@ export class PeerConnections {
     if (known !== undefined && known.endpoint.host === endpoint.host && known.endpoint.port === endpoint.port)
       return known
     known?.retire()
-    const { env, log, clusterId, nodeId, requestTimeoutMs } = this.#options
+    const { env, dialNode, log, clusterId, nodeId, requestTimeoutMs } = this.#options
     const peer = new PeerConnection(endpoint, {
       env,
+      dialNode,
       log: log.child({ peerId: id }),
       pool: this.#pool,
       clientId: `quorum-${nodeId}`,

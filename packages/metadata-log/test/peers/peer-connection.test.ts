@@ -11,7 +11,7 @@ import {
   type Uuid,
 } from '@millrace/base'
 import { nodeEnv, silentLog } from '@millrace/base/node'
-import { Server } from '@millrace/net'
+import { nodeDialler, Server } from '@millrace/net'
 import { advertisedVersions, type RequestOf } from '@millrace/protocol'
 import type { RaftRequest, RaftResponse } from '@millrace/raft'
 import { describe, expect, onTestFinished, test } from 'vitest'
@@ -51,7 +51,8 @@ const REQUEST: RaftRequest = {
 
 function optionsOf(net: Env['net'], onGone = (): void => {}): PeerOptions {
   return {
-    env: { ...env, net },
+    env,
+    dialNode: nodeDialler({ ...env, net }),
     log: silentLog,
     pool: new BufferPool({ maxPooledBytes: 0 }),
     clientId: 'test',
@@ -175,7 +176,8 @@ test('a snapshot comes over a network that is too slow for chunks of the usual s
   await world.settle()
   const peer = new PeerConnection(endpoint, {
     ...optionsOf(loopback.net),
-    env: { clock, timers, net: loopback.net },
+    env: { clock, timers },
+    dialNode: nodeDialler({ clock, timers, net: loopback.net }),
   })
   loopback.chunkPauseMs = 100
   const replica = { id: nodeId(2), directoryId: 'bWlsbHJhY2UtYnJva2VyMQ' as Uuid }

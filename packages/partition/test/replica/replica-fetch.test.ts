@@ -1,7 +1,7 @@
 /** Both sides together, over a network: what replication costs in messages. */
 import { BufferPool, nodeId, offset } from '@millrace/base'
 import type { Offset } from '@millrace/base'
-import { type Dispatch, Server } from '@millrace/net'
+import { nodeDialler, type Dispatch, Server } from '@millrace/net'
 import type { RequestOf } from '@millrace/protocol'
 import type { FetchAnswer, FollowerFetch } from '@millrace/replication'
 import { describe, expect, it } from 'vitest'
@@ -84,6 +84,7 @@ class PairRig {
     metadata.register(NODE, { port: 9092 })
     const fetcher = new ReplicaFetcher({
       env,
+      dialNode: nodeDialler(env),
       pool,
       nodeId: FOLLOWER,
       clusterId: 'test',

@@ -49,7 +49,7 @@ export class NodeHttp {
 
   watch(node: NodeView): void {
     this.#state.node = node
-    this.#state.metrics = new NodeMetrics(node, this.#env)
+    this.#state.metrics = new NodeMetrics(node, this.#env.log)
   }
 
   /** @param bootstrap where clients connect; null if this node is no broker */

@@ -5,12 +5,14 @@
 import { type Endpoint, type Env, NO_NODE, type TimerId } from '@millrace/base'
 import { type BrokerConfig, type ControllerChannel, createBroker, type ShardMetrics } from '@millrace/broker'
 import type { MetadataQuorum } from '@millrace/metadata-log'
+import type { DialNode } from '@millrace/net'
 import type { SpaceWatch } from '@millrace/storage'
 import type { NodeFolder } from '../data-folder/node-folder.ts'
 import { StartupError } from '../startup/startup-error.ts'
 
 export interface BrokerRoleOptions {
   readonly env: Env
+  readonly dialNode: DialNode
   readonly config: BrokerConfig
   readonly folder: NodeFolder
   readonly space: SpaceWatch
@@ -30,10 +32,11 @@ export class BrokerRole {
   #isGivenUp = false
 
   constructor(options: BrokerRoleOptions) {
-    const { env, config, folder, quorum, localController } = options
+    const { env, dialNode, config, folder, quorum, localController } = options
     const { directoryId } = folder.identity
     this.#options = options
     this.#broker = createBroker(env, config, {
+      dialNode,
       metadata: quorum,
       quorum,
       localController,

@@ -5,6 +5,7 @@
 import type { Endpoint, Env, NodeId } from '@millrace/base'
 import type { ListenerConfig, ShardMetrics } from '@millrace/broker'
 import { MetadataQuorum } from '@millrace/metadata-log'
+import { type DialNode, nodeDialler } from '@millrace/net'
 import { BrokerRole } from './broker-role.ts'
 import type { LoadedConfig } from '../config/load-config.ts'
 import { type NodeConfig, nodeConfig } from '../config/node-config.ts'
@@ -59,6 +60,7 @@ export interface NodeView {
   readonly isBroker: boolean
   readonly isController: boolean
   readonly quorum: MetadataQuorum
+  readonly dialNode: DialNode
   /** The keys set in its file, flags and environment. */
   readonly staticEntries: ReadonlyMap<string, string>
   /** One line that says why the node is not serving; null while it serves. */
@@ -80,10 +82,11 @@ export async function startNode(
 ): Promise<RunningNode> {
   const config = nodeConfig(loaded)
   const { env, space } = nodeSpace(world, config)
+  const dialNode = nodeDialler(env)
   for (const warning of roleWarnings(config.roles, config.quorum.autoJoin)) env.log.warn({}, warning)
   const opened = new AsyncDisposableStack()
   try {
-    await refuseTwin(env, config)
+    await refuseTwin(dialNode, config)
     const folder = await openNodeFolder(env, config)
     let isOpenedByBroker = false
     opened.defer(async () => {
@@ -91,7 +94,7 @@ export async function startNode(
     })
     space.start()
     opened.defer(() => space.stop())
-    const quorum = await openQuorum(env, config, folder)
+    const quorum = await openQuorum(env, dialNode, config, folder)
     opened.defer(() => quorum.close())
     onQuorum?.(quorum)
 
@@ -108,6 +111,7 @@ export async function startNode(
         ? null
         : new BrokerRole({
             env,
+            dialNode,
             config: { ...config.broker, clusterId },
             folder,
             space,
@@ -122,12 +126,13 @@ export async function startNode(
       isBroker: config.roles.isBroker,
       isController: config.roles.isController,
       quorum,
+      dialNode,
       staticEntries: loaded.explicit,
       obstacle: () => space.obstacle ?? broker?.obstacle ?? null,
       shardMetrics: async () => (await broker?.metrics()) ?? new Map<number, ShardMetrics>(),
       uncleanElections: () => controller?.active.uncleanElections ?? 0,
     })
-    const refused = watchQuorum(env, { nodeId: config.nodeId, clusterId, quorum, broker }, opened)
+    const refused = watchQuorum(env, { dialNode, nodeId: config.nodeId, clusterId, quorum, broker }, opened)
     isOpenedByBroker = broker !== null
     const brokerEndpoint = (await broker?.start()) ?? null
     if (broker !== null) {
@@ -144,6 +149,7 @@ export async function startNode(
 }
 
 interface WatchedNode {
+  readonly dialNode: DialNode
   readonly nodeId: NodeId
   readonly clusterId: string
   readonly quorum: MetadataQuorum
@@ -153,12 +159,13 @@ interface WatchedNode {
 /** @returns `RunningNode.refused` */
 function watchQuorum(
   env: Env,
-  { nodeId, clusterId, quorum, broker }: WatchedNode,
+  { dialNode, nodeId, clusterId, quorum, broker }: WatchedNode,
   opened: AsyncDisposableStack,
 ): Promise<StartupError> {
   const { promise: refused, resolve: refuse } = Promise.withResolvers<StartupError>()
   const watch = new QuorumWatch({
     env,
+    dialNode,
     nodeId,
     clusterId,
     quorum,
@@ -199,12 +206,13 @@ async function closeAll(env: Env, opened: AsyncDisposableStack): Promise<void> {
  * Two controllers with the same id would take the vote from each other, each acting as the replacement for a lost disk.
  * The check runs before this node listens, so the answer can't come from itself.
  */
-async function refuseTwin(env: Env, { controllerListener, roles: { ownVoter } }: NodeConfig): Promise<void> {
+async function refuseTwin(dialNode: DialNode, { controllerListener, roles }: NodeConfig): Promise<void> {
+  const { ownVoter } = roles
   if (ownVoter === null || controllerListener === null) return
   const { host, port } = controllerListener
   // If this node is about to listen at that address, a twin shows up as an address in use.
   if (host === ownVoter.host && port === ownVoter.port) return
-  if ((await askForCluster(env, ownVoter, `controller-${ownVoter.id}`)) === null) return
+  if ((await askForCluster(dialNode, ownVoter, `controller-${ownVoter.id}`)) === null) return
   const address = formatEndpoint(ownVoter)
   throw new StartupError(
     'NODE_ID_IN_USE',
@@ -213,11 +221,17 @@ async function refuseTwin(env: Env, { controllerListener, roles: { ownVoter } }:
   )
 }
 
-function openQuorum(env: Env, config: NodeConfig, { identity }: NodeFolder): Promise<MetadataQuorum> {
+function openQuorum(
+  env: Env,
+  dialNode: DialNode,
+  config: NodeConfig,
+  { identity }: NodeFolder,
+): Promise<MetadataQuorum> {
   const { roles, controllerListener, dataDirectory, nodeId, quorum } = config
   const listener = controllerListener === null ? UNREACHABLE : advertised(controllerListener)
   return MetadataQuorum.open({
     env,
+    dialNode,
     dataDirectory,
     ...identity,
     canVote: roles.isController,

@@ -6,11 +6,13 @@
  */
 import { type Endpoint, type Env, NO_NODE, type NodeId, type TimerId } from '@millrace/base'
 import type { MetadataQuorum } from '@millrace/metadata-log'
+import type { DialNode } from '@millrace/net'
 import { askForCluster } from './controller-question.ts'
 import { formatEndpoint } from '../config/listener.ts'
 
 export interface QuorumWatchOptions {
-  readonly env: Pick<Env, 'net' | 'clock' | 'timers' | 'log'>
+  readonly env: Pick<Env, 'clock' | 'timers' | 'log'>
+  readonly dialNode: DialNode
   readonly nodeId: NodeId
   readonly clusterId: string
   readonly quorum: Pick<MetadataQuorum, 'leader' | 'voters'>
@@ -62,7 +64,7 @@ export class QuorumWatch {
   }
 
   async #ask(voter: Voter): Promise<Finding> {
-    return { voter, clusterId: await askForCluster(this.#options.env, voter.endpoint, 'quorum-watch') }
+    return { voter, clusterId: await askForCluster(this.#options.dialNode, voter.endpoint, 'quorum-watch') }
   }
 
   #report(findings: readonly Finding[]): void {

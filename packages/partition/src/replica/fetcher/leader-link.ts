@@ -7,8 +7,8 @@
  * request is parked there too. Only responses on the current connection count.
  */
 import type { BufferPool, Endpoint, Env, NodeId, TimerId } from '@millrace/base'
-import { connect, ConnectionError, RequestTimeoutError } from '@millrace/net'
-import type { ClientConnection } from '@millrace/net'
+import { ConnectionError, RequestTimeoutError } from '@millrace/net'
+import type { ClientConnection, DialNode } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
 import type { ResponseOf } from '@millrace/protocol'
 import type { FetchingReplica } from '../replica-fetch.ts'
@@ -17,7 +17,8 @@ import { type FetchNews, NO_NEWS, PendingFetches, type SentFetch } from './pendi
 export type PartitionResponse = ResponseOf<'Fetch'>['responses'][number]['partitions'][number]
 
 export interface LeaderLinkOptions {
-  readonly env: Pick<Env, 'net' | 'timers' | 'clock' | 'log'>
+  readonly env: Pick<Env, 'timers' | 'clock' | 'log'>
+  readonly dialNode: DialNode
   readonly nodeId: NodeId
   /** Lets a broker of another cluster, which may now have our leader's address, refuse the request. */
   readonly clusterId: string
@@ -146,17 +147,14 @@ export class LeaderLink {
   }
 
   #dial(): void {
-    const { env, nodeId, pool } = this.#options
+    const { dialNode, nodeId, pool } = this.#options
     const endpoint = this.#options.endpoint()
     if (endpoint === null) return this.#giveUp(`broker ${this.leaderId} is not registered`)
     const attempt = new AbortController()
     this.#dialling = { endpoint, attempt }
-    connect({
-      env,
-      endpoint,
+    dialNode(endpoint, {
       pool,
       clientId: `broker-${nodeId}`,
-      wire: 'native',
       connectTimeoutMs: CONNECT_TIMEOUT_MS,
       signal: attempt.signal,
     }).then(

@@ -2,6 +2,7 @@
 import { assert, NO_NODE } from '@millrace/base'
 import type { BufferPool, Endpoint, Env, NodeId } from '@millrace/base'
 import { MetadataImage } from '@millrace/metadata'
+import type { DialNode } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
 import type { FetchAnswer, FetchError, FollowerFetch } from '@millrace/replication'
 import type { FetchingReplica, ReplicaFetches } from '../replica-fetch.ts'
@@ -12,7 +13,8 @@ import { LeaderLink, type PartitionResponse } from './leader-link.ts'
 import { CATCH_UP_BYTES_MAX, type SentFetch } from './pending-fetches.ts'
 
 export interface ReplicaFetcherOptions {
-  readonly env: Pick<Env, 'net' | 'timers' | 'clock' | 'log'>
+  readonly env: Pick<Env, 'timers' | 'clock' | 'log'>
+  readonly dialNode: DialNode
   readonly nodeId: NodeId
   readonly clusterId: string
   readonly pool: BufferPool

@@ -1,7 +1,7 @@
 /** A shard of a leading broker that keeps every Fetch until the test answers it, and a follower that remembers its answers. */
 import { BufferPool, nodeId, offset } from '@millrace/base'
 import type { LeaderEpoch, NodeId, Offset, Uuid } from '@millrace/base'
-import { type Connection, type Dispatch, Server } from '@millrace/net'
+import { nodeDialler, type Connection, type Dispatch, Server } from '@millrace/net'
 import { LateAnswer } from '@millrace/protocol'
 import type { NoResponse, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { RecordBatchView } from '@millrace/record'
@@ -115,7 +115,8 @@ export class FetcherRig {
     const { clock, timers, log } = this.world
     this.quota = testQuota(clock)
     this.fetcher = new ReplicaFetcher({
-      env: { clock, timers, log, net: this.net.net },
+      env: { clock, timers, log },
+      dialNode: nodeDialler({ clock, timers, net: this.net.net }),
       nodeId: FOLLOWER,
       clusterId: 'test',
       pool: this.pool,

@@ -5,12 +5,12 @@
  * Owns: the state kept between two scrapes.
  */
 import { readdir } from 'node:fs/promises'
-import { DurationHistogram } from '@millrace/base'
+import { DurationHistogram, type Logger } from '@millrace/base'
 import { openFilesMax } from '@millrace/base/node'
 import { PARTITION_COLUMNS, type ShardMetrics } from '@millrace/broker'
 import type { NodeView } from '../../node/node.ts'
 import { consumerLag, localRanges, missingRanges } from './consumer-lag.ts'
-import { ReadableRanges, type ReadableRangesOptions } from './readable-ranges.ts'
+import { ReadableRanges } from './readable-ranges.ts'
 import { Exposition, labelText, type LabelText } from './exposition.ts'
 import { countBrokers, countPartitions, type PartitionCounts } from './metadata-metrics.ts'
 import { MetadataEvents } from './metadata-events.ts'
@@ -40,10 +40,11 @@ export class NodeMetrics {
   /** The answer being built. Concurrent scrapes share it. */
   #answer: Promise<string> | null = null
 
-  constructor(node: NodeView, env: ReadableRangesOptions['env']) {
+  constructor(node: NodeView, log: Logger) {
+    const { dialNode, nodeId, quorum } = node
     this.#node = node
-    this.#events = new MetadataEvents(node.nodeId, node.quorum)
-    this.#ranges = new ReadableRanges({ env, nodeId: node.nodeId })
+    this.#events = new MetadataEvents(nodeId, quorum)
+    this.#ranges = new ReadableRanges({ log, dialNode, nodeId, image: () => quorum.image })
   }
 
   close(): void {
@@ -185,7 +186,7 @@ export class NodeMetrics {
       }
     }
     const ranges = localRanges(all)
-    await this.#ranges.complete(ranges, missingRanges(all, ranges), this.#node.quorum.image)
+    await this.#ranges.complete(ranges, missingRanges(all, ranges))
     out.begin(groupMetrics.lag)
     for (const { commits } of all) {
       for (const [consumergroup, topics] of consumerLag(commits, ranges)) {

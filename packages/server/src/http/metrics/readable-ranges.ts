@@ -4,14 +4,16 @@
  * Owns: a connection to each of those leaders.
  * Invariant: connecting and asking each take at most `TIMEOUT_MS`.
  */
-import type { Env, NodeId } from '@millrace/base'
+import type { Logger, NodeId } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
-import { type ClientConnection, connect } from '@millrace/net'
+import { BrokerChannel, type DialNode } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
 
 export interface ReadableRangesOptions {
-  readonly env: Pick<Env, 'net' | 'clock' | 'timers' | 'log'>
+  readonly log: Logger
+  readonly dialNode: DialNode
   readonly nodeId: NodeId
+  readonly image: () => MetadataImage
 }
 
 /** By topic and partition. */
@@ -30,19 +32,23 @@ const EARLIEST = -2
 
 export class ReadableRanges {
   readonly #options: ReadableRangesOptions
-  readonly #connections = new Map<NodeId, ClientConnection>()
-  #isClosed = false
+  readonly #brokers: BrokerChannel
 
   constructor(options: ReadableRangesOptions) {
+    const { dialNode, nodeId, image } = options
     this.#options = options
+    this.#brokers = new BrokerChannel({
+      dialNode,
+      nodeId,
+      connectTimeoutMs: TIMEOUT_MS,
+      // The first endpoint is the inter-broker listener.
+      endpointOf: (broker) => image().brokers.get(broker)?.endpoints[0],
+    })
   }
 
   /** Adds the ranges of the missing partitions to `known`, as far as their leaders answer. */
-  async complete(
-    known: PartitionTable<ReadableRange>,
-    missing: PartitionTable<null>,
-    image: MetadataImage,
-  ): Promise<void> {
+  async complete(known: PartitionTable<ReadableRange>, missing: PartitionTable<null>): Promise<void> {
+    const image = this.#options.image()
     const byLeader = new Map<NodeId, Map<string, number[]>>()
     for (const [topic, partitions] of missing) {
       for (const index of partitions.keys()) {
@@ -53,25 +59,22 @@ export class ReadableRanges {
         topics.set(topic, [...(topics.get(topic) ?? []), index])
       }
     }
-    await Promise.all([...byLeader].map(([leader, topics]) => this.#ask(leader, topics, known, image)))
+    await Promise.all([...byLeader].map(([leader, topics]) => this.#ask(leader, topics, known)))
   }
 
   close(): void {
-    this.#isClosed = true
-    for (const connection of this.#connections.values()) connection.close()
+    this.#brokers.close()
   }
 
   async #ask(
     leader: NodeId,
     topics: ReadonlyMap<string, readonly number[]>,
     known: PartitionTable<ReadableRange>,
-    image: MetadataImage,
   ): Promise<void> {
     try {
-      const connection = await this.#connectionTo(leader, image)
       const [starts, ends] = await Promise.all([
-        listOffsets(connection, topics, EARLIEST),
-        listOffsets(connection, topics, LATEST),
+        listOffsets(this.#brokers, leader, topics, EARLIEST),
+        listOffsets(this.#brokers, leader, topics, LATEST),
       ])
       for (const [topic, partitions] of ends) {
         for (const [partition, endOffset] of partitions) {
@@ -81,34 +84,15 @@ export class ReadableRanges {
       }
     } catch (error) {
       // It may be down: then its partitions have another leader by the next scrape.
-      this.#connections.get(leader)?.close()
-      this.#connections.delete(leader)
-      this.#options.env.log.debug({ broker: leader, error }, 'no end offsets for the lag of groups')
+      this.#options.log.debug({ broker: leader, error }, 'no end offsets for the lag of groups')
     }
-  }
-
-  async #connectionTo(leader: NodeId, image: MetadataImage): Promise<ClientConnection> {
-    const known = this.#connections.get(leader)
-    if (known !== undefined && known.failure === null) return known
-    const { env, nodeId } = this.#options
-    // The first endpoint is the inter-broker listener.
-    const { host, port } = image.brokers.get(leader)!.endpoints[0]!
-    const connection = await connect({
-      env,
-      endpoint: { host, port },
-      clientId: `broker-${nodeId}`,
-      wire: 'native',
-      connectTimeoutMs: TIMEOUT_MS,
-    })
-    if (this.#isClosed) connection.close()
-    else this.#connections.set(leader, connection)
-    return connection
   }
 }
 
 /** Partitions that are answered with an error are left out. */
 async function listOffsets(
-  connection: ClientConnection,
+  brokers: BrokerChannel,
+  leader: NodeId,
   topics: ReadonlyMap<string, readonly number[]>,
   timestamp: typeof EARLIEST | typeof LATEST,
 ): Promise<PartitionTable<number>> {
@@ -116,7 +100,7 @@ async function listOffsets(
     name,
     partitions: partitions.map((partitionIndex) => ({ partitionIndex, timestamp: timestamp as never })),
   }))
-  const answer = await connection.request('ListOffsets', { topics: asked }, { timeoutMs: TIMEOUT_MS })
+  const answer = await brokers.request(leader, 'ListOffsets', { topics: asked }, { timeoutMs: TIMEOUT_MS })
   const offsets: PartitionTable<number> = new Map()
   for (const { name, partitions } of answer.topics) {
     for (const { partitionIndex, errorCode, offset } of partitions)
