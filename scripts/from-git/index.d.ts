@@ -5609,6 +5609,9 @@ interface RunningCluster extends AsyncDisposable {
 /**
  * Starts a cluster; resolves when every broker serves.
  *
+ * For tests, prefer `startCluster` of `@millrace/testkit`: it can also kill nodes, cut them off and wait for records.
+ * Its options and defaults differ.
+ *
  * @example
  * ```ts
  * await using cluster = await startCluster({ brokers: 3 })

@@ -7,11 +7,20 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { listenersAtPlace, type Logger, type Net, randomUuid } from '@millrace/base'
+import {
+  bootstrapOf,
+  listenersAtPlace,
+  type ListeningRole,
+  type Logger,
+  type Net,
+  nodeSettings,
+  planRoles,
+  randomUuid,
+} from '@millrace/base'
 import { nodeEnv, silentLog } from '@millrace/base/node'
 import { claimPort } from '@millrace/net'
 import type { ProcessRole } from './config/node-roles.ts'
-import { loadSettings } from './embedded-server.ts'
+import { loadSettings, TEST_SETTINGS } from './embedded-server.ts'
 import { formatEndpoint } from './config/listener.ts'
 import type { RunningNode } from './node/node.ts'
 import { startConfigured } from './server.ts'
@@ -53,23 +62,14 @@ export interface RunningCluster extends AsyncDisposable {
 }
 
 const HOST = '127.0.0.1'
-const FIRST_BROKER = 1
-const FIRST_CONTROLLER = 101
 /** File in the cluster's folder that stores the cluster id and the addresses. */
 const CLUSTER_FILE = 'cluster.json'
 
-/** Defaults that suit a test, as in `startEmbeddedServer`. */
-const CLUSTER_SETTINGS = {
-  shards: 0,
-  'flush.policy': 'os',
-  'offsets.topic.num.partitions': 1,
-  'group.initial.rebalance.delay.ms': 0,
-  'codec.threads': 0,
-  'num.recovery.threads.per.data.dir': 0,
-} as const
-
 /**
  * Starts a cluster; resolves when every broker serves.
+ *
+ * For tests, prefer `startCluster` of `@millrace/testkit`: it can also kill nodes, cut them off and wait for records.
+ * Its options and defaults differ.
  *
  * @example
  * ```ts
@@ -81,29 +81,27 @@ const CLUSTER_SETTINGS = {
 export async function startCluster(options: ClusterOptions = {}): Promise<RunningCluster> {
   const { controllers = 3, brokers = 3, data, settings = {}, log = silentLog } = options
   const folder = data === undefined ? mkdtempSync(join(tmpdir(), 'millrace-cluster-')) : resolve(data)
-  const controllerIds = Array.from({ length: controllers }, (_, i) => FIRST_CONTROLLER + i)
-  const brokerIds = Array.from({ length: brokers }, (_, i) => FIRST_BROKER + i)
-  const { clusterId, addresses } = await remembered(folder, [...controllerIds, ...brokerIds])
-  const shared = {
-    ...CLUSTER_SETTINGS,
-    ...settings,
-    'cluster.id': clusterId,
-    'controller.quorum.voters': controllerIds.map((id) => `${id}@${addresses[id]}`).join(','),
-  }
+  const roles = planRoles({ brokers, controllers })
+  const ids = roles.map(({ id }) => id)
+  const { clusterId, addresses } = await remembered(folder, ids)
+  const plan = roles.map((entry) => ({ ...entry, listen: addresses[entry.id]! }))
   const http = settings['http.listeners']
   const taken = new Set(Object.values(addresses).map((address) => Number(address.split(':').at(-1))))
-  const node = (role: ProcessRole, id: number): Node => {
-    const place = [...brokerIds, ...controllerIds].indexOf(id)
-    const own = typeof http === 'string' ? { 'http.listeners': listenersAtPlace(http, place, taken) } : {}
-    return new Node({ id, role, listen: addresses[id]!, data: join(folder, `${role}-${id}`) }, log, {
-      ...shared,
-      ...own,
+  const nodes = plan.map((entry) => {
+    const { id, role } = entry
+    const place = ids.toSorted((a, b) => a - b).indexOf(id)
+    const nodeData = join(folder, `${role}-${id}`)
+    return new Node(entry, nodeData, log, {
+      ...TEST_SETTINGS,
+      ...settings,
+      ...(typeof http === 'string' && { 'http.listeners': listenersAtPlace(http, place, taken) }),
+      // Without controllers the node must refuse to start, not run alone.
+      'process.roles': role,
+      ...nodeSettings(plan, id),
+      'cluster.id': clusterId,
+      'log.dirs': nodeData,
     })
-  }
-  const nodes = [
-    ...controllerIds.map((id) => node('controller', id)),
-    ...brokerIds.map((id) => node('broker', id)),
-  ]
+  })
   const cluster = new Cluster(nodes, data === undefined ? folder : null)
   try {
     await Promise.all(nodes.map((node) => node.start()))
@@ -114,13 +112,6 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
     })
     throw error
   }
-}
-
-interface NodePlan {
-  readonly id: number
-  readonly role: ProcessRole
-  readonly listen: string
-  readonly data: string
 }
 
 class Node implements ClusterNode {
@@ -134,20 +125,18 @@ class Node implements ClusterNode {
   #starting: Promise<RunningNode> | null = null
   #server: RunningNode | null = null
 
-  constructor(plan: NodePlan, log: Logger, shared: NonNullable<ClusterOptions['settings']>) {
-    const { id, role, listen, data } = plan
+  constructor(
+    { id, role, listen }: ListeningRole,
+    data: string,
+    log: Logger,
+    settings: NonNullable<ClusterOptions['settings']>,
+  ) {
     this.id = id
     this.role = role
     this.listen = listen
     this.data = data
     this.#log = log.child({ node: id })
-    this.#settings = {
-      ...shared,
-      'process.roles': role,
-      'node.id': id,
-      'log.dirs': data,
-      listeners: listen,
-    }
+    this.#settings = settings
   }
 
   get server(): RunningNode | null {
@@ -198,10 +187,7 @@ class Cluster implements RunningCluster {
   }
 
   get bootstrap(): string {
-    return this.nodes
-      .filter(({ role }) => role === 'broker')
-      .map(({ listen }) => listen)
-      .join(',')
+    return bootstrapOf(this.nodes)
   }
 
   stop(id: number): Promise<void> {

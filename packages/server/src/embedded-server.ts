@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Logger } from '@millrace/base'
+import { type Logger, ONE_THREAD_SETTINGS } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
 import { type LoadedConfig, loadConfig } from './config/load-config.ts'
 import type { Setting } from './config/setting.ts'
@@ -59,16 +59,15 @@ function settingsFrom(settings: Settings, origin: string): Setting[] {
   return Object.entries(settings).map(([key, value]) => ({ key, value: String(value), origin }))
 }
 
-/** Defaults that suit a test: one thread, a port that the system chooses, no waiting for the disk. */
-const EMBEDDED_SETTINGS = {
-  listeners: '127.0.0.1:0',
-  shards: 0,
+/** Defaults that suit a test: one thread, and no waiting for the disk or for more members of a group. */
+export const TEST_SETTINGS = {
+  ...ONE_THREAD_SETTINGS,
   'flush.policy': 'os',
   'offsets.topic.num.partitions': 1,
   'group.initial.rebalance.delay.ms': 0,
-  'codec.threads': 0,
-  'num.recovery.threads.per.data.dir': 0,
 } as const
+
+const EMBEDDED_SETTINGS = { ...TEST_SETTINGS, listeners: '127.0.0.1:0' } as const
 
 /**
  * Starts a server for a test: in milliseconds, on this thread, in a temporary folder that goes away with it unless

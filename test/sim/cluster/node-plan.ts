@@ -1,4 +1,5 @@
-/** Which nodes a simulated cluster has, and how each is configured. */
+/** The configuration of each node of a simulated cluster. */
+import { type ListeningRole, nodeSettings, ONE_THREAD_SETTINGS, planRoles } from '@millrace/base'
 import { type LoadedConfig, loadConfig } from '@millrace/server'
 import type { FlushPolicy, SwarmConfig } from '../run/swarm-config.ts'
 
@@ -8,15 +9,13 @@ export interface NodePlan {
   readonly name: string
   readonly isController: boolean
   readonly isBroker: boolean
-  readonly settings: Readonly<Record<string, string>>
+  readonly settings: Readonly<Record<string, string | number>>
   /** Of its processes, one after another, and again from the first on: when a record counts as acknowledged. */
   readonly flushPolicies: readonly FlushPolicy[]
 }
 
 export const DATA_FOLDER = '/data'
-const BROKER_PORT = 9092
-const CONTROLLER_PORT = 9093
-const FIRST_CONTROLLER = 101
+const PORTS = { broker: 9092, controller: 9093 } as const
 
 export type ClusterShape = Omit<SwarmConfig, 'load' | 'faults' | 'chaosMs'> & {
   /** Default: the broker's own. */
@@ -24,23 +23,23 @@ export type ClusterShape = Omit<SwarmConfig, 'load' | 'faults' | 'chaosMs'> & {
 }
 
 export function nodePlans(shape: ClusterShape): NodePlan[] {
-  const { controllers, brokers, isCombined, flushPolicy, restartFlushPolicy = flushPolicy } = shape
+  const { flushPolicy, restartFlushPolicy = flushPolicy } = shape
   const flushPolicies = restartFlushPolicy === flushPolicy ? [flushPolicy] : [flushPolicy, restartFlushPolicy]
-  const roles: Pick<NodePlan, 'id' | 'isController' | 'isBroker'>[] = []
-  for (let i = 0; i < controllers; i += 1) {
-    const isBroker = isCombined && i < brokers
-    roles.push({ id: isBroker ? i + 1 : FIRST_CONTROLLER + i, isController: true, isBroker })
-  }
-  for (let i = isCombined ? controllers : 0; i < brokers; i += 1) {
-    roles.push({ id: i + 1, isController: false, isBroker: true })
-  }
-  const voters = roles
-    .filter(({ isController }) => isController)
-    .map(({ id }) => `${id}@${machineOf(id)}:${CONTROLLER_PORT}`)
-  return roles.map((role) => {
-    const name = machineOf(role.id)
-    return { ...role, name, flushPolicies, settings: { ...common(shape), ...own(role, name, voters) } }
-  })
+  const roles = listeningRoles(shape)
+  const has = (id: number, role: string): boolean =>
+    roles.some((entry) => entry.id === id && entry.role === role)
+  return [...new Set(roles.map(({ id }) => id))].map((id) => ({
+    id,
+    name: machineOf(id),
+    isController: has(id, 'controller'),
+    isBroker: has(id, 'broker'),
+    flushPolicies,
+    settings: { ...common(shape), ...nodeSettings(roles, id) },
+  }))
+}
+
+export function listeningRoles(shape: ClusterShape): ListeningRole[] {
+  return planRoles(shape).map(({ id, role }) => ({ id, role, listen: `${machineOf(id)}:${PORTS[role]}` }))
 }
 
 /**
@@ -50,50 +49,25 @@ export function nodePlans(shape: ClusterShape): NodePlan[] {
 export function loadPlan({ settings, flushPolicies }: NodePlan): Promise<LoadedConfig[]> {
   const load = (flushPolicy: FlushPolicy): Promise<LoadedConfig> => {
     const entries = Object.entries({ ...settings, 'flush.policy': flushPolicy })
-    return loadConfig({ flags: entries.map(([key, value]) => ({ key, value, origin: 'simulation' })) })
+    return loadConfig({
+      flags: entries.map(([key, value]) => ({ key, value: String(value), origin: 'simulation' })),
+    })
   }
   return Promise.all(flushPolicies.map(load))
-}
-
-export function bootstrapOf(plans: readonly NodePlan[]): string {
-  return plans
-    .filter(({ isBroker }) => isBroker)
-    .map(({ name }) => `${name}:${BROKER_PORT}`)
-    .join(',')
 }
 
 function machineOf(id: number): string {
   return `n${id}`
 }
 
-function own(
-  { id, isController, isBroker }: Pick<NodePlan, 'id' | 'isController' | 'isBroker'>,
-  name: string,
-  voters: readonly string[],
-): Record<string, string> {
-  const listeners = [
-    ...(isBroker ? [`PLAINTEXT://${name}:${BROKER_PORT}`] : []),
-    ...(isController ? [`CONTROLLER://${name}:${CONTROLLER_PORT}`] : []),
-  ]
-  const roles = [...(isBroker ? ['broker'] : []), ...(isController ? ['controller'] : [])]
-  return {
-    'node.id': String(id),
-    'process.roles': roles.join(','),
-    'controller.quorum.voters': voters.join(','),
-    listeners: listeners.join(','),
-  }
-}
-
-function common(shape: ClusterShape): Record<string, string> {
+function common(shape: ClusterShape): NodePlan['settings'] {
   const { timeoutFactor, segmentBytes, snapshotBytes, snapshotIntervalMs, autoJoin } = shape
   const scaled = (ms: number): string => String(Math.round(ms * timeoutFactor))
   return {
     'log.dirs': DATA_FOLDER,
     'log.dir.reserve.bytes': String(shape.reserveBytes ?? 0),
     'allow.insecure': 'true',
-    shards: '0',
-    'codec.threads': '0',
-    'num.recovery.threads.per.data.dir': '0',
+    ...ONE_THREAD_SETTINGS,
     'controller.quorum.fetch.timeout.ms': scaled(1000),
     'controller.quorum.election.timeout.ms': scaled(500),
     'controller.quorum.election.backoff.max.ms': scaled(300),

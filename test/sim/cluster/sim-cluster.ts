@@ -1,12 +1,14 @@
 /** A cluster of real nodes in a simulated world. */
+import { bootstrapOf } from '@millrace/base'
 import type { LoadedConfig } from '@millrace/server'
 import { EventKind, type World } from '@millrace/sim'
 import { type ClusterChecks, clusterChecks } from './cluster-checks.ts'
 import { ClusterNode } from './cluster-node.ts'
-import { bootstrapOf, type ClusterShape, loadPlan, type NodePlan, nodePlans } from './node-plan.ts'
+import { type ClusterShape, listeningRoles, loadPlan, type NodePlan, nodePlans } from './node-plan.ts'
 
 export interface LoadedPlans {
   readonly plans: readonly NodePlan[]
+  readonly bootstrap: string
   /** Of each plan what `loadPlan` made of it. */
   readonly loaded: readonly (readonly LoadedConfig[])[]
 }
@@ -17,7 +19,11 @@ const START_SPREAD_MS = 400
 /** Before the simulation: reads what nodes read from files. */
 export async function loadPlans(shape: ClusterShape): Promise<LoadedPlans> {
   const plans = nodePlans(shape)
-  return { plans, loaded: await Promise.all(plans.map((plan) => loadPlan(plan))) }
+  return {
+    plans,
+    bootstrap: bootstrapOf(listeningRoles(shape)),
+    loaded: await Promise.all(plans.map((plan) => loadPlan(plan))),
+  }
 }
 
 export class SimCluster {
@@ -27,10 +33,10 @@ export class SimCluster {
   /** Of all brokers. */
   readonly bootstrap: string
 
-  constructor(world: World, { plans, loaded }: LoadedPlans) {
+  constructor(world: World, { plans, bootstrap, loaded }: LoadedPlans) {
     this.world = world
     this.checks = clusterChecks(world, plans, (id) => this.#mayForget(id))
-    this.bootstrap = bootstrapOf(plans)
+    this.bootstrap = bootstrap
     this.nodes = plans.map(
       (plan, index) =>
         new ClusterNode({

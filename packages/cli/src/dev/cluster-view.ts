@@ -1,7 +1,7 @@
 /** A snapshot of a development cluster's state, and what is derived from it. Pure. */
+import type { NodeRole } from '@millrace/base'
 import type { BrokerDescription, QuorumDescription } from '@millrace/client'
 import type { PartitionCounts } from '../cluster/hosted-partitions.ts'
-import type { NodeRole } from './dev-plan.ts'
 
 export interface RunningNode {
   readonly id: number

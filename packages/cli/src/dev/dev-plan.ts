@@ -4,22 +4,27 @@
  *
  * Invariants: brokers have the ids 1, 2, …, controllers 101, 102, …; no two nodes have the same port.
  */
-import { parseUuid } from '@millrace/base'
+import {
+  bootstrapOf,
+  FIRST_NODE_ID,
+  type ListeningRole,
+  type NodeRole,
+  parseUuid,
+  type PlannedRole,
+  planRoles,
+  votersOf,
+} from '@millrace/base'
 import { CliError } from '../program/cli-error.ts'
 
 const NODE_ROLES = ['controller', 'broker'] as const
-export type NodeRole = (typeof NODE_ROLES)[number]
 
 export const DEV_HOST = '127.0.0.1'
 export const DEFAULT_BASE_PORT = 9092
 /** Leaves room for the ports of all nodes above it. */
 export const BASE_PORT_MAX = 65_000
 export const DEFAULT_NODES = 3
-const FIRST_ID = { broker: 1, controller: 101 } as const
 
-export interface PlannedNode {
-  readonly id: number
-  readonly role: NodeRole
+export interface PlannedNode extends PlannedRole {
   readonly port: number
 }
 
@@ -46,7 +51,7 @@ function preferredPort(basePort: number, id: number): number {
 
 /** Keeps the ports of added nodes near those of the existing ones. */
 function basePortOf(known: DevState | null): number {
-  const first = known?.nodes.find(({ id }) => id === FIRST_ID.broker)?.port ?? DEFAULT_BASE_PORT
+  const first = known?.nodes.find(({ id }) => id === FIRST_NODE_ID.broker)?.port ?? DEFAULT_BASE_PORT
   return first <= BASE_PORT_MAX ? first : DEFAULT_BASE_PORT
 }
 
@@ -56,16 +61,16 @@ function basePortOf(known: DevState | null): number {
  * @throws CliError if nodes would have to be removed
  */
 export function planCluster(known: DevState | null, wanted: WantedCluster, newClusterId: string): DevState {
-  const nodes = NODE_ROLES.flatMap((role) => {
-    const before = known?.nodes.filter((node) => node.role === role) ?? []
-    const asked = role === 'broker' ? wanted.brokers : wanted.controllers
-    const count = asked ?? (known === null ? DEFAULT_NODES : before.length)
-    if (count < before.length) throw shrinking(role, before.length, count)
-    return Array.from({ length: count }, (_, index) => {
-      const id = FIRST_ID[role] + index
-      const port = preferredPort(wanted.basePort ?? basePortOf(known), id)
-      return { id, role, port: wanted.basePort === null ? (before[index]?.port ?? port) : port }
-    })
+  const countOf = (role: NodeRole, asked: number | null): number => {
+    const before = known?.nodes.filter((node) => node.role === role).length
+    const count = asked ?? before ?? DEFAULT_NODES
+    if (before !== undefined && count < before) throw shrinking(role, before, count)
+    return count
+  }
+  const controllers = countOf('controller', wanted.controllers)
+  const nodes = planRoles({ controllers, brokers: countOf('broker', wanted.brokers) }).map(({ id, role }) => {
+    const before = wanted.basePort === null ? known?.nodes.find((node) => node.id === id) : undefined
+    return { id, role, port: before?.port ?? preferredPort(wanted.basePort ?? basePortOf(known), id) }
   })
   return { clusterId: known?.clusterId ?? newClusterId, formerClusterId: null, nodes }
 }
@@ -136,17 +141,15 @@ export async function choosePorts(
 
 /** `controller.quorum.voters` of every node. */
 export function votersText(nodes: readonly PlannedNode[]): string {
-  return nodes
-    .filter(({ role }) => role === 'controller')
-    .map(({ id, port }) => `${id}@${DEV_HOST}:${port}`)
-    .join(',')
+  return votersOf(nodes.map(listening))
 }
 
 export function bootstrapText(nodes: readonly PlannedNode[]): string {
-  return nodes
-    .filter(({ role }) => role === 'broker')
-    .map(({ port }) => `${DEV_HOST}:${port}`)
-    .join(',')
+  return bootstrapOf(nodes.map(listening))
+}
+
+function listening({ id, role, port }: PlannedNode): ListeningRole {
+  return { id, role, listen: `${DEV_HOST}:${port}` }
 }
 
 export function nodeName({ role, id }: Pick<PlannedNode, 'role' | 'id'>): string {
@@ -188,7 +191,7 @@ function parsedJson(text: string): unknown {
 function parseNode(id: number, address: unknown): PlannedNode | null {
   const port = Number(/^127\.0\.0\.1:(\d{1,5})$/.exec(String(address))?.[1])
   if (!(port > 0 && port <= 0xffff)) return null
-  return { id, role: id < FIRST_ID.controller ? 'broker' : 'controller', port }
+  return { id, role: id < FIRST_NODE_ID.controller ? 'broker' : 'controller', port }
 }
 
 /** The nodes of one role, by id. A missing id gives null, and so does a role without nodes. */
@@ -196,7 +199,7 @@ function consecutive(nodes: readonly (PlannedNode | null)[], role: NodeRole): (P
   const ofRole = nodes.filter((node) => node?.role === role)
   return Array.from(
     { length: Math.max(1, ofRole.length) },
-    (_, index) => ofRole.find((node) => node?.id === FIRST_ID[role] + index) ?? null,
+    (_, index) => ofRole.find((node) => node?.id === FIRST_NODE_ID[role] + index) ?? null,
   )
 }
 

@@ -2,13 +2,14 @@
  * What `millrace dev` prints. On a terminal, a block that is redrawn in place below lines that stay; elsewhere, a line for
  * each change; in JSON mode, one line on standard output once the cluster is ready, and events on standard error.
  */
+import type { NodeRole } from '@millrace/base'
 import type { Output } from '../terminal/output.ts'
 import { paint } from '../terminal/output.ts'
 import { type ClusterReport, reportSummary, type RunningNode } from './cluster-view.ts'
 import { connectLines } from './connect-text.ts'
 import type { DevCluster, DevNode } from './dev-cluster.ts'
 import type { DevFolder } from './dev-folder.ts'
-import { type MovedNode, nodeName, type NodeRole, type PlannedNode } from './dev-plan.ts'
+import { type MovedNode, nodeName, type PlannedNode } from './dev-plan.ts'
 import { LiveBlock } from './live-block.ts'
 import type { NodeExit } from './node-process.ts'
 import { statusLines } from './status-block.ts'

@@ -1,12 +1,10 @@
 /** How a node of a development cluster is called: the command line, and the settings that suit a laptop. Pure. */
-import { listenersAtPlace } from '@millrace/base'
+import { listenersAtPlace, ONE_THREAD_SETTINGS } from '@millrace/base'
 import { DEV_HOST, type DevState, type PlannedNode, votersText } from './dev-plan.ts'
 
 /** Six processes share a laptop, so they get no worker threads and small pools. Durability stays that of a server. */
 const LAPTOP_SETTINGS: Readonly<Record<string, string | number>> = {
-  shards: 0,
-  'codec.threads': 0,
-  'num.recovery.threads.per.data.dir': 0,
+  ...ONE_THREAD_SETTINGS,
   'buffer.pool.max.bytes': 4_194_304,
 }
 

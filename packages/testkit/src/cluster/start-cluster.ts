@@ -7,6 +7,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { bootstrapOf } from '@millrace/base'
 import { nodeEnv, silentLog } from '@millrace/base/node'
 import { nodeClientEnv } from '@millrace/base/node/client'
 import { type ClaimedPort, claimPort } from '@millrace/net'
@@ -20,7 +21,7 @@ import {
   type Pace,
   type WaitOptions,
 } from './cluster-view.ts'
-import { nodeIds, nodePlans } from './node-plan.ts'
+import { idsOf, nodeConfigs, rolesOf } from './node-configs.ts'
 import { ReadingMembers } from './reading-members.ts'
 import { TestNode } from './test-node.ts'
 import type { TestRecord } from './test-record.ts'
@@ -53,15 +54,13 @@ const PACE: Pace = { timeoutMs: 4000, lookMs: 5 }
  * @throws StartupError for a configuration that can't work
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<TestCluster> {
-  const { brokers, controllers } = nodeIds(options)
+  const roles = rolesOf(options)
   const { net } = nodeEnv()
-  const claims = await Promise.all(
-    [...brokers, ...controllers].map(() => claimPort(net, { host: HOST, port: 0 })),
-  )
+  const claims = await Promise.all(roles.map(() => claimPort(net, { host: HOST, port: 0 })))
   const folder = await mkdtemp(join(tmpdir(), 'millrace-test-'))
-  const endpoints = claims.map(({ port }) => ({ host: HOST, port }))
-  const nodes = nodePlans(options, endpoints, folder).map(
-    (plan) => new TestNode(plan, options.log ?? silentLog),
+  const plan = roles.map((role, i) => ({ ...role, listen: `${HOST}:${claims[i]!.port}` }))
+  const nodes = nodeConfigs(plan, options.config, folder).map(
+    (config) => new TestNode(config, options.log ?? silentLog),
   )
   const cluster = new Cluster(nodes, claims, folder)
   try {
@@ -86,10 +85,10 @@ class Cluster implements TestCluster {
   #closing: Promise<void> | null = null
 
   constructor(nodes: readonly TestNode[], claims: readonly ClaimedPort[], folder: string) {
-    const brokers = nodes.filter(({ plan }) => plan.isBroker).map(({ plan }) => plan)
-    this.bootstrap = brokers.map(({ listen }) => listen).join(',')
-    this.brokers = brokers.map(({ id }) => id)
-    this.controllers = nodes.filter(({ plan }) => !plan.isBroker).map(({ plan }) => plan.id)
+    const plan = nodes.map(({ config }) => config)
+    this.bootstrap = bootstrapOf(plan)
+    this.brokers = idsOf(plan, 'broker')
+    this.controllers = idsOf(plan, 'controller')
     this.#nodes = nodes
     this.#claims = claims
     this.#folder = folder
@@ -151,9 +150,9 @@ class Cluster implements TestCluster {
   }
 
   #node(id: number): TestNode {
-    const found = this.#nodes.find(({ plan }) => plan.id === id)
+    const found = this.#nodes.find(({ config }) => config.id === id)
     if (found !== undefined) return found
-    const ids = this.#nodes.map(({ plan }) => plan.id).join(', ')
+    const ids = this.#nodes.map(({ config }) => config.id).join(', ')
     throw new RangeError(`there is no node ${id}; there are: ${ids}`)
   }
 }

@@ -7,7 +7,7 @@ import type { Logger } from '@millrace/base'
 import { nodeTimers } from '@millrace/base/node'
 import { type RunningNode, startNode } from '@millrace/server'
 import { Machine } from '../machine/machine.ts'
-import { loadPlan, type NodePlan } from './node-plan.ts'
+import { loadNodeConfig, type NodeConfig } from './node-configs.ts'
 
 interface Life {
   /** Null until it serves. */
@@ -18,15 +18,15 @@ interface Life {
 }
 
 export class TestNode {
-  readonly plan: NodePlan
+  readonly config: NodeConfig
   readonly #machine: Machine
   readonly #log: Logger
   #life: Life | null = null
 
-  constructor(plan: NodePlan, log: Logger) {
-    this.plan = plan
-    this.#log = log.child({ node: plan.id })
-    this.#machine = new Machine(`node ${plan.id}`, this.#log)
+  constructor(config: NodeConfig, log: Logger) {
+    this.config = config
+    this.#log = log.child({ node: config.id })
+    this.#machine = new Machine(`node ${config.id}`, this.#log)
   }
 
   get isRunning(): boolean {
@@ -40,7 +40,7 @@ export class TestNode {
     killed.catch(() => {})
     const life: Life = { running: null, killed, onKilled }
     this.#life = life
-    const loaded = await loadPlan(this.plan)
+    const loaded = await loadNodeConfig(this.config)
     if (this.#life !== life) return await killed
     life.running = await Promise.race([startNode(this.#machine.boot(), loaded), killed])
   }
@@ -50,7 +50,7 @@ export class TestNode {
     return new Promise((resolve) => {
       // Between two turns of the event loop no promise of the process is left that could go on.
       nodeTimers.endOfTurn(() => {
-        this.#life?.onKilled(new Error(`node ${this.plan.id} was killed`))
+        this.#life?.onKilled(new Error(`node ${this.config.id} was killed`))
         this.#life = null
         resolve(this.#machine.kill())
       })

@@ -5,11 +5,11 @@
  * processes are dead.
  */
 import { randomInt } from 'node:crypto'
-import type { Logger } from '@millrace/base'
+import { bootstrapOf, type Logger } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
 import { type LoadedConfig, preloadInlineShard } from '@millrace/server'
 import { simulate as simulateWorld, Violation, type World } from '@millrace/sim'
-import { loadPlan, nodeIds, nodePlans } from '../cluster/node-plan.ts'
+import { idsOf, loadNodeConfig, nodeConfigs, rolesOf } from '../cluster/node-configs.ts'
 import { requireDuration, requireWhole } from '../cluster/number-checks.ts'
 import { ReadingMembers } from '../cluster/reading-members.ts'
 import { watchRealWorld } from '../globals/real-world-watch.ts'
@@ -67,14 +67,15 @@ export async function simulate(options: SimulateOptions, test: (sim: Simulation)
 }
 
 async function planCluster(options: SimulateOptions): Promise<ClusterPlan> {
-  const { brokers, controllers } = nodeIds(options)
-  const endpoints = [...brokers, ...controllers].map((id) => ({ host: hostOf(id), port: PORT }))
-  const plans = nodePlans({ ...options, config: { ...DEFAULTS, ...options.config } }, endpoints, '/data')
+  const plan = rolesOf(options).map((role) => ({ ...role, listen: `${hostOf(role.id)}:${PORT}` }))
+  const nodes = nodeConfigs(plan, { ...DEFAULTS, ...options.config }, '/data')
   return {
-    brokers,
-    controllers,
-    bootstrap: brokers.map((id) => `${hostOf(id)}:${PORT}`).join(','),
-    nodes: await Promise.all(plans.map(async (plan) => ({ id: plan.id, config: await loadPlan(plan) }))),
+    brokers: idsOf(plan, 'broker'),
+    controllers: idsOf(plan, 'controller'),
+    bootstrap: bootstrapOf(plan),
+    nodes: await Promise.all(
+      nodes.map(async (node) => ({ id: node.id, config: await loadNodeConfig(node) })),
+    ),
     log: options.log ?? silentLog,
   }
 }

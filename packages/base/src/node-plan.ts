@@ -1,0 +1,67 @@
+/**
+ * The layout of a cluster that we start ourselves (`millrace dev`, both `startCluster`, simulations): its node ids, and the
+ * settings by which the nodes find each other. The caller chooses the addresses.
+ */
+export type NodeRole = 'broker' | 'controller'
+
+export const FIRST_NODE_ID = { broker: 1, controller: 101 } as const
+
+/** Settings that keep a node on its main thread. */
+export const ONE_THREAD_SETTINGS = {
+  shards: 0,
+  'codec.threads': 0,
+  'num.recovery.threads.per.data.dir': 0,
+} as const
+
+export interface ClusterSize {
+  readonly brokers: number
+  readonly controllers: number
+  /** The first brokers are also the controllers. Default: false. */
+  readonly isCombined?: boolean
+}
+
+/** One role of one node. A node with both roles has two entries with the same id. */
+export interface PlannedRole {
+  readonly id: number
+  readonly role: NodeRole
+}
+
+export interface ListeningRole extends PlannedRole {
+  /** `host:port` */
+  readonly listen: string
+}
+
+/** Controllers first, then brokers. */
+export function planRoles({ brokers, controllers, isCombined = false }: ClusterSize): PlannedRole[] {
+  const idOf = (role: NodeRole, index: number): number =>
+    FIRST_NODE_ID[isCombined && index < brokers ? 'broker' : role] + index
+  const plan = (role: NodeRole, length: number): PlannedRole[] =>
+    Array.from({ length }, (_, index) => ({ id: idOf(role, index), role }))
+  return [...plan('controller', controllers), ...plan('broker', brokers)]
+}
+
+/** The value of `controller.quorum.voters`. */
+export function votersOf(plan: readonly ListeningRole[]): string {
+  return plan.flatMap(({ id, role, listen }) => (role === 'controller' ? `${id}@${listen}` : [])).join(',')
+}
+
+/** The brokers' addresses, comma-separated. */
+export function bootstrapOf(plan: readonly ListeningRole[]): string {
+  return plan.flatMap(({ role, listen }) => (role === 'broker' ? listen : [])).join(',')
+}
+
+/** The settings that place one node in its cluster. A broker without controllers is its own quorum. */
+export function nodeSettings(plan: readonly ListeningRole[], id: number): Record<string, string> {
+  const own = plan.filter((entry) => entry.id === id).toSorted((a, b) => (a.role < b.role ? -1 : 1))
+  const voters = votersOf(plan)
+  const listenerOf = ({ role, listen }: ListeningRole): string =>
+    own.length === 1 ? listen : `${role === 'broker' ? 'PLAINTEXT' : 'CONTROLLER'}://${listen}`
+  return {
+    'node.id': String(id),
+    listeners: own.map(listenerOf).join(','),
+    ...(voters !== '' && {
+      'process.roles': own.map(({ role }) => role).join(','),
+      'controller.quorum.voters': voters,
+    }),
+  }
+}

@@ -1,0 +1,84 @@
+/** Turns a test's options into the configuration of each node. */
+import {
+  type ListeningRole,
+  nodeSettings,
+  ONE_THREAD_SETTINGS,
+  type PlannedRole,
+  planRoles,
+} from '@millrace/base'
+import { type LoadedConfig, loadConfig } from '@millrace/server'
+import type { ClusterOptions } from './cluster-options.ts'
+import { requireWhole } from './number-checks.ts'
+
+export interface NodeConfig extends ListeningRole {
+  readonly settings: Readonly<Record<string, string | number | boolean>>
+}
+
+const NODES_MAX = 100
+const REPLICAS_MAX = 3
+
+/** Defaults that suit a test: a small offsets topic, and no waiting for more members of a group. */
+const DEFAULTS = {
+  'offsets.topic.num.partitions': 1,
+  'group.initial.rebalance.delay.ms': 0,
+} as const
+
+/** Keys that a test can't set. That includes thread counts, because other threads would outlive a killed node. */
+const OWN_KEYS: ReadonlySet<string> = new Set([
+  ...Object.keys(ONE_THREAD_SETTINGS),
+  'node.id',
+  'process.roles',
+  'cluster.id',
+  'controller.quorum.voters',
+  'listeners',
+  'http.listeners',
+  'advertised.listeners',
+  'log.dirs',
+  'log.dir',
+  'data.dir',
+])
+
+/** Brokers first. @throws RangeError or TypeError, which names the wrong option */
+export function rolesOf({
+  brokers = 1,
+  controllers = brokers === 1 ? 0 : 1,
+  config = {},
+}: ClusterOptions): PlannedRole[] {
+  requireWhole('brokers', brokers, 1, NODES_MAX)
+  requireWhole('controllers', controllers, brokers === 1 ? 0 : 1, NODES_MAX)
+  for (const key of Object.keys(config)) {
+    if (OWN_KEYS.has(key)) throw new TypeError(`config: ${key} is the testkit's own`)
+  }
+  return planRoles({ brokers, controllers }).toSorted((a, b) => a.id - b.id)
+}
+
+/** @param folder parent of the nodes' data folders */
+export function nodeConfigs(
+  plan: readonly ListeningRole[],
+  config: ClusterOptions['config'],
+  folder: string,
+): NodeConfig[] {
+  const replicas = Math.min(idsOf(plan, 'broker').length, REPLICAS_MAX)
+  const shared = {
+    ...DEFAULTS,
+    'default.replication.factor': replicas,
+    'min.insync.replicas': Math.max(1, replicas - 1),
+    ...config,
+    ...ONE_THREAD_SETTINGS,
+  }
+  return plan.map((node) => ({
+    ...node,
+    settings: { ...shared, ...nodeSettings(plan, node.id), 'log.dirs': `${folder}/${node.id}` },
+  }))
+}
+
+export function idsOf(plan: readonly PlannedRole[], role: PlannedRole['role']): number[] {
+  return plan.filter((node) => node.role === role).map(({ id }) => id)
+}
+
+/** @throws StartupError CONFIG_INVALID */
+export function loadNodeConfig({ settings }: NodeConfig): Promise<LoadedConfig> {
+  return loadConfig({
+    flags: Object.entries(settings).map(([key, value]) => ({ key, value: String(value), origin: 'config' })),
+  })
+}
