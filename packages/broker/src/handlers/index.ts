@@ -5,6 +5,7 @@
 import { type GroupApiName, withShortFilters } from '@millrace/coordinator'
 import type { RequestContext } from '@millrace/net'
 import { type ApiNameOn, type Handler, type Handlers, type HandlersOf, mapApisOn } from '@millrace/protocol'
+import type { ShardConfig } from '../config.ts'
 import type { ControllerChannel, ForwardedApi } from '../controller-channel.ts'
 import type { GroupRouter } from '../coordinator/group-router.ts'
 import { shardedHandlers, type Shards } from '../forwarding/sharded-handler.ts'
@@ -34,6 +35,8 @@ export type HandlerDependencies = Parameters<typeof produceHandler>[0] &
   Parameters<typeof describeConfigsHandler>[0] &
   Parameters<typeof describeLogDirsHandler>[0] &
   Parameters<typeof initProducerIdHandler>[0] & {
+    /** The whole configuration, so that a handler can read any key. */
+    readonly config: ShardConfig
     readonly replicaServing: Parameters<typeof fetchHandler>[1]
   }
 
