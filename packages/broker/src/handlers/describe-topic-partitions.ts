@@ -7,6 +7,7 @@ import type { MetadataImage, PartitionImage, TopicImage } from '@millrace/metada
 import type { RequestContext } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
 import type { Handler, RequestOf, ResponseInputOf } from '@millrace/protocol'
+import type { ShardConfig } from '../config.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import { ALL_TOPIC_OPERATIONS } from './authorized-operations.ts'
 
@@ -15,21 +16,20 @@ type Response = ResponseInputOf<'DescribeTopicPartitions'>
 type TopicResponse = Response['topics'][number]
 type PartitionResponse = TopicResponse['partitions'][number]
 
-/** Kafka's `max.request.partition.size.limit`. */
-const PAGE_PARTITIONS_MAX = 2000
-
 export function describeTopicPartitionsHandler({
+  config,
   cluster,
 }: {
+  readonly config: Pick<ShardConfig, 'pagePartitionsMax'>
   readonly cluster: ClusterView
 }): Handler<'DescribeTopicPartitions', RequestContext> {
-  return (request) => page(request, cluster)
+  return (request) => page(request, cluster, config.pagePartitionsMax)
 }
 
-function page(request: Request, cluster: ClusterView): Response {
+function page(request: Request, cluster: ClusterView, partitionsMax: number): Response {
   const { cursor } = request
   if (cursor !== null && !isCursor(cursor, request)) return everyTopic(request, ErrorCode.INVALID_REQUEST)
-  let room = Math.max(1, Math.min(request.responsePartitionLimit, PAGE_PARTITIONS_MAX))
+  let room = Math.max(1, Math.min(request.responsePartitionLimit, partitionsMax))
   const topics: TopicResponse[] = []
   for (const name of wantedNames(request, cluster.image)) {
     if (cursor !== null && name < cursor.topicName) continue

@@ -10,8 +10,14 @@ export const requestArea = configArea(
       unit: 'bytes',
       text: 'Upper bound of the records in one fetch response, whatever the client asks for. A single larger batch is still answered. Each shard holds at most eight full responses plus one batch. As unread responses pile up, new ones get smaller and large batches wait for their turn.',
     }),
+    'max.request.partition.size.limit': intKey({
+      default: 2000,
+      min: 1,
+      text: 'Most partitions in one DescribeTopicPartitions response. A client fetches the rest with further requests.',
+    }),
   },
   (values) => ({
     fetchResponseBytesMax: values['fetch.max.bytes'],
+    pagePartitionsMax: values['max.request.partition.size.limit'],
   }),
 )

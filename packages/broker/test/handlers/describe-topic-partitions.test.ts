@@ -57,6 +57,14 @@ describe('DescribeTopicPartitions', () => {
     expect(await offline()).toEqual([NODE])
   })
 
+  it('ends a page at max.request.partition.size.limit, whatever the client asks for', async () => {
+    await using fixture = await ShardFixture.open({ topics: { t: 3 }, config: { pagePartitionsMax: 2 } })
+    const request = { topics: named('t'), responsePartitionLimit: 100 }
+    const { topics, nextCursor } = await fixture.send('DescribeTopicPartitions', request)
+    expect(topics[0]!.partitions).toHaveLength(2)
+    expect(nextCursor).toMatchObject({ topicName: 't', partitionIndex: 2 })
+  })
+
   it('goes through all topics by name, a page at a time', async () => {
     await using fixture = await ShardFixture.open({ topics: { b: 3, a: 2, c: 1 } })
     type Cursor = RequestInputOf<'DescribeTopicPartitions'>['cursor']
