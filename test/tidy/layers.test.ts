@@ -1,4 +1,5 @@
 /** layers.json says which packages may import which. Imports, manifests and compiler references must all obey it. */
+import { posix } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { codeOf, importsOf, layers, packages, sourcesOf } from './sources.ts'
 
@@ -70,6 +71,18 @@ describe.each(packages)('package $folder', ({ folder, manifest, references }) =>
     expect(workspaceDependencies(declared).sort(), 'package.json').toEqual([...imported].sort())
     expect([...references].sort(), 'tsconfig.json').toEqual([...imported].sort())
   })
+})
+
+it("the dashboard's server and its page share only the folder `shared`", () => {
+  for (const source of sourcesOf('dashboard')) {
+    const side = /\/src\/(page|shared)\//.exec(source.path)?.[1]
+    for (const specifier of importsOf(source)) {
+      const target = posix.join(source.path, '..', specifier)
+      const where = `${source.path} imports ${specifier}`
+      if (side === undefined) expect(target, where).not.toContain('/src/page/')
+      else expect(target, where).toMatch(new RegExp(`/src/(${side}|shared)/`))
+    }
+  }
 })
 
 describe('the published command line', () => {

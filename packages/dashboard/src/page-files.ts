@@ -1,24 +1,29 @@
 /** The page's own files: modules as they were compiled, or one file where the package was bundled. */
-import { readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { stripTypeScriptTypes } from 'node:module'
 import { StaticFile } from './http/answer.ts'
-import { document } from './page-document.ts'
-import { style } from './page-style.ts'
+import { document } from './http/page-document.ts'
+import { style } from './http/page-style.ts'
 
 const SCRIPT = 'text/javascript; charset=utf-8'
 
-/** The files by URL path. Their folder is beside this module, also after bundling: see scripts/bundling/page.ts. */
+/** The files by URL path. Their folders are beside this module, also after bundling: see scripts/bundling/page.ts. */
 export function pageFiles(): ReadonlyMap<string, StaticFile> {
-  const folder = new URL('./page/', import.meta.url)
+  const folder = new URL('./', import.meta.url)
   const isSource = import.meta.url.endsWith('.ts')
   const ending = isSource ? '.ts' : '.js'
-  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' })
+  // A bundle has the shared modules inside its one file.
+  const names = ['page/', 'shared/']
+    .filter((part) => existsSync(new URL(part, folder)))
+    .flatMap((part) =>
+      readdirSync(new URL(part, folder), { recursive: true, encoding: 'utf8' }).map((name) => part + name),
+    )
     .filter((name) => name.endsWith(ending) && !name.endsWith('.d.ts'))
     .map((name) => name.replaceAll('\\', '/'))
     .toSorted()
   const modules = names.map((name) => {
     const text = readFileSync(new URL(name, folder), 'utf8')
-    return [`/dashboard/page/${name}`, isSource ? stripTypeScriptTypes(text) : text] as const
+    return [`/dashboard/${name}`, isSource ? stripTypeScriptTypes(text) : text] as const
   })
   // Modules that contain only types need not be loaded.
   const loaded = modules.filter(([, text]) => !/^\s*(?:export \{\};?)?\s*$/.test(withoutComments(text)))

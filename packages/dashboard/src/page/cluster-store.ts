@@ -7,7 +7,7 @@ import {
   readingKey,
   type TopicView,
   topicKey,
-} from './cluster-view.ts'
+} from '../shared/cluster-view.ts'
 import { follow } from './server.ts'
 
 const RETRY_MS = 1000

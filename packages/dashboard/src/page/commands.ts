@@ -1,16 +1,7 @@
 /** Lines to paste: into a terminal, or into a program. Pure. */
-import { plainText } from './plain-text.ts'
-import type { RecordView } from './record-view.ts'
-
-/**
- * Quotes the text as one word of a POSIX shell. Control characters are written as escapes, so that a terminal
- * does not obey them.
- */
-export function shellWord(text: string): string {
-  if (/^[\w@%+=:,./-]+$/.test(text)) return text
-  if (plainText(text) === text) return `'${text.replaceAll("'", String.raw`'\''`)}'`
-  return `'${plainText(text).replaceAll("'", String.raw`'\''`)}'`
-}
+import { plainText } from '../shared/plain-text.ts'
+import type { RecordView } from '../shared/record-view.ts'
+import { shellWord } from '../shared/shell-word.ts'
 
 /** An object in one line, as `millrace produce --json` takes it and `consume --output json` prints it. */
 export function recordJson({ partition, timestamp, key, value, headers }: RecordView): string {

@@ -11,7 +11,7 @@ import { topics } from './parts/topics.ts'
 import { verdict } from './parts/verdict.ts'
 import { OVERVIEW, parsePlace, type Place, placeAddress } from './place.ts'
 import { RecordSearch } from './record-search.ts'
-import type { RecordView, SearchRequest, SendAnswer } from './record-view.ts'
+import type { RecordView, SearchRequest, SendAnswer } from '../shared/record-view.ts'
 import { ask } from './server.ts'
 
 /** Wait this long after typing, or each letter of a filter would start a new search. */

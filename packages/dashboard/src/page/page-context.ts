@@ -4,7 +4,7 @@ import type { Description } from './element.ts'
 import { h } from './element.ts'
 import { type Place, placeAddress } from './place.ts'
 import type { RecordSearch } from './record-search.ts'
-import type { RecordView, SendRequest } from './record-view.ts'
+import type { RecordView, SendRequest } from '../shared/record-view.ts'
 
 /** A record that is being edited before it is sent. */
 export type Draft = Omit<SendRequest, 'topic'>

@@ -1,5 +1,5 @@
 /** The page's navigation state, and its URL. Pure. */
-import type { StartPoint } from './record-view.ts'
+import type { StartPoint } from '../shared/record-view.ts'
 
 export interface Place {
   /** Null: the overview. */

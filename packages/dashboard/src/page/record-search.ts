@@ -1,5 +1,5 @@
 /** The page's side of a search: its matches, its progress, and how to continue or stop it. */
-import type { RecordPreview, SearchRequest, SearchUpdate } from './record-view.ts'
+import type { RecordPreview, SearchRequest, SearchUpdate } from '../shared/record-view.ts'
 import { follow } from './server.ts'
 
 /** Most rows that the page keeps in memory. */

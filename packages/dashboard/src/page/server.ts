@@ -1,5 +1,5 @@
 /** Requests to the server. Each carries the header that pages of other sites can't send. */
-import type { Refusal } from './record-view.ts'
+import type { Refusal } from '../shared/record-view.ts'
 
 const HEADERS = { 'x-millrace-dashboard': '1' }
 

@@ -1,5 +1,5 @@
 /** Which topics and groups the page lists, and in which order. Pure. */
-import type { ReadingView, TopicView } from './cluster-view.ts'
+import type { ReadingView, TopicView } from '../shared/cluster-view.ts'
 import type { Place } from './place.ts'
 
 /** A slower change of lag counts as steady. */

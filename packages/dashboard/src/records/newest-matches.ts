@@ -4,7 +4,7 @@
  * Invariant: a partition's kept records have no gap: all matches after the first kept one are kept too. So a later
  * search can continue below that one.
  */
-import type { RecordPreview } from '../page/record-view.ts'
+import type { RecordPreview } from '../shared/record-view.ts'
 
 export class NewestMatches {
   readonly #limit: number

@@ -2,7 +2,7 @@
 import type { Consumer } from '@millrace/consumer-client'
 import type { Producer } from '@millrace/producer-client'
 import type { Admin } from '@millrace/client'
-import type { FieldView, HeaderView, RecordView, SendAnswer, SendRequest } from '../page/record-view.ts'
+import type { FieldView, HeaderView, RecordView, SendAnswer, SendRequest } from '../shared/record-view.ts'
 import { RequestError } from '../http/page-request.ts'
 import { fieldBytes, recordView } from './record-fields.ts'
 

@@ -1,6 +1,6 @@
 /** Records as the page gets them, and as it sends them back. Pure. */
 import { isUtf8 } from 'node:buffer'
-import type { FieldView, RecordPreview, RecordView } from '../page/record-view.ts'
+import type { FieldView, RecordPreview, RecordView } from '../shared/record-view.ts'
 
 export interface RawRecord {
   readonly partition: number

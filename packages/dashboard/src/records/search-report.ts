@@ -1,7 +1,7 @@
 /** Sends a search's progress to the page, a few times a second at most, and no faster than the page reads. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { LineStream } from '../http/line-stream.ts'
-import type { RecordPreview, SearchUpdate } from '../page/record-view.ts'
+import type { RecordPreview, SearchUpdate } from '../shared/record-view.ts'
 import { type RawRecord, recordPreview } from './record-fields.ts'
 
 const EVERY_MS = 150

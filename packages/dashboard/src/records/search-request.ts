@@ -1,5 +1,5 @@
 /** Validates the page's search request. Pure. */
-import type { SearchRequest, StartPoint } from '../page/record-view.ts'
+import type { SearchRequest, StartPoint } from '../shared/record-view.ts'
 import { RequestError } from '../http/page-request.ts'
 
 const isOffset = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0

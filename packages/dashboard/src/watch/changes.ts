@@ -1,8 +1,8 @@
 /** Describes what changed between two polls of the cluster. Pure. */
 import type { BrokerDescription, PartitionDescription, TopicDescription } from '@millrace/client'
-import type { EventKind } from '../page/cluster-view.ts'
-import { nameIn } from '../page/plain-text.ts'
-import { plural } from '../page/quantities.ts'
+import type { EventKind } from '../shared/cluster-view.ts'
+import { nameIn } from '../shared/plain-text.ts'
+import { plural } from '../shared/quantities.ts'
 import type { GroupSeen } from './cluster-reader.ts'
 
 export interface Change {

@@ -6,8 +6,8 @@
  */
 import type { ClusterDescription, QuorumDescription, TopicDescription } from '@millrace/client'
 import { formatEndpoint } from '@millrace/client'
-import type { BrokerView, ClusterView, EventView, ReadingView, TopicView } from '../page/cluster-view.ts'
-import { readingKey } from '../page/cluster-view.ts'
+import type { BrokerView, ClusterView, EventView, ReadingView, TopicView } from '../shared/cluster-view.ts'
+import { readingKey } from '../shared/cluster-view.ts'
 import { brokerChanges, type Change, controllerChange, groupChanges, topicChanges } from './changes.ts'
 import { type GroupSeen, type Offsets, placeKey, type SizesSeen } from './cluster-reader.ts'
 import { ProblemDates } from './problem-dates.ts'

@@ -4,8 +4,8 @@
  * Invariant: without viewers no request is sent and no timer runs.
  */
 import type { Admin } from '@millrace/client'
-import type { ClusterUpdate, ReadingView, TopicView } from '../page/cluster-view.ts'
-import { readingKey, topicKey } from '../page/cluster-view.ts'
+import type { ClusterUpdate, ReadingView, TopicView } from '../shared/cluster-view.ts'
+import { readingKey, topicKey } from '../shared/cluster-view.ts'
 import { ClusterMemory, type MemoryOptions } from './cluster-memory.ts'
 import { ClusterReader } from './cluster-reader.ts'
 import { Poll } from './poll.ts'

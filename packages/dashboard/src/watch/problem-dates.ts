@@ -1,5 +1,5 @@
 /** Dates each problem: by the cluster's own information, or else by when it was first seen. Pure. */
-import type { ProblemView } from '../page/cluster-view.ts'
+import type { ProblemView } from '../shared/cluster-view.ts'
 import type { Problem } from './problems.ts'
 
 /** The first polls take this long to be answered. */

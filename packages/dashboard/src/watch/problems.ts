@@ -1,9 +1,9 @@
 /** Finds the cluster's problems, each with its start time (if the cluster knows it) and advice. Pure. */
 import type { BrokerDescription, QuorumDescription, QuorumReplica, TopicDescription } from '@millrace/client'
-import type { ProblemView, ReadingView, StandstillView } from '../page/cluster-view.ts'
-import { shellWord } from '../page/commands.ts'
-import { nameIn } from '../page/plain-text.ts'
-import { count, plural } from '../page/quantities.ts'
+import type { ProblemView, ReadingView, StandstillView } from '../shared/cluster-view.ts'
+import { shellWord } from '../shared/shell-word.ts'
+import { nameIn } from '../shared/plain-text.ts'
+import { count, plural } from '../shared/quantities.ts'
 
 export interface Facts {
   readonly now: number

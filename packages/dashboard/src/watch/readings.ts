@@ -1,6 +1,6 @@
 /** Each group's offsets and lag in the topics that it reads. Pure. */
 import type { TopicDescription } from '@millrace/client'
-import type { ReadingView } from '../page/cluster-view.ts'
+import type { ReadingView } from '../shared/cluster-view.ts'
 import { type GroupSeen, type Offsets, placeKey } from './cluster-reader.ts'
 
 export type Reading = Omit<ReadingView, 'lagPerSecond' | 'standstill'>

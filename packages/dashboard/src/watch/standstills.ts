@@ -4,7 +4,7 @@
  * Invariant: a standstill's length is the time between two polls that saw it. It is never estimated, and it does not
  * grow while the cluster gives no answer.
  */
-import { readingKey, type StandstillView } from '../page/cluster-view.ts'
+import { readingKey, type StandstillView } from '../shared/cluster-view.ts'
 import { type Offsets, placeKey } from './cluster-reader.ts'
 import type { Reading } from './readings.ts'
 

@@ -1,6 +1,6 @@
 /** The cluster's state in one sentence. Pure. */
-import type { Level } from '../page/cluster-view.ts'
-import { plural } from '../page/quantities.ts'
+import type { Level } from '../shared/cluster-view.ts'
+import { plural } from '../shared/quantities.ts'
 import type { Problem } from './problems.ts'
 
 export interface Verdict {

@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { recordJson, sendCommand, shellWord } from '../../src/page/commands.ts'
+import { recordJson, sendCommand } from '../../src/page/commands.ts'
+import { shellWord } from '../../src/shared/shell-word.ts'
 import { jsonTokens } from '../../src/page/json-text.ts'
-import { plainLines, plainText } from '../../src/page/plain-text.ts'
-import { ago, duration, plural, size } from '../../src/page/quantities.ts'
+import { plainLines, plainText } from '../../src/shared/plain-text.ts'
+import { ago, duration, plural, size } from '../../src/shared/quantities.ts'
 
 const record = {
   partition: 1,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { ReadingView, TopicView } from '../../src/page/cluster-view.ts'
+import type { ReadingView, TopicView } from '../../src/shared/cluster-view.ts'
 import { listTopics } from '../../src/page/topic-order.ts'
 
 function topic(name: string, endOffset = 0, rate = 0): TopicView {

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import type { RecordPreview } from '../../src/page/record-view.ts'
+import type { RecordPreview } from '../../src/shared/record-view.ts'
 import { NewestMatches } from '../../src/records/newest-matches.ts'
 
 const preview = (partition: number, offset: number, timestamp: number): RecordPreview => ({

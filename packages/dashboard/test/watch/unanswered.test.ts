@@ -1,6 +1,6 @@
 import type { Admin, OffsetQuery } from '@millrace/client'
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
-import type { ClusterUpdate, ReadingView, TopicView } from '../../src/page/cluster-view.ts'
+import type { ClusterUpdate, ReadingView, TopicView } from '../../src/shared/cluster-view.ts'
 import { ClusterWatch } from '../../src/watch/cluster-watch.ts'
 
 // Fake timers don't reach this module.

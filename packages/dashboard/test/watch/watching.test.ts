@@ -5,7 +5,7 @@ import type {
   TopicDescription,
 } from '@millrace/client'
 import { describe, expect, it } from 'vitest'
-import type { ReadingView } from '../../src/page/cluster-view.ts'
+import type { ReadingView } from '../../src/shared/cluster-view.ts'
 import { brokerChanges, groupChanges, topicChanges } from '../../src/watch/changes.ts'
 import type { GroupSeen } from '../../src/watch/cluster-reader.ts'
 import { ClusterMemory } from '../../src/watch/cluster-memory.ts'

@@ -1,9 +1,9 @@
 /** The brokers side by side, with a square for each partition that they lead or hold. */
-import type { BrokerView, PartitionView, TopicView } from '../cluster-view.ts'
+import type { BrokerView, PartitionView, TopicView } from '../../shared/cluster-view.ts'
 import { type Description, h } from '../element.ts'
 import type { PageContext } from '../page-context.ts'
-import { plainText } from '../plain-text.ts'
-import { count, plural, size } from '../quantities.ts'
+import { plainText } from '../../shared/plain-text.ts'
+import { count, plural, size } from '../../shared/quantities.ts'
 import { listTopics } from '../topic-order.ts'
 
 const TOPICS_MAX = 40

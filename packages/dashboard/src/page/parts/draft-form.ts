@@ -1,7 +1,7 @@
 /** The form for editing a record before sending it. Binary fields can't be edited and stay as they are. */
 import { type Description, h } from '../element.ts'
 import type { Draft, PageContext } from '../page-context.ts'
-import type { FieldView, HeaderView } from '../record-view.ts'
+import type { FieldView, HeaderView } from '../../shared/record-view.ts'
 
 export function draftForm(context: PageContext, draft: Draft): Description {
   const { edit, send } = context

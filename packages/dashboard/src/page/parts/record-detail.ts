@@ -3,9 +3,9 @@ import { recordJson, sendCommand } from '../commands.ts'
 import { type Description, h } from '../element.ts'
 import { jsonTokens } from '../json-text.ts'
 import { copyButton, link, type PageContext } from '../page-context.ts'
-import { plainLines, plainText } from '../plain-text.ts'
-import { ago, fullTime, size } from '../quantities.ts'
-import type { FieldView, RecordView } from '../record-view.ts'
+import { plainLines, plainText } from '../../shared/plain-text.ts'
+import { ago, fullTime, size } from '../../shared/quantities.ts'
+import type { FieldView, RecordView } from '../../shared/record-view.ts'
 import { draftForm } from './draft-form.ts'
 
 /** Longer values would take seconds to draw. */

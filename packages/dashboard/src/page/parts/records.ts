@@ -1,11 +1,11 @@
 /** A topic's records: the start position, the filter, and the matches. */
-import type { TopicView } from '../cluster-view.ts'
-import { topicKey } from '../cluster-view.ts'
+import type { TopicView } from '../../shared/cluster-view.ts'
+import { topicKey } from '../../shared/cluster-view.ts'
 import { type Description, h } from '../element.ts'
 import { link, type PageContext } from '../page-context.ts'
-import { plainText } from '../plain-text.ts'
-import { clockTime, count, fullTime, plural, shortCount } from '../quantities.ts'
-import type { FieldView, RecordPreview, StartPoint } from '../record-view.ts'
+import { plainText } from '../../shared/plain-text.ts'
+import { clockTime, count, fullTime, plural, shortCount } from '../../shared/quantities.ts'
+import type { FieldView, RecordPreview, StartPoint } from '../../shared/record-view.ts'
 import type { RecordSearch } from '../record-search.ts'
 import { recordDetail } from './record-detail.ts'
 

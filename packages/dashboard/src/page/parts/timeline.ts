@@ -1,8 +1,8 @@
 /** The cluster's recent events, such as elections, ISR changes and rebalances. */
-import type { EventKind } from '../cluster-view.ts'
+import type { EventKind } from '../../shared/cluster-view.ts'
 import { type Description, h } from '../element.ts'
 import type { PageContext } from '../page-context.ts'
-import { clockTime } from '../quantities.ts'
+import { clockTime } from '../../shared/quantities.ts'
 
 const SHOWN = 60
 

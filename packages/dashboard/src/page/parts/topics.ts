@@ -1,9 +1,9 @@
 /** The topics with their traffic, and below each one the groups that read it, worst first. */
-import type { ReadingView, TopicView } from '../cluster-view.ts'
+import type { ReadingView, TopicView } from '../../shared/cluster-view.ts'
 import { type Description, h } from '../element.ts'
 import { link, type PageContext } from '../page-context.ts'
-import { plainText } from '../plain-text.ts'
-import { ago, count, perSecond, plural, shortCount, size } from '../quantities.ts'
+import { plainText } from '../../shared/plain-text.ts'
+import { ago, count, perSecond, plural, shortCount, size } from '../../shared/quantities.ts'
 import { listTopics, STEADY_PER_SECOND } from '../topic-order.ts'
 import { sparkline } from './sparkline.ts'
 

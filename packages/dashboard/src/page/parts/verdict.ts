@@ -1,8 +1,8 @@
 /** The cluster's overall state and its problems. */
-import type { ProblemView } from '../cluster-view.ts'
+import type { ProblemView } from '../../shared/cluster-view.ts'
 import { type Description, h } from '../element.ts'
 import { copyButton, link, type PageContext } from '../page-context.ts'
-import { clockTime, duration, perSecond, plural } from '../quantities.ts'
+import { clockTime, duration, perSecond, plural } from '../../shared/quantities.ts'
 
 const MARKS = { good: '✓', warning: '!', bad: '×', unknown: '…' } as const
 /** More would push the topics off the screen. The worst come first, and groups last. */
