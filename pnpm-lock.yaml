@@ -390,6 +390,9 @@ importers:
 
   packages/dashboard:
     dependencies:
+      '@millrace/base':
+        specifier: workspace:*
+        version: link:../base
       '@millrace/client':
         specifier: workspace:*
         version: link:../client

@@ -5,11 +5,19 @@
  * Owns: the cluster clients, while a page is open. Must not know: listeners, the server's allowed host names.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import {
+  anonymousRequester,
+  type HttpCall,
+  HttpError,
+  type HttpRequester,
+  type HttpRoute,
+  HttpRoutes,
+} from '@millrace/base/node/http-routes'
 import { parseBootstrap, formatEndpoint } from '@millrace/client'
 import { Clients, RECORD_BYTES_MAX } from './clients.ts'
-import { answerJson, type StaticFile } from './http/answer.ts'
+import { answerJson } from './http/answer.ts'
 import { LineStream } from './http/line-stream.ts'
-import { readJson, RequestError, requirePage } from './http/page-request.ts'
+import { parseJsonBody, requirePage } from './http/page-request.ts'
 import { pageFiles } from './page-files.ts'
 import { parseFilter } from './records/filter.ts'
 import { parseSendRequest, readRecord, sendRecord } from './records/one-record.ts'
@@ -25,8 +33,11 @@ export interface DashboardOptions {
 }
 
 export interface Dashboard {
-  /** @returns false, without answering, if the path is not the dashboard's */
-  handle(request: IncomingMessage, response: ServerResponse): Promise<boolean>
+  /**
+   * @param requester the sender, as the server has identified it; anonymous by default
+   * @returns false, without answering, if the path is not the dashboard's
+   */
+  handle(request: IncomingMessage, response: ServerResponse, requester?: HttpRequester): Promise<boolean>
   /** Closes open streams and the cluster clients. */
   close(): Promise<void>
 }
@@ -35,10 +46,9 @@ export interface Dashboard {
 const BODY_BYTES_MAX = 2 * RECORD_BYTES_MAX
 const QUESTION_BYTES_MAX = 1024 * 1024
 
-type Answer = (request: IncomingMessage, response: ServerResponse) => Promise<void>
-
 /**
- * The server checks who may ask at all, such as by the `Host` header. What changes something is answered only to the page itself.
+ * The server must check that the sender is allowed at all, for example by the `Host` header. The dashboard itself only
+ * makes sure that data requests come from its own page.
  *
  * @example
  * ```ts
@@ -57,13 +67,7 @@ class ClusterDashboard implements Dashboard {
   readonly #watch: ClusterWatch
   readonly #isReadOnly: boolean
   readonly #streams = new Set<ServerResponse>()
-  #files: ReadonlyMap<string, StaticFile> | null = null
-  readonly #answers: ReadonlyMap<string, Answer> = new Map<string, Answer>([
-    ['GET /dashboard/cluster', (request, response) => this.#tellCluster(request, response)],
-    ['POST /dashboard/search', (request, response) => this.#search(request, response)],
-    ['GET /dashboard/record', (request, response) => this.#readRecord(request, response)],
-    ['POST /dashboard/record', (request, response) => this.#sendRecord(request, response)],
-  ])
+  #routes: HttpRoutes | null = null
 
   constructor({ bootstrap, readOnly = false }: DashboardOptions) {
     this.#clients = new Clients(bootstrap)
@@ -74,33 +78,13 @@ class ClusterDashboard implements Dashboard {
     })
   }
 
-  async handle(request: IncomingMessage, response: ServerResponse): Promise<boolean> {
-    const path = (request.url ?? '').split('?', 1)[0]!
-    const method = request.method ?? 'GET'
-    if (method === 'GET' || method === 'HEAD') {
-      this.#files ??= pageFiles()
-      const file = this.#files.get(path)
-      if (file !== undefined) {
-        file.answer(request, response)
-        return true
-      }
-    }
-    const answer = this.#answers.get(`${method} ${path}`)
-    if (answer === undefined) return false
-    const release = this.#clients.hold()
-    try {
-      requirePage(request)
-      await answer(request, response)
-    } catch (error) {
-      if (response.headersSent) response.destroy()
-      else
-        answerJson(response, error instanceof RequestError ? error.status : 502, {
-          error: (error as Error).message,
-        })
-    } finally {
-      release()
-    }
-    return true
+  async handle(
+    request: IncomingMessage,
+    response: ServerResponse,
+    requester = anonymousRequester(request),
+  ): Promise<boolean> {
+    this.#routes ??= new HttpRoutes([...fileRoutes(), ...this.#dataRoutes()], answerError)
+    return await this.#routes.handle({ request, response, requester })
   }
 
   async close(): Promise<void> {
@@ -109,36 +93,74 @@ class ClusterDashboard implements Dashboard {
     await this.#clients.close()
   }
 
-  async #tellCluster(_: IncomingMessage, response: ServerResponse): Promise<void> {
+  /** Only the page may use these, and each holds the cluster clients open while it answers. */
+  #dataRoutes(): HttpRoute[] {
+    const routes: HttpRoute[] = [
+      { methods: ['GET'], path: '/dashboard/cluster', answer: (call) => this.#tellCluster(call) },
+      {
+        methods: ['POST'],
+        path: '/dashboard/search',
+        bodyBytesMax: QUESTION_BYTES_MAX,
+        answer: (call, body) => this.#search(call, body),
+      },
+      { methods: ['GET'], path: '/dashboard/record', answer: (call) => this.#readRecord(call) },
+      {
+        methods: ['POST'],
+        path: '/dashboard/record',
+        bodyBytesMax: BODY_BYTES_MAX,
+        check: () => this.#requireWritable(),
+        answer: (call, body) => this.#sendRecord(call, body),
+      },
+    ]
+    return routes.map((route) => ({
+      ...route,
+      check: (call) => {
+        requirePage(call.request)
+        route.check?.(call)
+      },
+      answer: async (call, body) => {
+        const release = this.#clients.hold()
+        try {
+          await route.answer(call, body)
+        } finally {
+          release()
+        }
+      },
+    }))
+  }
+
+  async #tellCluster({ response }: HttpCall): Promise<void> {
     const stream = this.#open(response)
     const leave = this.#watch.join((update) => stream.write(update))
     await aborted(stream.closed)
     leave()
   }
 
-  async #search(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const asked = parseSearchRequest(await readJson(request, QUESTION_BYTES_MAX))
+  async #search({ response }: HttpCall, body: Buffer): Promise<void> {
+    const asked = parseSearchRequest(parseJsonBody(body))
     try {
       parseFilter(asked.filter)
     } catch (error) {
-      throw new RequestError(400, (error as Error).message)
+      throw new HttpError(400, (error as Error).message)
     }
     await search(this.#clients, asked, this.#open(response))
   }
 
-  async #readRecord(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #readRecord({ request, response }: HttpCall): Promise<void> {
     const query = new URL(request.url ?? '', 'http://localhost').searchParams
     const [partition, offset] = [Number(query.get('partition')), Number(query.get('offset'))]
     if (!Number.isSafeInteger(partition) || !Number.isSafeInteger(offset) || partition < 0 || offset < 0)
-      throw new RequestError(400, 'partition and offset must be numbers')
+      throw new HttpError(400, 'partition and offset must be numbers')
     const place = { topic: query.get('topic') ?? '', partition, offset }
     answerJson(response, 200, await readRecord(this.#clients.consumer, place))
   }
 
-  async #sendRecord(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    if (this.#isReadOnly)
-      throw new RequestError(403, 'this dashboard is read-only: nothing can be sent from it')
-    const record = parseSendRequest(await readJson(request, BODY_BYTES_MAX))
+  #requireWritable(): void {
+    if (this.#isReadOnly) throw new HttpError(403, 'this dashboard is read-only: nothing can be sent from it')
+  }
+
+  async #sendRecord({ response }: HttpCall, body: Buffer): Promise<void> {
+    const record = parseSendRequest(parseJsonBody(body))
     answerJson(response, 200, await sendRecord(this.#clients.admin, this.#clients.producer, record))
   }
 
@@ -147,6 +169,19 @@ class ClusterDashboard implements Dashboard {
     response.on('close', () => this.#streams.delete(response))
     return new LineStream(response)
   }
+}
+
+function fileRoutes(): HttpRoute[] {
+  return [...pageFiles()].map(([path, file]) => ({
+    methods: ['GET', 'HEAD'],
+    path,
+    answer: ({ request, response }) => file.answer(request, response),
+  }))
+}
+
+/** Any error but a refusal comes from the cluster, so it is reported as a bad gateway. */
+function answerError({ response }: HttpCall, error: unknown): void {
+  answerJson(response, error instanceof HttpError ? error.status : 502, { error: (error as Error).message })
 }
 
 async function aborted(signal: AbortSignal): Promise<void> {

@@ -1,9 +1,9 @@
 /** Reads one record for the page, and sends records from it. */
+import { HttpError } from '@millrace/base/node/http-routes'
 import type { Consumer } from '@millrace/consumer-client'
 import type { Producer } from '@millrace/producer-client'
 import type { Admin } from '@millrace/client'
 import type { FieldView, HeaderView, RecordView, SendAnswer, SendRequest } from '../shared/record-view.ts'
-import { RequestError } from '../http/page-request.ts'
 import { fieldBytes, recordView } from './record-fields.ts'
 
 export interface Place {
@@ -12,7 +12,7 @@ export interface Place {
   readonly offset: number
 }
 
-/** Reads the whole record, however large. @throws RequestError if that offset no longer has one */
+/** Reads the whole record, however large. @throws HttpError if that offset no longer has one */
 export async function readRecord(
   consumer: Consumer,
   { topic, partition, offset }: Place,
@@ -23,7 +23,7 @@ export async function readRecord(
     signal: AbortSignal.timeout(10_000),
   })
   for await (const message of reader) if (message.offset === offset) return recordView(message)
-  throw new RequestError(404, `${topic}-${partition} has no record at offset ${offset} any more`)
+  throw new HttpError(404, `${topic}-${partition} has no record at offset ${offset} any more`)
 }
 
 export async function sendRecord(
@@ -43,7 +43,7 @@ export async function sendRecord(
   return { partition: sent.partition, offset: sent.offset }
 }
 
-/** @throws RequestError */
+/** @throws HttpError */
 export function parseSendRequest(body: unknown): SendRequest {
   const {
     topic,
@@ -55,10 +55,7 @@ export function parseSendRequest(body: unknown): SendRequest {
   const isPartition = partition === null || (Number.isInteger(partition) && (partition as number) >= 0)
   const isRecord = isField(key) && isField(value) && Array.isArray(headers) && headers.every(isHeader)
   if (typeof topic !== 'string' || !isPartition || !isRecord)
-    throw new RequestError(
-      400,
-      'a record needs a topic, a key, a value and headers; the partition is optional',
-    )
+    throw new HttpError(400, 'a record needs a topic, a key, a value and headers; the partition is optional')
   return { topic, partition: partition as number | null, key, value, headers }
 }
 

@@ -1,10 +1,10 @@
 /** Validates the page's search request. Pure. */
+import { HttpError } from '@millrace/base/node/http-routes'
 import type { SearchRequest, StartPoint } from '../shared/record-view.ts'
-import { RequestError } from '../http/page-request.ts'
 
 const isOffset = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0
 
-/** @throws RequestError */
+/** @throws HttpError */
 export function parseSearchRequest(body: unknown): SearchRequest {
   const {
     topic,
@@ -14,9 +14,8 @@ export function parseSearchRequest(body: unknown): SearchRequest {
     positions = null,
   } = (body ?? {}) as Record<string, unknown>
   if (typeof topic !== 'string' || typeof filter !== 'string')
-    throw new RequestError(400, 'a search needs a topic, and a filter is text')
-  if (partition !== null && !isOffset(partition))
-    throw new RequestError(400, 'the partition must be a number')
+    throw new HttpError(400, 'a search needs a topic, and a filter is text')
+  if (partition !== null && !isOffset(partition)) throw new HttpError(400, 'the partition must be a number')
   return { topic, partition, from: parseStart(from), filter, positions: parsePositions(positions) }
 }
 
@@ -25,7 +24,7 @@ function parseStart(from: unknown): StartPoint {
   if (kind === 'live' || kind === 'newest') return { kind }
   if (kind === 'time' && Number.isFinite(time)) return { kind, time: time as number }
   if (kind === 'offset' && isOffset(offset)) return { kind, offset }
-  throw new RequestError(400, 'the start must be live, newest, a time or an offset')
+  throw new HttpError(400, 'the start must be live, newest, a time or an offset')
 }
 
 function parsePositions(positions: unknown): SearchRequest['positions'] {
@@ -33,6 +32,6 @@ function parsePositions(positions: unknown): SearchRequest['positions'] {
   const isList =
     Array.isArray(positions) &&
     positions.every((pair) => Array.isArray(pair) && pair.length === 2 && pair.every(isOffset))
-  if (!isList) throw new RequestError(400, 'positions are pairs of partition and offset')
+  if (!isList) throw new HttpError(400, 'positions are pairs of partition and offset')
   return positions as [number, number][]
 }

@@ -1,14 +1,23 @@
 /**
- * The node's HTTP listeners. They serve the node's own paths first, then the mounted pages.
+ * The node's HTTP listeners. They serve the node's own routes first, then the mounted pages.
  *
- * Owns: sockets, the guard against other sites' pages.
- * Must not know: what the paths return.
- * Invariant: it never keeps the process alive.
+ * Owns: sockets, admission of requests (`admit`).
+ * Must not know: what the routes return.
+ * Invariants: every request is admitted before any route runs; it never keeps the process alive.
  */
 import { once } from 'node:events'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { Endpoint, Logger } from '@millrace/base'
+import {
+  anonymousRequester,
+  type HttpCall,
+  HttpError,
+  type HttpRequester,
+  type HttpRoute,
+  HttpRoutes,
+  pathOf,
+} from '@millrace/base/node/http-routes'
 import type { HttpListenerConfig } from '../config/http-listeners.ts'
 import { formatEndpoint } from '../config/listener.ts'
 import { StartupError } from '../startup/startup-error.ts'
@@ -27,14 +36,14 @@ export interface HttpAnswer {
 /** Pages served by another package, such as the dashboard. */
 export interface HttpPages {
   /** @returns false, without answering, if the path is not one of its pages */
-  handle(request: IncomingMessage, response: ServerResponse): Promise<boolean>
+  handle(request: IncomingMessage, response: ServerResponse, requester: HttpRequester): Promise<boolean>
   close(): Promise<void>
 }
 
 export interface HttpServerOptions {
   readonly log: Logger
-  /** Answers by path, for GET and HEAD, under any host name. */
-  readonly paths: ReadonlyMap<string, () => HttpAnswer | Promise<HttpAnswer>>
+  /** The node's own routes, served under any host name. */
+  readonly routes: readonly HttpRoute[]
   /** Loads the pages for all other paths, at the first request for one. Null: there are none yet. */
   readonly pages: () => Promise<HttpPages | null>
 }
@@ -43,11 +52,13 @@ const CONNECTIONS_MAX = 256
 
 export class HttpServer {
   readonly #options: HttpServerOptions
+  readonly #routes: HttpRoutes
   readonly #servers: Server[] = []
   #pages: Promise<HttpPages | null> | null = null
 
   constructor(options: HttpServerOptions) {
     this.#options = options
+    this.#routes = new HttpRoutes(options.routes, ({ response }, error) => this.#onFailure(response, error))
   }
 
   /** @returns the address with the port that was bound. @throws StartupError */
@@ -92,34 +103,48 @@ export class HttpServer {
   ): Promise<void> {
     response.setHeader('X-Content-Type-Options', 'nosniff')
     response.setHeader('X-Frame-Options', 'DENY')
-    const path = (request.url ?? '').split('?', 1)[0]!
-    const answer = this.#options.paths.get(path)
-    const refusal = answer === undefined ? refusalOf(request, names) : crossSiteRefusalOf(request)
-    if (refusal !== null) return send(response, { status: 403, body: refusal })
-    if (answer === undefined) return await this.#answerPage(request, response, path)
-    if (request.method !== 'GET' && request.method !== 'HEAD') {
-      response.setHeader('Allow', 'GET, HEAD')
-      return send(response, { status: 405, body: `${path} can only be read` })
-    }
-    send(response, await answer())
+    const path = pathOf(request)
+    const methods = this.#routes.methodsAt(path)
+    const call = { request, response, requester: admit(request, methods.length > 0 ? null : names) }
+    if (methods.length === 0) return await this.#answerPage(call, path)
+    if (await this.#routes.handle(call)) return
+    response.setHeader('Allow', methods.join(', '))
+    send(response, { status: 405, body: `${path} can only be read` })
   }
 
-  async #answerPage(request: IncomingMessage, response: ServerResponse, path: string): Promise<void> {
+  async #answerPage({ request, response, requester }: HttpCall, path: string): Promise<void> {
     this.#pages ??= this.#options.pages()
     const pages = await this.#pages
     // There are no pages yet, so let a later request try again.
     if (pages === null) this.#pages = null
-    else if (await pages.handle(request, response)) return
-    const list = [...this.#options.paths.keys()].join(' ')
+    else if (await pages.handle(request, response, requester)) return
+    const list = this.#routes.paths.join(' ')
     const isRoot = path === '/'
     send(response, { status: isRoot ? 200 : 404, body: isRoot ? list : `no such path; there are ${list}` })
   }
 
   #onFailure(response: ServerResponse, error: unknown): void {
+    if (error instanceof HttpError) return send(response, { status: error.status, body: error.message })
     this.#options.log.error({ error }, 'an HTTP request failed')
     if (response.headersSent) response.destroy()
     else send(response, { status: 500, body: "this failed; the node's log says why" })
   }
+}
+
+/** A route that answers GET and HEAD with text. */
+export function textRoute(path: string, answer: () => HttpAnswer | Promise<HttpAnswer>): HttpRoute {
+  return { methods: ['GET', 'HEAD'], path, answer: async ({ response }) => send(response, await answer()) }
+}
+
+/**
+ * The one place that decides whether a request is served, and identifies its sender. There is no login yet.
+ * @param names the host names that the request may use; null for any
+ * @throws HttpError
+ */
+function admit(request: IncomingMessage, names: ReadonlySet<string> | null): HttpRequester {
+  const refusal = names === null ? crossSiteRefusalOf(request) : refusalOf(request, names)
+  if (refusal !== null) throw new HttpError(403, refusal)
+  return anonymousRequester(request)
 }
 
 function send(

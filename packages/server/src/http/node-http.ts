@@ -5,7 +5,7 @@ import type { Env } from '@millrace/base'
 import type { HttpListenerConfig } from '../config/http-listeners.ts'
 import { formatEndpoint, isWildcard, parseEndpoint } from '../config/listener.ts'
 import type { NodeView } from '../node/node.ts'
-import { type HttpAnswer, type HttpPages, HttpServer } from './http-server.ts'
+import { type HttpAnswer, type HttpPages, HttpServer, textRoute } from './http-server.ts'
 import { EXPOSITION_TYPE } from './metrics/exposition.ts'
 import { NodeMetrics } from './metrics/node-metrics.ts'
 
@@ -31,12 +31,12 @@ export class NodeHttp {
   ): Promise<NodeHttp> {
     const { log } = env
     const state: NodeState = { node: null, metrics: null, bootstrap: null, isStopping: false }
-    const paths = new Map<string, () => HttpAnswer | Promise<HttpAnswer>>([
-      ['/healthz', () => ({ status: 200, body: 'alive' })],
-      ['/readyz', () => readiness(state)],
-      ['/metrics', () => metrics(state)],
-    ])
-    const server = new HttpServer({ log, paths, pages: () => dashboard(state, isReadOnly) })
+    const routes = [
+      textRoute('/healthz', () => ({ status: 200, body: 'alive' })),
+      textRoute('/readyz', () => readiness(state)),
+      textRoute('/metrics', () => metrics(state)),
+    ]
+    const server = new HttpServer({ log, routes, pages: () => dashboard(state, isReadOnly) })
     try {
       const addresses: string[] = []
       for (const listener of listeners) addresses.push(formatEndpoint(await server.listen(listener)))

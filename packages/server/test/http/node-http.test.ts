@@ -33,6 +33,8 @@ describe('the HTTP listener', () => {
     expect(await get(address, '/readyz?verbose')).toEqual([200, 'ready'])
     expect(await get(address, '/')).toEqual([200, expect.stringContaining('<!doctype html>')])
     expect(await get(address, '/nothing')).toEqual([404, expect.stringContaining('/readyz')])
+    const posted = await fetch(`http://${address}/healthz`, { method: 'POST' })
+    expect([posted.status, posted.headers.get('allow')]).toEqual([405, 'GET, HEAD'])
     await server.close()
     await expect(get(address, '/healthz')).rejects.toMatchObject({ code: 'ECONNREFUSED' })
   })

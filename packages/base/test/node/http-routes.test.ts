@@ -1,0 +1,71 @@
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { anonymousRequester, type HttpCall, HttpError, HttpRoutes } from '../../src/node/http-routes.ts'
+
+const echo = ({ response }: HttpCall, body: Buffer): void => void response.end(body)
+const routes = new HttpRoutes(
+  [
+    {
+      methods: ['GET', 'HEAD'],
+      path: '/echo',
+      answer: ({ response, requester }) => void response.end(JSON.stringify(requester)),
+    },
+    { methods: ['POST'], path: '/echo', bodyBytesMax: 4, answer: echo },
+    { methods: ['POST'], path: '/unread', answer: echo },
+    {
+      methods: ['POST'],
+      path: '/guarded',
+      bodyBytesMax: 4,
+      check: ({ requester }) => {
+        throw new HttpError(403, `not for ${requester.principal}`)
+      },
+      answer: echo,
+    },
+    {
+      methods: ['GET'],
+      path: '/half',
+      answer: ({ response }) => {
+        response.write('half')
+        throw new Error('no second half')
+      },
+    },
+  ],
+  ({ response }, error) => response.writeHead((error as HttpError).status).end((error as Error).message),
+)
+const server = createServer((request, response) => {
+  void routes
+    .handle({ request, response, requester: anonymousRequester(request) })
+    .then((isKnown) => isKnown || response.writeHead(404).end())
+})
+
+beforeAll(() => once(server.listen(0, '127.0.0.1'), 'listening'))
+afterAll(() => server.close().closeAllConnections())
+
+async function ask(path: string, body?: string): Promise<[number, string]> {
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}${path}`
+  const response = await fetch(url, body === undefined ? {} : { method: 'POST', body })
+  return [response.status, await response.text()]
+}
+
+test('a route is chosen by method and path, and gets the requester', async () => {
+  expect(await ask('/echo?query')).toEqual([200, '{"principal":"User:ANONYMOUS","address":"127.0.0.1"}'])
+  expect(await ask('/guarded')).toEqual([404, ''])
+  expect(await ask('/echo/more')).toEqual([404, ''])
+  expect(routes.methodsAt('/echo')).toEqual(['GET', 'HEAD', 'POST'])
+})
+
+test('a body is read up to the limit of its route, and not at all without one', async () => {
+  expect(await ask('/echo', '1234')).toEqual([200, '1234'])
+  expect(await ask('/echo', '12345')).toEqual([413, expect.stringContaining('more than 4 bytes')])
+  expect(await ask('/unread', '1234')).toEqual([200, ''])
+})
+
+test('the check refuses a request before its body is read', async () => {
+  expect(await ask('/guarded', '12345')).toEqual([403, 'not for User:ANONYMOUS'])
+})
+
+test('a response that fails halfway is cut off, so that it does not look complete', async () => {
+  await expect(ask('/half')).rejects.toThrow(TypeError)
+})
