@@ -1,6 +1,7 @@
 /** A snapshot of a development cluster's state, and what is derived from it. Pure. */
 import type { NodeRole } from '@millrace/base'
 import type { BrokerDescription, QuorumDescription } from '@millrace/client'
+import { brokerState } from '../cluster/broker-state.ts'
 import type { PartitionCounts } from '../cluster/hosted-partitions.ts'
 
 export interface RunningNode {
@@ -19,7 +20,16 @@ export interface ClusterReport {
   readonly partitions: PartitionCounts | null
 }
 
-export type NodeState = 'down' | 'starting' | 'fenced' | 'up' | 'leader' | 'voter' | 'observer' | 'unknown'
+export type NodeState =
+  | 'down'
+  | 'starting'
+  | 'fenced'
+  | 'full'
+  | 'up'
+  | 'leader'
+  | 'voter'
+  | 'observer'
+  | 'unknown'
 
 export interface NodeStatus extends RunningNode {
   readonly state: NodeState
@@ -36,18 +46,21 @@ export function nodeStatus(node: RunningNode, report: ClusterReport): NodeStatus
   return {
     ...node,
     state:
-      node.pid === null ? 'down' : isBroker ? brokerState(node.id, report) : controllerState(node.id, report),
+      node.pid === null
+        ? 'down'
+        : isBroker
+          ? reportedBrokerState(node.id, report)
+          : controllerState(node.id, report),
     lag: node.pid === null ? null : (replica?.lag ?? null),
     leads:
       isBroker && report.partitions !== null ? (report.partitions.byBroker.get(node.id)?.leads ?? 0) : null,
   }
 }
 
-function brokerState(id: number, { brokers }: ClusterReport): NodeState {
+function reportedBrokerState(id: number, { brokers }: ClusterReport): NodeState {
   if (brokers === null) return 'unknown'
   const broker = brokers.find(({ nodeId }) => nodeId === id)
-  if (broker === undefined) return 'starting'
-  return broker.isFenced ? 'fenced' : 'up'
+  return broker === undefined ? 'starting' : brokerState(broker)
 }
 
 function controllerState(id: number, { quorum }: ClusterReport): NodeState {
@@ -67,7 +80,7 @@ export function reportSummary(nodes: readonly RunningNode[], report: ClusterRepo
   const up = brokers.filter(({ state }) => state === 'up').length
   const { quorum } = report
   const led = quorum === null ? 'no leader' : `leader ${quorum.leaderId}, epoch ${quorum.leaderEpoch}`
-  const absent = states.filter(({ state }) => state === 'down' || state === 'fenced')
-  const missing = absent.map(({ role, id, state }) => `, ${role} ${id} ${state}`).join('')
-  return `quorum: ${led}; brokers: ${up} of ${brokers.length} up${missing}`
+  const troubled = states.filter(({ state }) => state === 'down' || state === 'fenced' || state === 'full')
+  const troubles = troubled.map(({ role, id, state }) => `, ${role} ${id} ${state}`).join('')
+  return `quorum: ${led}; brokers: ${up} of ${brokers.length} up${troubles}`
 }

@@ -6,6 +6,7 @@ import { type ClusterReport, type NodeState, nodeStatus, type RunningNode } from
 
 const STYLES = {
   down: 'red',
+  full: 'red',
   fenced: 'yellow',
   unknown: 'yellow',
   starting: 'yellow',

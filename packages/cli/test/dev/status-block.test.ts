@@ -56,6 +56,12 @@ describe('the status of a cluster', () => {
     expect(nodeStatus(node, report).state).toBe(state)
   })
 
+  test('shows a broker with a full disk as full, in the block and in the summary', () => {
+    const full = { ...report, brokers: [{ ...broker(1), isDiskFull: true }, broker(2)] }
+    expect(statusLines(nodes, full)).toContainEqual(expect.stringMatching(/^broker 1 +full /))
+    expect(reportSummary(nodes, full)).toMatch(/brokers: 1 of 2 up, broker 1 full$/)
+  })
+
   test('tells a controller without a vote from one that has it', () => {
     const observed = { ...report, quorum: quorum([101], [replica(102)]) }
     expect(nodeStatus(nodes[1]!, observed).state).toBe('observer')
