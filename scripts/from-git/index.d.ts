@@ -2261,6 +2261,21 @@ declare const apis: {
   }>, {
     readonly controller: "active-controller";
   }>;
+  readonly ListConfigResources: Api<"ListConfigResources", BodiesOf<{
+    resourceTypes: Field<number[], readonly number[], true>;
+  }, {
+    throttleTimeMs: Field<number, number, true>;
+    errorCode: Field<number, number, true>;
+    configResources: Field<{
+      resourceName: string;
+      resourceType: number;
+    }[], readonly {
+      readonly resourceName: string;
+      readonly resourceType?: number | undefined;
+    }[], false>;
+  }>, {
+    readonly broker: "any-shard";
+  }>;
   readonly DescribeTopicPartitions: Api<"DescribeTopicPartitions", BodiesOf<{
     topics: Field<{
       name: string;
@@ -5416,46 +5431,6 @@ interface MetadataUpdate {
   readonly endOffset: Offset;
 }
 type UpdateListener = (update: MetadataUpdate) => void | Promise<void>;
-type QuorumEnv = Pick<Env, 'clock' | 'timers' | 'rng' | 'entropy' | 'net' | 'disk' | 'log' | 'host'>;
-interface QuorumConfig {
-  /** A follower looks for a new leader if its leader has not answered for this long. */
-  readonly fetchTimeoutMs: number;
-  /** An undecided election is retried after one to two times this long. */
-  readonly electionTimeoutMs: number;
-  /** Longest pause after a lost election. */
-  readonly electionBackoffMaxMs: number;
-  /** Timeout of a request to a peer. Fetches may take `fetchMaxWaitMs` longer. */
-  readonly requestTimeoutMs: number;
-  /** How long the leader holds a fetch while it has no new records. */
-  readonly fetchMaxWaitMs: number;
-  /** Log bytes since the last snapshot after which the next is written. */
-  readonly snapshotBytes: number;
-  /** Time after which a snapshot is written if there are new records. */
-  readonly snapshotIntervalMs: number;
-  /** Size of a segment of the metadata log. */
-  readonly segmentBytes: number;
-  /** Whether a controller that is not a voter asks to become one (KIP-853). */
-  readonly autoJoin: boolean;
-}
-/** A configured voter: a founding member of the quorum, and the address to try first. */
-interface BootstrapVoter extends Endpoint {
-  readonly id: NodeId;
-}
-interface MetadataQuorumOptions {
-  readonly env: QuorumEnv;
-  /** Data folder; the log is in its subfolder `__cluster_metadata-0`. */
-  readonly dataDirectory: string;
-  readonly clusterId: string;
-  readonly nodeId: NodeId;
-  /** Id of the data folder. */
-  readonly directoryId: Uuid;
-  /** True for controllers; brokers only observe. */
-  readonly canVote: boolean;
-  readonly bootstrapVoters: readonly BootstrapVoter[];
-  /** Where others reach this controller; null for observers. */
-  readonly listener: Endpoint | null;
-  readonly config: QuorumConfig;
-}
 /** The quorum's leader, as far as this replica knows. */
 interface QuorumLeader {
   /** NO_NODE while unknown. */
@@ -5482,11 +5457,6 @@ declare class MetadataQuorum {
   /** Request handlers for the controller listener. */
   readonly handlers: QuorumHandlers;
   private constructor();
-  /**
-   * Recovers log and snapshot. The image starts at the snapshot, because later records may not be committed.
-   * @throws MetadataLogError if the log is damaged, or written by a newer version; DamagedFileError, DiskError
-   */
-  static open(options: MetadataQuorumOptions): Promise<MetadataQuorum>;
   /** Starts taking part in the quorum. */
   start(): void;
   /** The committed image, as applied here. Its `controllerId` is the last known leader. */

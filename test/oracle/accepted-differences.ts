@@ -40,6 +40,10 @@ export const acceptedDifferences: ReadonlyMap<string, AcceptedDifference> = new 
     },
   ],
   [
+    'configs: the loggers of brokers are listed as resources',
+    { reason: 'log levels are set at the start, so a logger is no resource', millrace: 0 },
+  ],
+  [
     'configs: bad alterations are refused',
     {
       reason:

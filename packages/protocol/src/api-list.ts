@@ -30,6 +30,7 @@ import { incrementalAlterConfigs } from './api/incremental-alter-configs.ts'
 import { initProducerId } from './api/init-producer-id.ts'
 import { joinGroup } from './api/join-group.ts'
 import { leaveGroup } from './api/leave-group.ts'
+import { listConfigResources } from './api/list-config-resources.ts'
 import { listGroups } from './api/list-groups.ts'
 import { listOffsets } from './api/list-offsets.ts'
 import { listPartitionReassignments } from './api/list-partition-reassignments.ts'
@@ -138,6 +139,7 @@ export const apis = {
   BrokerHeartbeat: brokerHeartbeat,
   UnregisterBroker: unregisterBroker,
   AllocateProducerIds: allocateProducerIds,
+  ListConfigResources: listConfigResources,
   DescribeTopicPartitions: describeTopicPartitions,
   AddRaftVoter: addRaftVoter,
   RemoveRaftVoter: removeRaftVoter,

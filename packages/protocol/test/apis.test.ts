@@ -137,6 +137,7 @@ describe('a listener', () => {
       'DescribeQuorum',
       'DescribeCluster',
       'UnregisterBroker',
+      'ListConfigResources',
       'DescribeTopicPartitions',
       'AddRaftVoter',
       'RemoveRaftVoter',

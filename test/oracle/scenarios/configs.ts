@@ -239,4 +239,34 @@ export const configs = [
       resource: await replace(world, topic, [], false, 99),
     }
   }),
+
+  scenario('resources are listed by type', async (world) => {
+    const topic = await createTopic(world, 'listed')
+    const list = async (version: number, resourceTypes: number[]): Promise<unknown> => {
+      const response = await world.connection.request('ListConfigResources', version, { resourceTypes })
+      // Other scenarios have left their topics. Loggers (8) have a scenario of their own.
+      const found = response.configResources
+        .filter(({ resourceType, resourceName }) =>
+          resourceType === 2 ? resourceName === topic : resourceType !== 8,
+        )
+        .map(
+          ({ resourceType, resourceName }) =>
+            `${resourceType} ${resourceName === topic ? 'the topic' : resourceName}`,
+        )
+      return [errorName(response.errorCode), ...found.toSorted()]
+    }
+    return {
+      all: await list(1, []),
+      topics: await list(1, [2]),
+      brokersTwice: await list(1, [4, 4]),
+      groupsAndClientMetrics: await list(1, [16, 32]),
+      unknownType: await list(1, [2, 3]),
+      version0: await list(0, []),
+    }
+  }),
+
+  scenario('the loggers of brokers are listed as resources', async ({ connection }) => {
+    const { configResources } = await connection.request('ListConfigResources', 1, { resourceTypes: [8] })
+    return configResources.length
+  }),
 ]

@@ -19,6 +19,7 @@ import { describeTopicPartitionsHandler } from './describe-topic-partitions.ts'
 import { fetchHandler } from './fetch.ts'
 import { findCoordinatorHandler } from './find-coordinator.ts'
 import { initProducerIdHandler } from './init-producer-id.ts'
+import { listConfigResourcesHandler } from './list-config-resources.ts'
 import { listOffsetsHandler } from './list-offsets.ts'
 import { metadataHandler } from './metadata.ts'
 import { offsetForLeaderEpochHandler } from './offset-for-leader-epoch.ts'
@@ -56,6 +57,7 @@ export function localHandlers(dependencies: HandlerDependencies): LocalHandlers 
     SaslHandshake: handleSaslHandshake,
     ApiVersions: apiVersionsHandler(dependencies),
     DescribeConfigs: describeConfigsHandler(dependencies),
+    ListConfigResources: listConfigResourcesHandler(dependencies),
     DeleteRecords: deleteRecordsHandler(dependencies),
     InitProducerId: initProducerIdHandler(dependencies),
     OffsetForLeaderEpoch: offsetForLeaderEpochHandler(dependencies),

@@ -26,9 +26,15 @@ const KAFKA_NAMES: ReadonlyMap<string, ApiName> = new Map([
 const vectors = ['messages', 'messages-quorum-kafka', 'messages-replication-kafka']
   .map((name) => new URL(`../../../../test/vectors/${name}.ndjson`, import.meta.url))
   .flatMap((file) => readFileSync(file, 'utf8').trim().split('\n'))
+  .map((line) => (line.includes('"clientMetricsResources"') ? renamedByKip1142(line) : line))
   .map((line) => JSON.parse(line) as Vector)
   .map((vector) => ({ ...vector, api: KAFKA_NAMES.get(vector.api) ?? vector.api }))
   .filter((vector) => apiNames.includes(vector.api))
+
+/** The vectors of ListConfigResources v0 come from a Kafka that still had the older field names. */
+function renamedByKip1142(line: string): string {
+  return line.replace('"clientMetricsResources"', '"configResources"').replaceAll('"name"', '"resourceName"')
+}
 
 const title = ({ api, version, kind, fill }: Vector) => `${api} v${version} ${kind} (${fill})`
 const writer = new KafkaWriter()

@@ -1,0 +1,30 @@
+/** ListConfigResources v0–1 (KIP-1142): topics and registered brokers. Nothing else has a configuration here. */
+import { ConfigResourceType } from '@millrace/metadata'
+import type { RequestContext } from '@millrace/net'
+import { ErrorCode, type Handler, refuse } from '@millrace/protocol'
+import type { ClusterView } from '../view/cluster-view.ts'
+
+const { TOPIC, BROKER } = ConfigResourceType
+const BROKER_LOGGER = 8
+const CLIENT_METRICS = 16
+const GROUP = 32
+const KNOWN_TYPES: readonly number[] = [TOPIC, BROKER, BROKER_LOGGER, CLIENT_METRICS, GROUP]
+
+export function listConfigResourcesHandler({
+  cluster,
+}: {
+  readonly cluster: Pick<ClusterView, 'image'>
+}): Handler<'ListConfigResources', RequestContext> {
+  return (request, { requester }) => {
+    const types = requester.apiVersion === 0 ? [CLIENT_METRICS] : request.resourceTypes
+    if (!types.every((type) => KNOWN_TYPES.includes(type)))
+      return refuse('ListConfigResources', request, { errorCode: ErrorCode.UNSUPPORTED_VERSION })
+    const { brokers, topics } = cluster.image
+    const listed = (resourceType: number, names: Iterable<string | number>) =>
+      types.length === 0 || types.includes(resourceType)
+        ? Array.from(names, (name) => ({ resourceType, resourceName: String(name) }))
+        : []
+    const topicNames = Array.from(topics.values(), ({ name }) => name)
+    return { configResources: [...listed(BROKER, brokers.keys()), ...listed(TOPIC, topicNames)] }
+  }
+}
