@@ -1,6 +1,6 @@
 /**
- * Latencies of any number of events in fixed memory: counts in buckets whose width is at most 1/32 of their value, so
- * that a quantile is exact to about 3 %.
+ * Counts any number of latencies in fixed memory. A bucket is at most 1/32 of its value wide, so a quantile is exact
+ * to about 3 %.
  */
 const SUB_BUCKETS = 32
 const MICROSECONDS_MAX = 2 ** 32

@@ -175,7 +175,7 @@ function effectOf({ leaderless, refusing, thin }: Harm): string | null {
 
 /** When a node last fetched the metadata log, according to the quorum's leader. */
 function lastSeen(id: number, quorum: QuorumDescription | null, now: number): number | null {
-  // A node whose disk was replaced has an entry for each disk.
+  // After a disk replacement, a node has an entry for each disk.
   const replicas = [...(quorum?.observers ?? []), ...(quorum?.voters ?? [])].filter(
     (other) => other.id === id,
   )
