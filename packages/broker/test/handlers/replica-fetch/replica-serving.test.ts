@@ -217,6 +217,6 @@ describe('fetches of a follower', () => {
     rig.leader.time.advance(500)
     expect(rig.connection.closedBecause).toBeNull()
     rig.leader.time.advance(5000)
-    expect(rig.connection.closedBecause).toMatch(/no longer asks/)
+    expect(rig.connection.closedBecause).toMatch(/stopped sending requests/)
   })
 })
