@@ -4,12 +4,13 @@
  * engine is available.
  */
 import { join } from 'node:path'
+import { VerdictCode } from '@millrace/checker'
 import { Admin } from '@millrace/client'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { root } from '../rig/broker-process.ts'
 import { ComposeCluster } from '../rig/compose-cluster.ts'
 import { DockerEngine } from '../rig/docker.ts'
-import { RecordLedger } from '../rig/record-ledger.ts'
+import { RecordStream } from '../rig/record-stream.ts'
 import { findTool, runTool } from '../rig/tool.ts'
 import { TopicLedger } from '../rig/topic-ledger.ts'
 
@@ -123,23 +124,21 @@ async function survives(prefix: string, killed: string, alsoHolds?: () => Promis
 
 /** Kills a container while records with three replicas are written, and reads them all when it is back. */
 async function keepsRecords(topic: string, victimOf: () => Promise<string>): Promise<void> {
-  await using ledger = await RecordLedger.open(cluster.bootstrap, topic)
-  await ledger.nextAcknowledged(STREAM)
+  await using stream = await RecordStream.open(cluster.bootstrap, topic)
+  await stream.nextAcknowledged(STREAM)
   const victim = await victimOf()
-  ledger.takeLongestGapMs()
+  stream.takeLongestGapMs()
   try {
     await cluster.kill(victim)
-    await ledger.nextAcknowledged(STREAM)
+    await stream.nextAcknowledged(STREAM)
   } finally {
     await cluster.start(victim)
   }
-  const gapMs = ledger.takeLongestGapMs()
+  const gapMs = stream.takeLongestGapMs()
   await cluster.healthy()
-  const { acknowledged, lost, doubled, reordered, failed } = await ledger.verdict()
-  console.log(
-    `${victim} killed: ${acknowledged} records acknowledged, ${lost.length} lost, gap ${Math.round(gapMs)} ms`,
-  )
-  expect({ lost, doubled, reordered, failed }).toEqual({ lost: [], doubled: [], reordered: [], failed: [] })
+  const { code, text, failed } = await stream.verdict()
+  console.log(`${victim} killed: gap ${Math.round(gapMs)} ms\n${text}`)
+  expect({ code, failed }, text).toEqual({ code: VerdictCode.ok, failed: [] })
 }
 
 async function leaderOf(topic: string): Promise<number> {

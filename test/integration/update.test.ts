@@ -1,10 +1,11 @@
 /** A cluster of the last release is updated node by node, as docs/operations.md says, while records and topics are written. */
 import { expect, it } from 'vitest'
+import { VerdictCode } from '@millrace/checker'
 import { Cluster, type ClusterNode, COMPILED_MAIN } from '../rig/cluster.ts'
 import { kafkaTool } from '../rig/group-member.ts'
 import { installedMain } from '../rig/installed-main.ts'
 import { runMillrace } from '../rig/millrace-run.ts'
-import { RecordLedger } from '../rig/record-ledger.ts'
+import { RecordStream } from '../rig/record-stream.ts'
 import { runTool } from '../rig/tool.ts'
 
 /** It knows no feature levels. */
@@ -21,13 +22,13 @@ it('nothing is lost, the feature level rises with the last node, and old nodes a
   const released = installedMain(RELEASE)
   await using cluster = await Cluster.start({ main: released, settings: { 'http.listeners': '' } })
   await using admin = cluster.admin()
-  await using ledger = await RecordLedger.open(cluster.bootstrap, 'load')
+  await using stream = await RecordStream.open(cluster.bootstrap, 'load')
   const level = async (): Promise<number> => (await admin.describeFeatures())[0]?.level ?? 0
   const inSync = async (): Promise<number> =>
     (await admin.describeTopics(['load']))[0]!.partitions[0]!.isr.length
 
   for (const node of [...cluster.controllers, ...cluster.brokers]) {
-    await ledger.nextAcknowledged(100)
+    await stream.nextAcknowledged(100)
     // A change of metadata, which nodes of both versions have to read.
     await admin.createTopics([{ name: `before-${node.id}`, partitions: 1, replicationFactor: 3 }])
     expect(await level()).toBe(0)
@@ -37,8 +38,9 @@ it('nothing is lost, the feature level rises with the last node, and old nodes a
     await expect.poll(inSync, PATIENCE).toBe(3)
   }
   await expect.poll(level, PATIENCE).toBe(1)
-  await ledger.nextAcknowledged(100)
-  expect(await ledger.verdict()).toMatchObject({ lost: [], doubled: [], reordered: [], failed: [] })
+  await stream.nextAcknowledged(100)
+  const { code, text, failed } = await stream.verdict()
+  expect({ code, failed }, text).toEqual({ code: VerdictCode.ok, failed: [] })
   expect(cluster.nodes.filter(({ alive }) => !alive)).toEqual([])
 
   const described = await runMillrace(['cluster', 'describe', '--bootstrap', cluster.bootstrap])

@@ -9,7 +9,8 @@ import { AnomalyList } from './anomaly/anomaly-list.ts'
 import { findCycleAnomalies } from './anomaly/cycle-anomalies.ts'
 import { findMissingRecords, type MissingCounts, unfinishedRead } from './anomaly/missing-records.ts'
 import { OrderAnomalies } from './anomaly/order-anomalies.ts'
-import { findPrecommittedReads, findRecordAnomalies } from './anomaly/record-anomalies.ts'
+import { findDeletedRead, findPrecommittedReads, findRecordAnomalies } from './anomaly/record-anomalies.ts'
+import { type Excuses, NO_EXCUSES } from './excuses.ts'
 import { HistoryError, type HistoryLine, type Mode } from './history/history-line.ts'
 import { History } from './history/history.ts'
 import { Commitment } from './order/commitment.ts'
@@ -33,6 +34,8 @@ export interface CheckerOptions {
   readonly mode?: Partial<Mode>
   /** Examples that are kept of each kind of anomaly. Default: 8 */
   readonly examplesMax?: number
+  /** Default: none. */
+  readonly excuses?: Excuses
 }
 
 export class HistoryChecker {
@@ -74,13 +77,15 @@ export class HistoryChecker {
     const { anomalies } = (this.#judges ??= new Judges(this.#mode, 0))
     const commitment = new Commitment(this.#mode.isolation)
     const orders = new Map<string, VersionOrder>()
-    for (const [name, key] of this.#history.keys) orders.set(name, new VersionOrder(key, commitment))
+    for (const [name, key] of this.#history.keys)
+      orders.set(name, new VersionOrder(key, commitment, this.#options.excuses ?? NO_EXCUSES))
 
     const missing: MissingCounts = { lost: 0, undecided: 0, expired: 0 }
     let duplicated = 0
     for (const order of orders.values()) {
       duplicated += findRecordAnomalies(order, commitment, anomalies)
       findMissingRecords(order, commitment, anomalies, missing)
+      findDeletedRead(order, anomalies)
     }
     findPrecommittedReads(this.#history, anomalies)
     const disorder = new OrderAnomalies(orders, commitment, this.#mode, anomalies).find(this.#history)

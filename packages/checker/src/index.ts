@@ -7,6 +7,7 @@ export {
   type Example,
   isLegal,
 } from './anomaly/anomaly.ts'
+export type { Excuses, StoredRecord } from './excuses.ts'
 export * from './history/history-line.ts'
 export { HistoryReader } from './history/history-reader.ts'
 export { formatHistoryLine, HistoryRecorder, type RecordedLine } from './history/history-recorder.ts'

@@ -2,6 +2,7 @@
 import {
   type AnomalyGroup,
   type AnomalyKind,
+  type CheckerOptions,
   formatHistoryLine,
   HistoryChecker,
   type HistoryLine,
@@ -65,8 +66,8 @@ export class HistoryScript {
   }
 
   /** Through text and back, as every history goes. */
-  check(): Report {
-    return checkLines(this.lines)
+  check(options: CheckerOptions = {}): Report {
+    return checkLines(this.lines, options)
   }
 }
 
@@ -74,8 +75,8 @@ export function script(): HistoryScript {
   return new HistoryScript()
 }
 
-export function checkLines(lines: Iterable<HistoryLine>): Report {
-  const checker = new HistoryChecker()
+export function checkLines(lines: Iterable<HistoryLine>, options: CheckerOptions = {}): Report {
+  const checker = new HistoryChecker(options)
   const reader = new HistoryReader((line) => checker.add(line))
   for (const line of lines) reader.push(formatHistoryLine(line))
   reader.end()

@@ -153,7 +153,7 @@ function unusedFolder({ active, brokers }: SimCluster): string | null {
 
 function droppedFile(cluster: SimCluster, history: History): string | null {
   for (const { place, folder, node } of soundReplicas(cluster)) {
-    const deleted = history.deletedBefore(place)
+    const deleted = history.of(place).deletedBefore
     const file = deleted === 0 ? null : fileBelow(node.machine.disk, folder, deleted)
     if (file !== null) return `node ${node.id} has ${file}, and all before ${deleted} was deleted`
   }
@@ -260,6 +260,6 @@ function checkRecords(cluster: SimCluster, history: History, client: SimClient):
   const read = attempt(cluster, () =>
     world.perform(client.machine, () => client.readAll(partitions), READ_MS),
   )
-  if (read !== null) history.checkAcknowledged(read, isReadable)
+  if (read !== null) history.checkFinalRead(partitions, read)
   if (world.scheduler.violation !== null) throw world.scheduler.violation
 }

@@ -1,7 +1,7 @@
 /** What a consumer group must have done when everything is well again. */
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { GroupMembers } from '../workload/group-members.ts'
-import type { Acknowledged, History } from '../workload/history.ts'
+import type { History, Stored } from '../workload/history.ts'
 import { isReadableIn } from './end-checks.ts'
 
 const GROUPS_TOPIC = '__consumer_offsets'
@@ -20,7 +20,7 @@ export function requireProcessed(cluster: SimCluster, history: History, members:
   if (members.count === 0) return
   const { world, checks } = cluster
   const endMs = world.nowMs + PROCESSED_MS
-  let missing: Acknowledged | undefined
+  let missing: Stored | undefined
   while (isCoordinated(cluster) && (missing = unprocessed(cluster, history, members)) !== undefined) {
     if (world.nowMs >= endMs) {
       const { topic, partition, offset, value } = missing
@@ -44,11 +44,7 @@ function isCoordinated(cluster: SimCluster): boolean {
   )
 }
 
-function unprocessed(
-  cluster: SimCluster,
-  history: History,
-  { processed }: GroupMembers,
-): Acknowledged | undefined {
+function unprocessed(cluster: SimCluster, history: History, { processed }: GroupMembers): Stored | undefined {
   const image = cluster.active?.quorum?.image
   if (image === undefined) return undefined
   return history.acknowledged.find(

@@ -6,7 +6,7 @@ import { partitionName, type TopicPartition } from '@millrace/client'
 import type { MetadataImage } from '@millrace/metadata'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { type GroupHistory, GROUPS_TOPIC } from '../workload/group-history.ts'
-import type { Acknowledged, History } from '../workload/history.ts'
+import type { History, Stored } from '../workload/history.ts'
 import { minInsyncReplicas } from '../workload/operation.ts'
 import type { SimClient } from '../workload/sim-client.ts'
 import { REBALANCE_MS, SESSION_MS, type SimMember } from '../workload/sim-member.ts'
@@ -188,7 +188,7 @@ function missedMessage(parts: GroupParts, members: readonly SimMember[]): string
   return null
 }
 
-function mustBeRead({ cluster, history }: GroupParts, image: MetadataImage, stored: Acknowledged): boolean {
+function mustBeRead({ cluster, history }: GroupParts, image: MetadataImage, stored: Stored): boolean {
   if (history.expires(stored.topic) || stored.offset < history.mayBeGoneBefore(stored)) return false
   return isReadableIn(cluster, image, stored) && history.isKept(stored)
 }

@@ -190,11 +190,11 @@ export class SimClient {
 
   async #produce({ topic, partition, values }: Extract<Operation, { kind: 'produce' }>): Promise<void> {
     const { history } = this.#options
-    const sentMs = history.nowMs
     await Promise.all(
       values.map(async (value) => {
+        history.of({ topic, partition }).send(value)
         const { offset } = await this.#live.producer.send(topic, { value, partition })
-        history.acknowledge({ topic, partition, offset, value, sentMs })
+        history.acknowledge({ topic, partition, offset, value })
       }),
     )
   }
@@ -215,10 +215,9 @@ export class SimClient {
     const { topic, partition, keep } = operation
     const [end] = await admin.listOffsets([{ topic, partition, at: 'end' }])
     const before = Math.max(0, Number(end!.offset) - keep)
-    history.deleteBefore({ topic, partition }, before, false)
-    if (keep === 0) history.empty({ topic, partition }, before)
+    history.of(operation).requestDeletion(before, keep === 0)
     await admin.deleteRecords([{ topic, partition, before }])
-    history.deleteBefore({ topic, partition }, before, true)
+    history.of(operation).acknowledgeDeletion(before)
   }
 
   /** Ends: what was the end may be gone, where nothing was promised to stay. */
@@ -232,7 +231,7 @@ export class SimClient {
     const { signal } = abort
     const reader = consumer.read(topic, { from: 'beginning', until: 'end', signal })
     for await (const { partition, offset, value } of reader) {
-      history.see({ topic, partition, offset, value: value?.toString('utf8') ?? '' }, 'read')
+      history.of({ topic, partition }).read([offset, value?.toString('utf8') ?? ''])
     }
   }
 

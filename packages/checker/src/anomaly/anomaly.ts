@@ -9,6 +9,8 @@ import type { Operation } from '../history/history.ts'
 export const ANOMALY_MEANINGS = {
   'lost-write': 'committed, readers went past its place, and nobody read it',
   unseen: 'committed, and not found by the final read',
+  vanished: 'acknowledged and read, but no longer there for the final read',
+  'deleted-read': 'the final read returned a record below a log start that was reported earlier',
   duplicate: 'one record is stored at two offsets',
   'inconsistent-offset': 'two records claim one offset',
   phantom: 'a record was read that nobody sent, or whose bytes were damaged',

@@ -1,6 +1,7 @@
 /**
- * Committed records that nobody read. Below the highest place that an ok poll reached they are lost; above it they are
- * unseen, which is as bad once the final read has been to the end of the log, and an open question before.
+ * Committed records that readers did not find. An unread record below the highest offset that a poll reached is lost. Above
+ * that offset it is unseen if the final read reached the end of the log, and undecided otherwise. A record that was read,
+ * but that the final read did not find, has vanished.
  */
 import { NO_OFFSET } from '@millrace/base'
 import type { KeyLog, TrackedRecord } from '../history/history.ts'
@@ -24,20 +25,27 @@ export function findMissingRecords(
   counts: MissingCounts,
 ): void {
   for (const record of order.key.records.values()) {
-    if (record.reader !== null || !commitment.isCommitted(record)) continue
-    if (isExpired(record, order)) counts.expired += 1
+    if (!commitment.isCommitted(record)) continue
+    if (record.reader !== null) {
+      if (!hasVanished(record, order)) continue
+      counts.lost += 1
+      addMissedByFinalRead('vanished', record, anomalies)
+    } else if (order.mayBeGone(record, order.offsets[record.version] ?? NO_OFFSET)) counts.expired += 1
     else if (record.version >= 0 && record.version <= order.lastRead) {
       counts.lost += 1
       addLostWrite(record, order, anomalies)
     } else if (isRefuted(record)) {
       counts.lost += 1
-      addUnseen(record, anomalies)
+      addMissedByFinalRead('unseen', record, anomalies)
     } else counts.undecided += 1
   }
 }
 
-function isExpired(record: TrackedRecord, order: VersionOrder): boolean {
-  return record.version >= 0 && order.offsets[record.version]! < record.key.logStartOffset
+function hasVanished(record: TrackedRecord, order: VersionOrder): boolean {
+  const { key, ackedOffset } = record
+  const found = key.finalRead?.offsets ?? null
+  if (found === null || ackedOffset === NO_OFFSET || found.has(ackedOffset)) return false
+  return isRefuted(record) && !order.mayBeGone(record, ackedOffset)
 }
 
 /**
@@ -62,9 +70,13 @@ function addLostWrite(record: TrackedRecord, order: VersionOrder, anomalies: Ano
   })
 }
 
-function addUnseen(record: TrackedRecord, anomalies: AnomalyList): void {
+function addMissedByFinalRead(
+  kind: 'unseen' | 'vanished',
+  record: TrackedRecord,
+  anomalies: AnomalyList,
+): void {
   const { key, ackedOffset } = record
-  anomalies.add('unseen', {}, () => {
+  anomalies.add(kind, {}, () => {
     const place = ackedOffset === NO_OFFSET ? '' : ` with offset ${ackedOffset}`
     return {
       key: key.name,

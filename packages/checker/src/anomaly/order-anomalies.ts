@@ -135,7 +135,10 @@ export class OrderAnomalies {
     if (step < 1) {
       if (inside || !subscribed) this.counts.readOutOfOrder += 1
       this.#add(names.back, { subscribed }, before, after)
-    } else if (step > 1 && order.offsets[after.version - 1]! >= order.key.logStartOffset)
+    } else if (
+      step > 1 &&
+      !order.mayBeGone(order.records[after.version - 1]!, order.offsets[after.version - 1]!)
+    )
       this.#add(names.skip!, { subscribed }, before, after)
   }
 

@@ -20,7 +20,7 @@ export function findRecordAnomalies(
     }))
   let duplicates = 0
   for (const record of order.key.records.values()) {
-    if (isDuplicate(record, commitment)) {
+    if (isDuplicate(record, commitment) && !order.mayBeRepeated(record)) {
       duplicates += 1
       addDuplicate(record, anomalies)
     }
@@ -69,6 +69,21 @@ function addAbortedRead(record: TrackedRecord, anomalies: AnomalyList): void {
     message: `${shown(record.value)} was read at offset ${record.readOffset}, but its write failed`,
     operations: evidenceOf(writer, record.reader),
   }))
+}
+
+/** Checks that the final read returned nothing that was deleted before it began. */
+export function findDeletedRead(order: VersionOrder, anomalies: AnomalyList): void {
+  const { name, finalRead } = order.key
+  if (finalRead === null) return
+  for (const offset of finalRead.offsets ?? []) {
+    if (offset >= finalRead.logStartOffset) continue
+    const { value, writer } = order.records[order.versionAt(offset)]!
+    anomalies.add('deleted-read', {}, () => ({
+      key: name,
+      message: `${shown(value)} was read at offset ${offset}, below the log start ${finalRead.logStartOffset}`,
+      operations: evidenceOf(writer),
+    }))
+  }
 }
 
 /** Records of a transaction that it read itself before it ended. */

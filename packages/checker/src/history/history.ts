@@ -56,6 +56,11 @@ interface FinalRead {
   readonly reason: string
   /** Its second line has not come. */
   readonly open: boolean
+  readonly proc: HistoryLine['proc']
+  /** The key's log start when the read began. */
+  readonly logStartOffset: number
+  /** The offsets that its polls returned; null if it had no `invoke` line, so that its polls are unknown. */
+  readonly offsets: Set<number> | null
 }
 
 /** A send, a poll or a transaction; or a client's assign, subscribe or crash, which end what its cursor means. */
@@ -200,7 +205,10 @@ export class History {
     const polled = mop[1]
     for (const name in polled) {
       const key = this.key(name)
+      const { finalRead } = key
+      const isFinal = finalRead?.open === true && finalRead.proc === operation.proc.name
       for (const [offset, value] of polled[name]!) {
+        if (isFinal) finalRead.offsets?.add(offset)
         const likely = key.byOffset[offset]
         const record = likely?.value === value ? likely : this.#record(key, value)
         if (record.readOffset === NO_OFFSET) {
@@ -227,8 +235,13 @@ export class History {
       const key = this.key(mop[1])
       const endOffset = line.type === 'ok' ? mop[2] : null
       const reason = line.err ?? (line.type === 'invoke' ? 'it never ended' : 'no reason given')
-      const begunAt = key.finalRead?.open === true ? key.finalRead.begunAt : line.i
-      key.finalRead = { begunAt, endOffset, reason, open: line.type === 'invoke' }
+      const open = line.type === 'invoke'
+      const { logStartOffset } = key
+      const begun =
+        key.finalRead?.open === true
+          ? key.finalRead
+          : { begunAt: line.i, proc: line.proc, logStartOffset, offsets: open ? new Set<number>() : null }
+      key.finalRead = { ...begun, endOffset, reason, open }
     }
   }
 

@@ -7,6 +7,7 @@
  * Invariants: `offsets` rises strictly; `readRanks` never falls.
  */
 import { NO_OFFSET } from '@millrace/base'
+import type { Excuses, StoredRecord } from '../excuses.ts'
 import type { KeyLog, TrackedRecord } from '../history/history.ts'
 import type { Commitment } from './commitment.ts'
 
@@ -32,9 +33,11 @@ export class VersionOrder {
   readonly lastRead: number
   /** How many of the versions below each one were ever read: polls are measured by what can be read. */
   readonly #readRanks: Int32Array
+  readonly #excuses: Excuses
 
-  constructor(key: KeyLog, commitment: Commitment) {
+  constructor(key: KeyLog, commitment: Commitment, excuses: Excuses) {
     this.key = key
+    this.#excuses = excuses
     const offsets: number[] = []
     const records: TrackedRecord[] = []
     const conflicts: OffsetConflict[] = []
@@ -82,6 +85,20 @@ export class VersionOrder {
 
   readRank(version: number): number {
     return this.#readRanks[version]!
+  }
+
+  /** Whether readers may miss the record at this offset: it is below the log start, or the caller excuses it. */
+  mayBeGone(record: TrackedRecord, offset: number): boolean {
+    if (offset !== NO_OFFSET && offset < this.key.logStartOffset) return true
+    return this.#excuses.mayBeGone(this.#stored(record, offset))
+  }
+
+  mayBeRepeated(record: TrackedRecord): boolean {
+    return this.#excuses.mayBeRepeated(this.#stored(record, this.offsets[record.version]!))
+  }
+
+  #stored({ value }: TrackedRecord, offset: number): StoredRecord {
+    return { key: this.key.name, value, offset }
   }
 }
 
