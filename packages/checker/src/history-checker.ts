@@ -1,8 +1,8 @@
 /**
- * In the manner of Jepsen's Kafka workload: takes the lines of a history one by one
- * and keeps what it needs of them; `finish` says what is wrong.
+ * Checks a history in the manner of Jepsen's Kafka workload. `add` takes the lines one by one, and `finish` reports the
+ * anomalies.
  *
- * Pure: the same lines give the same report, whoever wrote them, simulator, chaos rig or user.
+ * Pure: the same lines and options give the same report.
  */
 import { assert } from '@millrace/base'
 import { AnomalyList } from './anomaly/anomaly-list.ts'
@@ -22,7 +22,7 @@ import { OwnershipCheck } from './side/ownership.ts'
 import { SeenOffsetsCheck } from './side/seen-offsets.ts'
 import { WriteGaps } from './side/write-gaps.ts'
 
-/** What our clients do unless they are told otherwise. */
+/** The default settings of our clients. */
 export const DEFAULT_MODE: Mode = {
   assignment: 'assign',
   isolation: 'read_committed',
@@ -30,9 +30,9 @@ export const DEFAULT_MODE: Mode = {
 }
 
 export interface CheckerOptions {
-  /** What a `mode` line of the history does not say. Default: `DEFAULT_MODE` */
+  /** Applies unless the history's `mode` line overrides it. Default: `DEFAULT_MODE` */
   readonly mode?: Partial<Mode>
-  /** Examples that are kept of each kind of anomaly. Default: 8 */
+  /** How many examples to keep of each kind of anomaly. Default: 8 */
   readonly examplesMax?: number
   /** Default: none. */
   readonly excuses?: Excuses
@@ -42,7 +42,7 @@ export class HistoryChecker {
   readonly #options: CheckerOptions
   readonly #history = new History()
   readonly #gaps = new WriteGaps()
-  /** Only a `mode` line that comes before everything else can say by what the rest is judged. */
+  /** Created at the first line that is not a `mode` line. The mode is fixed from then on. */
   #judges: Judges | null = null
   #mode: Mode
   #lines = 0
@@ -113,7 +113,7 @@ export class HistoryChecker {
   }
 }
 
-/** The checks that need no more than the lines in their order. */
+/** The checks that run line by line, without the complete history. */
 class Judges {
   readonly anomalies: AnomalyList
   readonly #checks: readonly { add(line: HistoryLine): void }[]

@@ -1,30 +1,30 @@
-/** What a check found out, as data: `verdict.ts` says it in words. */
+/** The result of a check, as data. `verdict.ts` turns it into text. */
 import type { AnomalyGroup } from './anomaly/anomaly-list.ts'
 import type { Mode } from './history/history-line.ts'
 import type { FaultGap, WriteGap } from './side/write-gaps.ts'
 
-/** Of records, one per value of a key. */
+/** Counts of records. Each value of a key is one record. */
 export interface RecordCounts {
   readonly sent: number
   readonly acknowledged: number
-  /** Sent, and nobody knows what became of them but for the readers. */
+  /** Sent with an unknown outcome. */
   readonly uncertain: number
   /** Refused or aborted. */
   readonly failed: number
   /** Read by at least one ok poll. */
   readonly read: number
   readonly acknowledgedAndRead: number
-  /** Committed and gone: lost writes, and what the final read did not find. */
+  /** Committed, but missing: lost, unseen or vanished. */
   readonly lost: number
   /** Stored at more than one offset. */
   readonly duplicated: number
-  /** Records that lie before one which their writer sent earlier. */
+  /** Records stored before a record that the same writer sent earlier. */
   readonly writtenOutOfOrder: number
-  /** Records that a reader got after one that lies behind them, without a rebalance. */
+  /** Records that a reader got after a record with a higher offset, without a rebalance. */
   readonly readOutOfOrder: number
-  /** Unread when they were below the log start: nothing follows from them. */
+  /** Deleted before any reader saw them. That is no anomaly. */
   readonly expired: number
-  /** Committed, unread, and no final read says more. */
+  /** Committed and unread, with no final read that could decide. */
   readonly undecided: number
 }
 
@@ -38,6 +38,6 @@ export interface Report {
   readonly anomalies: readonly AnomalyGroup[]
   readonly longestGap: WriteGap | null
   readonly faults: readonly FaultGap[]
-  /** Why the history does not show all that it should; empty when it does. */
+  /** The reasons why the history is incomplete; empty if it is complete. */
   readonly gapsOfKnowledge: readonly string[]
 }

@@ -5,11 +5,11 @@ import type { Report } from './report.ts'
 import type { FaultGap, WriteGap } from './side/write-gaps.ts'
 
 export const VerdictCode = {
-  /** Nothing is wrong, and the history shows all that it takes to say so. */
+  /** Nothing is wrong, and the history is complete. */
   ok: 0,
   /** Something happened that must never happen. */
   wrong: 1,
-  /** Nothing is wrong as far as the history goes, and it does not go far enough. */
+  /** Nothing wrong was found, but the history is incomplete. */
   undecided: 2,
 } as const
 export type VerdictCode = (typeof VerdictCode)[keyof typeof VerdictCode]

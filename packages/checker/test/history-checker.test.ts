@@ -60,7 +60,7 @@ describe('a planted anomaly is found and shown by its operations', () => {
         [2, 1],
       ])
       .check()
-    // Whoever reads a record twice also goes back in the order of records, but not in the order of offsets.
+    // A client that reads a record twice also goes back in the order of records, but not in the order of offsets.
     expect(wrongKinds(report)).toEqual(['duplicate'])
     expect(groupOf(report, 'duplicate')?.examples[0]?.message).toBe(
       '1 was read at offset 0 and 2, acknowledged at 0',

@@ -26,7 +26,7 @@ interface Extras {
 
 export class HistoryScript {
   readonly lines: HistoryLine[] = []
-  /** Of the next line. */
+  /** The time of the next line. */
   nowMs = 0
 
   add(proc: string, f: Operator, type: LineType, mops: readonly Mop[], extras: Extras = {}): this {

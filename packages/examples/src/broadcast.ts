@@ -1,6 +1,6 @@
 /**
- * Broadcast: one stream of sales, and every department reads all of it in a group of its own. A department that is founded later
- * begins at the beginning, without asking anybody to send it all again.
+ * Broadcast: every department reads the whole stream of sales, each in its own group. A department that is added later
+ * starts at the beginning, and nothing has to be sent again.
  */
 import { Consumer, json, Producer, string, topic } from 'millrace'
 import { exampleCluster } from './cluster.ts'

@@ -1,11 +1,11 @@
-/** Where the examples run: on the cluster that MILLRACE_BOOTSTRAP names, or on a broker in this process. */
+/** The cluster for the examples: the one that MILLRACE_BOOTSTRAP names, or else a broker in this process. */
 import { Admin, startEmbeddedServer } from 'millrace'
 
 export interface ExampleCluster extends AsyncDisposable {
   readonly bootstrap: string
-  /** Makes a topic with a name of its own, so that an example can run again. */
+  /** Creates a topic with a unique name, so that an example can run again. */
   createTopic(name: string, partitions: number): Promise<string>
-  /** A name for a group, likewise. */
+  /** A unique name for a group. */
   groupName(name: string): string
 }
 

@@ -1,6 +1,6 @@
 /**
- * Decoupling: the service that sends invoices dies in the middle of its work, and the shop goes on selling. When the service is back,
- * it resumes at the order that it had in hand.
+ * Decoupling: the invoice service dies in the middle of its work, and the shop goes on selling. When the service is
+ * back, it resumes at the order that it was processing.
  */
 import { Consumer, int32, Producer, string, topic } from 'millrace'
 import { exampleCluster } from './cluster.ts'

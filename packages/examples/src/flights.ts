@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 export interface Flight {
   /** `2001/01/01 00:47` */
   readonly date: string
-  /** Minutes; below 0: early. */
+  /** In minutes; negative if the flight was early. */
   readonly delay: number
   readonly distance: number
   /** Airport, three letters. */

@@ -1,6 +1,6 @@
 /**
- * Peak shaving: a thousand orders arrive at once, and a service that can take one a millisecond works them off at its own pace.
- * Without a log between them, the service would have to be built for the peak, or lose orders.
+ * Peak shaving: a thousand orders arrive at once, and a service that handles one per millisecond processes them at its
+ * own pace. Without a log between them, the service would have to be built for the peak, or lose orders.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { Consumer, json, Producer, string, topic } from 'millrace'
@@ -32,7 +32,7 @@ export async function peakShaving(print: (line: string) => void = console.log): 
   let billed = 0
   let reportMs = performance.now() + REPORT_MS
   for await (const { value } of consumer.subscribe(orders)) {
-    await delay(1) // a slow call to somebody else's system
+    await delay(1) // a slow call to an external system
     billed += value.amount > 0 ? 1 : 0
     if (performance.now() >= reportMs || billed === ORDERS) {
       const waiting = ORDERS - billed

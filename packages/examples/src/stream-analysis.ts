@@ -1,6 +1,6 @@
 /**
- * Stream analysis: how late do flights leave, by airport and day? The answer is computed while they come in: each record goes into
- * the window of its own time, whenever it arrives.
+ * Stream analysis: how late do flights leave, by airport and day? The answer is computed as the records come in. Each
+ * record goes into the window of its own date, whenever it arrives.
  */
 import { Consumer, json, Producer, string, topic } from 'millrace'
 import { bar } from './bar.ts'
@@ -9,7 +9,7 @@ import { loadFlights } from './flights.ts'
 import type { Flight } from './flights.ts'
 
 const AIRPORTS_SHOWN = 8
-/** Airports with fewer flights say little. */
+/** Airports with fewer flights are left out, because their averages mean little. */
 const FLIGHTS_MIN = 200
 
 interface Window {

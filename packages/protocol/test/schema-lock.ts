@@ -1,7 +1,7 @@
 /**
- * Keeps released schemas compatible. `schema.lock.json` holds what was declared when it was last written; the checker
- * compares it with what is declared now and says what would break a peer of an earlier release, or the reading of its
- * metadata log, and what to do instead. Ranges of served versions are free: peers agree on them anew on every
+ * Keeps released schemas compatible. `schema.lock.json` holds the declarations as of its last update. This module
+ * compares it with the current ones. It reports each edit that would break a peer or the metadata log of an earlier
+ * release, and what to do instead. Served version ranges may change freely, because peers negotiate them on every
  * connection.
  */
 import { apis } from '../src/apis.ts'
@@ -18,7 +18,6 @@ import {
   type VersionsText,
 } from '../src/schema/version-range.ts'
 
-/** What is declared. */
 export interface Schemas {
   readonly apis: readonly Api[]
   readonly metadataRecords: readonly RecordSchema[]
@@ -60,7 +59,7 @@ interface LockedApi {
 interface LockedRecord {
   readonly key: number
   readonly versions: string
-  /** Left out: all. */
+  /** Left out if all versions are flexible. */
   readonly flexible?: string
   /** The fields of the compaction key; left out if the log is not compacted. */
   readonly keyFields?: readonly LockedField[]
@@ -71,7 +70,7 @@ interface LockedField {
   readonly name: string
   /** Such as `int32`, `[]string`, `struct` or `[]struct`. */
   readonly type: string
-  /** Place on the native wire; records have none, they are never sent there field by field. */
+  /** Position on the native wire. Records have none, because they are never sent there field by field. */
   readonly position?: number
   readonly versions: string
   readonly default: DefaultValue

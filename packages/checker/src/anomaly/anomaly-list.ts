@@ -1,6 +1,6 @@
 /**
- * The anomalies found so far: all are counted, of each kind the first few are kept as examples.
- * Legal and illegal ones of a kind are kept apart, because it depends on more than the kind.
+ * The anomalies found so far. All are counted, and the first few of each kind are kept as examples. Legal and illegal
+ * ones are grouped separately, because the kind alone does not decide legality.
  */
 import type { Mode } from '../history/history-line.ts'
 import { type AnomalyKind, type Circumstances, type Example, isLegal } from './anomaly.ts'
@@ -38,7 +38,7 @@ export class AnomalyList {
     if (group.examples.length < this.#examplesMax) group.examples.push(example())
   }
 
-  /** Illegal ones first, then in the order in which the first of each was found. */
+  /** Illegal groups first, then in the order of their first finding. */
   groups(): readonly AnomalyGroup[] {
     return [...this.#groups.values()].sort((a, b) => Number(a.legal) - Number(b.legal))
   }

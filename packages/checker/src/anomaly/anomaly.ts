@@ -5,16 +5,16 @@
 import type { Mode, Value } from '../history/history-line.ts'
 import type { Operation } from '../history/history.ts'
 
-/** Kind → what it says about the log or the client. */
+/** A one-line description of each kind. */
 export const ANOMALY_MEANINGS = {
-  'lost-write': 'committed, readers went past its place, and nobody read it',
+  'lost-write': 'committed, but readers passed its offset without finding it',
   unseen: 'committed, and not found by the final read',
   vanished: 'acknowledged and read, but no longer there for the final read',
   'deleted-read': 'the final read returned a record below a log start that was reported earlier',
   duplicate: 'one record is stored at two offsets',
   'inconsistent-offset': 'two records claim one offset',
-  phantom: 'a record was read that nobody sent, or whose bytes were damaged',
-  G1a: 'a record was read whose write was refused or aborted',
+  phantom: 'a record was read that was never sent, or that was damaged',
+  G1a: 'a record was read although its write was refused or aborted',
   'precommitted-read': 'a transaction read its own uncommitted record',
   'int-poll-skip': 'one poll left out records that were there',
   'int-nonmonotonic-poll': 'one poll went backwards',
@@ -23,9 +23,9 @@ export const ANOMALY_MEANINGS = {
   'poll-skip': 'a reader left out records between two polls',
   'nonmonotonic-poll': 'a reader went backwards between two polls',
   'nonmonotonic-send': 'records of one writer were stored in another order than they were sent',
-  G0: 'writes of operations lie around each other in a circle',
-  'G1c-strict': 'operations read from each other in a circle',
-  'G1c-loose': 'operations read from and wrote after each other in a circle',
+  G0: 'the writes of several operations interleave in a cycle',
+  'G1c-strict': 'operations read from each other in a cycle',
+  'G1c-loose': 'operations read from and wrote after each other in a cycle',
   'high-watermark-fell': 'one client was told a lower high watermark of the same leader epoch',
   'last-stable-fell': 'one client was told a lower last stable offset of the same leader epoch',
   'log-start-fell': 'one client was told a lower log start',
@@ -35,7 +35,7 @@ export const ANOMALY_MEANINGS = {
 
 export type AnomalyKind = keyof typeof ANOMALY_MEANINGS
 
-/** Whatever decides whether an anomaly is legal, besides its kind. */
+/** The facts, besides its kind, that decide whether an anomaly is legal. */
 export interface Circumstances {
   /** The reader gets its partitions from a group, which may take them away. */
   readonly subscribed?: boolean
@@ -43,7 +43,7 @@ export interface Circumstances {
   readonly transactional?: boolean
 }
 
-/** An operation as evidence: its first line's `i`, and what it did, in the format's own words. */
+/** Identifies an operation in a report: the `i` of its first line, and its fields from the history. */
 export interface Evidence {
   readonly i: number
   readonly proc: number | string
@@ -73,7 +73,7 @@ export function evidenceOf(...operations: readonly (Operation | null)[]): Eviden
 
 export function isLegal(kind: AnomalyKind, mode: Mode, at: Circumstances): boolean {
   switch (kind) {
-    // Writes of transactions lie between each other in Kafka's log, so their order is no order of the transactions.
+    // Kafka interleaves the writes of transactions, so the log's order says nothing about the order of transactions.
     case 'G0':
     case 'G1c-loose':
     case 'int-send-skip':
@@ -83,7 +83,7 @@ export function isLegal(kind: AnomalyKind, mode: Mode, at: Circumstances): boole
       return at.subscribed === true
     case 'duplicate':
       return !mode.idempotent
-    // Only transactions can be read before their end: a plain send that was refused must never be there.
+    // Only a transaction's records can be read before it ends. A plain send that was refused must never appear.
     case 'G1a':
       return mode.isolation === 'read_uncommitted' && at.transactional === true
     case 'precommitted-read':

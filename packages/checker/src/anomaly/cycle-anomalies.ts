@@ -1,4 +1,4 @@
-/** Circles of operations (Adya's G0 and G1c): one anomaly per component, shown by its shortest circle. */
+/** Cycles of operations (Adya's G0 and G1c). Each component is one anomaly, shown by its shortest cycle. */
 import { componentsOf } from '../order/components.ts'
 import { type DependencyGraph, EdgeKind } from '../order/dependency-graph.ts'
 import { shortestCycle } from '../order/shortest-cycle.ts'
@@ -11,14 +11,14 @@ const CYCLES: readonly { readonly kind: AnomalyKind; readonly edges: number }[] 
   { kind: 'G1c-loose', edges: EdgeKind.ww | EdgeKind.wr },
 ]
 
-/** Circles that are legal anyway need not all be looked for: of each kind so many components are searched. */
+/** Limits the search per kind, because there can be very many legal cycles. */
 const COMPONENTS_SEARCHED_MAX = 20
 
 export function findCycleAnomalies(graph: DependencyGraph, anomalies: AnomalyList): void {
   for (const { kind, edges } of CYCLES) {
     componentsOf(graph, edges).forEach((component, index) => {
       const cycle = index < COMPONENTS_SEARCHED_MAX ? shortestCycle(graph, component, edges) : null
-      // Both kinds of edges: the component may be one by ww, or by wr, alone.
+      // With both kinds of edges, the component may be connected by ww alone, or by wr alone.
       if (cycle === null && edges === (EdgeKind.ww | EdgeKind.wr)) return
       anomalies.add(kind, {}, () => ({
         key: null,

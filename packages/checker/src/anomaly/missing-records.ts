@@ -14,7 +14,7 @@ export interface MissingCounts {
   lost: number
   /** Acknowledged, and neither read nor refuted by a final read. */
   undecided: number
-  /** Unread, and deleted by then: nothing follows from them. */
+  /** Deleted before any reader saw them. That is no anomaly. */
   expired: number
 }
 
@@ -49,8 +49,8 @@ function hasVanished(record: TrackedRecord, order: VersionOrder): boolean {
 }
 
 /**
- * The final read began after the record was written, went to the end of the log, and did not find it. Where records were
- * deleted, that says nothing about one whose offset nobody knows.
+ * Whether a final read began after the record was written, and reached the end of the log. If records were deleted,
+ * that proves nothing about a record with an unknown offset.
  */
 function isRefuted({ key, writer, version }: TrackedRecord): boolean {
   const { finalRead, logStartOffset } = key
@@ -88,7 +88,7 @@ function addMissedByFinalRead(
   })
 }
 
-/** Why the final read of a key says nothing; null when it does. */
+/** Why the final read of a key proves nothing; null if it is complete. */
 export function unfinishedRead({ name, finalRead }: KeyLog): string | null {
   if (finalRead === null) return `${name} has no final read`
   if (finalRead.endOffset !== null) return null

@@ -1,9 +1,9 @@
 /**
- * Whether clients see and make an order: inside one operation, and from one operation of a client to its next one.
+ * Checks the order of a client's reads and writes, within one operation and from one operation to the next.
  *
- * Neighbouring records of a key should be neighbours in its version order. Polls are measured by the versions that
- * anybody read, so that a lost record is a lost write, not a skip of every reader as well; records below the log start
- * may be skipped. A rebalance makes the order of its keys meaningless for the operation, and for the step to the next.
+ * Consecutive records of a key should be adjacent in its version order. For polls, only versions that some client read
+ * count, so that a lost record is reported once, and not also as a skip by every reader. Records that may be gone may
+ * be skipped. A rebalance suspends the check for its keys, in that operation and in the step to the next.
  */
 import { NO_OFFSET } from '@millrace/base'
 import type { Mode } from '../history/history-line.ts'
@@ -13,7 +13,7 @@ import type { VersionOrder } from '../order/version-order.ts'
 import type { AnomalyList } from './anomaly-list.ts'
 import { type AnomalyKind, type Circumstances, evidenceOf, shown } from './anomaly.ts'
 
-/** Where a client is in one key: a record it read or wrote, its version, and the operation that did it. */
+/** A client's position in one key: the record that it last read or wrote, its version, and the operation. */
 interface Position {
   readonly record: TrackedRecord
   readonly version: number
@@ -35,16 +35,16 @@ const POLLS: Names = {
   inside: { skip: 'int-poll-skip', back: 'int-nonmonotonic-poll' },
   across: { skip: 'poll-skip', back: 'nonmonotonic-poll' },
 }
-/** Between two operations of a writer others may write. */
+/** Other writers may write between two operations of a writer. */
 const SENDS: Names = {
   inside: { skip: 'int-send-skip', back: 'int-nonmonotonic-send' },
   across: { skip: null, back: 'nonmonotonic-send' },
 }
 
 export interface OrderCounts {
-  /** Records that lie before one that their writer sent earlier. */
+  /** Records stored before a record that the same writer sent earlier. */
   writtenOutOfOrder: number
-  /** Records that a reader got after one that lies behind them, without a rebalance. */
+  /** Records that a reader got after a record with a higher offset, without a rebalance. */
   readOutOfOrder: number
 }
 
@@ -73,7 +73,7 @@ export class OrderAnomalies {
       const cursor = this.#cursor(operation.proc)
       if (operation.f === 'send' || operation.f === 'poll' || operation.f === 'txn') {
         if (operation.sends.length > 0 && mayBeApplied(operation)) this.#followSends(operation, cursor)
-        // What a poll returned whose end is not known is not where its client went on.
+        // A poll with an unknown outcome does not move its client's position.
         if (operation.reads.length > 0 && operation.type === 'ok') this.#followReads(operation, cursor)
       } else forget(operation, cursor)
     }
@@ -93,7 +93,7 @@ export class OrderAnomalies {
     for (const record of operation.sends) {
       if (!this.#commitment.isCommitted(record) || record.version < 0) continue
       const order = this.#orders.get(record.key.name)!
-      // What the writer was told counts; a second place of the record is a duplicate, not a disorder.
+      // The acknowledged offset counts. A second copy of the record is a duplicate, not a reordering.
       const version =
         record.ackedOffset === NO_OFFSET ? record.version : order.versionOf(record, record.ackedOffset)
       const position = { record, version, operation }
@@ -158,7 +158,7 @@ export class OrderAnomalies {
   }
 }
 
-/** A position is kept only by an `assign` that goes on with its key, as Kafka's consumer does. */
+/** Only an `assign` that keeps the key keeps its position, as in Kafka's consumer. */
 function forget(operation: Operation, cursor: Cursor): void {
   if (operation.f === 'assign') {
     for (const key of cursor.polls.keys()) if (!operation.keys.has(key)) cursor.polls.delete(key)

@@ -1,4 +1,4 @@
-/** What is wrong with single records: stored twice, sharing an offset, never sent, or read though they were aborted. */
+/** Anomalies of single records: stored twice, sharing an offset, never sent, or read although aborted or deleted. */
 import { NO_OFFSET } from '@millrace/base'
 import type { History, Operation, TrackedRecord } from '../history/history.ts'
 import { type Commitment, mayBeApplied } from '../order/commitment.ts'
@@ -86,7 +86,7 @@ export function findDeletedRead(order: VersionOrder, anomalies: AnomalyList): vo
   }
 }
 
-/** Records of a transaction that it read itself before it ended. */
+/** Finds transactions that read their own records before they ended. */
 export function findPrecommittedReads({ operations }: History, anomalies: AnomalyList): void {
   for (const operation of operations) {
     if (operation.f !== 'txn' || operation.sends.length === 0) continue

@@ -1,26 +1,32 @@
 /**
- * The format of a history: JSON lines, one per thing that a client, the nemesis or the harness did. `proc` is one client
- * that does one thing after another, except that a producer may have several sends in flight.
+ * The format of a history: one JSON line for each action of a client, the nemesis or the harness. A `proc` is one
+ * client. It does one thing at a time, except that a producer may have several sends in flight.
  *
- * An operation is written as two lines, `invoke` before it and `ok`, `fail` or `info` after it, or as the second alone.
- * Sends should have both: an operation whose client died has no second line, and counts as `info`; and the order of a
- * writer's records is the order of the first lines. The two are brought together by the values they send.
+ * An operation has two lines: `invoke` before it, and `ok`, `fail` or `info` after it. The first may be left out, but
+ * sends should have both. The order of a writer's records is the order of the `invoke` lines, and a send without a
+ * second line counts as `info`. The two lines are matched by the values that they send.
  *
- * `fail` only what was surely not applied (fenced, refused before the append, aborted). What may have been applied is
- * `info`, and so is everything that was sent with fewer acknowledgements than `all`.
+ * Use `fail` only if the operation was certainly not applied: fenced, refused before the append, or aborted. Use `info`
+ * if it may have been applied, and for every send with fewer acknowledgements than `all`.
  */
 
-/** How a line ends an operation, or that it begins one. */
+/** `invoke` begins an operation; the others end it. */
 export type LineType = 'invoke' | 'ok' | 'fail' | 'info'
 
-/** Unique per key: a reader that found a wrong CRC writes a string that nobody sent. */
+/** Unique per key. A reader that finds a wrong CRC writes a string that was never sent. */
 export type Value = number | string
 
 /**
- * `send`, `poll`: records, each for itself. `txn`: sends and polls of one transaction. `assign`, `subscribe`: what the
- * client reads from now on. `crash`: the client forgot everything. `final`: how far the reads after the run got.
- * `watch`: offsets that a client was told. `commit`, `committed`: a group's offsets. `own`: partitions that a member
- * owns. `nemesis`: a fault begins (`invoke`) or ends (any other type). `mode`: what the run promises.
+ * - `send`, `poll`: records outside a transaction.
+ * - `txn`: the sends and polls of one transaction.
+ * - `assign`, `subscribe`: what the client reads from now on.
+ * - `crash`: the client has lost its state.
+ * - `final`: a read of the whole log after the run.
+ * - `watch`: offsets that a broker reported to a client.
+ * - `commit`, `committed`: a group's offsets.
+ * - `own`: the partitions that a member owns.
+ * - `nemesis`: a fault begins (`invoke`) or ends (any other type).
+ * - `mode`: what the run promises.
  */
 export type Operator =
   | 'send'
@@ -39,17 +45,17 @@ export type Operator =
 
 /** A record for a key, which is `topic-partition`; the offset is known only from an acknowledgement. */
 export type SendMop = readonly ['s', key: string, offset: number | null, value: Value]
-/** What one poll returned, per key in the order in which it was returned. */
+/** The records that one poll returned, by key and in order. */
 export type PollMop = readonly ['p', Readonly<Record<string, readonly (readonly [number, Value])[]>>]
 /** Keys of `assign`, topics of `subscribe`. */
 export type AssignMop = readonly ['a', readonly string[]]
-/** A fresh client has read the key from its start up to this end offset, which is the log's. */
+/** A fresh client has read the key from its start to this offset, which is the log's end offset. */
 export type EndMop = readonly ['e', key: string, endOffset: number]
 export type WatchMop = readonly ['w', key: string, seen: SeenOffsets]
 export type CommitMop = readonly ['c', group: string, key: string, offset: number]
-/** The answer to "what is committed?"; null: nothing, or not known yet (`invoke`). */
+/** A group's committed offset; null if there is none, or in an `invoke` line. */
 export type CommittedMop = readonly ['g', group: string, key: string, offset: number | null]
-/** `+` from now on, `-` no longer. */
+/** `+`: the member owns the partition from now on. `-`: it no longer does. */
 export type OwnMop = readonly ['+' | '-', group: string, key: string]
 export type FaultMop = readonly ['n', fault: string, target: string | null]
 export type ModeMop = readonly ['m', Partial<Mode>]
@@ -65,9 +71,9 @@ export type Mop =
   | FaultMop
   | ModeMop
 
-/** Offsets of a partition as one answer told them; what the answer did not tell is left out. */
+/** The offsets of a partition in one response. Fields that the response lacks are left out. */
 export interface SeenOffsets {
-  /** Leader epoch of whoever answered. */
+  /** Leader epoch of the broker that answered. */
   readonly epoch?: number
   readonly logStart?: number
   readonly highWatermark?: number
@@ -76,7 +82,7 @@ export interface SeenOffsets {
 
 /** What the clients of a run were configured to promise; decides which anomalies are legal. */
 export interface Mode {
-  /** Of clients that wrote neither an `assign` nor a `subscribe`. */
+  /** The default for clients that wrote neither an `assign` nor a `subscribe` line. */
   readonly assignment: 'assign' | 'subscribe'
   readonly isolation: 'read_committed' | 'read_uncommitted'
   /** False: the producers may store a record twice. */
@@ -92,7 +98,7 @@ export interface HistoryLine {
   /** Milliseconds of the harness's monotonic clock. */
   readonly t: number
   readonly mops: readonly Mop[]
-  /** Keys that a rebalance gave or took while the operation went on. */
+  /** Keys that a rebalance assigned or revoked during the operation. */
   readonly reb?: readonly string[]
   /** Generation, or member epoch, of the group's member. */
   readonly gen?: number

@@ -1,6 +1,6 @@
 /**
- * Text in pieces of any size to history lines, in order. Keeps no more than the line that is not complete yet.
- * Must not know: where the text comes from; whoever has a file or a stream pushes it.
+ * Parses text chunks of any size into history lines. It buffers only the incomplete last line.
+ * Must not know: where the text comes from.
  */
 import type { HistoryLine } from './history-line.ts'
 import { parseHistoryLine } from './line-parser.ts'
@@ -14,7 +14,7 @@ export class HistoryReader {
     this.#onLine = onLine
   }
 
-  /** @throws HistoryError for a line that is no history line; nothing after it is read */
+  /** @throws HistoryError for an invalid line; nothing after it is read */
   push(text: string): void {
     let start = 0
     for (let end = text.indexOf('\n'); end >= 0; end = text.indexOf('\n', start)) {
@@ -26,7 +26,7 @@ export class HistoryReader {
     this.#rest += text.slice(start)
   }
 
-  /** There is no more: a last line needs no line break. */
+  /** Call at the end of the text. The last line needs no line break. */
   end(): void {
     this.#take(this.#rest)
     this.#rest = ''

@@ -1,6 +1,6 @@
 /**
- * Writes a history: numbers the lines, stamps the time, and hands out text.
- * Must not know: the clock and where the text goes; both are given.
+ * Writes a history as text, and adds each line's number and time.
+ * Must not know: the clock, and where the text goes.
  */
 import type { HistoryLine } from './history-line.ts'
 
@@ -12,8 +12,8 @@ export class HistoryRecorder {
   #next = 0
 
   /**
-   * @param nowMs a clock that never goes back
-   * @param write gets one whole line with its line break; called in order, and the order is the history's
+   * @param nowMs a monotonic clock
+   * @param write receives each line with its line break, in the order of the history
    */
   constructor(nowMs: () => number, write: (text: string) => void) {
     this.#nowMs = nowMs

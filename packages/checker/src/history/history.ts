@@ -1,5 +1,5 @@
 /**
- * What a history says about records: who sent each value, where it was stored, who read it first. Built line by line;
+ * The facts about each record in a history: its writer, its offsets and its first reader. They are built line by line;
  * the lines themselves are not kept.
  *
  * Owns: operations in the order in which they began, keys, and one `TrackedRecord` per (key, value).
@@ -21,13 +21,13 @@ export interface TrackedRecord {
   readonly key: KeyLog
   readonly value: Value
   writer: Operation | null
-  /** From the acknowledgement; −1 when there was none, or it did not say. */
+  /** The offset in the acknowledgement; −1 if there was none, or it had no offset. */
   ackedOffset: number
-  /** Where a poll found it first; −1 when none did. */
+  /** The offset at which a poll first returned it; −1 if none did. */
   readOffset: number
   /** The first ok operation that read it; null when none did. */
   reader: Operation | null
-  /** Further places where polls found it: it was stored more than once. */
+  /** Further offsets at which polls returned it, if it was stored more than once. */
   otherOffsets: Sighting[] | null
   /** Index of its lowest offset in the key's version order; −1 before that is known, or when it has no offset. */
   version: number
@@ -41,17 +41,20 @@ interface Sighting {
 export interface KeyLog {
   readonly name: string
   readonly records: Map<Value, TrackedRecord>
-  /** What was seen at an offset first: nearly always what the next reader sees there, and cheaper than its value's hash. */
+  /**
+   * The first record seen at each offset. The next reader nearly always sees the same, and this lookup is cheaper than
+   * hashing the value.
+   */
   readonly byOffset: (TrackedRecord | undefined)[]
-  /** The highest log start that anybody was told: what is below it may be gone. */
+  /** The highest log start that any client saw. Records below it may be gone. */
   logStartOffset: number
   finalRead: FinalRead | null
 }
 
 interface FinalRead {
-  /** Line with which it began. What was acknowledged before it must have been read. */
+  /** The `i` of its first line. It must find every record that was acknowledged before. */
   readonly begunAt: number
-  /** Null: it ended without having reached the end; `reason` says why. */
+  /** Null if it did not reach the end; `reason` says why. */
   readonly endOffset: number | null
   readonly reason: string
   /** Its second line has not come. */
@@ -63,29 +66,29 @@ interface FinalRead {
   readonly offsets: Set<number> | null
 }
 
-/** A send, a poll or a transaction; or a client's assign, subscribe or crash, which end what its cursor means. */
+/** A send, a poll or a transaction. Also an assign, subscribe or crash, because these reset a client's position. */
 export interface Operation {
   readonly proc: Proc
   readonly f: 'send' | 'poll' | 'txn' | 'assign' | 'subscribe' | 'crash'
-  /** `invoke`: nobody ever said how it ended. */
+  /** Stays `invoke` if no line ends the operation. */
   type: HistoryLine['type']
   /** `i` of its first line. */
   readonly line: number
   /** `i` of the line that ended it. */
   doneLine: number
   sends: readonly TrackedRecord[]
-  /** What its polls returned, in order; `readOffsets` beside it. */
+  /** The records that its polls returned, in order. `readOffsets` has their offsets. */
   reads: readonly TrackedRecord[]
   readOffsets: readonly number[]
   /** Keys that a rebalance touched meanwhile; for `assign`, the keys that stay assigned. */
   keys: ReadonlySet<string>
-  /** Its number in the dependency graph; −1 outside. */
+  /** Its node in the dependency graph; −1 if it has none. */
   node: number
 }
 
 export interface Proc {
   readonly name: number | string
-  /** What it began and has not ended, oldest first. */
+  /** Its operations that have not ended, oldest first. */
   readonly open: Operation[]
 }
 
@@ -132,10 +135,10 @@ export class History {
   }
 
   #begin(line: HistoryLine): void {
-    // What a poll will return is not known when it begins, and its place in its client's order is where it ends.
+    // A poll has no result yet when it begins, and it is ordered by its end.
     if (!line.mops.some(isSend)) return
     const operation = this.#operation(line)
-    // As long as it needs to be, which an array that grew is not: most hold one record.
+    // `map` allocates the exact length; `push` would reserve more, and most sends hold one record.
     operation.sends = sendsOf(line).map((mop) => this.#claim(operation, mop))
     operation.proc.open.push(operation)
   }
@@ -149,7 +152,7 @@ export class History {
     this.#takeReads(operation, line)
   }
 
-  /** The operation that this line ends, if a line began it: the one that sends the same value. */
+  /** The open operation that sends the same value as this line; null if there is none. */
   #openOperation({ proc, f, mops }: HistoryLine): Operation | null {
     const { open } = this.#proc(proc)
     const first = mops.find(isSend)

@@ -1,6 +1,6 @@
 /**
- * One line of text to one `HistoryLine`, with everything checked that the types promise: what follows need not doubt it.
- * Whether lines fit together (unique values, rising `i`) is not decided here.
+ * Parses one line of text into a `HistoryLine`, and validates everything that the type promises. Rules that span lines
+ * (unique values, rising `i`) are checked elsewhere.
  */
 import {
   HistoryError,

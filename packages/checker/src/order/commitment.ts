@@ -1,6 +1,6 @@
 /**
- * Which records must be there. Acknowledged ones; and of operations whose end is not known, those that an ok poll has
- * read, because they are there. At read_committed, one record of a transaction stands for all of it.
+ * Decides which records must be in the log: those that were acknowledged, and those with an unknown outcome that an ok
+ * poll has read. Under read_committed, reading one record of a transaction commits all of it.
  */
 import type { Mode } from '../history/history-line.ts'
 import type { Operation, TrackedRecord } from '../history/history.ts'
@@ -22,7 +22,7 @@ export class Commitment {
   }
 }
 
-/** Whether it may be true that the operation's sends were applied: everything but a definite failure. */
+/** True unless the operation definitely failed. */
 export function mayBeApplied(operation: Operation): boolean {
   return operation.type !== 'fail'
 }

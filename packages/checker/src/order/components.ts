@@ -1,6 +1,6 @@
 /**
- * Strongly connected components of more than one node: the places where a graph has circles. Tarjan's algorithm
- * (SIAM J. Comput. 1972) with its own stack, because histories are deeper than a call stack.
+ * Finds strongly connected components of more than one node, which is where a graph has cycles. This is Tarjan's
+ * algorithm (SIAM J. Comput. 1972) with an explicit stack, because histories are deeper than the call stack.
  */
 import type { DependencyGraph } from './dependency-graph.ts'
 
@@ -17,7 +17,7 @@ class ComponentSearch {
   readonly components: number[][] = []
   readonly #graph: DependencyGraph
   readonly #kinds: number
-  /** Order in which nodes were reached, and the lowest such number on the stack that each reaches. */
+  /** For each node: the order in which it was visited, and the lowest such index on the stack that it reaches. */
   readonly #indexes: Int32Array
   readonly #lows: Int32Array
   readonly #onStack: Uint8Array

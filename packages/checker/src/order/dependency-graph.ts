@@ -1,9 +1,9 @@
 /**
- * Which operation must come after which: `ww`, it wrote a later version of a key; `wr`, it read what the other wrote.
- * Nodes are numbers, edges lie in flat arrays by source, so that a million operations cost megabytes.
+ * The order between operations. `ww`: the target wrote a later version of a key. `wr`: the target read what the source
+ * wrote. Nodes are numbers and edges are flat arrays sorted by source, so a million operations take only megabytes.
  *
- * Owns: `node` of the operations. Only ok reads make edges. Left out is what no circle needs: operations that send
- * nothing, and single sends that no other node reads, because the order of a key goes on without them.
+ * Owns: `node` of the operations. Only ok reads make edges. Operations that no cycle needs are left out: those that
+ * send nothing, and single sends that no other node reads.
  */
 import type { History, Operation, TrackedRecord } from '../history/history.ts'
 import { mayBeApplied } from './commitment.ts'
@@ -15,11 +15,11 @@ export const EdgeKind = { ww: 1, wr: 2 } as const
 export interface DependencyGraph {
   /** The operation of each node. */
   readonly operations: readonly Operation[]
-  /** Where the edges of each node begin; one more at the end. */
+  /** Index of each node's first edge, plus one entry for the end. */
   readonly starts: Int32Array
   readonly targets: Int32Array
   readonly kinds: Uint8Array
-  /** What each edge is about: the record that was written after, or that was read. */
+  /** The record of each edge: the later write, or the record that was read. */
   readonly records: readonly TrackedRecord[]
 }
 
@@ -75,7 +75,7 @@ function addReads(operation: Operation, edges: EdgeList): void {
   let before = -1
   for (const record of operation.reads) {
     const node = record.writer?.node ?? -1
-    // Its own records make no circle of two: that is a precommitted read.
+    // Reading its own records is a precommitted read, not a cycle.
     if (node < 0 || node === operation.node || node === before) continue
     edges.add(node, operation.node, EdgeKind.wr, record)
     before = node

@@ -1,15 +1,15 @@
 /**
- * The shortest circle inside a component that follows exactly the wanted kinds of edges, each at least once: what a
- * person reads to understand why a component is one. Breadth first from its nodes, over pairs of node and kinds seen.
+ * Finds the shortest cycle in a component that uses each wanted kind of edge, and no other. The report shows it as
+ * evidence. The search is breadth first from each node, over pairs of a node and the kinds seen so far.
  */
 import type { DependencyGraph } from './dependency-graph.ts'
 
-/** Edges that all searches in one component may follow together; a circle found until then is kept. */
+/** The budget of edges for all searches in one component. When it runs out, the best cycle so far is kept. */
 const EDGES_MAX = 2_000_000
 /** Kinds are two bits. */
 const KIND_SETS = 4
 
-/** @returns edges of the circle in order; null when there is none, or none was found within the budget */
+/** @returns the cycle's edges in order; null if there is none, or none was found within the budget */
 export function shortestCycle(
   graph: DependencyGraph,
   component: readonly number[],
@@ -36,7 +36,7 @@ class CycleSearch {
     this.#wanted = wanted
   }
 
-  /** No shorter circle than two operations exists. */
+  /** A cycle of two operations is the shortest possible. */
   get isOver(): boolean {
     return this.#edgesLeft <= 0 || this.best?.length === 2
   }

@@ -1,7 +1,6 @@
 /**
- * The order of the records of one key as far as anybody saw it: by offset, from all polls and from the acknowledgements
- * of committed sends. Offsets that nobody saw (markers, aborted records) are no versions, so that neighbours are one
- * index apart.
+ * The known records of one key in offset order, from all polls and from the acknowledgements of committed sends.
+ * Offsets that no client saw (markers, aborted records) get no version, so neighbours are one index apart.
  *
  * Owns: `version` of the key's records, which it sets when it is made.
  * Invariants: `offsets` rises strictly; `readRanks` never falls.
@@ -26,12 +25,12 @@ export class VersionOrder {
   readonly key: KeyLog
   /** Offset of each version. */
   readonly offsets: readonly number[]
-  /** The record of each version; where two claim an offset, the first one in the history, but rather one that was read. */
+  /** The record of each version. If two claim an offset, one that was read wins, then the first in the history. */
   readonly records: readonly TrackedRecord[]
   readonly conflicts: readonly OffsetConflict[]
   /** Highest version that an ok poll read; −1 for none. Whatever is committed below must have been read too. */
   readonly lastRead: number
-  /** How many of the versions below each one were ever read: polls are measured by what can be read. */
+  /** For each version, how many lower versions were ever read. Skips in polls are measured by this. */
   readonly #readRanks: Int32Array
   readonly #excuses: Excuses
 
@@ -66,7 +65,7 @@ export class VersionOrder {
     this.lastRead = lastRead
   }
 
-  /** −1 when the offset is no version. */
+  /** −1 if the offset has no version. */
   versionAt(offset: number): number {
     let low = 0
     let high = this.offsets.length
@@ -78,7 +77,7 @@ export class VersionOrder {
     return this.offsets[low] === offset ? low : -1
   }
 
-  /** Of a record that was found there; nearly always that is its one place. */
+  /** The version of this copy of the record. Nearly every record has only one copy. */
   versionOf(record: TrackedRecord, offset: number): number {
     return this.offsets[record.version] === offset ? record.version : this.versionAt(offset)
   }

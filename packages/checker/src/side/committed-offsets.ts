@@ -1,9 +1,9 @@
 /**
- * A group's committed offsets as a register that the workload moves only upward: an answer is never below what was
- * acknowledged before the question was asked, by the same generation or an older one.
+ * Checks a group's committed offsets, which the workload only ever raises. A lookup must never return less than a
+ * commit, of the same or an older generation, that was acknowledged before the lookup began.
  *
- * A question whose `invoke` line is missing is compared with its own client's commits only, because nobody knows which of
- * the others' came first.
+ * A lookup without an `invoke` line is compared only with its own client's commits, because its order relative to the
+ * others is unknown.
  */
 import type { AnomalyList } from '../anomaly/anomaly-list.ts'
 import type { Evidence } from '../anomaly/anomaly.ts'
@@ -25,9 +25,9 @@ export class CommittedOffsetsCheck {
   readonly #anomalies: AnomalyList
   /** Group and key → generations. */
   readonly #commits = new Map<string, Generations>()
-  /** The same for each client's own. */
+  /** The same for each client's own commits. */
   readonly #ownCommits = new Map<string, Generations>()
-  /** Client, group and key → what the answer to its open question must reach; null: nothing was committed. */
+  /** Client, group and key → the commit that its open lookup must reach; null if nothing was committed. */
   readonly #questions = new Map<string, Commit | null>()
 
   constructor(anomalies: AnomalyList) {

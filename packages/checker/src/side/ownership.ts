@@ -1,6 +1,6 @@
 /**
- * Who owns a partition of a group, from when to when: within one generation no two members at a time. A member owns from
- * its `+` to its `-` or its crash.
+ * Checks that no two members of one generation own a partition at the same time. A member owns it from its `+` until
+ * its `-` or its crash.
  */
 import type { AnomalyList } from '../anomaly/anomaly-list.ts'
 import type { Evidence } from '../anomaly/anomaly.ts'

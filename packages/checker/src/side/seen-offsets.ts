@@ -1,6 +1,6 @@
 /**
- * Offsets that one client was told about one key: within a leader epoch its high watermark and last stable offset never
- * fall, its log start never falls at all.
+ * Checks the offsets that one client sees for one key. The high watermark and the last stable offset never fall within
+ * a leader epoch. The log start never falls.
  */
 import type { AnomalyList } from '../anomaly/anomaly-list.ts'
 import type { AnomalyKind, Evidence } from '../anomaly/anomaly.ts'

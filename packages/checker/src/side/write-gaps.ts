@@ -1,8 +1,9 @@
 /**
- * How long nothing was acknowledged: for each fault, the longest gap between two acknowledgements of one key that touches
- * the fault's time, in milliseconds. Time in which nobody tried to write does not count.
+ * Measures write outages. For each fault it finds the longest gap between two acknowledgements of one key that overlaps
+ * the fault. Time without an attempt to write does not count.
  *
- * A fault lasts from its `invoke` to the next other line of the same fault and target; one that never ends is a moment.
+ * A fault lasts from its `invoke` to the next line with the same fault and target. A fault that never ends counts as an
+ * instant.
  */
 import type { HistoryLine } from '../history/history-line.ts'
 
@@ -10,7 +11,7 @@ export interface WriteGap {
   readonly lengthMs: number
   readonly key: string
   readonly beganMs: number
-  /** Nothing was acknowledged any more; the gap lasts to the last attempt's end. */
+  /** No acknowledgement followed; the gap lasts until the last attempt ended. */
   readonly open: boolean
 }
 
@@ -19,7 +20,7 @@ export interface FaultGap {
   readonly target: string | null
   readonly beganMs: number
   readonly endedMs: number
-  /** Null: no gap touches the fault. */
+  /** Null if no gap overlaps the fault. */
   readonly gap: WriteGap | null
 }
 
@@ -29,16 +30,16 @@ interface Fault {
   readonly beganMs: number
   /** Infinity: it has not ended. */
   endedMs: number
-  /** The longest that touches the fault's time. */
+  /** The longest gap that overlaps the fault. */
   gap: WriteGap | null
-  /** The longest that touches its begin, in case that it never ends. */
+  /** The longest gap that overlaps the fault's start. It is used if the fault never ends. */
   firstGap: WriteGap | null
 }
 
 interface KeyProgress {
-  /** Of the last acknowledgement; −1 before the first. */
+  /** Time of the last acknowledgement; −1 before the first. */
   ackedMs: number
-  /** Since when somebody has tried since then; −1 for never. */
+  /** Time of the first attempt since then; −1 if there was none. */
   triedMs: number
   /** End of the last attempt that failed since then; −1 for none. */
   failedMs: number
@@ -128,13 +129,13 @@ export class WriteGaps {
   }
 }
 
-/** What a client that crashed had begun is tried no longer. */
+/** Forgets the open attempts of a client that crashed. */
 function giveUp(progress: KeyProgress, proc: HistoryLine['proc']): void {
   const { open, failedMs } = progress
   if (open.delete(proc) && open.size === 0 && failedMs === NEVER) progress.triedMs = NEVER
 }
 
-/** A fault that had no end was a moment. */
+/** Treats a fault that never ended as an instant. */
 function shorten(fault: Fault): void {
   fault.endedMs = fault.beganMs
   fault.gap = fault.firstGap

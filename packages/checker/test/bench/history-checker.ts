@@ -101,7 +101,7 @@ function poll(key: number, from: number, sent: number): Mop {
 
 interface Cost {
   readonly wallMs: number
-  /** Of all threads of the machine that worked for us, the garbage collector's too. */
+  /** CPU time of all our threads, including the garbage collector's. */
   readonly cpuMs: number
 }
 

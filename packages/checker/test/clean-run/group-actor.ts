@@ -1,5 +1,5 @@
 /**
- * A group of two: partitions move between its members, sometimes in the middle of a poll; whoever gets one goes on at the
+ * A group of two: partitions move between its members, sometimes in the middle of a poll; the new owner goes on at the
  * committed offset, which may be behind what was read.
  */
 import type { Mop, Value } from '../../src/index.ts'

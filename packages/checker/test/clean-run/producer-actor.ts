@@ -71,7 +71,7 @@ export class ProducerActor implements Actor {
     for (const late of this.#late) if (late.key === key) log.append(late.value)
     this.#late = this.#late.filter((late) => late.key !== key)
     const offset = log.append(value)
-    // The answer was lost: who may repeat itself stores the record again.
+    // The answer was lost: a producer without idempotence stores the record again.
     if (!mode.idempotent && chance(10)) log.append(value)
     return offset
   }

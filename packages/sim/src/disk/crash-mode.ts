@@ -1,10 +1,15 @@
 import type { Rng } from '@millrace/base'
 
 /**
- * What a power cut leaves of changes that were not synced. `none`, `all`: nothing, everything (a killed process with
- * the machine alive). `prefix`: the first few in order. `subset`: any of them, with holes. `torn`: any 512-byte
- * sectors of each write. `zeros`: files have grown, but the new bytes are zero. `random`: one of these for each file
- * and directory.
+ * Which unsynced changes survive a power cut.
+ *
+ * - `none`: nothing.
+ * - `all`: everything, as when only the process is killed.
+ * - `prefix`: the first few, in order.
+ * - `subset`: any of them, with holes.
+ * - `torn`: any 512-byte sectors of each write.
+ * - `zeros`: files have grown, but the new bytes are zero.
+ * - `random`: one of these for each file and directory.
  */
 export type CrashMode = 'none' | 'all' | 'prefix' | 'subset' | 'torn' | 'zeros' | 'random'
 

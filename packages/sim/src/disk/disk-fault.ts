@@ -1,4 +1,4 @@
-/** Failures that a test orders from a `SimDisk`, in the words of `Disk`. */
+/** Failures that a test can inject into a `SimDisk`. The operations are the methods of `Disk`. */
 export type DiskOperation =
   | 'open'
   | 'close'
@@ -22,9 +22,9 @@ export interface DiskFault {
   readonly path?: RegExp
   /** errno name */
   readonly code: string
-  /** Matching calls that still succeed before the first failure. Default 0. */
+  /** How many matching calls succeed before the first failure. Default 0. */
   readonly after?: number
-  /** Calls that fail. Default 1. */
+  /** How many calls fail. Default 1. */
   readonly times?: number
 }
 

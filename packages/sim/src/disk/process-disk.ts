@@ -1,6 +1,6 @@
 /**
- * A machine's disk as one process sees it: calls throw once the process is dead, syncs complete in its events, writes
- * leave a trace.
+ * A machine's disk as one process sees it. Calls throw once the process is dead, syncs complete in its events, and
+ * writes go into the trace.
  */
 import type { Disk } from '@millrace/base'
 import type { Incarnation } from '../kernel/incarnation.ts'

@@ -1,6 +1,6 @@
 /**
- * Names in one simulated directory: as everybody sees them now, as a power cut would leave them at least, and the
- * changes in between. Content is none of its business: a file keeps what was synced even while its name is not durable.
+ * The names in one simulated directory: the current ones, the durable ones, and the unsynced changes between them. It
+ * does not manage content: a file keeps its synced bytes even while its name is not durable.
  */
 import type { Rng } from '@millrace/base'
 import { settleMode, survivors } from './crash-mode.ts'
@@ -56,7 +56,7 @@ export class SimDirectory {
     this.#takeUntil(mark)
   }
 
-  /** Names first, then everything that still has one. */
+  /** Crashes the names first, then every file and directory that still has a name. */
   crash(crashMode: CrashMode, rng: Rng): void {
     const kept = survivors(settleMode(crashMode, rng), this.#unsynced.length, rng)
     this.#unsynced.forEach((change, index) => {

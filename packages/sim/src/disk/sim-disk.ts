@@ -1,9 +1,9 @@
 /**
- * A disk that loses, tears, fails and corrupts by seed: the worst that `Disk` allows.
+ * A disk that loses, tears, fails and corrupts writes by seed. It behaves as badly as the `Disk` contract allows.
  *
- * Owns: the tree of files, open files, faults to come, sync completions to come. Calls act at once on what other calls
- * see; content becomes durable by `sync` and names by `syncDir`, when their completion runs; `crash` throws the rest
- * away. The same seed and calls give the same outcome.
+ * Owns: the tree of files, open files, pending faults and pending syncs. A change is visible at once. Content becomes
+ * durable when its `sync` completes, and a name when its `syncDir` does; `crash` discards the rest. The same seed and
+ * calls give the same outcome.
  * Invariants: no completion from before a crash runs after it; file ids from before a crash are refused.
  */
 import { DiskError } from '@millrace/base'
@@ -20,7 +20,7 @@ type SyncDone = (error: DiskError | null) => void
 
 export interface SimDiskOptions {
   readonly rng: Rng
-  /** For when files were changed. Without it none ever gets old. */
+  /** The clock for modification times. Without it, files never get old. */
   readonly wallMs?: () => number
   /** Runs a completion after `delayMs` of the test's time. Without it completions wait for `settle`. */
   readonly schedule?: (delayMs: number, run: () => void) => void
@@ -29,7 +29,7 @@ export interface SimDiskOptions {
   /** One sync in so many takes up to `stallMsMax` instead. Default 0: none. */
   readonly stallOneIn?: number
   readonly stallMsMax?: number
-  /** Told when `stopAfter` strikes, before the call throws. */
+  /** Called when `stopAfter` takes effect, before the call throws. */
   readonly onStop?: () => void
   /** Bytes of file content that fit. Default: no limit. */
   readonly capacityBytes?: number
@@ -55,14 +55,14 @@ export class SimDisk implements Disk {
   #incarnation = 0
   #capacityBytes: number
   #shortOneIn: number
-  /** Latency on top of the usual one, while a fault makes the disk slow. */
+  /** Extra latency while a fault slows the disk. */
   #slowMsMax = 0
   #callsUntilStop = Infinity
-  /** Bytes in use, null when a call made them uncertain: counting the tree for each write would be slow. */
+  /** Cached, because counting the tree for each write would be slow; null if it must be counted again. */
   #usedBytes: number | null = null
-  /** Calls that change something, so far: what `stopAfter` counts. */
+  /** How many calls have changed something so far. `stopAfter` counts the same calls. */
   changes = 0
-  /** Something in it is not what anybody wrote. */
+  /** True once `flipBit` was called. */
   hasFlippedBits = false
 
   constructor(options: SimDiskOptions) {
@@ -96,7 +96,7 @@ export class SimDisk implements Disk {
     this.#slowMsMax = latencyMsMax
   }
 
-  /** No fault is left, neither ordered nor lasting. */
+  /** Removes all injected faults. */
   heal(): void {
     this.#faults.clear()
     this.setShort(null)
@@ -104,7 +104,7 @@ export class SimDisk implements Disk {
     this.setSlow(0)
   }
 
-  /** After `changes` more changing calls, every call throws `SimulatedStop` until `crash`. */
+  /** After `changes` more modifying calls, every call throws `SimulatedStop` until `crash`. */
   stopAfter(changes: number): void {
     this.#callsUntilStop = changes
   }
@@ -117,8 +117,8 @@ export class SimDisk implements Disk {
   }
 
   /**
-   * Open files and running syncs are gone, but the machine lives: what was not synced is still seen, and may still be
-   * lost by a later power cut.
+   * Drops open files and running syncs, but the machine keeps running. Unsynced changes stay visible, and a later power
+   * cut may still lose them.
    */
   processDied(): void {
     this.#incarnation++
@@ -127,7 +127,7 @@ export class SimDisk implements Disk {
     this.#callsUntilStop = Infinity
   }
 
-  /** A new, empty disk in the place of this one. @returns has this one back, while no process runs */
+  /** Replaces the disk with an empty one. @returns a function that puts the old one back; call it while no process runs */
   wipe(): () => void {
     const former = this.#root
     this.#replace(new SimDirectory())
@@ -167,12 +167,12 @@ export class SimDisk implements Disk {
     })
   }
 
-  /** The file's end is gone, or its content replaced, durably and behind everybody's back. */
+  /** Changes a file's content durably, behind the back of any process. */
   replaceAtRest(path: string, change: (bytes: Buffer) => Buffer): void {
     this.#file(path, 'open').corrupt(change)
   }
 
-  /** The file's name is gone, durably and behind everybody's back. */
+  /** Deletes a file durably, behind the back of any process. */
   deleteAtRest(path: string): void {
     const [parent, name] = this.#parent(path, 'unlink')
     parent.set(name, null)
@@ -424,7 +424,7 @@ export class SimDisk implements Disk {
     return [parent, name]
   }
 
-  /** Paths come again and again. */
+  /** Cached, because the same paths are used again and again. */
   #segments(path: string): readonly string[] {
     const known = this.#paths.get(path)
     if (known !== undefined) return known
@@ -435,14 +435,14 @@ export class SimDisk implements Disk {
   }
 }
 
-/** Of common file systems; names are ASCII here. */
+/** The limit of common file systems. Names are ASCII here. */
 const NAME_BYTES_MAX = 255
 
 function segments(path: string): string[] {
   return path.split('/').filter((name) => name !== '' && name !== '.')
 }
 
-/** A time of up to `maxMs`, in whole microseconds or so; no draw when it can only be 0. */
+/** A random time of up to `maxMs`, in steps of 1/1024 ms. It draws no random number if `maxMs` is 0. */
 function upTo(maxMs: number, rng: Rng): number {
   return maxMs === 0 ? 0 : rng.below(maxMs * 1024 + 1) / 1024
 }

@@ -1,6 +1,5 @@
 /**
- * Content of one simulated file: what everybody sees now, what a power cut would leave at least, and the changes in
- * between, in order.
+ * One simulated file: its current content, its durable content, and the unsynced changes between them, in order.
  *
  * Must not know: names, directories, faults. Invariant: the durable content plus the unsynced changes is the current
  * content, except after `dropUnsynced` (a failed sync), when what readers see is no longer what the disk will have.
@@ -21,7 +20,7 @@ export class SimFile {
   readonly #current = new Content()
   readonly #durable = new Content()
   #unsynced: Change[] = []
-  /** Changes ever made durable or dropped: marks count from the file's creation. */
+  /** How many changes were made durable or dropped so far. Marks count from the file's creation. */
   #settledChanges = 0
 
   get size(): number {
@@ -44,7 +43,7 @@ export class SimFile {
     this.#current.apply(change)
   }
 
-  /** Names all changes so far; a sync that starts now covers exactly these. */
+  /** A mark for all changes so far. A sync that starts now covers exactly these. */
   mark(): number {
     return this.#settledChanges + this.#unsynced.length
   }
@@ -54,7 +53,7 @@ export class SimFile {
     for (const change of this.#takeUntil(mark)) this.#durable.apply(change)
   }
 
-  /** A sync failed: the kernel took the pages for clean, so that no later sync writes these changes. */
+  /** After a failed sync the kernel marks the pages clean, so no later sync writes these changes. */
   dropUnsynced(mark: number): void {
     this.#takeUntil(mark)
   }

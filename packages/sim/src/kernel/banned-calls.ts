@@ -1,13 +1,13 @@
 /**
- * Ways around `Env`: clocks, timers, chance. While a simulation runs they throw, and the run fails even when the code
- * that called them catches that.
+ * Bans the clocks, timers and random sources that bypass `Env`. During a simulation they throw, and the run fails even
+ * if the caller catches the error.
  */
 import crypto from 'node:crypto'
 import { syncBuiltinESMExports } from 'node:module'
 import { SimulatedStop } from './simulated-stop.ts'
 import { stub } from './stub.ts'
 
-/** Owner of the name, the name, what to use instead. */
+/** The object, its property, and the name to use in the error. */
 type Ban = readonly [owner: object, name: string, label: string]
 
 function bans(): Ban[] {
@@ -26,8 +26,8 @@ function bans(): Ban[] {
 
 /**
  * Installs throwing stubs.
- * @param onCall told about each call
- * @returns what takes them away again
+ * @param onCall called for each banned call
+ * @returns a function that removes the stubs
  */
 export function banCalls(onCall: (label: string) => Error): () => void {
   const restores = bans().map(([owner, name, label]) => stub(owner, name, () => throwing(onCall(label))))
@@ -43,7 +43,10 @@ function throwing(error: Error): never {
   throw error
 }
 
-/** Node itself rethrows this way what a listener of an AbortSignal threw: all that a stopped process still does throws. */
+/**
+ * Node uses `nextTick` to rethrow errors from AbortSignal listeners. In a stopped process every listener throws, so a
+ * `SimulatedStop` is ignored here.
+ */
 function banNextTick(onCall: (label: string) => Error): () => void {
   return stub(process, 'nextTick', (task: () => void) => {
     const label = 'process.nextTick'
@@ -57,7 +60,7 @@ function banNextTick(onCall: (label: string) => Error): () => void {
   })
 }
 
-/** A date made from a number is arithmetic; one made from nothing is a clock. */
+/** `new Date(number)` is allowed; `new Date()` reads the clock. */
 function banDateOfToday(onCall: (label: string) => Error): () => void {
   const guarded = new Proxy(Date, {
     construct(target, args, newTarget) {

@@ -1,5 +1,5 @@
 /**
- * What will happen, ordered by (time, sequence): a binary heap. Cancelled events stay in it until they surface, or
+ * A binary heap of future events, ordered by (time, sequence). Cancelled events stay in it until they reach the top, or
  * until they are the majority.
  */
 import type { Incarnation } from './incarnation.ts'
@@ -9,7 +9,7 @@ export interface SimEvent {
   timeMs: number
   sequence: number
   readonly kind: EventKind
-  /** Whose code runs; null: the world's own. */
+  /** The process that the event runs in; null for the world's own events. */
   readonly owner: Incarnation | null
   /** null once it ran or was cancelled */
   run: (() => void) | null
@@ -105,7 +105,7 @@ export class EventHeap {
 
   #rebuild(): void {
     const kept = this.#events.filter(({ run }) => run !== null)
-    // A sorted array is a heap; the order of (time, sequence) is total, so that a rebuild changes nothing.
+    // A sorted array is a heap. The order by (time, sequence) is total, so a rebuild does not change the run.
     kept.sort((a, b) => a.timeMs - b.timeMs || a.sequence - b.sequence)
     this.#events = kept
     this.#cancelled = 0

@@ -1,20 +1,20 @@
 /**
- * One life of a process: from its start to its death. Everything that a process causes is tagged with its life, so
- * that a death drops all of it at once, and nothing of an earlier life reaches a later one.
+ * One life of a process, from its start to its death. Everything that a process schedules is tagged with its
+ * incarnation, so its death drops all of that at once, and nothing reaches a later incarnation.
  */
 import { SimulatedStop } from './simulated-stop.ts'
 import type { SimEvent } from './event-heap.ts'
 
 export class Incarnation {
   readonly node: string
-  /** Unique in the world: what the trace calls it. */
+  /** Unique in the world. The trace uses it. */
   readonly id: number
-  /** 1 for a node's first. */
+  /** 1 for the first process of a node. */
   readonly number: number
   /** Stopped by the scheduler: events wait in `held`. */
   paused = false
   held: SimEvent[] = []
-  /** A slow processor: each event keeps the process busy for so long. */
+  /** Simulates a slow processor: each event keeps the process busy for this long. */
   eventMs = 0
   busyUntilMs = 0
   #alive = true
@@ -30,7 +30,7 @@ export class Incarnation {
     return this.#alive
   }
 
-  /** @throws SimulatedStop after the death */
+  /** @throws SimulatedStop if the process is dead */
   assertAlive(): void {
     if (!this.#alive) throw new SimulatedStop(`${this.node} is dead`)
   }

@@ -1,9 +1,9 @@
 /**
- * Runs promise continuations to rest inside one synchronous loop.
+ * Runs all promise continuations from inside one synchronous loop.
  *
- * Node's `process._tickCallback` runs every pending microtask, and those they start, until none is left. It runs none while
- * microtasks run already, so a simulation must be entered from a macrotask:
- * `macrotask` makes one, `assertDrains` tells a caller who forgot.
+ * Node's `process._tickCallback` runs pending microtasks until none is left. It does nothing when called from a
+ * microtask, so a simulation must be entered from a macrotask. `macrotask` creates one, and `assertDrains` checks for
+ * it.
  */
 import { mainRealm } from './main-realm.ts'
 

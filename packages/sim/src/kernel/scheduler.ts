@@ -1,10 +1,12 @@
 /**
- * Virtual time, and the one loop in which everything happens.
+ * Virtual time, and the event loop of a simulation.
  *
- * Owns: the events to come, the current time, whose code is running, the violation that ends the run. One step: an
- * event, then all promise continuations it set free, then the callbacks for the end of the turn (continuations after
- * each), all at one time. Must not know: nodes, networks, disks.
- * Invariants: time never falls; events of a dead incarnation never run; those of a paused one wait in order.
+ * One step runs an event, then its promise continuations, then the end-of-turn callbacks with their continuations. No
+ * time passes within a step.
+ *
+ * Owns: future events, the current time, the running process, and the violation that ends the run.
+ * Must not know: nodes, networks, disks.
+ * Invariants: time never goes back; events of a dead incarnation never run; events of a paused one wait in order.
  */
 import { EventHeap, type SimEvent } from './event-heap.ts'
 import type { Incarnation } from './incarnation.ts'
@@ -13,12 +15,12 @@ import { EventKind, type Trace } from './trace.ts'
 import { Violation, type ViolationKind } from './violation.ts'
 
 /**
- * All times lie on a grid of 1/1024 ms, which doubles hold exactly for 200,000 years: sums do not depend on their
- * order.
+ * All times are multiples of 1/1024 ms, which doubles hold exactly for 200,000 years. Sums therefore do not depend on
+ * their order.
  */
 const GRID_PER_MS = 1024
 
-/** Events at one time before the run counts as stuck. */
+/** The run counts as stuck after this many events at the same time. */
 const EVENTS_PER_TIME_MAX = 1_000_000
 
 interface TurnEnd {
@@ -29,7 +31,7 @@ interface TurnEnd {
 export class Scheduler {
   readonly trace: Trace
   nowMs = 0
-  /** Events that ran. */
+  /** How many events have run. */
   steps = 0
   /** Called after each step, for invariants. */
   readonly afterStep: (() => void)[] = []
@@ -46,7 +48,7 @@ export class Scheduler {
     this.trace = trace
   }
 
-  /** Whose code is running. */
+  /** The process that is running now. */
   get owner(): Incarnation | null {
     return this.#owner
   }
@@ -60,7 +62,7 @@ export class Scheduler {
     return this.#heap.size
   }
 
-  /** @param owner whose code `run` is; the event dies with it */
+  /** @param owner the process that `run` belongs to; the event dies with it */
   schedule(delayMs: number, kind: EventKind, owner: Incarnation | null, run: () => void): SimEvent {
     const timeMs = this.nowMs + Math.ceil(Math.max(0, delayMs) * GRID_PER_MS) / GRID_PER_MS
     const event: SimEvent = { timeMs, sequence: (this.#sequence += 1), kind, owner, run, queued: false }
@@ -78,7 +80,7 @@ export class Scheduler {
     else this.schedule(0, EventKind.turn, owner, callback)
   }
 
-  /** From here on the current event runs code of `owner`, which must be able to run now. */
+  /** The rest of the current event runs as `owner`. `canEnter` must be true for it. */
   enter(owner: Incarnation): void {
     this.#owner = owner
     owner.busyUntilMs = this.nowMs + owner.eventMs
@@ -90,7 +92,7 @@ export class Scheduler {
     return owner.alive && !owner.paused && owner.busyUntilMs <= this.nowMs
   }
 
-  /** Ends a life: its events are gone at once. */
+  /** Ends an incarnation and drops its events. */
   kill(owner: Incarnation): void {
     owner.die()
     this.#heap.remove((event) => event.owner === owner)
@@ -100,7 +102,7 @@ export class Scheduler {
     owner.paused = true
   }
 
-  /** What became due meanwhile happens now, in order. */
+  /** Events that became due during the pause run now, in order. */
   resume(owner: Incarnation): void {
     if (!owner.paused) return
     owner.paused = false
@@ -116,7 +118,7 @@ export class Scheduler {
     return violation
   }
 
-  /** A promise that nobody handles was rejected by what ran last. */
+  /** Reports an unhandled rejection as a violation of the process that ran last. */
   onRejection(reason: unknown): void {
     if (this.#owner?.alive !== false) this.violate('rejection', describe(reason), reason)
   }
@@ -163,7 +165,7 @@ export class Scheduler {
     }
   }
 
-  /** False for what never runs or later: of the dead, the paused, the busy. */
+  /** False if the event's process is dead, paused or busy. The event is then dropped, held or postponed. */
   #isDue(event: SimEvent): boolean {
     const { owner } = event
     if (owner === null) return true
@@ -191,7 +193,7 @@ export class Scheduler {
     try {
       task()
     } catch (error) {
-      // What the dead throw has no effect: mostly SimulatedStop on its way out.
+      // Errors of a dead process are ignored. Most are a SimulatedStop that unwinds its stack.
       if (this.#owner?.alive !== false) this.violate('exception', describe(error), error)
     }
     this.#drain()
@@ -205,7 +207,7 @@ export class Scheduler {
       this.trace.note(EventKind.turn, owner.id)
       this.#run(callback)
     }
-    // Asked for at the end of a turn: the next turn's end.
+    // Callbacks that were added at the end of a turn run at the end of the next one.
     const next = this.#turnEnds
     this.#turnEnds = []
     for (const { owner, callback } of next) this.schedule(0, EventKind.turn, owner, callback)

@@ -1,7 +1,4 @@
-/**
- * A machine's two clocks: one that never goes back but runs a little fast or slow, one that says what day it is and
- * may jump.
- */
+/** A machine's two clocks: a monotonic one that may run a little fast or slow, and a wall clock that may jump. */
 import type { Clock } from '@millrace/base'
 import type { Scheduler } from './scheduler.ts'
 
@@ -11,7 +8,7 @@ const WALL_START_MS = 1_767_225_600_000
 export class SimClock implements Clock {
   readonly #scheduler: Scheduler
   #rate = 1
-  /** What this machine had counted when its rate last changed, and the true time then. */
+  /** This machine's elapsed time when its rate last changed, and the true time at that moment. */
   #countedMs = 0
   #sinceMs: number
   #monoOffsetMs: number
@@ -32,7 +29,7 @@ export class SimClock implements Clock {
     return Math.floor(WALL_START_MS + this.#wallOffsetMs + this.#elapsedMs())
   }
 
-  /** True time in which this machine's clock counts `localMs`. */
+  /** The true time that passes while this machine's clock counts `localMs`. */
   trueMs(localMs: number): number {
     return localMs / this.#rate
   }
@@ -48,7 +45,7 @@ export class SimClock implements Clock {
     this.#rate = rate
   }
 
-  /** The machine starts again: its monotonic clock begins anew. */
+  /** Restarts the monotonic clock. */
   reboot(startMs: number): void {
     this.#monoOffsetMs = startMs - this.#elapsedMs()
   }

@@ -1,7 +1,7 @@
 import type { Entropy, Rng } from '@millrace/base'
 import type { Incarnation } from './incarnation.ts'
 
-/** Bytes that look like nobody could guess them, the same for the same seed. */
+/** Random bytes that are the same for the same seed. */
 export function simEntropy(rng: Rng, owner: Incarnation): Entropy {
   return {
     bytes(length) {

@@ -13,12 +13,12 @@ export interface SimEnvParts {
   readonly scheduler: Scheduler
   readonly owner: Incarnation
   readonly clock: SimClock
-  /** This life's stream. */
+  /** The random stream of this incarnation. */
   readonly rng: Rng
   readonly net: Net
   readonly disk: Disk
   readonly log: SimLog
-  /** The process stops itself. */
+  /** Called when the process stops itself. */
   readonly onHalt: (reason: string) => void
 }
 
@@ -51,7 +51,7 @@ export function simEnv({ scheduler, owner, clock, rng, net, disk, log, onHalt }:
   }
 }
 
-/** Chance for the living only. */
+/** A random source that throws once its process is dead. */
 function mortal(rng: Rng, owner: Incarnation): Rng {
   return {
     u32() {

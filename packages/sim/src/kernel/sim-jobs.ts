@@ -4,10 +4,10 @@ import { mainRealm } from './main-realm.ts'
 import type { Scheduler } from './scheduler.ts'
 import { EventKind } from './trace.ts'
 
-/** Jobs take up to so long, so that their order varies. */
+/** Jobs take a random time up to this, so that their order varies. */
 const JOB_MS_MAX = 3
 
-/** Runs jobs on this thread, a little later, over copies of input and output as a thread pool does. */
+/** Runs jobs on this thread, a little later. Input and output are copied, as in a thread pool. */
 export function simJobs(scheduler: Scheduler, rng: Rng, owner: Incarnation): JobRunner {
   return {
     run(job, input) {
@@ -19,7 +19,7 @@ export function simJobs(scheduler: Scheduler, rng: Rng, owner: Incarnation): Job
         try {
           resolve(mainRealm.structuredClone(job.run(copy)))
         } catch (error) {
-          // The job's own failure, which belongs to whoever asked for it.
+          // The job's own error goes to its caller.
           reject(error as Error)
         }
       })

@@ -1,6 +1,4 @@
-/**
- * The log of all nodes: the last lines, kept as they came and made into text only when somebody reads them.
- */
+/** The most recent log lines of all nodes. They are formatted only when they are read. */
 import type { Logger } from '@millrace/base'
 import type { Incarnation } from './incarnation.ts'
 import type { Scheduler } from './scheduler.ts'

@@ -1,7 +1,6 @@
 /**
- * Thrown by whatever a process calls after it has died. Product code that catches it meets it again at its next call
- * of the world, so that it dies out without an effect; the kernel ignores it from the dead and reports it from the
- * living.
+ * Thrown by every `Env` call of a dead process. Code that catches it gets it again at its next call, so a dead process
+ * has no effect. The kernel ignores it from a dead process, and reports it from a live one.
  */
 export class SimulatedStop extends Error {
   override readonly name = 'SimulatedStop'

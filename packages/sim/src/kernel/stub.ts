@@ -1,7 +1,7 @@
 /** Replaces a property. @returns a function that puts the original back */
 export function stub(owner: object, name: PropertyKey, value: unknown): () => void {
   const before = Object.getOwnPropertyDescriptor(owner, name)
-  // Fixed by Node: it leads to one of the others.
+  // Node has locked this property. It only forwards to another one, which is replaced.
   if (before?.configurable === false) return () => {}
   Object.defineProperty(owner, name, { value, configurable: true, writable: true, enumerable: true })
   return () => {

@@ -1,6 +1,6 @@
 /**
- * What happened, as a running hash: two simulations are the same if and only if their hashes are. Optionally the
- * events themselves too, for a sequence chart.
+ * A running hash of all events: two simulations are the same if their hashes are. It can also record the events, for a
+ * sequence chart.
  */
 import { crc32c } from '@millrace/base'
 
@@ -29,7 +29,7 @@ export type EventKind = (typeof EventKind)[keyof typeof EventKind]
 export interface TraceLine {
   readonly atMs: number
   readonly kind: keyof typeof EventKind
-  /** Node whose code ran; null for the world's own events. */
+  /** The node that the event ran on; null for the world's own events. */
   readonly node: string | null
   readonly detail: string
 }
@@ -70,7 +70,7 @@ export class Trace {
     this.#mix(content.length, crc32c(content))
   }
 
-  /** A line for the chart. Call only when `isRecording`, so that nobody formats for nothing. */
+  /** Records a line for the chart. Check `isRecording` first, to avoid needless formatting. */
   line(atMs: number, kind: EventKind, node: string | null, detail: string): void {
     this.lines.push({ atMs, kind: KIND_NAMES[kind]!, node, detail })
   }
@@ -85,7 +85,7 @@ export class Trace {
   #mix(first: number, second: number): void {
     const a = Math.imul(this.#a ^ first, PRIME_A)
     const b = Math.imul(this.#b ^ second, PRIME_B)
-    // Each lane takes from the other, so that together they are one state of 64 bits.
+    // Each lane mixes in the other, so together they form one 64-bit state.
     this.#a = (a ^ (a >>> 15)) + b
     this.#b = b ^ (b >>> 13) ^ ((a << 5) | (a >>> 27))
   }

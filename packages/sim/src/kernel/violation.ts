@@ -1,6 +1,6 @@
 /**
- * What the simulator exists to find: an invariant that does not hold, an exception that nobody caught, a rejection
- * that nobody handles, a call around `Env`. The first one ends the run.
+ * A failure that the simulator found: a broken invariant, an uncaught exception, an unhandled rejection, or a call that
+ * bypasses `Env`. The first one ends the run.
  */
 export type ViolationKind = 'invariant' | 'exception' | 'rejection' | 'banned-call' | 'start' | 'stuck'
 
@@ -8,7 +8,7 @@ export class Violation extends Error {
   override readonly name = 'Violation'
   readonly kind: ViolationKind
   readonly atMs: number
-  /** The node whose code it was; null for the world's own. */
+  /** The node that was running; null for the world's own events. */
   readonly node: string | null
 
   constructor(kind: ViolationKind, atMs: number, node: string | null, message: string, cause?: unknown) {

@@ -1,7 +1,6 @@
 /**
- * One direction of a connection: segments on their way, in order, with what TCP does when they are lost. A cut loses
- * what would arrive; the sender's kernel tries again with growing pauses, so that bytes held by a cut come some time
- * after it heals.
+ * One direction of a connection: the segments in flight, in order, with TCP's retransmission. A cut link drops them,
+ * and the sender retries with growing pauses. So bytes arrive only some time after the link has healed.
  *
  * Owns: the segments between two kernels. Must not know: what the ends do with them.
  */
@@ -13,12 +12,12 @@ import type { NetworkProfile } from './network-profile.ts'
 import { wireBytes, type Segment } from './segment.ts'
 
 export interface FlowEnds {
-  /** A machine without power takes nothing. */
+  /** False while the receiving machine has no power. */
   receiverIsUp(): boolean
-  /** Told once when the receiver's machine is up again. */
+  /** Calls `tell` once when the receiving machine is up again. */
   whenReceiverUp(tell: () => void): void
   onArrive(segment: Segment): void
-  /** The sender's kernel gives up: too long without an answer. */
+  /** The sender's kernel has waited too long for an answer, and gives up. */
   onGiveUp(): void
 }
 
@@ -60,12 +59,12 @@ export class Flow {
     else this.#lose()
   }
 
-  /** The sender's machine lost power: what the wire does not hold yet never comes. */
+  /** The sender has lost power, so segments that need a retransmission never arrive. */
   abandon(): void {
     if (this.#lostSinceMs !== null) this.clear()
   }
 
-  /** Nothing that is on its way arrives. */
+  /** Drops all segments in flight. */
   clear(): void {
     this.#inFlight = []
     this.#found()
@@ -117,7 +116,7 @@ export class Flow {
     this.#ends.onArrive(segment)
   }
 
-  /** The oldest segment is lost: waits until the way is open again. */
+  /** The oldest segment was lost. Waits until the link and the receiver are up again. */
   #lose(): void {
     // Resets are not sent twice.
     this.#inFlight = this.#inFlight.filter(({ segment }) => segment.kind !== 'rst')
@@ -136,7 +135,7 @@ export class Flow {
     else this.#ends.whenReceiverUp(tell)
   }
 
-  /** The way may be open: the next retransmission finds out. */
+  /** The path may work again. Schedules the next retransmission. */
   #tryAgain(): void {
     if (this.#lostSinceMs === null || this.#arrival !== null) return
     const { retransmitMs, retransmitMsMax } = this.#profile

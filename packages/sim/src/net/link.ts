@@ -1,6 +1,6 @@
 /**
- * The way from one host to another, in this direction only: latency, capacity, cuts, clogs. The state of the bytes on
- * it belongs to their connections; a link tells them when it comes back.
+ * The path from one host to another, in one direction: its latency, capacity, cuts and clogs. The bytes in flight
+ * belong to their connections; the link notifies them when it heals.
  */
 import type { Rng } from '@millrace/base'
 import { LOOPBACK_LATENCY_MS, type NetworkProfile } from './network-profile.ts'
@@ -13,14 +13,14 @@ export interface LinkDelay {
 export class Link {
   readonly from: string
   readonly to: string
-  /** This link's own stream: what happens here shifts no draw elsewhere. */
+  /** Each link has its own random stream, so traffic here does not change random draws elsewhere. */
   readonly rng: Rng
   readonly #profile: NetworkProfile
   #delay: LinkDelay
   #cuts = 0
   #clogUntilMs = 0
   #busyUntilMs = 0
-  /** Whom to tell that bytes pass again. */
+  /** Callbacks to run when the link heals. */
   #waiting = new Set<() => void>()
 
   constructor(from: string, to: string, rng: Rng, profile: NetworkProfile) {
@@ -35,12 +35,12 @@ export class Link {
     return this.#cuts > 0
   }
 
-  /** Bytes do not come out before this time. */
+  /** No bytes arrive before this time. */
   get clogUntilMs(): number {
     return this.#clogUntilMs
   }
 
-  /** When bytes that leave now arrive. */
+  /** The arrival time of bytes that are sent now. */
   arrivalMs(nowMs: number, bytes: number): number {
     const { bytesPerMs } = this.#profile
     let leftMs = nowMs
@@ -57,7 +57,7 @@ export class Link {
     return latencyMs + (jitterMs === 0 ? 0 : exponential(this.rng, jitterMs))
   }
 
-  /** Cuts add up: the link is whole again after as many heals. */
+  /** Cuts add up: each needs its own `heal`. */
   cut(): void {
     this.#cuts += 1
   }

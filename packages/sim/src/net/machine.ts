@@ -11,7 +11,7 @@ export interface Listener {
   readonly bound: Endpoint
   readonly handlers: ListenHandlers
   readonly reusePort: boolean
-  /** Joins nobody, though others may join it. */
+  /** This listener refuses to share a port that is in use, but later ones may share its port. */
   readonly isFirst: boolean
   /** Only for dials from this machine. */
   readonly loopbackOnly: boolean
@@ -62,7 +62,7 @@ export class Machine {
     this.#waiting.add(tell)
   }
 
-  /** The kernel closes what a dead process had. */
+  /** Closes the listeners and connections of a dead process, as the kernel does. */
   onProcessDeath(owner: Incarnation): void {
     for (const [port, listeners] of this.#listeners) {
       const kept = listeners.filter((listener) => listener.owner !== owner)
@@ -74,7 +74,7 @@ export class Machine {
     }
   }
 
-  /** @returns errno name of what prevents it, or null */
+  /** @returns the errno name if it can't listen, else null */
   listen(listener: Listener): string | null {
     const code = this.bind(listener)
     const { port } = listener.bound
@@ -82,7 +82,7 @@ export class Machine {
     return code
   }
 
-  /** Only looks whether it could listen. */
+  /** Checks whether `listen` would succeed, without listening. */
   bind({ bound, reusePort, isFirst }: Listener): string | null {
     const { host, port } = bound
     if (host !== this.name && !LOOPBACK.has(host) && !ANY.has(host)) return 'EADDRNOTAVAIL'
@@ -99,7 +99,7 @@ export class Machine {
     else this.#listeners.set(port, kept)
   }
 
-  /** Who takes a connection to `port`; with several listeners any of them. */
+  /** The listener that accepts a connection to `port`; a random one if there are several. */
   listenerFor(port: number, isLocal: boolean): Listener | null {
     const listeners = this.#listeners.get(port)?.filter(({ loopbackOnly }) => isLocal || !loopbackOnly)
     if (listeners === undefined || listeners.length === 0) return null

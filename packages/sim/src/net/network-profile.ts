@@ -1,27 +1,27 @@
-/** How the network behaves when nobody disturbs it. Times in true milliseconds. */
+/** How the network behaves without faults. Times are in true milliseconds. */
 export interface NetworkProfile {
-  /** Least one-way latency between hosts. */
+  /** Minimum one-way latency between hosts. */
   readonly latencyMs: number
-  /** Mean of the exponential part on top of it. */
+  /** Mean of an exponentially distributed delay that is added to the latency. */
   readonly jitterMs: number
-  /** Capacity of a directed link; Infinity: none. */
+  /** Capacity of a link in one direction; Infinity for no limit. */
   readonly bytesPerMs: number
   /** One delivery in this many is split at a random byte. 0: none. */
   readonly splitOneIn: number
-  /** Bytes that a connection takes in one direction before its reader has consumed them. */
+  /** How many unread bytes a connection holds in each direction. */
   readonly pipeBytes: number
-  /** A dial that nobody answers ends after so long. */
+  /** An unanswered dial fails after this time. */
   readonly dialTimeoutMs: number
-  /** The first retransmission; each later one waits twice as long, up to `retransmitMsMax`. */
+  /** Delay of the first retransmission. It doubles each time, up to `retransmitMsMax`. */
   readonly retransmitMs: number
   readonly retransmitMsMax: number
-  /** Bytes that were not acknowledged for so long end the connection: Linux counts to about this with 15 tries. */
+  /** The connection fails if bytes stay unacknowledged for this long. Linux's 15 retries take about as long. */
   readonly retransmitLimitMs: number
-  /** Close notifications come up to so much later than the bytes before them. */
+  /** A close arrives up to this much later than the bytes before it. */
   readonly closeDelayMsMax: number
 }
 
-/** A rack: 0.1 ms and a bit, as between machines in one data centre. */
+/** Latencies as between machines in one rack: a little over 0.1 ms. */
 export const DEFAULT_NETWORK: NetworkProfile = {
   latencyMs: 0.1,
   jitterMs: 0.2,
@@ -35,5 +35,5 @@ export const DEFAULT_NETWORK: NetworkProfile = {
   closeDelayMsMax: 1,
 }
 
-/** A process on the same machine. */
+/** Latency between processes on the same machine. */
 export const LOOPBACK_LATENCY_MS = 0.02

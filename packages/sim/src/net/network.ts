@@ -15,7 +15,7 @@ import { DEFAULT_NETWORK, type NetworkProfile } from './network-profile.ts'
 import { SimConn } from './sim-conn.ts'
 
 const RECEIVE_BUFFER_BYTES = 64 * 1024
-/** Linux sends the first packet of a dial again after so long, then after twice as long, … */
+/** Linux resends an unanswered SYN after this time, and doubles the wait each time. */
 const DIAL_RETRY_MS = 1000
 
 export class Network {
@@ -24,7 +24,7 @@ export class Network {
   readonly #profile: NetworkProfile
   readonly #machines = new Map<string, Machine>()
   readonly #links = new Map<string, Link>()
-  /** One for each process: its connections are read one after the other. */
+  /** One buffer per process is enough, because it reads its connections one at a time. */
   readonly #receiveBuffers = new WeakMap<Incarnation, Buffer>()
 
   constructor(scheduler: Scheduler, rng: Rng, profile: Partial<NetworkProfile> = {}) {
@@ -51,7 +51,7 @@ export class Network {
 
   /* ------------------------------------------------------------ faults */
 
-  /** Bytes from `from` to `to` do not arrive until as many heals. */
+  /** Stops all bytes from `from` to `to`. Each cut needs its own `heal`. */
   cut(from: string, to: string): void {
     this.link(from, to).cut()
   }
@@ -60,12 +60,12 @@ export class Network {
     this.link(from, to).heal()
   }
 
-  /** All links as they were at the start. */
+  /** Resets all links to their initial state. */
   healAll(): void {
     for (const link of this.#links.values()) link.healAll()
   }
 
-  /** Bytes wait on the way for so long, then come all at once. */
+  /** Holds bytes back for this long; then they all arrive at once. */
   clog(from: string, to: string, durationMs: number): void {
     this.link(from, to).clog(this.#scheduler.nowMs + durationMs)
   }
@@ -96,7 +96,7 @@ export class Network {
 
   /* ------------------------------------------------------------ Net */
 
-  /** What a process on `machine` sees. */
+  /** The `Net` of a process on `machine`. */
   netOf(machine: Machine, owner: Incarnation): Net {
     owner.onDeath(() => machine.onProcessDeath(owner))
     return {
@@ -164,7 +164,7 @@ export class Network {
     return conn
   }
 
-  /** One first packet of a dial, and the next if it is lost. */
+  /** Sends a dial's SYN, and retries if it is lost. */
   #knock(conn: SimConn, from: Machine, to: Machine, retryMs: number): void {
     const out = this.link(from.name, to.name)
     const back = this.link(to.name, from.name)

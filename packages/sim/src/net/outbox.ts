@@ -1,6 +1,6 @@
-/** Bytes that a process has written and its kernel has not taken yet; and who waits to hear that it did. */
+/** Bytes that a process has written and its kernel has not taken yet, with their callbacks. */
 
-/** From here on `write` asks to wait: Node's high-water mark of a socket. */
+/** From this size on, `write` returns false. It is the high-water mark of a Node socket. */
 const HIGH_WATER_BYTES = 64 * 1024
 
 interface Pending {
@@ -25,12 +25,12 @@ export class Outbox {
     return this.#pending.length === 0
   }
 
-  /** Somebody is to be told something by `takeWritten`. */
+  /** Whether `takeWritten` has callbacks or a drain to report. */
   get hasWritten(): boolean {
     return this.#written.length > 0 || (this.#needsDrain && this.isEmpty)
   }
 
-  /** @returns false when the writer shall wait for a drain */
+  /** @returns false if the writer should wait for a drain */
   add(chunks: readonly Uint8Array[], onWritten: (() => void) | undefined): boolean {
     for (const chunk of chunks) {
       if (chunk.length === 0) continue
@@ -53,7 +53,7 @@ export class Outbox {
     for (const pending of this.#pending) {
       const { chunk, taken } = pending
       const part = Math.min(chunk.length - taken, bytes - filled)
-      // Most chunks go as a whole, and a view costs more than the copy of a small one.
+      // Most chunks are copied whole, and creating a view costs more than copying a small chunk.
       copy.set(part === chunk.length ? chunk : chunk.subarray(taken, taken + part), filled)
       filled += part
       pending.taken += part
@@ -74,7 +74,7 @@ export class Outbox {
     return { callbacks, drained }
   }
 
-  /** The connection closed. @returns who waits, in order */
+  /** Empties the outbox of a closed connection. @returns the pending callbacks, in order */
   dropAll(): readonly (() => void)[] {
     const callbacks = [...this.#written, ...this.#pending.flatMap(({ onWritten }) => onWritten ?? [])]
     this.#written = []

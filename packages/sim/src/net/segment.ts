@@ -1,7 +1,7 @@
-/** What travels along a connection, in order. */
+/** The packets of a connection. They arrive in order. */
 export type Segment =
   | { readonly kind: 'data'; readonly bytes: Buffer }
-  /** Room for more: the reader consumed what filled the pipe. */
+  /** The reader has made room in the pipe. */
   | { readonly kind: 'window' }
   /** The connection is established. */
   | { readonly kind: 'syn-ack' }

@@ -1,10 +1,12 @@
 /**
- * One end of a simulated TCP connection, for the process that has it.
+ * One end of a simulated TCP connection.
  *
- * Owns: bytes that wait to be sent, bytes that wait to be read, why it ends. Bytes are copied when the kernel takes
- * them, and handed to `onData` in memory that is overwritten right after, in pieces of any size.
- * Invariants: `onClose` runs exactly once and last; no `onData` after this side ended; every `onWritten` runs once;
- * no callback runs inside the call that caused it.
+ * Bytes are copied when the kernel takes them. `onData` gets pieces of any size, in memory that is overwritten right
+ * afterwards.
+ *
+ * Owns: unsent bytes, unread bytes, the close reason.
+ * Invariants: `onClose` runs exactly once and last; no `onData` after this side ended; every `onWritten` runs once; no
+ * callback runs inside the call that caused it.
  */
 import { assert, type CloseReason, type Conn, type ConnEvents, type Endpoint, type Rng } from '@millrace/base'
 import type { Incarnation } from '../kernel/incarnation.ts'
@@ -21,9 +23,9 @@ export interface SimConnOptions {
   readonly scheduler: Scheduler
   readonly profile: NetworkProfile
   readonly owner: Incarnation
-  /** Of this end's machine. */
+  /** The random stream of this end's machine. */
   readonly rng: Rng
-  /** Read by all connections of the process, one after the other. */
+  /** Shared by all connections of the process. */
   readonly receiveBuffer: Buffer
   readonly local: Endpoint
   readonly remote: Endpoint
@@ -50,7 +52,7 @@ export class SimConn implements Conn {
   #open = false
   #paused = false
   #closed = false
-  /** First cause of the end. */
+  /** The first reason for closing. */
   #reason: CloseReason | null = null
   #finArrived = false
   #resetArrived = false
@@ -143,13 +145,13 @@ export class SimConn implements Conn {
     return this.#out?.isBusy ?? false
   }
 
-  /** The process took a connection from its listener. */
+  /** Called when the process accepts the connection. */
   accept(events: ConnEvents): void {
     this.#events = events
     if (this.#inbox.bytes > 0 || this.#finArrived || this.#resetArrived) this.#deliverSoon()
   }
 
-  /** Told once the dial has an outcome. */
+  /** Calls `tell` when the dial has succeeded or failed. */
   whenDialEnds(tell: () => void): void {
     this.#onDialEnd = tell
   }
@@ -170,7 +172,7 @@ export class SimConn implements Conn {
         return this.#reset()
       case 'data':
         if (this.#closed) return this.#out?.send({ kind: 'rst' })
-        // Nobody reads any more; the kernel takes and forgets it.
+        // This side has stopped reading, so the kernel discards the bytes.
         if (this.#reason !== null) return this.#consumed(segment.bytes.length)
         this.#inbox.add(segment.bytes)
         return this.#deliverNow()
@@ -181,18 +183,18 @@ export class SimConn implements Conn {
     }
   }
 
-  /** The kernel's part of an end that the process did not ask for. */
+  /** The kernel closes the connection, without the process asking for it. */
   fail(reason: CloseReason): void {
     if (this.#closed) return
     this.#finish(reason)
   }
 
-  /** The process is gone; its kernel closes for it. */
+  /** The kernel closes the connection of a dead process. */
   onProcessDeath(): void {
     this.#leave()
   }
 
-  /** The machine is gone: nobody says good-bye. */
+  /** The machine has lost power, so the peer is not notified. */
   onPowerCut(): void {
     this.#closed = true
     this.#keepAlive?.stop()
@@ -201,7 +203,7 @@ export class SimConn implements Conn {
     this.#options.onClosed(this)
   }
 
-  /** The connection breaks, as when a box in between forgets it. */
+  /** Breaks the connection, as a firewall does that has forgotten it. */
   breakOff(): void {
     this.#out?.clear()
     this.#reset()
@@ -247,7 +249,7 @@ export class SimConn implements Conn {
   }
 
   #deliverNow(): void {
-    // The split is drawn here, so that what a paused process gets later is as chopped as the rest.
+    // `#read` draws the split, so the bytes that a paused process gets later are split like any others.
     if (this.#deliverDue || this.#paused || this.#events === null) return
     if (this.#scheduler.canEnter(this.owner)) {
       this.#scheduler.enter(this.owner)
@@ -278,7 +280,7 @@ export class SimConn implements Conn {
     }
   }
 
-  /** One read of what has arrived, or of a part. */
+  /** Reads the bytes that have arrived, or a part of them. */
   #read(events: ConnEvents): void {
     const { profile, rng, receiveBuffer } = this.#options
     const available = this.#inbox.bytes
@@ -293,11 +295,11 @@ export class SimConn implements Conn {
     this.#consumed(chunk.length)
     events.onData(chunk)
     if (target === receiveBuffer) chunk.fill(POISON)
-    // Asked after each read, for the next, as Node does.
+    // Like Node, ask for the next buffer after each read.
     this.#nextTarget = this.#reason === null && !this.#closed ? events.receiveBuffer?.() : undefined
   }
 
-  /** Room in the pipe; the writer hears of it when it waits. */
+  /** Frees room in the pipe, and notifies the writer if it is waiting. */
   #consumed(bytes: number): void {
     const peer = this.#peer
     if (peer === null) return
@@ -318,12 +320,12 @@ export class SimConn implements Conn {
     if (this.#closed) return
     this.#inbox.clear()
     if (!this.#open) return this.#finish('refused')
-    // Node does not watch a socket that it does not read: it hears of the reset when it reads or writes again.
+    // Node does not poll a paused socket. It notices the reset at its next read or write.
     this.#resetArrived = true
     if (!this.#paused) this.#finish('reset')
   }
 
-  /** This side goes: a reset when it left bytes unread, else an orderly end. */
+  /** Closes this side: with a reset if bytes are unread, else with a FIN. */
   #leave(): void {
     if (this.#closed) return
     const { rng, profile } = this.#options

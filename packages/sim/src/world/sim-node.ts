@@ -1,6 +1,6 @@
 /**
- * One machine and the process on it: started, killed, paused, cut off from power, started again on what its disk
- * kept.
+ * One machine and its process. The process can be killed, paused, cut off from power, and restarted on the data that
+ * its disk kept.
  */
 import type { Disk, Env, Rng } from '@millrace/base'
 import type { CrashMode } from '../disk/crash-mode.ts'
@@ -15,10 +15,10 @@ import { EventKind } from '../kernel/trace.ts'
 import type { Machine } from '../net/machine.ts'
 import type { Network } from '../net/network.ts'
 
-/** What a process runs: `startNode(env, …)`, a client, a test. */
+/** The program of a process, such as `startNode(env, …)`, a client or a test. */
 export type Main = (env: Env) => void | Promise<void>
 
-/** How a disk behaves when nobody disturbs it: most syncs take 0–4 ms, one in 200 up to 125 ms. */
+/** A disk without faults: most syncs take 0–4 ms, and one in 200 takes up to 125 ms. */
 export const DEFAULT_DISK: DiskProfile = { latencyMsMax: 4, stallOneIn: 200, stallMsMax: 125 }
 
 export type DiskProfile = Pick<
@@ -31,7 +31,7 @@ export interface SimNodeOptions {
   readonly disk: DiskProfile
   readonly scheduler: Scheduler
   readonly network: Network
-  /** This node's own stream. */
+  /** This node's own random stream. */
   readonly rng: Rng
   readonly log: SimLog
   /** A number for a new life. */
@@ -44,7 +44,7 @@ export class SimNode {
   readonly name: string
   readonly disk: SimDisk
   readonly clock: SimClock
-  /** Reasons with which its processes stopped themselves. */
+  /** The reasons that its processes gave when they stopped themselves. */
   readonly halts: string[] = []
   readonly #options: SimNodeOptions
   readonly #scheduler: Scheduler
@@ -54,7 +54,7 @@ export class SimNode {
   #life: Incarnation | null = null
   #env: Env | null = null
   #main: Main | null = null
-  /** What the power cut at a chosen write shall leave. */
+  /** The crash mode of a pending `powerCutAtWrite`. */
   #stopMode: CrashMode | null = null
   #onStopped: (() => void) | null = null
 
@@ -83,13 +83,13 @@ export class SimNode {
     return this.#life !== null
   }
 
-  /** The running process's world. @throws Error when none runs */
+  /** The `Env` of the running process. @throws Error if none runs */
   get env(): Env {
     if (this.#env === null) throw new Error(`${this.name} is not running`)
     return this.#env
   }
 
-  /** Lives so far. */
+  /** How many processes were started so far. */
   get lives(): number {
     return this.#lives
   }
@@ -107,20 +107,20 @@ export class SimNode {
     this.#scheduler.schedule(0, EventKind.start, life, () => this.#started(main(env)))
   }
 
-  /** The same `main` again, on the same disk. No effect on a running node. */
+  /** Runs the same `main` again, on the same disk. No effect on a running node. */
   restart(): void {
     if (this.#main === null) throw new Error(`${this.name} was never started`)
     if (this.#life === null) this.start(this.#main)
   }
 
-  /** kill -9: the kernel closes its sockets; what it wrote and did not sync is in the page cache. */
+  /** Like kill -9: the kernel closes the sockets, and unsynced writes stay in the page cache. */
   kill(): void {
     if (this.#life === null) return
     this.#end(this.#life)
     this.disk.processDied()
   }
 
-  /** The machine stops: nobody is told, and the disk keeps what `mode` says. */
+  /** The machine stops without notifying its peers. `mode` decides what the disk keeps. */
   powerCut(mode: CrashMode): void {
     this.#machine.losePower()
     if (this.#life !== null) this.#end(this.#life)
@@ -128,7 +128,7 @@ export class SimNode {
     this.clock.reboot(this.#bootMs())
   }
 
-  /** SIGSTOP: its events wait; peers' bytes are taken by its kernel. */
+  /** Like SIGSTOP: the process's events wait, but its kernel still receives bytes. */
   pause(): void {
     if (this.#life !== null) this.#scheduler.pause(this.#life)
   }
@@ -137,18 +137,21 @@ export class SimNode {
     if (this.#life !== null) this.#scheduler.resume(this.#life)
   }
 
-  /** Each event takes so long from now on; events that come meanwhile wait. 0: as fast as the others. */
+  /** From now on each event takes this long, and later events wait. 0 is normal speed. */
   setEventMs(eventMs: number): void {
     if (this.#life !== null) this.#life.eventMs = eventMs
   }
 
-  /** The process dies, and a new, empty disk is put in. @returns puts the one before back, while no process runs */
+  /**
+   * Kills the process and swaps in an empty disk. @returns a function that puts the old disk back; call it while no
+   * process runs
+   */
   wipe(): () => void {
     this.kill()
     return this.disk.wipe()
   }
 
-  /** A power cut after `changes` more changing calls of the disk. @param onStopped told when it happened */
+  /** Cuts the power after `changes` more modifying disk calls. @param onStopped called after the cut */
   powerCutAtWrite(changes: number, mode: CrashMode, onStopped: () => void): void {
     this.#stopMode = mode
     this.#onStopped = onStopped
@@ -181,7 +184,7 @@ export class SimNode {
 
   #started(outcome: void | Promise<void>): void {
     const life = this.#life
-    // The only handler: a main that fails is found as an exception of this node, unless it is dead by then.
+    // A rejected `main` is a violation of this node, unless the process is dead by then.
     outcome?.catch((error: unknown) => {
       if (life?.alive === true) {
         const text = error instanceof Error ? (error.stack ?? error.message) : String(error)
@@ -195,7 +198,7 @@ export class SimNode {
     if (mode === null) return
     this.#stopMode = null
     const tell = this.#onStopped
-    // At the end of this call the process is dead; the cut itself waits until the call has left the disk.
+    // The process dies now, but the disk crashes only after the current disk call has returned.
     if (this.#life !== null) this.#end(this.#life)
     this.#machine.losePower()
     this.#scheduler.schedule(0, EventKind.fault, null, () => {

@@ -1,6 +1,6 @@
 /**
- * Runs a program in a simulated world: in a macrotask, with calls around `Env` banned and every unhandled rejection
- * caught, and puts everything back.
+ * Runs a program in a simulated world. It enters a macrotask, bans calls that bypass `Env` and catches unhandled
+ * rejections. Afterwards it restores the globals.
  */
 import { banCalls } from '../kernel/banned-calls.ts'
 import { mainRealm } from '../kernel/main-realm.ts'
@@ -9,21 +9,21 @@ import { SimulatedStop } from '../kernel/simulated-stop.ts'
 import { World, type WorldOptions } from './world.ts'
 
 export interface SimulateOptions extends WorldOptions {
-  /** Errors know where they were made: a twentieth of the time of a run. Default true. */
+  /** Whether errors capture stack traces, which costs about 5% of a run's time. Default true. */
   readonly stackTraces?: boolean
   /**
-   * The program runs applications, which know nothing of `Env`. No call is banned: the program makes the globals virtual. And
-   * a `SimulatedStop` is never a violation, because a promise that two applications share can wake one that is dead.
+   * The program runs applications that know nothing of `Env`. No call is banned, because the program makes the globals
+   * virtual. A `SimulatedStop` is never a violation, because a promise that two applications share can wake a dead one.
    */
   readonly hasApplications?: boolean
 }
 
-/** From anywhere. @throws what `program` throws; Violation */
+/** Can be called from anywhere. @throws what `program` throws; Violation */
 export function simulate<T>(options: SimulateOptions, program: (world: World) => T): Promise<T> {
   return macrotask(() => simulateNow(options, program))
 }
 
-/** From a macrotask only: faster for thousands of runs. @throws what `program` throws; Violation */
+/** Must be called from a macrotask. Faster for thousands of runs. @throws what `program` throws; Violation */
 export function simulateNow<T>(options: SimulateOptions, program: (world: World) => T): T {
   assertDrains()
   const { stackTraceLimit } = Error
@@ -34,7 +34,7 @@ export function simulateNow<T>(options: SimulateOptions, program: (world: World)
     if (!(hasApplications && reason instanceof SimulatedStop)) world.scheduler.onRejection(reason)
   }
   const restoreRejections = capture('unhandledRejection', onUnhandled)
-  // What `queueMicrotask` throws.
+  // Errors thrown in a `queueMicrotask` callback arrive here.
   const restoreExceptions = capture('uncaughtException', onUnhandled)
   const restoreCalls = hasApplications
     ? null
@@ -53,7 +53,7 @@ export function simulateNow<T>(options: SimulateOptions, program: (world: World)
   }
 }
 
-/** Takes the place of all listeners, so that a test runner does not report what dead processes leave behind. */
+/** Replaces all listeners, so that a test runner does not report the errors of dead processes. */
 function capture(
   event: 'unhandledRejection' | 'uncaughtException',
   onEvent: (reason: unknown) => void,

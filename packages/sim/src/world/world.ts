@@ -17,7 +17,7 @@ export interface WorldOptions {
   readonly disk?: DiskProfile
   /** Keep every event for a sequence chart, not only the hash. */
   readonly recording?: boolean
-  /** Log lines kept for a failure. Default 2000. */
+  /** How many log lines to keep for a failure report. Default 2000. */
   readonly logLinesMax?: number
 }
 
@@ -33,7 +33,7 @@ export class World {
   readonly #nodes = new Map<string, SimNode>()
   #incarnations = 0
 
-  /** Use `simulate`, which also bans calls around `Env` and watches for rejections. */
+  /** Use `simulate`, which also bans calls that bypass `Env` and watches for rejections. */
   constructor({ seed, network = {}, disk = {}, recording, logLinesMax = LOG_LINES_MAX }: WorldOptions) {
     this.seed = seed
     this.#root = seededRng(seed)
@@ -55,7 +55,7 @@ export class World {
     return [...this.#nodes.values()]
   }
 
-  /** A stream of its own, for a plan, a workload, a configuration. */
+  /** An independent random stream, for example for a fault plan or a workload. */
   rng(label: string): Rng {
     return this.#root.fork(`use/${label}`)
   }
@@ -107,7 +107,7 @@ export class World {
     return this.begin(node, task)(limitMs)
   }
 
-  /** The same without waiting. @returns waits for what came of it, to be called once, with the limit from then on */
+  /** Starts `task` without waiting. @returns a function that waits for the result, for at most `limitMs`; call it once */
   begin<T>(node: SimNode, task: (env: Env) => T | Promise<T>): (limitMs: number) => T {
     let outcome: { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: unknown }
     let settled = false
@@ -128,7 +128,7 @@ export class World {
     }
   }
 
-  /** An invariant does not hold: the run ends. Throw the result where code may go on. */
+  /** Records a violation, which ends the run. Throw the result if the calling code must stop, too. */
   violate(kind: ViolationKind, message: string): Violation {
     return this.scheduler.violate(kind, message)
   }

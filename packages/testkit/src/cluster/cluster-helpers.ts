@@ -5,11 +5,11 @@ import type { TestRecord } from './test-record.ts'
 export interface ClusterHelpers {
   /** Where clients connect: `host:port,host:port`. */
   readonly bootstrap: string
-  /** Ids. */
+  /** The brokers' node ids. */
   readonly brokers: readonly number[]
-  /** Ids; empty where the only broker controls itself. */
+  /** The controllers' node ids; empty if a single broker is its own controller. */
   readonly controllers: readonly number[]
-  /** Resolves when every broker knows it. @throws BrokerError TOPIC_ALREADY_EXISTS, … */
+  /** Resolves when every broker knows the topic. @throws BrokerError TOPIC_ALREADY_EXISTS, … */
   createTopic(name: string, options?: NewTestTopic): Promise<void>
   /**
    * All records of a topic, by partition and offset: keys and values as text, or as a typed topic decodes them.
@@ -18,8 +18,8 @@ export interface ClusterHelpers {
   records(topic: string): Promise<TestRecord[]>
   records<Key, Value>(topic: ReadTopic<Key, Value>): Promise<TestRecord<Key, Value>[]>
   /**
-   * As `records`, once the topic has `count` or more. The topic need not exist yet.
-   * @throws TimeoutError that says what was there instead
+   * Like `records`, but waits until the topic has at least `count` records. The topic need not exist yet.
+   * @throws TimeoutError that describes what the topic held
    */
   waitForRecords(topic: string, count: number, options?: WaitOptions): Promise<TestRecord[]>
   waitForRecords<Key, Value>(

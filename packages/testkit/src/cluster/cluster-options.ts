@@ -1,12 +1,15 @@
 import type { Logger } from '@millrace/base'
 
 export interface ClusterOptions {
-  /** How many; default 1. Their ids are 1, 2, … */
+  /** The number of brokers; default 1. Their ids are 1, 2, … */
   readonly brokers?: number | undefined
-  /** How many; their ids are 101, 102, … Default: one, and none beside a single broker, which then controls itself. */
+  /**
+   * The number of controllers, with ids 101, 102, … Default: 1, or 0 for a single broker, which is then its own
+   * controller.
+   */
   readonly controllers?: number | undefined
-  /** For every node: keys of the broker's configuration, such as `{ 'num.partitions': 3 }`. */
+  /** Broker settings for every node, such as `{ 'num.partitions': 3 }`. */
   readonly config?: Readonly<Record<string, string | number | boolean>> | undefined
-  /** What the nodes have to say; silent when left out. */
+  /** Receives the nodes' log lines. Default: no logging. */
   readonly log?: Logger | undefined
 }

@@ -1,8 +1,8 @@
 /**
- * What is in a cluster, asked through ordinary clients: tests look at it, and wait for it.
+ * Lets tests inspect a cluster and wait for it, through ordinary clients.
  *
- * Owns: its clients. Must not know: where the cluster runs, in which time.
- * Invariant: what waits gives up in its time, and says what was there instead.
+ * Owns: its clients. Must not know: whether the cluster runs in real or virtual time.
+ * Invariant: every wait has a timeout, and its error describes what was found instead.
  */
 import { inspect } from 'node:util'
 import type { ClientEnv } from '@millrace/base'
@@ -27,15 +27,15 @@ import type { ReadingMembers } from './reading-members.ts'
 import { requireDuration, requireWhole } from './number-checks.ts'
 import { inOrder, type TestRecord, testRecord } from './test-record.ts'
 
-/** A topic to read: what its serdes take from producers does not matter here. */
+/** A topic to read. The input types of its serdes do not matter here. */
 export type ReadTopic<Key, Value> = Topic<Key, Value, never, never>
 
 export interface NewTestTopic {
   /** Default 1. */
   readonly partitions?: number | undefined
-  /** Default: one on every broker, three at most. */
+  /** Default: the number of brokers, at most 3. */
   readonly replicas?: number | undefined
-  /** By Kafka's names, such as `{ 'cleanup.policy': 'compact' }`. */
+  /** Topic settings by Kafka's names, such as `{ 'cleanup.policy': 'compact' }`. */
   readonly config?: Readonly<Record<string, string>> | undefined
 }
 
@@ -52,13 +52,13 @@ export interface ReadyOptions extends WaitOptions {
 export interface Pace {
   /** The default of `WaitOptions`. */
   readonly timeoutMs: number
-  /** The time between two looks at something that has no event to wait for. */
+  /** The polling interval for conditions that have no event to wait for. */
   readonly lookMs: number
 }
 
 const COUNT_MAX = 2 ** 31 - 1
 const VALUE_CHARACTERS_MAX = 200
-/** For looking what is there instead. */
+/** For the calls that collect details for a timeout's message. */
 const BRIEFLY: CallOptions = { timeoutMs: 1000 }
 
 export class ClusterView {
@@ -117,7 +117,7 @@ export class ClusterView {
     try {
       const reader = this.#consumer.read(topic, { from: 'beginning', signal: abort.signal })
       if (count > 0) for await (const message of reader) if (found.push(testRecord(message)) >= count) break
-      // There may be more by now, which a test must see.
+      // More records may have arrived by now, and the test must see them.
       return await this.records(topic)
     } catch (error) {
       if (error !== timeUp) throw error
@@ -153,7 +153,7 @@ export class ClusterView {
     return topics.filter(({ isInternal }) => !isInternal).map(({ name }) => name)
   }
 
-  /** What there is of the records that were waited for. */
+  /** Describes the records found so far, for a timeout's message. */
   async #found(topic: string, found: readonly TestRecord<unknown, unknown>[]): Promise<string> {
     const topics = await this.#topics(BRIEFLY)
     if (!topics.includes(topic)) return `there is no topic ${topic}${others(topics)}`
@@ -211,7 +211,7 @@ export class ClusterView {
     return null
   }
 
-  /** Where nobody answers, that is what there was. */
+  /** Returns a description instead of throwing if the cluster does not answer. */
   async #orSilence<T>(ask: () => Promise<T>): Promise<T | string> {
     try {
       return await ask()
@@ -223,7 +223,7 @@ export class ClusterView {
   }
 }
 
-/** Members that hand partitions over one by one are stable in between, too. */
+/** A group that rebalances incrementally is also stable between the steps, while some partitions have no owner. */
 function unowned(
   topics: readonly TopicDescription[],
   members: readonly GroupMemberDescription[],

@@ -1,8 +1,8 @@
 /**
- * Which clients read which partitions. Brokers can tell who has a partition, but not whether that member knows it yet, and where
- * it begins: a record that is sent in between is lost on a member that begins at the end.
+ * Tracks which clients have begun to read which partitions. Brokers know a partition's owner, but not whether that
+ * member has found its start offset yet. A member that starts at the end would miss a record that is sent before then.
  *
- * Owns: what was asked of the brokers of one cluster in this process. Must not know: what is in a group.
+ * Owns: its notes on the requests to one cluster in this process. Must not know: the members of a group.
  */
 import { formatEndpoint, type TopicPartition } from '@millrace/client'
 import { requestChannel, type ServedRequest } from '@millrace/net'
@@ -15,18 +15,18 @@ export interface ReadPartition extends TopicPartition {
 export class ReadingMembers {
   readonly #addresses: ReadonlySet<string>
   #count = 0
-  /** By group: when a member last asked for its partitions, in requests. */
+  /** By group: the value of `#count` at its last SyncGroup request. */
   readonly #synced = new Map<string, number>()
-  /** By client and partition: when it was last fetched from. */
+  /** By client and partition: the value of `#count` at its last Fetch request. */
   readonly #fetched = new Map<string, number>()
 
-  /** @param bootstrap of all brokers */
+  /** @param bootstrap the addresses of all brokers */
   constructor(bootstrap: string) {
     this.#addresses = new Set(bootstrap.split(','))
     requestChannel.subscribe(this.#onRequest)
   }
 
-  /** Whether this client has fetched from the partition since the group's partitions were last dealt out. */
+  /** Whether this client has fetched from the partition since the group's last rebalance. */
   hasBegun(group: string, clientId: string, { topic, topicId, partition }: ReadPartition): boolean {
     const syncedAt = this.#synced.get(group) ?? 0
     return [topic, topicId].some(

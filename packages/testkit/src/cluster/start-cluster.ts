@@ -29,18 +29,18 @@ import type { TestRecord } from './test-record.ts'
 export interface TestCluster extends ClusterHelpers, AsyncDisposable {
   /** Ends a node as `kill -9` does. What it has written stays. */
   kill(node: number): Promise<void>
-  /** Starts a node on its port and its data; one that runs is stopped cleanly before. */
+  /** Starts a node again with the same port and data. A running node is stopped cleanly first. */
   restart(node: number): Promise<void>
-  /** Nothing passes between this node and anybody else, clients included, and nobody is told. */
+  /** Blocks all traffic to and from this node, including that of clients. Neither side is notified. */
   cutOff(node: number): void
-  /** Ends `cutOff`: what was sent meanwhile arrives. */
+  /** Ends `cutOff`. Bytes that were sent meanwhile arrive now. */
   heal(node: number): void
-  /** Ends all nodes at once, and removes what they have written. */
+  /** Kills all nodes and removes their data. */
   close(): Promise<void>
 }
 
 const HOST = '127.0.0.1'
-/** Test runners give up after 5 seconds, and can't say why. */
+/** Shorter than the 5 seconds after which test runners give up without an explanation. */
 const PACE: Pace = { timeoutMs: 4000, lookMs: 5 }
 
 /**
@@ -77,7 +77,7 @@ class Cluster implements TestCluster {
   readonly brokers: readonly number[]
   readonly controllers: readonly number[]
   readonly #nodes: readonly TestNode[]
-  /** Held until the end, so that nobody else gets the port of a node that is down. */
+  /** Held until the end, so that no other process takes the port of a node that is down. */
   readonly #claims: readonly ClaimedPort[]
   readonly #folder: string
   readonly #reading: ReadingMembers

@@ -1,7 +1,8 @@
 /**
- * One node of a test's cluster, over all its lives.
+ * One node of a test's cluster, across its restarts.
  *
- * Owns: its machine, and the process that runs there. Invariant: whoever waits for a process hears of its end.
+ * Owns: its machine, and the process that runs there. Invariant: a call that waits for the process rejects if it is
+ * killed.
  */
 import type { Logger } from '@millrace/base'
 import { nodeTimers } from '@millrace/base/node'
@@ -36,7 +37,7 @@ export class TestNode {
   /** @throws StartupError */
   async start(): Promise<void> {
     const { promise: killed, reject: onKilled } = Promise.withResolvers<never>()
-    // Nobody may be waiting.
+    // Avoids an unhandled rejection if no call is waiting.
     killed.catch(() => {})
     const life: Life = { running: null, killed, onKilled }
     this.#life = life
@@ -45,10 +46,10 @@ export class TestNode {
     life.running = await Promise.race([startNode(this.#machine.boot(), loaded), killed])
   }
 
-  /** As `kill -9`, also while it starts. Harmless when it does not run. */
+  /** Like `kill -9`, also during the start. Does nothing if the node is down. */
   kill(): Promise<void> {
     return new Promise((resolve) => {
-      // Between two turns of the event loop no promise of the process is left that could go on.
+      // Between two turns of the event loop, the process has no pending promise continuation.
       nodeTimers.endOfTurn(() => {
         this.#life?.onKilled(new Error(`node ${this.config.id} was killed`))
         this.#life = null
@@ -57,7 +58,7 @@ export class TestNode {
     })
   }
 
-  /** As an operator would: a node that runs leaves cleanly first. @throws StartupError */
+  /** Stops a running node cleanly, then starts it again. @throws StartupError */
   async restart(): Promise<void> {
     const life = this.#life
     if (life !== null && life.running !== null) await Promise.race([life.running.close(), life.killed])

@@ -9,7 +9,7 @@ export interface TestRecord<Key = string | null, Value = string | null> {
   readonly timestamp: number
   readonly key: Key
   readonly value: Value
-  /** As text; of several with one key the last. */
+  /** Header values as text. If a key repeats, the last value wins. */
   readonly headers: Readonly<Record<string, string | null>>
 }
 

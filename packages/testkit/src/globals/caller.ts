@@ -2,7 +2,7 @@ import type { ClientEnv, Clock, Rng } from '@millrace/base'
 
 /** The simulated process that calls a global function. Only `env` throws after the process has died. */
 export interface Caller {
-  /** The world for its clients. */
+  /** The environment for its clients. */
   readonly env: ClientEnv
   readonly clock: Clock
   readonly rng: Rng

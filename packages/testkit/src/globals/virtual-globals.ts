@@ -13,7 +13,7 @@ import { seededRandomness } from './seeded-randomness.ts'
 import { standardOutput } from './standard-output.ts'
 import { virtualTimers } from './virtual-timers.ts'
 
-/** Held from when this module loads: fake timers may replace it later. */
+/** Captured at load time, because fake timers may replace it later. */
 const nextTick = mainRealm.process.nextTick.bind(mainRealm.process)
 
 export function isSimulating(): boolean {

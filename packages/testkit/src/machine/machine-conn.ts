@@ -1,6 +1,7 @@
 /**
- * One connection of a machine that may be cut off. While it is held, what either side sends waits, as in the buffers of two
- * kernels that get no answer from each other; a side that gives up is not heard by the other until the connection is released.
+ * One connection of a machine that can be cut off. While the connection is held, bytes from both sides wait, as in the
+ * kernel buffers of two hosts that can't reach each other. If one side closes, the other notices only after the
+ * release.
  *
  * Owns: what waits. Must not know: why it is held.
  * Invariants: bytes and events keep their order; `onClose` comes once and last; nothing comes after `kill`.
@@ -11,7 +12,7 @@ export interface MachineConnOptions {
   readonly remote: Endpoint
   readonly isHeld: boolean
   readonly timers: Timers
-  /** Of the real connection, or of one that never became real. */
+  /** Called when the real connection has closed, or when a held dial is abandoned. */
   readonly onClosed: () => void
 }
 
@@ -20,7 +21,7 @@ interface Write {
   readonly onWritten: (() => void) | undefined
 }
 
-/** What a kernel takes for a peer that does not answer. */
+/** How many bytes a kernel buffers for a peer that does not answer. */
 const WAITING_BYTES_MAX = 256 * 1024
 const NOWHERE: Endpoint = { host: '', port: 0 }
 
@@ -28,14 +29,14 @@ export class MachineConn implements Conn {
   readonly remote: Endpoint
   readonly #timers: Timers
   readonly #onClosed: () => void
-  /** Null: it was dialled while held, and is not on its way yet. */
+  /** Null if the dial was made while held, and has not gone out yet. */
   #real: Conn | null = null
   #events: ConnEvents | null = null
   #dial: (() => Conn) | null = null
   #isHeld: boolean
-  /** The process has closed it or is dead: it hears nothing more. */
+  /** The process has closed the connection or is dead, and gets no more events. */
   #isLeft = false
-  /** The real connection is no more. */
+  /** The real connection has closed. */
   #isOver = false
   #isPaused = false
   readonly #writes: Write[] = []
@@ -43,7 +44,7 @@ export class MachineConn implements Conn {
   #waitingBytes = 0
   /** The process was told to stop writing. */
   #owesDrain = false
-  /** Memory of the process that bytes were read into. */
+  /** The process's own receive buffer, if it supplied one. */
   #lent: Buffer | undefined
 
   constructor({ remote, isHeld, timers, onClosed }: MachineConnOptions) {
@@ -53,7 +54,10 @@ export class MachineConn implements Conn {
     this.#onClosed = onClosed
   }
 
-  /** @param connect tells the process, as soon as anything reaches it. @returns what the real connection is to call */
+  /**
+   * @param connect hands the connection to the process, once it is not held. @returns the handlers for the real
+   * connection
+   */
   accept(real: Conn, connect: (conn: Conn) => ConnEvents): ConnEvents {
     this.#real = real
     if (this.#isHeld) real.pause()
@@ -135,7 +139,7 @@ export class MachineConn implements Conn {
     else this.#real!.destroy()
   }
 
-  /** Its peer finds out when the connection is released. */
+  /** Closes a held connection. The peer notices when it is released. */
   #leave(): void {
     if (this.#isLeft) return
     this.#isLeft = true
@@ -160,7 +164,7 @@ export class MachineConn implements Conn {
         if (!this.#isLeft) this.#events!.onData(chunk)
         return
       }
-      // Read before it was held; the receive buffer is every connection's.
+      // These bytes were read before the hold. Copy them if they are in the shared receive buffer.
       const kept = this.#lent === undefined ? Buffer.from(chunk) : chunk
       this.#arrived.push(() => this.#events!.onData(kept))
     },
@@ -171,7 +175,7 @@ export class MachineConn implements Conn {
     onDrain: () => this.#deliver(() => this.#events!.onDrain?.()),
     onClose: (reason: CloseReason) => {
       this.#isOver = true
-      // Else the process hears of it when it is released.
+      // A held connection reports its close when it is released.
       if (!this.#isHeld || this.#isLeft) this.#onClosed()
       this.#deliver(() => {
         this.#isLeft = true

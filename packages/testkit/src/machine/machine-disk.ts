@@ -1,6 +1,6 @@
 /**
- * The files of one process on a machine of a test. What is written is there for the next process, which is all that a test can
- * ask of a disk: syncs are done when they are asked for.
+ * The files of one process in a test's cluster. Syncs complete without touching the disk: a test only needs the next
+ * process to see what was written.
  *
  * Owns: which files the process has open. Invariant: none of them stays open after `end`.
  */
@@ -52,7 +52,7 @@ export class MachineDisk implements Disk {
   }
 
   sync(file: FileId, done: SyncDone): void {
-    // A file that is not open is a defect here, too.
+    // Syncing a closed file must still fail.
     if (!this.#open.has(file)) throw new DiskError('EBADF', `file ${file}`, 'sync')
     this.#soon(done)
   }

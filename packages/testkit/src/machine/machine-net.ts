@@ -1,8 +1,8 @@
 /**
- * The network of one process on a machine of a test.
+ * The network of one process in a test's cluster.
  *
- * Owns: its listeners and connections. Invariants: nothing passes while the machine is cut off, in either direction, and
- * neither side is told; after `end` the process hears nothing more.
+ * Owns: its listeners and connections. Invariants: nothing passes in either direction while the machine is cut off, and
+ * neither side is notified; after `end` the process gets no more events.
  */
 import type {
   Closer,
@@ -24,7 +24,7 @@ export class MachineNet implements Net {
   #isCutOff = false
   #hasEnded = false
 
-  /** @param timers of the process: they end with it */
+  /** @param timers the process's timers, which end with it */
   constructor(real: Net, timers: Timers) {
     this.#real = real
     this.#timers = timers
@@ -72,7 +72,7 @@ export class MachineNet implements Net {
     for (const conn of [...this.#conns]) conn.release()
   }
 
-  /** @returns when the ports are free */
+  /** Resolves when the ports are free. */
   async end(): Promise<void> {
     this.#hasEnded = true
     for (const conn of [...this.#conns]) conn.kill()

@@ -1,9 +1,10 @@
 /**
- * The machine of one node: the real world, with a process that can be killed and a network that can be cut.
+ * The machine of one node: the real `Env`, with a process that can be killed and a network that can be cut.
  *
- * Owns: what the process that runs now has open: timers, files, sockets. Must not know: what a node is.
- * Invariants: nothing of a killed process runs any more; what it wrote stays, because nothing here waits for a disk: the folder
- * is a test's, and a power cut ends the test, too.
+ * Writes are never synced. They survive a kill, and a real power cut would end the test anyway.
+ *
+ * Owns: the timers, files and sockets of the current process. Must not know: what a node is.
+ * Invariant: no code of a killed process runs any more.
  */
 import type { Env, Logger, TimerId, Timers } from '@millrace/base'
 import { nodeEnv } from '@millrace/base/node'
@@ -27,7 +28,7 @@ export class Machine {
     this.#log = log
   }
 
-  /** @returns the world of a new process */
+  /** @returns the `Env` of a new process */
   boot(): Env {
     const real = nodeEnv({ log: this.#log })
     const timers = new MachineTimers(real.timers)
@@ -39,8 +40,8 @@ export class Machine {
   }
 
   /**
-   * Ends the process as `kill -9` does: peers see their connections close. To be called when no promise of the process can go
-   * on, at the beginning of a turn of the event loop. @returns when its ports are free
+   * Ends the process as `kill -9` does: peers see their connections close. Call it at the start of a turn of the event
+   * loop, when the process has no pending promise continuation. Resolves when its ports are free.
    */
   kill(): Promise<void> {
     const process = this.#process
@@ -51,19 +52,19 @@ export class Machine {
     return process.net.end()
   }
 
-  /** Nothing passes in or out, and nobody is told. */
+  /** Blocks all traffic, without notifying either side. */
   cutOff(): void {
     this.#isCutOff = true
     this.#process?.net.cutOff()
   }
 
-  /** What was on its way arrives now. */
+  /** Bytes that were held back arrive now. */
   heal(): void {
     this.#isCutOff = false
     this.#process?.net.heal()
   }
 
-  /** The real one would take the test's process with it. */
+  /** The real `halt` would end the test's process, too. */
   #halt(reason: string): never {
     this.#log.error({ reason }, 'halting')
     void this.kill()

@@ -1,4 +1,7 @@
-/** Faults at times, places and lengths that the seed chooses. None of them damages a disk, so no acknowledged record is lost. */
+/**
+ * Random faults. The seed chooses their times, targets and durations. None damages a disk, so no acknowledged record is
+ * lost.
+ */
 import { inspect } from 'node:util'
 import type { Rng } from '@millrace/base'
 import { requireDuration } from '../cluster/number-checks.ts'

@@ -1,8 +1,8 @@
 /**
  * The `sim` that a test gets.
  *
- * Invariant: the test's process does the work, and the caller's process gets the answer. So a fault ends even if the application
- * that asked for it dies, and a dead application never goes on.
+ * Invariant: each call runs in the test's process, and its result is delivered in the caller's process. So a fault ends
+ * even if the application that asked for it dies, and a dead application never continues.
  */
 import { inspect } from 'node:util'
 import { TimeoutError } from '@millrace/client'

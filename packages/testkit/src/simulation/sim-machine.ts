@@ -9,7 +9,7 @@ import type { SimNode, World } from '@millrace/sim'
 import { SimProcess } from './sim-process.ts'
 import { type Happening, seconds } from './simulation-error.ts'
 
-/** Resolves when the process is ready, with a function that stops it cleanly if it has one. */
+/** Resolves when the process is ready. The result is a function that stops it cleanly, or null. */
 export type Program = (env: Env) => Promise<(() => Promise<void>) | null>
 
 /** Ends a fault. */
@@ -50,7 +50,7 @@ export class SimMachine {
     this.label = options.label
     this.#options = options
     this.#node = options.world.addNode(options.host)
-    // A new machine's date is that of the world's beginning.
+    // A new machine's wall clock starts at the world's start time, so move it to the present.
     this.#node.clock.jumpWall(options.world.nowMs)
     this.#life = this.#boot()
   }
@@ -65,7 +65,7 @@ export class SimMachine {
     return this.#life.started.promise
   }
 
-  /** A new machine is on the other side of this one's cuts, too. */
+  /** Extends this machine's cuts to a host that was added later. */
   onNewHost(host: string): void {
     for (const cut of this.#cuts) for (const link of cut(host)) this.#options.world.network.cut(...link)
   }

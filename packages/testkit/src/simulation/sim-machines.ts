@@ -71,7 +71,7 @@ export class SimMachines {
       try {
         await main()
       } catch (error) {
-        // What a dead process throws has no effect: this never resolves there.
+        // A dead process stops here, because its sleep never resolves. Its error is thus ignored.
         await process.sleep(0)
         if (!restartOnError) throw error
         this.test.after(RESTART_MS, machine.kill(`has failed: ${messageOf(error)}`))

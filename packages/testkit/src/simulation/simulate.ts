@@ -92,7 +92,7 @@ function run(world: World, cluster: ClusterPlan, test: Test, timeLimitMs: number
     try {
       await test(new RunningSimulation({ ...cluster, seed }, machines, reading))
     } finally {
-      // An application that has failed at this very time is reported first.
+      // If an application has failed at this same instant, report its error first.
       await machines.test.sleep(LAST_MOMENT_MS)
     }
     progress.hasPassed = true

@@ -11,7 +11,7 @@ interface FailedRun {
   /** The node or application that failed; null for the test itself. */
   readonly where: string | null
   readonly timeline: readonly Happening[]
-  /** Real work that the code has begun, with its place. */
+  /** Real asynchronous work that the code has started, with its source location. */
   readonly openWaits?: readonly string[]
 }
 
@@ -41,7 +41,7 @@ export function seconds(ms: number): string {
   return `${(ms / 1000).toFixed(3)} s`
 }
 
-/** Errors from another realm are no instances of `Error`. */
+/** Errors from another realm are not instances of `Error`. */
 export function messageOf(thrown: unknown): string {
   const message = (thrown as Partial<Error> | null | undefined)?.message
   return typeof message === 'string' ? message : inspect(thrown)
