@@ -1,4 +1,4 @@
-/** Arguments of the simulator's scripts: what is wrong with one is said in a line, and ends the process with code 2. */
+/** Parses the arguments of the simulator's scripts. An invalid one prints a line and ends the process with code 2. */
 
 const SEED_MAX = 2 ** 32 - 1
 
@@ -30,7 +30,7 @@ export function seedOf(name: string, text: string): number {
   return seed
 }
 
-/** Both ends belong to it. */
+/** Both ends are included. */
 export interface SeedRange {
   readonly from: number
   readonly to: number

@@ -1,13 +1,13 @@
-/** Many seeds in worker processes, and what came of them all together. */
+/** Runs many seeds in worker processes, and sums up their results. */
 import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { createInterface } from 'node:readline'
 import type { CoreName } from './core-run.ts'
 
 export interface SeedLine {
-  /** Of a scenario that was kept, or 0 of one that is written by hand. */
+  /** 0 for a scripted scenario. */
   readonly seed: number
-  /** Of such a scenario. */
+  /** Name of a scripted or saved scenario. */
   readonly name?: string
   readonly hash: string
   readonly events: number
@@ -22,8 +22,11 @@ export interface SeedLine {
 }
 
 /**
- * `seeds`: whole clusters by seed. `scripted`: whole clusters in the scenarios written by hand; `regressions`: in those that
- * were kept. `rude`: applications that misbehave, by seed. A core: it alone, in text scenarios and by seed.
+ * - `seeds`: whole clusters, by seed.
+ * - `scripted`: whole clusters in hand-written scenarios.
+ * - `regressions`: whole clusters in saved scenarios.
+ * - `rude`: applications that misbehave, by seed.
+ * - A core's name: that core alone, in text scenarios and by seed.
  */
 export type RunKind = 'seeds' | 'scripted' | 'regressions' | 'rude' | CoreName
 
@@ -33,19 +36,19 @@ export interface WorkerRange {
   readonly to?: number
   readonly seconds?: number
   readonly stopAtFirst?: boolean
-  /** Ends the worker with the seed that is under way. */
+  /** Stops the worker after its current seed. */
   readonly stop?: AbortSignal
   /** What runs; `seeds` when not given. */
   readonly kind?: RunKind
   /** Runs only the scripted scenarios with this name; '' runs none. Default: all. */
   readonly scenario?: string
-  /** Environment on top of this process's. */
+  /** Extra environment variables. */
   readonly variables?: Readonly<Record<string, string>>
 }
 
 const WORKER = new URL('seed-worker.ts', import.meta.url).pathname
 
-/** @param onLine told of each seed as it is done. @returns exit code of the worker. @throws Error when a signal ended it */
+/** @param onLine called for each finished seed. @returns the worker's exit code. @throws Error if a signal ended it */
 export function runWorker(range: WorkerRange, onLine: (line: SeedLine) => void): Promise<number> {
   const { from, step, to, seconds, stopAtFirst = false, stop, kind = 'seeds', variables = {} } = range
   const args = ['--conditions=source', WORKER, '--kind', kind, '--from', String(from), '--step', String(step)]
@@ -87,7 +90,7 @@ export async function runBatch(
   return lines.toSorted((a, b) => a.seed - b.seed)
 }
 
-/** One hash for all: the same for the same seeds in the same state of the code. */
+/** One hash for all runs. It stays the same for the same seeds and the same code. */
 export function combinedHash(lines: readonly SeedLine[]): string {
   const text = lines.map(({ seed, hash }) => `${seed} ${hash}`).join('\n')
   return createHash('sha256').update(text).digest('hex').slice(0, 16)

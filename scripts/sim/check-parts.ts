@@ -3,7 +3,7 @@ import { combinedHash, runBatch, type RunKind, runWorker, type SeedLine } from '
 
 const REPEATED_SEEDS = 50
 
-/** Scenarios that were kept, or written by hand. @returns whether nothing broke */
+/** Runs saved or scripted scenarios. @returns whether all passed */
 export async function checkKnown(kind: RunKind, label: string): Promise<boolean> {
   const lines: SeedLine[] = []
   const code = await runWorker({ kind, from: 0, step: 1 }, (line) => lines.push(line))

@@ -1,9 +1,8 @@
 /**
- * A pure core alone, the quorum's, that of partitions' replication or that of consumer groups, as its own tests run it: at
- * random by seed, and text scenarios. A seed takes milliseconds here, and hits what a whole cluster, with all that stands around the
- * core, meets once in many thousand.
+ * Runs one pure core alone, as its own tests do: by seed, and in text scenarios. A seed takes milliseconds here, and
+ * reaches states that a whole cluster meets once in many thousands of seeds.
  *
- * `loadCore` is to be called only after a mutant is installed.
+ * Call `loadCore` only after the mutant is installed.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 
@@ -24,9 +23,9 @@ export interface Core {
   readonly Random: new (seed: number) => { readonly schedule: Schedule; run(): void }
   /** For text scenarios; null: there are none. */
   readonly Scripted: (new () => ScriptedCore) | null
-  /** Scenarios in which what was promised must hold; null: none. They are run first. */
+  /** Folder of scenarios that check only the invariants; null if there is none. They run first. */
   readonly promised: string | null
-  /** Scenarios of the core's tests, in which all that is recorded must happen; null: none. */
+  /** Folder of scenarios that must also match their recorded output; null if there is none. */
   readonly recorded: string | null
 }
 
@@ -52,13 +51,13 @@ export async function loadCore(name: CoreName): Promise<Core> {
   return { Random, Scripted, promised: null, recorded: 'test/scenario/replication' }
 }
 
-/** @returns null when all that was promised held */
+/** @returns null if all invariants held */
 export function runCoreSeed({ Random }: Core, seed: number): CoreFailure | null {
   const cluster = new Random(seed)
   return attempt(cluster, () => cluster.run())
 }
 
-/** Paths. @param folder null: none */
+/** The paths of the scenarios in a folder. */
 export function coreScenarios(folder: string | null): string[] {
   if (folder === null) return []
   const url = new URL(`../../${folder}/`, import.meta.url)
@@ -68,7 +67,7 @@ export function coreScenarios(folder: string | null): string[] {
     .map((name) => new URL(name, url).pathname)
 }
 
-/** @returns null when all that was promised held, and the replicas did what is written down, if anything is */
+/** @returns null if all invariants held and the output matches the recorded one, if there is any */
 export function runCoreScenario({ Scripted }: Core, path: string): CoreFailure | null {
   const [script = '', recorded] = readFileSync(path, 'utf8').split('\n----\n')
   const commands = script.split('\n').filter((line) => line !== '' && !line.startsWith('#'))
@@ -81,7 +80,7 @@ export function runCoreScenario({ Scripted }: Core, path: string): CoreFailure |
   })
 }
 
-/** `batches N`: fetches are answered with so many at most. */
+/** `batches N` limits each fetch response to N batches. */
 function execute(cluster: ScriptedCore, command: string): readonly string[] {
   const [verb, count] = command.split(' ')
   if (verb !== 'batches') return cluster.execute(command)

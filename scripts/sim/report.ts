@@ -1,4 +1,4 @@
-/** A violation as people need it: what, where, how to see it again, and a small scenario to keep. */
+/** Reports a violation: what broke and where, how to replay it, and a shrunk scenario to keep. */
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,7 +17,7 @@ function gitHash(): string {
   return execFileSync('git', ['rev-parse', '--short', 'HEAD'], { cwd: root, encoding: 'utf8' }).trim()
 }
 
-/** @param again arguments that show it again */
+/** @param again the arguments that replay it */
 export function printViolation(
   { seed, config }: Scenario,
   { violation, events }: RunResult,
@@ -33,7 +33,7 @@ export function printViolation(
   console.log(`  again: pnpm sim ${again} --chart\n`)
 }
 
-/** Writes a scenario of the same violation, as small as a minute makes it, into the folder. */
+/** Shrinks the scenario for up to a minute, and writes it into the folder. */
 export async function keepShrunk(
   scenario: Scenario,
   { violation }: RunResult,
@@ -50,7 +50,7 @@ export async function keepShrunk(
   )
 }
 
-/** Ends the process with code 2 when it is none. */
+/** Ends the process with code 2 if the file is not a scenario. */
 export function readScenario(path: string): Scenario {
   let scenario: Partial<Scenario>
   try {

@@ -1,6 +1,7 @@
 /**
- * One process of a batch: runs seeds, or scenarios, and prints a line of JSON for each. With SIM_MUTANT set, with that bug
- * in it. `--kind raft`, `replication` or `coordinator`, a core alone: written scenarios, seeds, then scenarios with all that happens recorded.
+ * One worker of a batch. It runs seeds or scenarios and prints a line of JSON for each. SIM_MUTANT names a bug to
+ * plant. `--kind raft`, `replication` or `coordinator` runs that core alone: invariant scenarios, seeds, then recorded
+ * scenarios.
  *
  *   node --conditions=source scripts/sim/seed-worker.ts --from 1 --step 2 --seconds 60 [--to 100] [--kind raft]
  */
@@ -24,7 +25,7 @@ const { values } = parseArgs({
 })
 
 const root = new URL('../../', import.meta.url).href
-// Before anything is imported that it may change.
+// The mutant must be installed before any file that it patches is imported.
 const installed = installMutant(process.env[MUTANT_VARIABLE], catalogue, root)
 
 const monoMs = performance.now.bind(performance)
@@ -63,7 +64,7 @@ async function runSeeds(): Promise<void> {
   const { drawScenario } = await import('../../test/sim/run/draw-scenario.ts')
   const { runScenario } = await import('../../test/sim/run/run-scenario.ts')
   let isStopped = false
-  // The seed that is under way counts. Ctrl-C reaches the workers as well as who started them.
+  // Ctrl-C reaches the workers, too. They finish the current seed first.
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => (isStopped = true))
   for (const seed of seeds()) {
     if (isStopped) return
@@ -75,7 +76,7 @@ async function runSeeds(): Promise<void> {
   }
 }
 
-/** A defect of the simulator itself, or one that broke out of it, is never to be overlooked. */
+/** Reports an error of the simulator itself, or one that escaped from it, as a violation. */
 async function orBrokenHarness(seed: number, run: () => Promise<SeedLine>): Promise<SeedLine> {
   try {
     return await run()
@@ -148,7 +149,7 @@ function asViolation(failure: CoreFailure | null): SeedLine['violation'] {
   return failure === null ? null : { ...failure, invariant: 'core' }
 }
 
-/** Of a cluster: in brackets. Else what the scenario itself found. */
+/** A broken invariant has its name in brackets. Anything else is the scenario's own assertion. */
 function invariantOf(message: string): string {
   return /\[([a-z-]+)\]/.exec(message)?.[1] ?? 'guarantee'
 }

@@ -1,4 +1,4 @@
-/** To be preloaded: the process runs with the bug that SIM_MUTANT names. `node --import ./scripts/sim/with-mutant.ts …` */
+/** Plants the bug that SIM_MUTANT names. Preload it: `node --import ./scripts/sim/with-mutant.ts …` */
 import { installMutant, MUTANT_VARIABLE } from '../../test/sim/mutants/mutant-hook.ts'
 import { catalogue } from '../../test/sim/mutants/catalogue.ts'
 

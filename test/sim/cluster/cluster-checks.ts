@@ -1,4 +1,4 @@
-/** All that is checked while a cluster runs, and how it reports what does not hold. */
+/** The checks that run while a cluster runs, and how they report a violation. */
 import type { World } from '@millrace/sim'
 import { ImageChecks } from '../invariant/image-checks.ts'
 import { MetadataFacts } from '../invariant/metadata-facts.ts'
@@ -12,7 +12,7 @@ export interface ClusterChecks {
   violate(invariant: string, details: string): void
 }
 
-/** @param mayForget whether this node may lose what it had, and fetch it again */
+/** @param mayForget whether this node may lose its metadata log and fetch it again */
 export function clusterChecks(
   world: World,
   plans: readonly NodePlan[],

@@ -1,9 +1,9 @@
 /**
- * One node of a simulated cluster: the real `startNode` on a simulated machine, and those who look over its shoulder.
+ * One node of a simulated cluster: the real `startNode` on a simulated machine, observed by the checks.
  *
- * Owns: the process that runs now, the disk's view of the metadata log. Must not know: other nodes, why it is stopped.
- * Invariants: a process that ends by itself is started again a second later unless it was told to stay down; one that
- * does so although nobody touched its disk is a violation.
+ * Owns: the current process, and the observed files of its metadata log. Must not know: other nodes, why it is stopped.
+ * Invariants: a process that exits by itself is restarted a second later, unless the node must stay down. Such an exit
+ * is a violation unless its disk was damaged or full.
  */
 import { DiskError, NO_NODE, type Env } from '@millrace/base'
 import type { MetadataQuorum } from '@millrace/metadata-log'
@@ -19,7 +19,7 @@ export interface ClusterNodeOptions {
   readonly world: World
   readonly machine: SimNode
   readonly plan: NodePlan
-  /** Of its processes, one after another, and again from the first on. */
+  /** One configuration per start, used in rotation. */
   readonly loaded: readonly LoadedConfig[]
   readonly checks: ClusterChecks
 }
@@ -37,18 +37,18 @@ export class ClusterNode {
   #quorum: MetadataQuorum | null = null
   #abort = new AbortController()
   #mustRun = false
-  /** The last life that was told to stop: its end is no failure, even if the node is to run again by then. */
+  /** The last life that was asked to stop. Its exit is no failure, even if the node should run again by then. */
   #stoppedLife = 0
-  /** Of a process that was told to stop while it was starting. */
+  /** Set if the process was asked to stop while it was starting. */
   #onStarted: ((running: RunningNode) => void) | null = null
   #haltsSeen = 0
-  /** Starts so far: what belongs to an earlier one has no effect. */
+  /** Counts the starts. Callbacks of an earlier start are ignored. */
   #life = 0
   /** Its disk failed or was replaced: it may stop by itself. */
   isDiskTouched = false
   /** A power cut may have taken what was left in the page cache. */
   hasLostPower = false
-  /** A process of its did not come to its end in good order. */
+  /** One of its processes has ended without a clean shutdown. */
   hasEndedUncleanly = false
 
   constructor(options: ClusterNodeOptions) {
@@ -71,7 +71,7 @@ export class ClusterNode {
     return this.#running
   }
 
-  /** Of the process that runs; null before it has opened its log. */
+  /** The current process's quorum; null until it has opened its log. */
   get quorum(): MetadataQuorum | null {
     return this.#quorum
   }
@@ -85,20 +85,23 @@ export class ClusterNode {
     return this.machine.isAlive
   }
 
-  /** Records of the topic that it acknowledged may be missing on its disk, by no fault of its own. */
+  /** Whether a fault may have removed acknowledged records of the topic from its disk. */
   mayHaveLost(topic: string): boolean {
     return this.isDiskTouched || (this.hasLostPower && this.#acknowledgesUnflushed(topic))
   }
 
   /**
-   * The controller can't tell whether it has lost something: a process that is killed loses nothing, yet with
-   * flush.policy=os its end looks like a power cut.
+   * Whether the controller must assume that the node has lost records. A killed process loses nothing, but with
+   * flush.policy=os a kill looks like a power cut.
    */
   isSuspect(topic: string): boolean {
     return this.mayHaveLost(topic) || (this.hasEndedUncleanly && this.#acknowledgesUnflushed(topic))
   }
 
-  /** Or has done so once. A topic's own policy goes before what brokers are set to, and that before how they were started. */
+  /**
+   * Whether it has ever acknowledged unflushed records of the topic. The topic's policy overrides the brokers' dynamic
+   * one, which overrides the one that they were started with.
+   */
   #acknowledgesUnflushed(topic: string): boolean {
     const { facts } = this.#options.checks
     const own = facts.configValues(topic, FLUSH_KEYS.topic)
@@ -107,7 +110,7 @@ export class ClusterNode {
     return [...own, ...inherited].some((policy) => policy !== null && policy !== 'commit')
   }
 
-  /** Stays up from now on. */
+  /** Starts the node, and keeps it running from now on. */
   start(): void {
     this.#mustRun = true
     if (this.machine.isAlive) return
@@ -130,7 +133,7 @@ export class ClusterNode {
     this.#onPowerCut()
   }
 
-  /** In the middle of whatever writes then. @param onCut it stays down */
+  /** Cuts the power in the middle of a later write. The node stays down. @param onCut called after the cut */
   powerCutAtWrite(changes: number, mode: CrashMode, onCut: () => void): void {
     if (!this.machine.isAlive) return
     this.machine.powerCutAtWrite(changes, mode, () => {
@@ -141,7 +144,7 @@ export class ClusterNode {
     })
   }
 
-  /** A new, empty disk. @returns kills it, and has the disk back that it had */
+  /** Swaps in an empty disk. @returns a function that kills the node and puts the old disk back */
   wipe(): () => void {
     this.#mustRun = false
     this.isDiskTouched = true
@@ -155,7 +158,7 @@ export class ClusterNode {
     }
   }
 
-  /** SIGTERM. @param onStopped it stays down */
+  /** Like SIGTERM. The node stays down. @param onStopped called when the process has ended */
   stop(onStopped: () => void): void {
     const { world, checks } = this.#options
     if (!this.machine.isAlive) return
@@ -174,11 +177,11 @@ export class ClusterNode {
       const later = (): void => void world.scheduler.schedule(0, EventKind.task, null, ended)
       const close = (node: RunningNode): void =>
         void node.close().then(later, (error: unknown) => {
-          // Its disk keeps it from leaving the folder clean: it says so, and ends.
+          // With a failing disk the node can't shut down cleanly. It reports that and exits.
           if (!this.#isForgiven(error)) throw error
           later()
         })
-      // One that starts in spite of it is closed when it has, as a real process does.
+      // If the start completes despite the abort, close the node afterwards, as a real process does.
       if (running === null) this.#onStarted = close
       else close(running)
     })
@@ -199,7 +202,7 @@ export class ClusterNode {
       this.#running = running
       this.#onStarted?.(running)
     } catch (error) {
-      // A disk that fails, or is full, keeps it from cleaning up behind itself, too.
+      // A failing or full disk can also make the cleanup after a failed start fail.
       const isOfDisk = error instanceof SuppressedError && error.error instanceof DiskError
       const cause: unknown = isOfDisk ? error.suppressed : error
       if (!(cause instanceof StartupError)) throw error
@@ -216,7 +219,7 @@ export class ClusterNode {
     this.#options.world.scheduler.schedule(0, EventKind.task, null, () => this.machine.kill())
   }
 
-  /** To be called now and then: a process that has ended by itself is started again. */
+  /** Call periodically: restarts a process that has exited by itself. */
   supervise(): void {
     const { checks, world } = this.#options
     const halts = this.machine.halts.slice(this.#haltsSeen)
@@ -231,14 +234,14 @@ export class ClusterNode {
     })
   }
 
-  /** A disk that fails, more than once perhaps, keeps a node from ending cleanly. */
+  /** Whether a failed shutdown is explained by one or more disk faults. */
   #isForgiven(error: unknown): boolean {
     if (error instanceof SuppressedError)
       return this.#isForgiven(error.error) && this.#isForgiven(error.suppressed)
     return error instanceof DiskError && this.#isForeseen(error.message)
   }
 
-  /** Without space a node may give up instead of waiting for some: a weakness, not a danger. */
+  /** A node may exit on a full disk instead of waiting for space. That is a weakness, but it is safe. */
   #isForeseen(reason: string): boolean {
     return this.isDiskTouched || reason.includes('ENOSPC')
   }

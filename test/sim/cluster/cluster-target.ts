@@ -1,4 +1,4 @@
-/** A cluster as faults see it: machines by name, and the cluster's own books kept. */
+/** Lets the nemesis act on a cluster through its `ClusterNode`s, so that they know what hit them. */
 import { EventKind } from '@millrace/sim'
 import { DATA_LOSS_KINDS, type FaultEvent } from '../fault/fault-event.ts'
 import type { FaultTarget } from '../fault/fault-target.ts'
@@ -30,7 +30,7 @@ export function clusterTarget(cluster: SimCluster): FaultTarget {
   }
 }
 
-/** From the moment of such a fault on, a node may say that it can't go on, and is not counted on. */
+/** Marks each node when a data-loss fault hits it. From then on it may halt, and the checks do not rely on it. */
 export function markLosses(cluster: SimCluster, faults: readonly FaultEvent[]): void {
   for (const fault of faults) {
     if (!DATA_LOSS_KINDS.has(fault.kind) || !('node' in fault)) continue
@@ -41,7 +41,7 @@ export function markLosses(cluster: SimCluster, faults: readonly FaultEvent[]): 
   }
 }
 
-/** What faults leave behind that nothing else undoes. */
+/** Undoes the effects of faults that the nemesis does not undo. */
 export function settleMachines(cluster: SimCluster, shortOneIn: number): void {
   const wallMs = WALL_START_MS + cluster.world.nowMs
   for (const { machine } of cluster.nodes) {

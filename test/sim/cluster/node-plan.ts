@@ -5,12 +5,12 @@ import type { FlushPolicy, SwarmConfig } from '../run/swarm-config.ts'
 
 export interface NodePlan {
   readonly id: number
-  /** Of its machine. */
+  /** Name of its machine. */
   readonly name: string
   readonly isController: boolean
   readonly isBroker: boolean
   readonly settings: Readonly<Record<string, string | number>>
-  /** Of its processes, one after another, and again from the first on: when a record counts as acknowledged. */
+  /** One flush policy per start, used in rotation. */
   readonly flushPolicies: readonly FlushPolicy[]
 }
 
@@ -42,10 +42,7 @@ export function listeningRoles(shape: ClusterShape): ListeningRole[] {
   return planRoles(shape).map(({ id, role }) => ({ id, role, listen: `${machineOf(id)}:${PORTS[role]}` }))
 }
 
-/**
- * For each of its flush policies. Read before the simulation begins: configuration comes from files, in time that is not
- * simulated.
- */
+/** Loads one configuration per flush policy. Call it before the simulation, because it reads real files. */
 export function loadPlan({ settings, flushPolicies }: NodePlan): Promise<LoadedConfig[]> {
   const load = (flushPolicy: FlushPolicy): Promise<LoadedConfig> => {
     const entries = Object.entries({ ...settings, 'flush.policy': flushPolicy })
@@ -82,7 +79,7 @@ function common(shape: ClusterShape): NodePlan['settings'] {
     'offsets.topic.num.partitions': '2',
     'group.initial.rebalance.delay.ms': '500',
     'initial.broker.registration.timeout.ms': '3600000',
-    // Nothing expires, however a topic came about: a wall clock that jumps would take along what was acknowledged.
+    // Topics keep their records by default. Otherwise a jump of the wall clock would expire acknowledged records.
     'log.retention.ms': '-1',
     ...(shape.retentionCheckMs !== undefined && {
       'log.retention.check.interval.ms': String(shape.retentionCheckMs),

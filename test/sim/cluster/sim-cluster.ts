@@ -9,14 +9,14 @@ import { type ClusterShape, listeningRoles, loadPlan, type NodePlan, nodePlans }
 export interface LoadedPlans {
   readonly plans: readonly NodePlan[]
   readonly bootstrap: string
-  /** Of each plan what `loadPlan` made of it. */
+  /** The result of `loadPlan` for each plan. */
   readonly loaded: readonly (readonly LoadedConfig[])[]
 }
 
 const SUPERVISE_MS = 500
 const START_SPREAD_MS = 400
 
-/** Before the simulation: reads what nodes read from files. */
+/** Loads the nodes' configurations. Call it before the simulation. */
 export async function loadPlans(shape: ClusterShape): Promise<LoadedPlans> {
   const plans = nodePlans(shape)
   return {
@@ -30,7 +30,7 @@ export class SimCluster {
   readonly world: World
   readonly nodes: readonly ClusterNode[]
   readonly checks: ClusterChecks
-  /** Of all brokers. */
+  /** The addresses of all brokers. */
   readonly bootstrap: string
 
   constructor(world: World, { plans, bootstrap, loaded }: LoadedPlans) {
@@ -69,12 +69,12 @@ export class SimCluster {
     return node
   }
 
-  /** Who decides now; null while nobody does. */
+  /** The active controller; null while there is none. */
   get active(): ClusterNode | null {
     return this.nodes.find(({ quorum }) => quorum?.isActive === true) ?? null
   }
 
-  /** All nodes, within a moment of each other. */
+  /** Starts all nodes at slightly different times. */
   start(): void {
     const rng = this.world.rng('start')
     for (const node of this.nodes) {

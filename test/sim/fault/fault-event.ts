@@ -1,7 +1,6 @@
 /**
- * Faults as data: what happens to whom at which time, with nothing left to chance, so that a plan can be written down,
- * cut to pieces and run again. Names of nodes are those of machines; `@leader` means whoever leads the quorum when the
- * fault strikes.
+ * Faults as plain data with no randomness left, so that a plan can be saved, shrunk and replayed. Nodes are named by
+ * their machines. `@leader` is the node that leads the quorum when the fault strikes.
  */
 import type { CrashMode, DiskOperation } from '@millrace/sim'
 
@@ -15,7 +14,7 @@ interface OfNode extends At {
 }
 
 interface Down extends OfNode {
-  /** Until the node is started again. */
+  /** Time until the node is started again. */
   readonly downMs: number
 }
 
@@ -28,7 +27,7 @@ interface Between extends At {
   readonly to: readonly string[]
 }
 
-/** Somebody is down for a while. */
+/** A node is down for a while. */
 export type DownFault =
   | (Down & { readonly kind: 'kill' | 'stop' | 'wipe' })
   | (Down & { readonly kind: 'power-cut'; readonly mode: CrashMode })
@@ -38,21 +37,21 @@ export type DownFault =
       readonly mode: CrashMode
       readonly downMs: number
     })
-  /** In the middle of whatever the node writes then: `changes` more changes of its disk succeed. */
+  /** The power fails after `changes` more modifying disk calls. */
   | (Down & { readonly kind: 'power-cut-at-write'; readonly changes: number; readonly mode: CrashMode })
-  /** One bit of a file at rest, while the node is down. `file` and `where` choose by remainder. */
+  /** Flips one bit of a file while the node is down. `file` and `where` choose the file and the bit, by remainder. */
   | (Down & { readonly kind: 'bit-flip'; readonly file: number; readonly where: number })
 
 export type NetworkFault =
   | (Lasting & { readonly kind: 'isolate' })
-  /** Cuts off whoever leads the quorum at that time. */
+  /** Cuts off the node that leads the quorum at that time. */
   | (At & { readonly kind: 'isolate-leader'; readonly durationMs: number })
   | (Between & { readonly kind: 'cut' | 'cut-one-way' | 'clog'; readonly durationMs: number })
   | (Between & { readonly kind: 'slow-link'; readonly latencyMs: number; readonly durationMs: number })
   /** `half-open`: only `from` notices. */
   | (Between & { readonly kind: 'reset' | 'half-open' })
 
-/** A node goes on, under worse conditions. */
+/** A node keeps running, under worse conditions. */
 export type ConditionFault =
   | (Lasting & { readonly kind: 'pause' })
   | (Lasting & { readonly kind: 'slow-cpu'; readonly eventMs: number })
@@ -95,7 +94,7 @@ export const FAULT_KINDS: readonly FaultKind[] = [
   'clock-drift',
 ]
 
-/** Kinds after which a disk no longer has what it acknowledged. */
+/** Kinds that can destroy data which the disk has acknowledged. */
 export const DATA_LOSS_KINDS: ReadonlySet<FaultKind> = new Set(['wipe', 'bit-flip', 'sync-error', 'io-error'])
 
 export const LEADER = '@leader'

@@ -1,6 +1,5 @@
 /**
- * Draws a plan of faults. Each kind has a stream of its own and each fault another, so that leaving a kind or a fault
- * out shifts nothing else.
+ * Draws a plan of faults. Each kind and each fault has its own random stream, so that leaving one out changes no other.
  */
 import type { Rng } from '@millrace/base'
 import type { CrashMode } from '@millrace/sim'
@@ -16,16 +15,14 @@ export interface FaultPlanOptions {
   readonly endMs: number
   /** Mean time between two faults, all kinds together. */
   readonly everyMs: number
-  /**
-   * How many machines may lose data at all; beyond it only unavailability or a reported loss is a right answer.
-   */
+  /** How many machines may lose data. With more, the cluster could only become unavailable or report the loss. */
   readonly dataLossNodesMax: number
 }
 
 const CRASH_MODES: readonly CrashMode[] = ['none', 'all', 'prefix', 'subset', 'torn', 'zeros', 'random']
 const TEN_YEARS_MS = 10 * 365.25 * 86_400_000
 
-/** Each kind is in with p = 1/2: some bugs show only while other faults are absent. */
+/** Includes each kind with probability 1/2, because some bugs show only while other faults are absent. */
 export function swarmKinds(rng: Rng, kinds: readonly FaultKind[] = FAULT_KINDS): FaultKind[] {
   return kinds.filter((kind) => rng.fork(`kind/${kind}`).below(2) === 0)
 }

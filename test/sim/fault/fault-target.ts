@@ -1,4 +1,4 @@
-/** What a nemesis does its work on: a world of bare nodes, or a cluster that keeps its own books. */
+/** The target of a nemesis: a world of bare nodes, or a cluster. */
 import type { CrashMode, Network, SimClock, SimDisk, World } from '@millrace/sim'
 
 export interface FaultTarget {
@@ -11,11 +11,11 @@ export interface FaultTarget {
   /** No effect on a running node. */
   start(node: string): void
   kill(node: string): void
-  /** SIGTERM. @param onStopped when the process has ended */
+  /** Like SIGTERM. @param onStopped called when the process has ended */
   stop(node: string, onStopped: () => void): void
   wipe(node: string): void
   powerCut(node: string, mode: CrashMode): void
-  /** @param onCut when it has happened */
+  /** @param onCut called after the cut */
   powerCutAtWrite(node: string, changes: number, mode: CrashMode, onCut: () => void): void
   pause(node: string): void
   resume(node: string): void
@@ -24,7 +24,7 @@ export interface FaultTarget {
   disk(node: string): SimDisk
 }
 
-/** Bare nodes: the leader is nobody, and to stop is to die. */
+/** A target of bare nodes. By default it has no leader, and `stop` kills. */
 export function worldTarget(world: World, leader: () => string | null = () => null): FaultTarget {
   return {
     network: world.network,

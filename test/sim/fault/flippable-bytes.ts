@@ -1,6 +1,6 @@
 /**
- * How much of a file a flipped bit may hit. Of a log it is what lies below its recovery point: a batch above it that is
- * damaged after a crash looks like one whose write the crash tore, and no log can tell these two.
+ * How much of a file a bit flip may hit. In a log, only the part below the recovery point: above it, recovery can't
+ * tell a damaged batch from a torn write.
  */
 import { DATA_FOLDER } from '../cluster/node-plan.ts'
 import { isSegment, readBatches } from '../invariant/logged-batch.ts'
@@ -8,7 +8,7 @@ import type { DiskContent } from '../invariant/metadata-files.ts'
 
 const CHECKPOINT = 'recovery-point-offset-checkpoint'
 
-/** @returns from the file's beginning on */
+/** @returns the number of bytes, counted from the start of the file */
 export function flippableBytes(disk: DiskContent, path: string): number {
   const bytes = disk.contentOf(path)
   const [name, folder] = path.split('/').toReversed()
@@ -18,7 +18,7 @@ export function flippableBytes(disk: DiskContent, path: string): number {
   return batches.findLast(({ lastOffset }) => lastOffset < recoveryPoint)?.endPosition ?? 0
 }
 
-/** @param folder of a log, `TOPIC-PARTITION`; the quorum's has a checkpoint of its own in it */
+/** @param folder the log's folder, `TOPIC-PARTITION`. The metadata log has its own checkpoint file there. */
 function recoveryPointOf(disk: DiskContent, folder: string): number {
   const places = [`${DATA_FOLDER}/${folder}/${CHECKPOINT}`, `${DATA_FOLDER}/${CHECKPOINT}`]
   const path = places.find((place) => disk.files().includes(place))

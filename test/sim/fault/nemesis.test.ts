@@ -7,7 +7,7 @@ import { worldTarget } from './fault-target.ts'
 
 const PORT = 1
 
-/** Three nodes that greet each other four times a second, and write down who they hear. */
+/** Three nodes that greet each other four times a second, and note when they last heard each other. */
 function greeters(world: World): Map<string, number> {
   const heard = new Map<string, number>()
   const names = ['n1', 'n2', 'n3']

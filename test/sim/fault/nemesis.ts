@@ -1,8 +1,10 @@
 /**
- * Carries out a plan of faults, and undoes what lasts.
+ * Carries out a plan of faults, and undoes those that last.
  *
- * Owns: what has been done and must be undone. Must not know: how the plan came about. A fault without effect (a dead
- * node is killed, nobody leads) is no error: plans are made before the run, and shrinking takes pieces out of them.
+ * A fault may have no effect, such as killing a dead node. That is no error: plans are drawn before the run, and
+ * shrinking removes parts of them.
+ *
+ * Owns: the pending faults and their undo actions. Must not know: how the plan was made.
  */
 import { EventKind, type Scheduler, type SimEvent } from '@millrace/sim'
 import {
@@ -34,7 +36,7 @@ export class Nemesis {
     this.#target = target
   }
 
-  /** Before the run starts, or in the middle of it: faults whose time is over strike at once. */
+  /** Can also be called during a run. Faults that are overdue strike at once. */
   schedule(plan: readonly FaultEvent[]): void {
     for (const fault of plan) {
       const delayMs = fault.atMs - this.#scheduler.nowMs
@@ -46,7 +48,7 @@ export class Nemesis {
     }
   }
 
-  /** No more faults: what waits is dropped, what lasts is undone. Nodes that are down stay down. */
+  /** Drops the pending faults and undoes the active ones. Nodes that are down stay down. */
   stop(): void {
     for (const event of this.#pending) this.#scheduler.cancel(event)
     this.#pending.clear()

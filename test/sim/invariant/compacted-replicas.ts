@@ -1,6 +1,6 @@
 /**
- * Replicas of a compacted topic. Each is cleaned on its own, so that their bytes differ: what several have of a record is the same,
- * and whoever reads all of one ends with the same states.
+ * Compares the replicas of a compacted topic. Each compacts on its own, so their bytes differ. But a record that
+ * several replicas have must be the same, and reading any replica to its end must give the same value for each key.
  */
 import { assert } from '@millrace/base'
 import { readRecords } from '@millrace/record'
@@ -19,7 +19,7 @@ interface Found {
 
 const DECOMPRESSED_BYTES_MAX = 2 ** 26
 
-/** @returns where two replicas part, in words; null: nowhere */
+/** @returns a description of the first difference between two replicas; null if there is none */
 export function compactedDivergence(name: string, replicas: readonly ReplicaRecords[]): string | null {
   const seen = new Map<number, Found & { readonly node: number }>()
   const states = new Map<number, { readonly node: number; readonly text: string }>()
@@ -30,16 +30,16 @@ export function compactedDivergence(name: string, replicas: readonly ReplicaReco
       const other = seen.get(offset)
       if (other === undefined) seen.set(offset, { ...record, node })
       else if (other.key !== record.key || other.value !== record.value)
-        return `${name}: the record at ${offset} is one on node ${other.node} and another on node ${node}`
+        return `${name}: the record at ${offset} differs between nodes ${other.node} and ${node}`
       if (record.value === null) live.delete(record.key)
       else live.set(record.key, record.value)
     }
     const text = JSON.stringify([...live].toSorted(([a], [b]) => (a < b ? -1 : 1)))
-    // One that is behind has yet to hear of some.
+    // Compare only replicas with the same end offset, because a lagging one lacks the latest values.
     const other = states.get(endOffset)
     if (other === undefined) states.set(endOffset, { node, text })
     else if (other.text !== text)
-      return `${name}: up to ${endOffset} there are other states on node ${other.node} than on node ${node}`
+      return `${name}: up to ${endOffset} the keys' values differ between nodes ${other.node} and ${node}`
   }
   return null
 }

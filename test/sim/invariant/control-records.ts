@@ -1,4 +1,4 @@
-/** What the quorum wrote about itself: who leads, who votes. */
+/** Reads the quorum's control records: leader changes and voter sets. */
 import { ZERO_UUID } from '@millrace/base'
 import { decodeQuorumRecord, type QuorumRecord } from '@millrace/protocol'
 import { isBatchError, readRecords } from '@millrace/record'
@@ -10,13 +10,13 @@ export interface LeaderChange {
 
 export interface VoterSeen {
   readonly id: number
-  /** Null: that of a configured voter is not known. */
+  /** Null for a configured voter, because its directory id is not known. */
   readonly directoryId: string | null
 }
 
 export interface ControlContent {
   readonly leaderChange: LeaderChange | null
-  /** Null: the batch does not change them. */
+  /** Null if the batch does not change the voters. */
   readonly voters: readonly VoterSeen[] | null
 }
 

@@ -4,7 +4,7 @@ export interface DurableVote {
   readonly epoch: number
   /** −1: none is known. */
   readonly leaderId: number
-  /** −1: nobody has this node's vote. */
+  /** −1 if this node has not voted. */
   readonly votedId: number
 }
 
@@ -16,7 +16,7 @@ export function parseVote(content: Buffer): DurableVote | null {
       return null
     return { epoch: leaderEpoch, leaderId, votedId }
   } catch {
-    // Half a file: whoever reads it next says so.
+    // A partial file. The node reports it when it reads the file.
     return null
   }
 }

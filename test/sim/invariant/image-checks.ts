@@ -1,10 +1,11 @@
 /**
- * What must hold for the metadata itself: every replica has the same
- * image at the same offset, and no image contradicts itself or the one before it.
+ * Invariants of the metadata: all replicas have the same image at the same offset, and no image contradicts itself or
+ * the one before it.
  *
- * Owns: fingerprints by offset, the epochs of every partition. Must not know: how records come to be committed.
- * Invariants: records are fingerprinted once on each replica; images as a whole when a replica starts, at every
- * `DIGEST_EVERY`-th update, and at the end; the rules are checked once for each offset that is the first of its kind.
+ * Records are fingerprinted once on each replica. Whole images are fingerprinted when a replica starts, at every
+ * `DIGEST_EVERY`-th update, and at the end. The rules are checked once for each new highest offset.
+ *
+ * Owns: fingerprints by offset, the epochs of every partition. Must not know: how records are committed.
  */
 import { NO_NODE, type NodeId } from '@millrace/base'
 import type { MetadataImage, MetadataRecord, PartitionImage, TopicImage } from '@millrace/metadata'
@@ -13,17 +14,17 @@ import { chainRecords, digestImage } from './image-digest.ts'
 import { earlyRemovals } from './reassignment-checks.ts'
 
 export interface ImageChecksOptions {
-  /** Told of all committed records, some of them more than once. */
+  /** Called with all committed records, some of them more than once. */
   onCommitted(records: readonly MetadataRecord[]): void
   violate(invariant: string, details: string): void
 }
 
-/** How one replica, in one life, has come to its image. */
+/** The progress of one process through the metadata log. */
 export interface ImageReader {
   readonly node: number
   endOffset: number
   image: MetadataImage
-  /** Null: unknown since it began with a snapshot. */
+  /** Fingerprint of all records so far; null if unknown because it began with a snapshot. */
   chain: number | null
   updates: number
 }
@@ -43,7 +44,7 @@ export class ImageChecks {
   readonly #digests = new Map<number, { readonly digest: number; readonly node: number }>()
   readonly #epochs = new Map<string, PartitionEpochs>()
   #rulesEnd = 0
-  /** The latest image that anybody made known. */
+  /** The latest image that any replica has published. */
   #latest: MetadataImage | null = null
   /** Topics for which an operator has asked for an unclean election. */
   readonly #uncleanTopics = new Set<string>()
@@ -61,14 +62,14 @@ export class ImageChecks {
     this.#uncleanTopics.add(topic)
   }
 
-  /** A replica begins with what it found on its disk. */
+  /** Called when a replica starts, with the image from its disk. */
   onOpen(node: number, image: MetadataImage): ImageReader {
     const endOffset = image.position.lastOffset + 1
     if (endOffset > 0) this.#checkDigest(node, image)
     return { node, endOffset, image, chain: this.#chains.get(endOffset) ?? null, updates: 0 }
   }
 
-  /** @param isWhole false where a snapshot took the place of records: they are not those of the log */
+  /** @param isWhole false if the update comes from a snapshot, so that `records` are not those of the log */
   onUpdate(reader: ImageReader, { image, records, endOffset }: MetadataUpdate, isWhole: boolean): void {
     const { node } = reader
     if (endOffset <= reader.endOffset) {
@@ -97,7 +98,7 @@ export class ImageChecks {
     }
   }
 
-  /** At the end. */
+  /** Called at the end of a run. */
   checkDigest(node: number, image: MetadataImage): void {
     this.#checkDigest(node, image)
   }

@@ -1,4 +1,4 @@
-/** Record batches of the metadata log as they lie in its files. */
+/** Record batches as they are stored in the files of the metadata log. */
 import { checkBatch, RecordBatchView } from '@millrace/record'
 
 export interface LoggedBatch {
@@ -7,7 +7,7 @@ export interface LoggedBatch {
   readonly epoch: number
   readonly crc: number
   readonly isControl: boolean
-  /** In its file. */
+  /** Byte position in its file. */
   readonly position: number
   readonly endPosition: number
   /** The file's state, and which of its changes wrote this batch. */
@@ -18,7 +18,9 @@ export interface LoggedBatch {
 const HEADER_BYTES = 61
 const LENGTH_AT = 8
 const OVERHEAD_BYTES = 12
-/** Also while its name is written anew, which the next start ends (`storage/src/recovery/renewal.ts`). */
+/**
+ * Also matches the temporary name during a renewal, which the next start completes (`storage/src/recovery/renewal.ts`).
+ */
 const SEGMENT = /^\d{20}\.log(\.renamed)?$/
 const SNAPSHOT = /^(\d{20})-\d{10}\.checkpoint(\.renamed)?$/
 
@@ -26,14 +28,14 @@ export function isSegment(name: string): boolean {
   return SEGMENT.test(name)
 }
 
-/** @returns where the snapshot of this name ends; null for other files */
+/** @returns the end offset of the snapshot with this name; null for other files */
 export function snapshotEndOf(name: string): number | null {
   const match = SNAPSHOT.exec(name)
   return match === null ? null : Number(match[1])
 }
 
 /**
- * @param filePosition of `bytes` in the file
+ * @param filePosition the position of `bytes` in the file
  * @param mustBeSound stop at a batch that a recovery would not keep
  */
 export function readBatches(

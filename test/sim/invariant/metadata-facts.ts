@@ -1,8 +1,8 @@
 /**
- * What the committed metadata records have said, ever: what acknowledged changes are held against.
+ * Everything that committed metadata records have ever said. Acknowledged changes are checked against it.
  *
- * Owns: facts with the time at which they were first made known as committed. Must not know: who asked for them.
- * Invariants: facts are only added; hearing of one again changes nothing.
+ * Owns: facts, each with the time at which it was first seen committed. Must not know: which client asked for them.
+ * Invariants: facts are only added; adding one again changes nothing.
  */
 import type { MetadataRecord } from '@millrace/metadata'
 
@@ -13,9 +13,9 @@ export interface TopicFacts {
   /** Null while it exists. */
   removedMs: number | null
   partitions: number
-  /** When it had that many. */
+  /** When it reached that many partitions. */
   partitionsMs: number
-  /** By partition: whoever has had a replica of it. */
+  /** By partition: every node that has ever had a replica. */
   readonly holders: Map<number, Set<number>>
 }
 
@@ -31,22 +31,25 @@ export class MetadataFacts {
     return this.#byId.get(topicId)
   }
 
-  /** In the order of their creation, those that are gone as well. */
+  /** All topics with this name in the order of their creation, including deleted ones. */
   named(name: string): TopicFacts[] {
     return [...this.#byId.values()].filter((topic) => topic.name === name)
   }
 
-  /** When this became the value; undefined: it never did. */
+  /** When the key was first set to this value; undefined if it never was. */
   configSetMs(topic: string, key: string, value: string): number | undefined {
     return this.#configs.get(`${topic}/${key}=${value}`)
   }
 
-  /** The smallest number that this key has ever had, counting `unset` where a topic of this name was without it. */
+  /** The smallest value that this key has ever had. `unset` stands in for any time at which the topic lacked the key. */
   smallestConfig(topic: string, key: string, unset: number): number {
     return Math.min(...this.configValues(topic, key).map((value) => (value === null ? unset : Number(value))))
   }
 
-  /** All that this key has ever been set to; null where it was removed, or a topic of this name began without it. */
+  /**
+   * All values that this key has ever had. It includes null if the key was removed, or a topic of this name began
+   * without it.
+   */
   configValues(resource: string, key: string): (string | null)[] {
     const prefix = `${resource}/${key}=`
     const known = [...this.#configs].filter(([entry]) => entry.startsWith(prefix))

@@ -1,24 +1,24 @@
 /**
- * The files of one replica's metadata log, made out of the calls that its process makes to its disk: which batches are
- * in the log, which of them, and which snapshots and votes, a power cut would leave.
+ * A model of one replica's metadata log, built from the process's disk calls. It knows which batches are in the log,
+ * and which batches, snapshots and votes would survive a power cut.
  *
- * Owns: what the disk has, nothing of what the process believes. Must not know: other replicas.
- * Invariants: batches are ordered by offset; everything before `durableCount` is synced and in files whose names are.
+ * Owns: the state of the disk, not what the process believes. Must not know: other replicas.
+ * Invariants: batches are ordered by offset; the first `durableCount` are synced, and so are the names of their files.
  */
 import { isSegment, readBatches, snapshotEndOf, type LoggedBatch } from './logged-batch.ts'
 import { parseVote, type DurableVote } from './durable-vote.ts'
 
-/** What changed, as far as it may matter to others. */
+/** Receives the changes that the quorum's checks need. */
 export interface FilesObserver {
   /** `bytes` begins with the batch. */
   onBatch(files: MetadataFiles, batch: LoggedBatch, bytes: Buffer): void
-  /** In the order of their offsets, those that a power cut would have left. */
+  /** The removed batches that were durable, in offset order. */
   onRemoved(files: MetadataFiles, batches: readonly LoggedBatch[]): void
   onVoteWritten(files: MetadataFiles, vote: DurableVote, before: DurableVote | null): void
   onVoteDurable(files: MetadataFiles, vote: DurableVote): void
 }
 
-/** Behind a process's back. */
+/** Reads a disk directly, without going through a process. */
 export interface DiskContent {
   /** Paths. */
   files(): readonly string[]
@@ -26,12 +26,12 @@ export interface DiskContent {
 }
 
 interface FileState {
-  /** Changes so far; those up to `synced` survive. */
+  /** Counts the changes. Those up to `synced` survive a power cut. */
   changes: number
   synced: number
-  /** Whether its name survives. */
+  /** Whether its name survives a power cut. */
   isNamed: boolean
-  /** Bytes behind the last whole batch of a segment; the content of anything else that is small. */
+  /** In a segment, the bytes after the last whole batch. In other small files, the whole content. */
   tail: Buffer
   tailPosition: number
   batches: LoggedBatch[]
@@ -44,7 +44,7 @@ const RENAMED = '.renamed'
 export class MetadataFiles {
   readonly node: number
   readonly folder: string
-  /** Of the data folder, as soon as it has one. */
+  /** The data folder's id, once it has one. */
   directoryId: string | null = null
   readonly #observer: FilesObserver
   #files = new Map<string, FileState>()
@@ -52,7 +52,7 @@ export class MetadataFiles {
   #durableCount = 0
   #vote: DurableVote | null = null
   #durableVote: DurableVote | null = null
-  /** How many votes were written; the number of the durable one. */
+  /** The number of the last vote that was written, and of the last durable one. */
   #votesWritten = 0
   #votesDurable = 0
 
@@ -71,13 +71,13 @@ export class MetadataFiles {
     return Math.max((this.#batches.at(-1)?.lastOffset ?? -1) + 1, this.#snapshotEnd(false))
   }
 
-  /** Below it everything survives a power cut. */
+  /** Everything below this offset survives a power cut. */
   get durableEndOffset(): number {
     const last = this.#batches[this.#durableCount - 1]
     return Math.max(last === undefined ? 0 : last.lastOffset + 1, this.durableSnapshotEnd)
   }
 
-  /** Of the latest snapshot that a power cut would leave. */
+  /** End offset of the latest snapshot that would survive a power cut. */
   get durableSnapshotEnd(): number {
     return this.#snapshotEnd(true)
   }
@@ -104,7 +104,7 @@ export class MetadataFiles {
     return batch.baseOffset < this.durableEndOffset
   }
 
-  /** After a power cut: begins anew with what the disk has. */
+  /** Rebuilds the model from the disk, as after a power cut. */
   rebuild(disk: DiskContent): void {
     this.#files = new Map()
     this.#batches = []
@@ -140,13 +140,13 @@ export class MetadataFiles {
     if (added.length > 0) this.#append(added)
   }
 
-  /** A segment that reaches behind `position`. */
+  /** Whether the file is a segment that already has bytes at `position`. */
   isWritten(name: string, position: number): boolean {
     const file = this.#files.get(name)
     return file !== undefined && isSegment(name) && position < file.tailPosition + file.tail.length
   }
 
-  /** The bytes that were there already. */
+  /** Called for a write of the same bytes that were there already. */
   onWrittenAgain(name: string): void {
     this.#file(name).changes += 1
   }
@@ -168,7 +168,7 @@ export class MetadataFiles {
     const file = this.#file(from)
     this.#files.delete(from)
     this.#files.set(to, file)
-    // Of a name that is given away and taken back, either is found by the next start.
+    // A renewal renames a file away and back. The next start finds it under either name.
     if (from !== to + RENAMED && to !== from + RENAMED) file.isNamed = false
     if (isSegment(from) && !isSegment(to)) this.#remove(file.batches)
     if (to !== VOTE_FILE || from !== VOTE_FILE_WRITTEN) return
@@ -179,7 +179,7 @@ export class MetadataFiles {
     this.#votesWritten += 1
   }
 
-  /** @returns to be called when the sync has succeeded */
+  /** @returns a function to call when the sync has succeeded */
   onSync(name: string): () => void {
     const file = this.#file(name)
     const { changes } = file
@@ -189,7 +189,7 @@ export class MetadataFiles {
     }
   }
 
-  /** @returns to be called when the sync of the folder has succeeded */
+  /** @returns a function to call when the sync of the folder has succeeded */
   onSyncFolder(): () => void {
     const named = [...this.#files]
     const vote = this.#vote
@@ -243,7 +243,7 @@ export class MetadataFiles {
     this.#advanceDurable()
   }
 
-  /** Everything from `size` on is gone from the file. */
+  /** Removes everything from `size` on. */
   #cut(file: FileState, size: number): void {
     if (size >= file.tailPosition) {
       file.tail = file.tail.subarray(0, size - file.tailPosition)

@@ -1,4 +1,4 @@
-/** A process's disk with somebody looking over its shoulder at the folder of the metadata log. */
+/** A process's disk that reports all changes in the metadata log's folder to `MetadataFiles`. */
 import type { Disk, DiskError, FileId, OpenMode } from '@millrace/base'
 import type { DiskContent, MetadataFiles } from './metadata-files.ts'
 
@@ -10,7 +10,7 @@ export class ObservedDisk implements Disk {
   /** Open files of the folder. */
   readonly #names = new Map<FileId, string>()
 
-  /** @param content what is on the disk, without asking it */
+  /** @param content reads the disk directly, without triggering faults */
   constructor(disk: Disk, files: MetadataFiles, content: DiskContent) {
     this.#disk = disk
     this.#content = content
@@ -91,7 +91,7 @@ export class ObservedDisk implements Disk {
 
   unlink(path: string): void {
     const name = this.#nameOf(path)
-    // Told first: what the file held is compared with what else the disk has.
+    // Report before unlinking, so that the file's batches can be compared with the rest of the disk.
     if (name !== null && this.#disk.exists(path)) this.#files.onUnlink(name)
     this.#disk.unlink(path)
   }

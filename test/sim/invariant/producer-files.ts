@@ -1,6 +1,6 @@
 /**
- * What the logs of a stopped broker say of their producers (`.snapshot`, Kafka's format), against what their batches say: the
- * one follows from the other, whatever was cut, fetched, recovered or dropped meanwhile.
+ * Compares a stopped broker's producer snapshots (`.snapshot`, Kafka's format) with the batches in its logs. A snapshot
+ * must follow from the batches, after any truncation, fetch, recovery or retention.
  */
 import { readInt64 } from '@millrace/base'
 import { RecordBatchView } from '@millrace/record'
@@ -13,7 +13,7 @@ interface LastBatch {
   readonly lastOffset: number
 }
 
-/** Of logs in use: folders that were deleted or set aside have longer names. */
+/** Matches only logs in use. Folders that were deleted or set aside have longer names. */
 const SNAPSHOT = /^(.*-\d+)\/(\d{20})\.snapshot$/
 const SEGMENT = /\/\d{20}\.log$/
 const COUNT_AT = 6
@@ -21,9 +21,9 @@ const ENTRIES_AT = 10
 const ENTRY_BYTES = 46
 
 /**
- * @param folder of the logs
- * @param mayForget a producer may have been idle for so long, by the wall clock, that it was forgotten
- * @returns what a snapshot says that the log does not, in words; null: nothing
+ * @param folder the data folder
+ * @param mayForget a jump of the wall clock may have expired a producer
+ * @returns a description of the first difference between a snapshot and its log; null if there is none
  */
 export function producerDivergence(disk: DiskContent, folder: string, mayForget: boolean): string | null {
   for (const path of disk.files()) {
@@ -51,10 +51,10 @@ function difference(
 ): string {
   const words = (batch: LastBatch | undefined): string =>
     batch === undefined ? 'nothing' : JSON.stringify(batch)
-  return `${path} knows ${words(told)} of producer ${id}, whose batches say ${words(replayed)}`
+  return `${path} has ${words(told)} for producer ${id}, but its batches give ${words(replayed)}`
 }
 
-/** The last batch of each producer, of those that end at or below `endOffset`. */
+/** Each producer's last batch below `endOffset`. */
 function replay(
   disk: DiskContent,
   log: string,

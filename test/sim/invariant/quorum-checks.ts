@@ -1,10 +1,9 @@
 /**
- * What must hold for the metadata quorum as a whole, checked at every write to a disk
- * and at every commit that a replica makes known.
+ * Invariants of the metadata quorum as a whole. They are checked at every disk write, and at every commit that a
+ * replica publishes. The cost of a check depends on that write or commit, not on the length of the log.
  *
- * Owns: the true log: who led which epoch, which batch each offset of each epoch is, what is committed, who voted for
- * whom. Must not know: what the metadata says, how replicas talk.
- * Invariants: each check costs as much as the write or commit it looks at, not as much as the log.
+ * Owns: the true log, that is each epoch's leader, batches and votes, and what is committed.
+ * Must not know: what the metadata says, how replicas talk.
  */
 import type { NodeId } from '@millrace/base'
 import { type LeaderChange, readControlBatch, type VoterSeen } from './control-records.ts'
@@ -13,15 +12,15 @@ import type { LoggedBatch } from './logged-batch.ts'
 import type { FilesObserver, MetadataFiles } from './metadata-files.ts'
 
 export interface QuorumChecksOptions {
-  /** Who votes before the log says so. */
+  /** The voters until the log names a voter set. */
   readonly genesisVoters: readonly VoterSeen[]
   /** Ends the run. */
   violate(invariant: string, details: string): void
-  /** A node without a vote whose disk is damaged: it fetches again what it can't read. */
+  /** True for an observer with a damaged disk. It fetches again what it can't read. */
   mayForget(node: number): boolean
 }
 
-/** In the log's voter set in force, or the configured one. */
+/** A voter set, with its place in the log. */
 interface VoterSetSeen {
   readonly epoch: number
   readonly offset: number
@@ -47,27 +46,27 @@ export class QuorumChecks implements FilesObserver {
   readonly #batches = new Map<number, Map<number, LoggedBatch>>()
   readonly #committed: CommittedBatch[] = []
   #committedEnd = 0
-  /** What was committed while no leader of a later epoch was known, both rising. */
+  /** For each epoch, the offset that was committed before a later leader was known. Both fields rise. */
   readonly #endsByEpoch: { readonly epoch: number; end: number }[] = []
-  /** By node's disk: epoch and whom it voted for on it. */
+  /** By disk, then by epoch: the node that it voted for. */
   readonly #votes = new Map<MetadataFiles, Map<number, number>>()
   /** The disks that each node has had, the present one last. */
   readonly #disks = new Map<number, MetadataFiles[]>()
-  /** Each in force from an offset of an epoch on. */
+  /** Each set takes effect at its epoch and offset. */
   readonly #voterSets: VoterSetSeen[] = []
-  /** Epochs in which somebody led. */
+  /** How many epochs have had a leader. */
   elections = 0
 
   constructor(options: QuorumChecksOptions) {
     this.#options = options
   }
 
-  /** Offsets below are committed, as somebody made known. */
+  /** The highest end offset that any replica has published as committed. */
   get committedEnd(): number {
     return this.#committedEnd
   }
 
-  /** Those of which one is in force. */
+  /** The voter sets that may be in force now. */
   get voterSets(): readonly (readonly VoterSeen[])[] {
     return this.#votersNow
   }
@@ -81,7 +80,7 @@ export class QuorumChecks implements FilesObserver {
     return this.#leaders
   }
 
-  /** A disk begins to be that of its node. */
+  /** Makes this the node's current disk. */
   addDisk(files: MetadataFiles): void {
     const earlier = this.#disks.get(files.node)
     if (earlier === undefined) this.#disks.set(files.node, [files])
@@ -120,7 +119,7 @@ export class QuorumChecks implements FilesObserver {
 
   onVoteWritten(files: MetadataFiles, vote: DurableVote, before: DurableVote | null): void {
     if (before === null) return
-    // Who has no vote begins anew where the file was damaged, and may hear from a leader that was replaced first.
+    // An observer starts over if its file was damaged, and may first hear from a leader that was already replaced.
     if (vote.epoch < before.epoch && !this.#options.mayForget(files.node)) {
       this.#violate('epoch-monotonic', files.node, `epoch fell from ${before.epoch} to ${vote.epoch} on disk`)
     }
@@ -144,14 +143,14 @@ export class QuorumChecks implements FilesObserver {
 
   /* ------------------------------------------------------------ what replicas say */
 
-  /** A replica takes this node for the leader of the epoch. */
+  /** Called when a replica considers `leaderId` the leader of the epoch. */
   onLeaderSeen(node: number, leaderId: NodeId, epoch: number): void {
     const known = this.#leaders.get(epoch)
     if (known === undefined || known.leaderId === leaderId) return
     this.#violate('one-leader', node, `follows ${leaderId} in epoch ${epoch}, which ${known.leaderId} leads`)
   }
 
-  /** A replica has made known that everything below `endOffset` is committed. */
+  /** Called when a replica publishes that everything below `endOffset` is committed. */
   onCommitted(files: MetadataFiles, endOffset: number): void {
     const last = files.batchAt(endOffset - 1)
     if (last === undefined) return
@@ -162,7 +161,7 @@ export class QuorumChecks implements FilesObserver {
 
   /* ------------------------------------------------------------ at the end */
 
-  /** @param isAtRest nothing that is not committed is left in it */
+  /** @param isAtRest the log has no uncommitted batches left */
   checkLog(files: MetadataFiles, isAtRest: boolean): void {
     for (const batch of files.batches) {
       this.#checkMatching(files, batch)
@@ -201,7 +200,7 @@ export class QuorumChecks implements FilesObserver {
     this.#checkCompleteness(files, epoch, baseOffset)
   }
 
-  /** Votes that made a leader are on disk, each of a different voter, and enough. */
+  /** The votes that elected a leader must be durable, from distinct voters, and a majority. */
   #checkVotes(leaderId: number, epoch: number, grantingIds: readonly number[]): void {
     const sets = this.#votersNow
     const distinct = new Set(grantingIds)
@@ -223,7 +222,7 @@ export class QuorumChecks implements FilesObserver {
       this.#violate(
         'vote-durable',
         leaderId,
-        `counts a vote of ${id} in epoch ${epoch}, which has ${found} on the disk by which it is a voter`,
+        `counts a vote of ${id} in epoch ${epoch}, but that voter's disk has ${found}`,
       )
     }
   }
@@ -236,7 +235,10 @@ export class QuorumChecks implements FilesObserver {
     })
   }
 
-  /** A leader has what was committed before its epoch: it may be elected late, when it was paused, after its successor. */
+  /**
+   * A leader must have everything that was committed before its epoch. Later commits don't count, because a paused
+   * leader may take office after its successor.
+   */
   #checkCompleteness(files: MetadataFiles, epoch: number, baseOffset: number): void {
     const end = this.#endsByEpoch.findLast((known) => known.epoch < epoch)?.end ?? 0
     if (end === 0 || files.durableSnapshotEnd >= end) return
@@ -278,11 +280,11 @@ export class QuorumChecks implements FilesObserver {
     this.#violate(
       'majority-durable',
       files.node,
-      `says that ${endOffset} (epoch ${last.epoch}) is committed, but on disk have ${have.join(', ')}`,
+      `says that ${endOffset} (epoch ${last.epoch}) is committed, but the voters' durable ends are ${have.join(', ')}`,
     )
   }
 
-  /** By which it is that voter: a replaced disk is another one's. */
+  /** The disks that count for this voter. A replaced disk has another directory id, and does not count. */
   #disksOf(voter: VoterSeen | undefined): readonly MetadataFiles[] {
     if (voter === undefined) return []
     const disks = this.#disks.get(voter.id) ?? []
@@ -321,7 +323,7 @@ export class QuorumChecks implements FilesObserver {
     return undefined
   }
 
-  /** The last that is committed, and those behind it: each may be in force on some replica. */
+  /** The last committed voter set and all later ones. Each may be in force on some replica. */
   get #votersNow(): readonly (readonly VoterSeen[])[] {
     if (this.#voterSets.length === 0) return [this.#options.genesisVoters]
     const isCommitted = ({ epoch, offset }: VoterSetSeen): boolean =>

@@ -1,6 +1,6 @@
 /**
- * A reassignment takes replicas away only for a target that is all in sync (KIP-455): else the copies that are up to date
- * make room for one that is not. Replicas that a reassignment had only begun to add may go at any time.
+ * A reassignment may remove replicas only once its whole target is in sync (KIP-455). Otherwise an up-to-date copy
+ * would be given up for a lagging one. Replicas that were still being added may be removed at any time.
  */
 import {
   changedPartition,
@@ -9,7 +9,7 @@ import {
   type PartitionImage,
 } from '@millrace/metadata'
 
-/** @returns what these records take away too early, in words */
+/** @returns a description of each replica that these records remove too early */
 export function earlyRemovals(before: MetadataImage, records: readonly MetadataRecord[]): readonly string[] {
   const changed = new Map<string, PartitionImage>()
   const problems: string[] = []

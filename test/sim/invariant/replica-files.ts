@@ -1,6 +1,6 @@
 /**
- * The logs of one partition's replicas, as they lie on the disks of their brokers. Once a cluster is at rest, what several of
- * them have is the same, byte for byte, except in compacted topics.
+ * The logs of one partition's replicas on their brokers' disks. Once a cluster is at rest, a batch that several
+ * replicas have must be the same byte for byte, except in compacted topics.
  */
 import { DATA_FOLDER } from '../cluster/node-plan.ts'
 import type { DiskContent } from './metadata-files.ts'
@@ -15,9 +15,9 @@ export interface ReplicaFiles {
 const SEGMENT = /\/(\d{20})\.log$/
 
 /**
- * @param from offset; batches that end below it are not compared
- * @param isCompacted or was once: replicas have the same records then, and not the same bytes
- * @returns where two replicas part, in words; null: nowhere
+ * @param from batches that end below this offset are not compared
+ * @param isCompacted the topic is or was compacted, so records are compared instead of bytes
+ * @returns a description of the first difference between two replicas; null if there is none
  */
 export function replicaDivergence(
   name: string,
@@ -33,14 +33,14 @@ export function replicaDivergence(
       const other = seen.get(baseOffset)
       if (other === undefined) seen.set(baseOffset, { node, bytes })
       else if (!other.bytes.equals(bytes)) {
-        return `${name}: the batch at ${baseOffset} is one on node ${other.node} and another on node ${node}`
+        return `${name}: the batch at ${baseOffset} differs between nodes ${other.node} and ${node}`
       }
     }
   }
   return null
 }
 
-/** @returns a file of a segment that ends at or below this offset, or that has left the log; null: there is none */
+/** @returns a `.deleted` file, or a segment that ends at or below this offset; null if there is none */
 export function fileBelow(disk: DiskContent, name: string, offset: number): string | null {
   const files = disk.files().filter((path) => path.startsWith(`${DATA_FOLDER}/${name}/`))
   const dropped = files.find((path) => path.endsWith('.deleted'))

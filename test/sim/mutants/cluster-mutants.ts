@@ -20,7 +20,7 @@ export const clusterMutants: readonly Mutant[] = [
     id: 'session-of-unstored-registration',
     trap: 34,
     foundBy: 'scenario full-controller',
-    title: 'A registration that could not be stored begins a session of a process that nobody knows',
+    title: 'A registration that could not be stored still starts a session',
     edits: [
       {
         file: 'packages/server/src/controller/active-controller.ts',
@@ -60,8 +60,7 @@ export const clusterMutants: readonly Mutant[] = [
     id: 'reader-keeps-its-history',
     trap: 16,
     foundBy: 'scenario reader-of-another-history',
-    title:
-      'A reader does not say of which epoch its last record was, and goes on where the log has another history',
+    title: 'A reader does not send the epoch of its last record, and reads on where the log has diverged',
     edits: [
       {
         file: 'packages/consumer-client/src/fetch/fetch-request.ts',
@@ -74,8 +73,7 @@ export const clusterMutants: readonly Mutant[] = [
     id: 'metadata-goes-back',
     trap: 16,
     foundBy: 'scenario zombie-leader',
-    title:
-      'A client believes an older leader epoch than it knows, and a leader that was replaced names itself',
+    title: 'A client accepts an older leader epoch than it knows, and a replaced leader still names itself',
     edits: [
       {
         file: 'packages/client/src/cluster/metadata-cache.ts',
@@ -106,7 +104,7 @@ export const clusterMutants: readonly Mutant[] = [
     id: 'unclean-by-default',
     trap: 24,
     foundBy: 'seed 2',
-    title: 'A replica is elected that may lack what was acknowledged, although nobody has allowed it',
+    title: 'A replica that may lack acknowledged records is elected, although unclean elections are off',
     edits: [
       {
         file: 'packages/controller/src/partition-changes.ts',
@@ -145,7 +143,8 @@ export const clusterMutants: readonly Mutant[] = [
     id: 'reassigned-without-the-rest',
     trap: 0,
     foundBy: 'scenario reassigned-while-one-is-down',
-    title: 'A reassignment is over, and old copies go, when the replicas that it adds are in sync',
+    title:
+      'A reassignment completes, and removes old replicas, as soon as only the added replicas are in sync',
     edits: [
       {
         file: 'packages/controller/src/partition-change.ts',

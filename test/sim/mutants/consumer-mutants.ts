@@ -45,7 +45,7 @@ export const consumerMutants: readonly Mutant[] = [
     id: 'cut-off-member-delivers',
     trap: 0,
     foundBy: 'rude seed 67',
-    title: 'C4: A member that is not answered for a whole session goes on delivering',
+    title: 'C4: A member that gets no response for a whole session keeps delivering',
     edits: [
       {
         file: 'packages/member/src/member.ts',

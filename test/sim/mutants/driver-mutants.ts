@@ -1,4 +1,4 @@
-/** Bugs of what carries the core's wishes out: durability, snapshots, images, and the storage below. */
+/** Bugs in the code that carries out the quorum's effects: durability, snapshots, images, and the storage below. */
 import type { Mutant } from './mutant.ts'
 
 const METADATA_LOG = 'packages/metadata-log/src'
@@ -22,7 +22,7 @@ export const driverMutants: readonly Mutant[] = [
     id: 'messages-overtake-votes',
     trap: 1,
     foundBy: 'seed 2',
-    title: 'Messages do not wait for the vote that they tell of (barrier: epoch and vote)',
+    title: 'Messages are sent before the vote that they depend on is durable (barrier: epoch and vote)',
     edits: [
       {
         file: `${METADATA_LOG}/effect-runner.ts`,
@@ -35,7 +35,7 @@ export const driverMutants: readonly Mutant[] = [
     id: 'flush-told-early',
     trap: 3,
     foundBy: 'seed 1',
-    title: 'A flush is told when it begins (barrier: log synced → fetch offset, own count)',
+    title: 'A flush is reported when it begins (barrier: log synced → fetch offset, own count)',
     edits: [
       {
         file: `${METADATA_LOG}/log/log-store.ts`,
@@ -204,7 +204,7 @@ export const driverMutants: readonly Mutant[] = [
     id: 'failed-sync-forgotten',
     trap: 33,
     foundBy: 'scenario power-cut-after-failed-sync',
-    title: 'What a failed sync left to be seen is taken for stored by the next process',
+    title: 'The next process treats the data of a failed sync as durable',
     edits: [
       {
         file: `${STORAGE}/recovery/recovery.ts`,
@@ -236,7 +236,7 @@ export const driverMutants: readonly Mutant[] = [
     trap: 29,
     foundBy: 'scenario full-disk',
     title:
-      'A batch stays in the log whose index entry could not be written, and the next one gets its offset',
+      'A batch stays in the log although its index write failed, and the next batch gets the same offset',
     edits: [
       {
         file: `${STORAGE}/log/staged-batches.ts`,
@@ -260,7 +260,7 @@ export const driverMutants: readonly Mutant[] = [
     id: 'half-a-batch-stays',
     trap: 34,
     foundBy: 'scenario full-disk',
-    title: 'What a full disk took of a batch stays in the log',
+    title: 'The part of a batch that fitted on a full disk stays in the log',
     edits: [
       {
         file: `${STORAGE}/log/staged-batches.ts`,

@@ -1,4 +1,4 @@
-/** Bugs of consumer groups: of their coordinator, and of what carries out its decisions. */
+/** Bugs in the group coordinator and its driver. */
 import type { Mutant } from './mutant.ts'
 
 const COORDINATOR = 'packages/broker/src/coordinator'
@@ -61,7 +61,7 @@ export const groupMutants: readonly Mutant[] = [
     id: 'member-timers-lost',
     trap: 0,
     foundBy: 'seed 5',
-    title: 'A coordinator forgets the members that are to be given up when it sets another deadline',
+    title: 'A coordinator ignores a new deadline while its timer is set, so members expire late',
     edits: [
       {
         file: `${COORDINATOR}/partition-coordinator.ts`,
@@ -88,7 +88,7 @@ export const groupMutants: readonly Mutant[] = [
     id: 'assignment-of-another-generation',
     trap: 53,
     foundBy: 'core seed 14',
-    title: 'A member that is late gets the assignment of the next generation for its own',
+    title: 'A late member gets the assignment of the next generation',
     edits: [
       {
         file: 'packages/coordinator/src/classic/sync-group.ts',

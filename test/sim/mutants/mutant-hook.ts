@@ -1,23 +1,23 @@
 /**
- * Loads source files changed. To be installed before they are first imported, in a process that runs sources as they are
- * (`--conditions=source`).
+ * Patches source files while they load. Install it before they are first imported, in a process that runs from the
+ * sources (`--conditions=source`).
  */
 import { registerHooks } from 'node:module'
 import { mutate, type Mutant } from './mutant.ts'
 
-/** Names the mutant that a process shall run with. */
+/** The environment variable that names the mutant to run with. */
 export const MUTANT_VARIABLE = 'SIM_MUTANT'
 
 export interface InstalledMutant {
   readonly mutant: Mutant
-  /** Files that have not been loaded since: a mutant that nobody loads proves nothing. */
+  /** The patched files that were never loaded. If there are any, the run proves nothing. */
   readonly missing: () => readonly string[]
 }
 
 /**
- * @param id of the mutant, or undefined for none
+ * @param id the mutant's id, or undefined for none
  * @param root `file:` URL of the repository, with a slash at the end
- * @throws Error when there is no such mutant
+ * @throws Error if there is no such mutant
  */
 export function installMutant(
   id: string | undefined,

@@ -1,4 +1,4 @@
-/** Bugs of what makes a producer that sends again store each batch once, in the log, at the broker and in the client. */
+/** Bugs in idempotent producing: in the log, the broker and the client. */
 import type { Mutant } from './mutant.ts'
 
 const PRODUCERS = 'packages/storage/src/producer'
@@ -10,7 +10,8 @@ export const producerMutants: readonly Mutant[] = [
     id: 'last-batch-known',
     trap: 42,
     foundBy: 'scenario answers-lost',
-    title: 'Only the last batch of a producer is known again, an earlier one is out of order',
+    title:
+      'Only the last batch of a producer is recognised as a duplicate; an earlier one counts as out of order',
     edits: [
       {
         file: `${PRODUCERS}/producer-table.ts`,
@@ -23,7 +24,7 @@ export const producerMutants: readonly Mutant[] = [
     id: 'producers-not-replicated',
     trap: 42,
     foundBy: 'seed 2',
-    title: 'A follower does not take down whose batches it stores',
+    title: 'A follower does not track the producers of the batches that it stores',
     edits: [
       {
         file: 'packages/storage/src/log/log-appender.ts',
@@ -85,7 +86,7 @@ export const producerMutants: readonly Mutant[] = [
     id: 'new-epoch-goes-on',
     trap: 44,
     foundBy: 'scenario power-cut-after-failed-sync',
-    title: 'A producer that was forgotten begins its new epoch at another sequence than 0',
+    title: 'A forgotten producer does not restart its sequence at 0 in its new epoch',
     edits: [
       {
         file: `${IDEMPOTENCE}/partition-sequence.ts`,
@@ -116,7 +117,7 @@ export const producerMutants: readonly Mutant[] = [
     id: 'producers-not-cut',
     trap: 45,
     foundBy: 'scenario truncated-producer',
-    title: 'What a log knows of producers is not cut back with it',
+    title: 'The producer state is not truncated with the log',
     edits: [
       {
         file: `${PRODUCERS}/log-producers.ts`,
@@ -129,7 +130,7 @@ export const producerMutants: readonly Mutant[] = [
     id: 'producers-on-wall-clock',
     trap: 44,
     foundBy: 'seed 2',
-    title: 'How long a producer has been idle is told by the wall clock',
+    title: 'The idle time of producers is measured by the wall clock',
     edits: [
       {
         file: `${PRODUCERS}/log-producers.ts`,
@@ -147,7 +148,7 @@ export const producerMutants: readonly Mutant[] = [
     id: 'wrap-forgotten',
     trap: 44,
     foundBy: 'scenario sequence-wraps',
-    title: 'Sequences go on behind 2^31 − 1',
+    title: 'Sequences do not wrap after 2^31 − 1',
     edits: [
       {
         file: 'packages/record/src/sequence.ts',
@@ -186,7 +187,7 @@ export const producerMutants: readonly Mutant[] = [
     id: 'producer-ids-before-commit',
     trap: 0,
     foundBy: 'scenario producer-ids-once',
-    title: 'Producer ids are given away before it is committed that they are (barrier: producer-id block)',
+    title: 'Producer ids are handed out before their block is committed (barrier: producer-id block)',
     edits: [
       {
         file: 'packages/server/src/controller/active-controller.ts',

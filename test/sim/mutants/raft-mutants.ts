@@ -1,4 +1,4 @@
-/** Bugs of the quorum's core, by the trap that they bring back. */
+/** Bugs in the quorum's core. */
 import type { Mutant } from './mutant.ts'
 
 const RAFT = 'packages/raft/src'
@@ -8,7 +8,7 @@ export const raftMutants: readonly Mutant[] = [
     id: 'vote-told-before-durable',
     trap: 1,
     foundBy: 'seed 2',
-    title: 'A vote is told before it is on disk',
+    title: 'A vote is sent before it is on disk',
     edits: [
       {
         file: `${RAFT}/replica.ts`,
@@ -164,7 +164,7 @@ export const raftMutants: readonly Mutant[] = [
     id: 'genesis-by-majority',
     trap: 8,
     foundBy: 'core seed 19',
-    title: 'The first election needs a majority only, whose disks nobody knows',
+    title: 'The first election needs only a majority, although the disks of the other voters are unknown',
     edits: [
       {
         file: `${RAFT}/vote-tally.ts`,
@@ -177,7 +177,7 @@ export const raftMutants: readonly Mutant[] = [
     id: 'wiped-voter-votes',
     trap: 8,
     foundBy: 'core scenario wiped-voter-joins',
-    title: 'A voter whose disk was replaced votes under its old id',
+    title: 'A voter with a replaced disk votes under its old id',
     edits: [
       {
         file: `${RAFT}/replica.ts`,
@@ -208,8 +208,7 @@ export const raftMutants: readonly Mutant[] = [
     id: 'older-than-log-diverges',
     trap: 9,
     foundBy: 'core scenario committed-before-log-start',
-    title:
-      'A voter that comes from before the log’s start is told to cut its log, where that start’s epoch is unknown',
+    title: 'A voter that is behind the log start is told to truncate if the epoch of that start is unknown',
     edits: [
       {
         file: `${RAFT}/replica-log.ts`,
@@ -262,7 +261,7 @@ export const raftMutants: readonly Mutant[] = [
     id: 'log-not-compared',
     trap: 4,
     foundBy: 'core seed 3',
-    title: 'A candidate whose log is behind gets votes',
+    title: 'A candidate with an outdated log gets votes',
     edits: [
       {
         file: `${RAFT}/replica.ts`,

@@ -1,4 +1,4 @@
-/** Bugs of partitions' replication, by the trap that they bring back. */
+/** Bugs in the replication of partitions. */
 import type { Mutant } from './mutant.ts'
 
 const REPLICA = 'packages/replication/src/partition-replica.ts'
@@ -51,7 +51,7 @@ export const replicationMutants: readonly Mutant[] = [
     id: 'divergence-not-compared',
     trap: 15,
     foundBy: 'core seed 4',
-    title: 'A leader sends records to a follower whose log has parted from its own',
+    title: 'A leader sends records to a follower with a diverged log',
     edits: [
       {
         file: LEADER,
@@ -90,7 +90,7 @@ export const replicationMutants: readonly Mutant[] = [
     id: 'high-watermark-with-truncation',
     trap: 18,
     foundBy: 'core seed 4',
-    title: 'A follower raises its high watermark by the answer that has it cut its log',
+    title: 'A follower takes its high watermark from the response that makes it truncate',
     edits: [
       {
         file: LEADER,
@@ -188,7 +188,7 @@ export const replicationMutants: readonly Mutant[] = [
     trap: 25,
     foundBy: 'seed 5',
     title:
-      'A leader learns of the change of its ISR by the answer only, and keeps the old partition epoch without it',
+      'A leader learns of an ISR change only from the response, and keeps the old partition epoch if that is lost',
     edits: [
       { file: LEADER, find: 'this.#track()\n    this.#onConfirmed(partition)', replace: 'this.#track()' },
     ],
@@ -225,7 +225,7 @@ export const replicationMutants: readonly Mutant[] = [
     id: 'follower-state-survives',
     trap: 28,
     foundBy: 'core seed 38',
-    title: 'A leader knows a replica that was taken away and given back by what it had before',
+    title: 'A leader keeps the old progress of a replica that was removed and added again',
     edits: [
       {
         file: REPLICA,
@@ -255,7 +255,7 @@ export const replicationMutants: readonly Mutant[] = [
     trap: 22,
     foundBy: 'core scenario damaged-and-shard-restarted',
     title:
-      'A damaged replica believes that it lacks nothing when it has what a leader knows whose shard was restarted',
+      'A damaged replica counts as complete once it reaches the stale high watermark of a restarted shard',
     edits: [
       {
         file: LEADER,
@@ -268,8 +268,7 @@ export const replicationMutants: readonly Mutant[] = [
     id: 'later-proposal-forgotten',
     trap: 25,
     foundBy: 'core scenario damaged-and-shard-restarted',
-    title:
-      'A shard that takes over a leader waits for whom the one before proposed in the partition epoch that it knows',
+    title: 'A restarted shard forgets ISR proposals from partition epochs later than the one that it knows',
     edits: [
       {
         file: IN_SYNC,

@@ -1,4 +1,4 @@
-/** Bugs of what happens to topics and logs over their lives, by the trap that they bring back. */
+/** Bugs in the life cycle of topics and logs: deletion, retention, compaction, full disks. */
 import type { Mutant } from './mutant.ts'
 
 const LEADER = 'packages/replication/src/roles/leader.ts'
@@ -8,7 +8,7 @@ export const topicMutants: readonly Mutant[] = [
     id: 'gap-of-compaction-not-continued',
     trap: 0,
     foundBy: 'scenario deleted-key-stays-deleted',
-    title: 'A replica whose log ends where its leader has compacted records away never gets on',
+    title: 'A replica gets stuck if its log ends inside a range that its leader has compacted away',
     edits: [
       {
         file: 'packages/storage/src/log/log-reader.ts',
@@ -60,8 +60,7 @@ export const topicMutants: readonly Mutant[] = [
     id: 'records-of-nobody',
     trap: 0,
     foundBy: 'scenario topic-made-again-after-power-cut',
-    title:
-      'Records that a power cut left without a word on their topic are those of the topic that has the name now',
+    title: 'Records that lost their topic id in a power cut are adopted by the current topic of that name',
     edits: [
       {
         file: 'packages/broker/src/supervisor/stray-folders.ts',
@@ -79,8 +78,7 @@ export const topicMutants: readonly Mutant[] = [
     id: 'lost-topic-id-forgets-records',
     trap: 32,
     foundBy: 'scenario file-empty',
-    title:
-      'A folder whose partition.metadata is lost after it was durable counts as one that a power cut left',
+    title: 'A folder that loses a durable partition.metadata is treated as the remains of a power cut',
     edits: [
       {
         file: 'packages/storage/src/folder/log-directory.ts',
@@ -93,7 +91,8 @@ export const topicMutants: readonly Mutant[] = [
     id: 'empty-disk-leads',
     trap: 22,
     foundBy: 'scenario last-in-sync-replaced',
-    title: 'The last of the ISR is elected although its disk was replaced, and another replica has records',
+    title:
+      'The last in-sync replica is elected although its disk was replaced, and another replica has records',
     edits: [
       {
         file: 'packages/controller/src/replica-directories.ts',
@@ -106,7 +105,7 @@ export const topicMutants: readonly Mutant[] = [
     id: 'shard-forgets-proposal',
     trap: 25,
     foundBy: 'core scenario expansion-of-a-dead-shard',
-    title: 'A shard that takes over a leader does not wait for whom the one before proposed',
+    title: 'A restarted shard does not wait for the replicas that its predecessor proposed for the ISR',
     edits: [
       {
         file: LEADER,
@@ -223,7 +222,7 @@ export const topicMutants: readonly Mutant[] = [
     id: 'log-start-told-early',
     trap: 36,
     foundBy: 'scenario deleted-records-after-power-cut',
-    title: 'A follower tells of a log start that is not on disk yet, and DeleteRecords is answered',
+    title: 'A follower reports a log start that is not on disk yet, and DeleteRecords is answered',
     edits: [
       {
         file: 'packages/replication/src/roles/follower.ts',
@@ -237,7 +236,7 @@ export const topicMutants: readonly Mutant[] = [
     trap: 34,
     foundBy: 'scenario unopened-log',
     title:
-      'A replica whose log a full disk kept from being opened goes on leading the others, who have everything',
+      'A replica that could not open its log on a full disk stays leader, although others have everything',
     edits: [
       {
         file: 'packages/broker/src/shard/unopened-replica.ts',

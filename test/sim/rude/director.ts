@@ -1,6 +1,6 @@
 /**
- * Plays a plan on a stage: writes records, changes the topic, starts and stops the applications, and strikes with the faults.
- * Then one polite member must get every partition and all that is left.
+ * Plays a plan on a stage: writes records, changes the topic, starts and stops the applications, and injects the
+ * faults. At the end, one well-behaved member must get every partition and all remaining records.
  */
 import type { Env } from '@millrace/base'
 import { Admin, MillraceError } from '@millrace/client'
@@ -25,12 +25,12 @@ const POLITE: Life = {
   seed: 0,
 }
 const WRITE_EVERY_MS = 150
-/** The age that `lag()` may have, and a margin. */
+/** How stale `lag()` may be, plus a margin. */
 const LAG_AGE_MS = 8000
 /** A new partition is noticed within ten seconds; a rebalance follows. */
 const OWNER_MS = SESSION_MS + 15_000
 
-/** @param env of a machine that no fault cuts off. @returns the judge with its verdict */
+/** @param env the `Env` of a machine that no fault cuts off. @returns the judge with its verdict */
 export async function playRudePlan(plan: RudePlan, stage: Stage, env: Env): Promise<Judge> {
   const director = new Director(plan, stage, env)
   try {
@@ -106,7 +106,7 @@ class Director {
     while (!isChanged || isWanted()) {
       await this.#write(1 + (this.#written % 3))
       await sleep(this.#env, WRITE_EVERY_MS)
-      // An admin call that a fault interrupts would leave the judge in doubt about which topic there is.
+      // If a fault interrupted an admin call, the judge could not know which topic exists.
       if (isChanged || this.#isStriking || clock.monoMs() < startMs + plan.changeAtMs) continue
       await this.#changeTopic()
       await this.#write(40)
@@ -123,7 +123,7 @@ class Director {
         const { offset } = await this.#producer.send(topic, { key: value, value, partition })
         judge.acknowledged.push({ partition, offset, value })
       } catch (error) {
-        // A record that was not acknowledged may or may not be there; the judge asks for neither.
+        // A record that was not acknowledged may or may not be stored; the judge accepts both.
         if (!(error instanceof MillraceError) || (plan.faults.length === 0 && plan.topicChange === 'none'))
           throw error
       }
@@ -175,7 +175,7 @@ class Director {
     const member = new RudeMember(this.#run, this.#env, POLITE, 'the last member')
     let isWhole = await this.#checkOwners()
     if (isWhole && plan.topicChange === 'grow') {
-      // Once more, now that no join or stop brings the new partitions to light.
+      // Grow it again, now that no join or stop can trigger the discovery of the new partitions.
       await this.#changeTopic()
       await this.#write(1)
       isWhole = await this.#checkOwners()

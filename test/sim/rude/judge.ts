@@ -28,7 +28,7 @@ export class Judge {
   readonly violations = new Map<ConsumerPromise, string>()
   /** No process or connection fails and no handler hangs: nothing may repeat or fail. */
   readonly isStrict: boolean
-  /** Strict, and the topic stays the same one: no partition may be lost either. */
+  /** The run is strict and the topic is not recreated, so no partition may be lost either. */
   readonly keepsPartitions: boolean
   /** How often the topic was deleted. */
   generation = 0
@@ -120,7 +120,7 @@ export class Judge {
       this.violate('C2', `${member} got ${nameOf(place)} again`)
   }
 
-  /** The program asked for it, by leaving a loop. */
+  /** The program left its loop, so the record may be delivered again. */
   allowRepeat(place: Place): void {
     this.#fateOf(place).mayRepeat = true
   }
@@ -149,7 +149,7 @@ export class Judge {
   }
 }
 
-/** A member that computes learns that late that its time is up. */
+/** A member with a blocked event loop may notice this late that its session has ended. */
 const OVERLAP_MS_MAX = 2000
 
 export function nameOf({ partition, offset, value }: Place): string {

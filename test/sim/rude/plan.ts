@@ -44,14 +44,14 @@ export interface RudePlan {
 }
 
 export const SLOTS = 3
-/** The least that brokers take. */
+/** The shortest session that brokers accept. */
 export const SESSION_MS = 6000
-/** `maxPollIntervalMs` in plans whose handlers hang; all others have the default. */
+/** `maxPollIntervalMs` in plans with hanging handlers; all others have the default. */
 export const HANG_LIMIT_MS = 15_000
 
 const ASSIGNORS: readonly AssignorName[] = ['cooperative-sticky', 'range', 'roundrobin']
 
-/** @param isBrief for real time: about ten seconds of lives, no faults and no hanging */
+/** @param isBrief for runs in real time: about ten seconds long, without faults or hanging handlers */
 export function drawRudePlan(seed: number, isBrief = false): RudePlan {
   const rng = seededRng(seed).fork('rude')
   const topicChange = pick(rng, ['none', 'none', 'grow', 'recreate'] as const)

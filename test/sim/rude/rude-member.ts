@@ -30,7 +30,10 @@ export class RudeMember {
   readonly #admin: Admin
   readonly #abort = new AbortController()
   readonly #loops: Promise<unknown>
-  /** Partitions in which one of several loops has left a message: commits can't pass it, so what follows may come again. */
+  /**
+   * Partitions in which one of several loops has abandoned a message. Commits can't pass it, so later messages may
+   * repeat.
+   */
   readonly #gaps = new Set<number>()
   #seeks = 0
   #wasAssigned = false
@@ -82,7 +85,7 @@ export class RudeMember {
     void this.#meddleFromTimers()
   }
 
-  /** An orderly stop, and then some calls too late. */
+  /** Stops in an orderly way, then makes some calls on the closed reader. */
   async stop(): Promise<void> {
     const { stop, meddles } = this.#life
     if (stop === 'callback') {

@@ -9,14 +9,14 @@ export interface Stage {
   readonly patienceMs: number
   /** Runs `main` on the machine of that name. Machines share the judge's data, but never a promise. */
   run(machine: string, main: (env: Env) => void): void
-  /** The machine's event loop gets no turn for about so long. */
+  /** Blocks the machine's event loop for about this long. */
   compute(machine: string, durationMs: number): void
   /**
    * Resolves when the broker knows that the topic is there, or gone. Apache Kafka answers a deletion before its broker has heard of
    * it, and that broker acknowledges records into the old log meanwhile.
    */
   awaitTopic?(name: string, exists: boolean): Promise<void>
-  /** Begins a fault. @returns ends it */
+  /** Begins a fault. @returns a function that ends it */
   strike(fault: RudeFault): () => void
 }
 

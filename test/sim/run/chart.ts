@@ -1,4 +1,4 @@
-/** A sequence chart for people: one column for each node, time downwards; faults across all of them. */
+/** A sequence chart with one column for each node, and time running downwards. Faults span all columns. */
 import type { LogLine, TraceLine } from '@millrace/sim'
 
 const COLUMN = 22
@@ -6,7 +6,7 @@ const SHOWN = new Set(['metadata quorum', 'this node is the active controller', 
 
 interface Line {
   readonly atMs: number
-  /** Null: across the chart. */
+  /** Null for a line that spans all columns. */
   readonly node: string | null
   readonly text: string
 }

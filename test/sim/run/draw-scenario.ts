@@ -1,4 +1,4 @@
-/** From a seed to all that it stands for. */
+/** Draws a run's configuration, operations and faults from a seed. */
 import { seededRng } from '@millrace/base'
 import { nodePlans } from '../cluster/node-plan.ts'
 import { DATA_LOSS_KINDS } from '../fault/fault-event.ts'
@@ -9,14 +9,13 @@ import { type SwarmConfig, swarmConfig } from './swarm-config.ts'
 
 const FAULTS_FROM_MS = 300
 
-/** The scenario that a seed stands for. */
 export function drawScenario(seed: number): Scenario {
   const config = swarmConfig(seed)
   const plans = nodePlans(config)
   const voters = plans.filter(({ isController }) => isController)
-  // Voters that can't read what is theirs do not start, and the first election needs all of them.
+  // No bit flips on voters: a damaged voter does not start, and the first election needs all of them.
   const controllers = new Set(voters.map(({ name }) => name))
-  // Somebody must be left to whom clients can talk.
+  // One broker keeps its data, so that clients always have a broker to talk to.
   const keeper = plans.find(({ isBroker }) => isBroker)?.name
   const rng = seededRng(seed).fork('scenario')
   return {
@@ -44,7 +43,7 @@ export function drawScenario(seed: number): Scenario {
   }
 }
 
-/** A minority of the controllers, as long as the set of voters stays what it is. */
+/** A minority of the controllers may lose data; none if the voter set can change. */
 function losersMax({ controllers, load }: SwarmConfig): number {
   return load.voterChanges ? 0 : (controllers - 1) / 2
 }

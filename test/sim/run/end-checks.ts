@@ -1,4 +1,4 @@
-/** What is looked at once, when a run has come to rest: whole logs, whole images, all records. */
+/** The checks that run once, when a run has come to rest. They cover whole logs, whole images and all records. */
 import { NO_NODE } from '@millrace/base'
 import { MillraceError } from '@millrace/client'
 import type { MetadataImage } from '@millrace/metadata'
@@ -14,8 +14,8 @@ import type { SimClient } from '../workload/sim-client.ts'
 const READ_MS = 120_000
 const STOP_MS = 150_000
 /**
- * Until the files of dropped segments are gone: a checkpoint, a look at retention and `file.delete.delay.ms`, which is a
- * minute for a topic that its first use created.
+ * Time until the files of dropped segments are gone. It covers a checkpoint, a retention check and
+ * `file.delete.delay.ms`, which is a minute for an auto-created topic.
  */
 const DROPPED_MS = 90_000
 const LOOK_MS = 500
@@ -33,9 +33,9 @@ export function checkEnd(cluster: SimCluster, history: History, client: SimClien
 }
 
 /**
- * In-sync replicas of one partition have the same batches wherever they have any. One that is on its way back may still have
- * an end that was never committed: where a replica may have lost something, rest does not wait for the others. Nor does
- * anybody compare what was deleted, and is still there because of what follows in its segment.
+ * In-sync replicas of a partition must agree on every batch that they share. Three things are not compared: replicas
+ * outside the ISR, which may still have an uncommitted tail; partitions that may have lost data; and deleted records
+ * that remain in their segment.
  * @throws Violation
  */
 export function checkReplicas(
@@ -51,7 +51,7 @@ export function checkReplicas(
       const live = nodes.filter(
         ({ id, running }) => isr.some((replica) => replica === id) && running !== null,
       )
-      // A bit that has flipped where nobody has read since is still there.
+      // A flipped bit stays on the disk until that part is read.
       const sound = live.filter(({ machine: { disk } }) => !disk.hasFlippedBits)
       const files = sound.map(({ id: node, machine: { disk } }) => ({ node, disk }))
       const deleted = history.mayBeGoneBefore({ topic: name, partition: index })
@@ -62,7 +62,7 @@ export function checkReplicas(
 }
 
 /**
- * Stops all brokers that are well, so that they write down what they know of producers.
+ * Stops all healthy brokers, so that they write their producer snapshots, and checks those.
  * @param mayForget see `producerDivergence`. @throws Violation
  */
 export function checkProducers({ world, brokers, checks }: SimCluster, mayForget: boolean): void {
@@ -77,7 +77,7 @@ export function checkProducers({ world, brokers, checks }: SimCluster, mayForget
 }
 
 /**
- * A topic that was made again under the name of a deleted one takes records, and has none of the other's.
+ * A recreated topic must accept records, and must have none of the deleted topic's.
  * @throws Violation
  */
 export function checkRemade(cluster: SimCluster, { filled }: History, client: SimClient): void {
@@ -99,7 +99,7 @@ export function checkRemade(cluster: SimCluster, { filled }: History, client: Si
         READ_MS,
       ),
     )
-    // A client that was late with it may have deleted it meanwhile.
+    // A late request may have deleted the topic meanwhile.
     const isThere = cluster.active?.quorum?.image.topics.byId(id) !== undefined
     if (read === null || !isThere) continue
     if (![...read.values()].includes(LAST_VALUE))
@@ -114,8 +114,8 @@ export function checkRemade(cluster: SimCluster, { filled }: History, client: Si
 }
 
 /**
- * After a while nothing is on any disk that nobody needs: segments of deleted records, those that have expired, folders of
- * replicas that are elsewhere.
+ * After a while the disks must hold nothing unneeded: no segments of deleted or expired records, and no folders of
+ * replicas that have moved.
  * @throws Violation
  */
 export function checkDropped(cluster: SimCluster, history: History): void {
@@ -124,7 +124,7 @@ export function checkDropped(cluster: SimCluster, history: History): void {
   waitWhileThere(cluster, 'unused-folders', () => unusedFolder(cluster))
 }
 
-/** @param find tells of what is still there, in words */
+/** @param find describes something that should be gone; null if there is nothing */
 function waitWhileThere({ world, checks }: SimCluster, invariant: string, find: () => string | null): void {
   const endMs = world.nowMs + DROPPED_MS
   let left: string | null
@@ -170,7 +170,7 @@ function expiredRecords(cluster: SimCluster, history: History): string | null {
   return null
 }
 
-/** In sync with a leader, on nodes that run and have lost nothing. */
+/** The in-sync replicas of partitions with a leader, on running nodes that have lost nothing. */
 function* soundReplicas({ active, nodes }: SimCluster) {
   for (const { name: topic, partitions } of active?.quorum?.image.topics.values() ?? []) {
     for (const [partition, { leader, isr }] of partitions.entries()) {
@@ -184,9 +184,9 @@ function* soundReplicas({ active, nodes }: SimCluster) {
 }
 
 /**
- * Where a reader may expect an answer: a broker whose disk has failed says so, and serves the rest of its partitions. One that
- * is dead leads for another session when a heartbeat of it arrives late. What is committed is not known while fewer are in
- * sync than must be.
+ * Whether a reader can expect an answer from this partition. It can't in three cases: the leader's disk has failed; the
+ * leader is dead, but a late heartbeat has extended its session; or the ISR is below its minimum, so the high watermark
+ * is unknown.
  */
 export function isReadableIn(
   cluster: SimCluster,
@@ -199,22 +199,21 @@ export function isReadableIn(
   return running !== null && !isDiskTouched && found.isr.length >= minInsyncReplicas(image, topic)
 }
 
-/** @returns null where a violation was noted: nothing stands in the way of clients any more */
+/** All faults have ended, so a client's error is a violation. @returns null in that case */
 function attempt<T>({ checks }: SimCluster, call: () => T): T | null {
   try {
     return call()
   } catch (error) {
     if (!(error instanceof MillraceError)) throw error
-    // Its disk is well, nothing stands in the way any more, and still it does not answer.
     checks.violate('readable', String(error))
     return null
   }
 }
 
-/** As a recovery would read them from the disks. */
+/** Checks the metadata logs as a recovery would read them from the disks. */
 function checkLogs({ nodes, checks }: SimCluster): void {
   for (const { id, files, machine, running, isDiskTouched } of nodes) {
-    // What a bit that was flipped has made unreadable stays so until somebody reads it.
+    // A node with a damaged disk may have unreadable batches that it has not noticed yet.
     const isUp = running !== null && !isDiskTouched
     const found = new MetadataFiles(id, files.folder, checks.quorum)
     found.rebuild(machine.disk)

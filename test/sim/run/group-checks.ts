@@ -1,19 +1,19 @@
-/** What a consumer group must have done when everything is well again. */
+/** Checks a consumer group after all faults have ended. */
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { GroupMembers } from '../workload/group-members.ts'
 import type { History, Stored } from '../workload/history.ts'
 import { isReadableIn } from './end-checks.ts'
 
 const GROUPS_TOPIC = '__consumer_offsets'
-/** Sessions of the dead end, somebody joins, an assignment is made, and everything may have to be read once more. */
+/** Time for dead members to expire, for a rebalance, and for reading everything once more. */
 const PROCESSED_MS = 120_000
-/** What members still had under way arrives. */
+/** Time for the members' last requests to arrive. */
 const SETTLED_MS = 2000
 const LOOK_MS = 250
 
 /**
- * Every acknowledged record was, or is soon, processed by a member: nothing was committed that was not, no commit replaced a
- * later one by something further on, and no group stands still.
+ * Every acknowledged record must be processed by a member in time. This fails if a commit skipped a record, or if the
+ * group is stuck.
  * @throws Violation
  */
 export function requireProcessed(cluster: SimCluster, history: History, members: GroupMembers): void {
@@ -34,7 +34,7 @@ export function requireProcessed(cluster: SimCluster, history: History, members:
   if (world.scheduler.violation !== null) throw world.scheduler.violation
 }
 
-/** Else nobody can join, and the group waits for a broker that stays dead. Where the topic is missing, it is to be created. */
+/** Whether all partitions of the offsets topic work, or it does not exist yet. If not, members can't join. */
 function isCoordinated(cluster: SimCluster): boolean {
   const image = cluster.active?.quorum?.image
   const partitions = image?.topics.byName(GROUPS_TOPIC)?.partitions ?? []

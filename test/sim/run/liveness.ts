@@ -1,6 +1,6 @@
 /**
- * The second phase of a run: faults have stopped, a core of the cluster is healthy, the rest may stay dead. Now everything
- * must come to rest within a bounded time, and go on working.
+ * The second phase of a run. Faults have stopped and a core of the cluster is healthy; the other nodes may stay dead.
+ * The cluster must come to rest within a bounded time, and keep working.
  */
 import { NO_NODE, nodeId } from '@millrace/base'
 import { BrokerError } from '@millrace/client'
@@ -11,11 +11,11 @@ import type { History } from '../workload/history.ts'
 import type { SimClient } from '../workload/sim-client.ts'
 
 const LIVENESS_MS = 120_000
-/** A broker whose heartbeats a fault has held up is fenced this much later at the latest. */
+/** A broker is fenced at most this long after a fault has held up its heartbeats. */
 const SESSION_MS = 2000
 const PROBE_TOPIC = 'liveness'
 
-/** Why the cluster is not at rest yet; null: it is. */
+/** Why the cluster is not at rest yet; null if it is. */
 function restlessness(cluster: SimCluster, history: History): string | null {
   const { active } = cluster
   if (active === null || active.quorum === null) return 'no active controller'
@@ -42,12 +42,12 @@ function restlessness(cluster: SimCluster, history: History): string | null {
   return unsynced(cluster, image)
 }
 
-/** A replica that could be in sync, and is not; null: there is none. */
+/** Describes a replica that could be in sync but is not; null if there is none. */
 function unsynced(cluster: SimCluster, image: MetadataImage): string | null {
   for (const { name, partitions } of image.topics.values()) {
     for (const [index, { leader, replicas, isr }] of partitions.entries()) {
-      // Where a disk has lost something a replica stops rather than drop what it knows to be committed, and a partition waits
-      // for an operator rather than be led by a replica that has nothing.
+      // After a disk has lost data, a replica stops rather than drop committed records, and a partition waits for an
+      // operator rather than elect an empty replica.
       if (replicas.some((id) => cluster.node(id).mayHaveLost(name))) continue
       if (leader === NO_NODE) {
         if (replicas.every((id) => cluster.node(id).isUp)) return `${name}-${index} has no leader`
@@ -68,7 +68,7 @@ function unsynced(cluster: SimCluster, image: MetadataImage): string | null {
 export function requireLiveness(cluster: SimCluster, history: History, client: SimClient): void {
   const { world } = cluster
   const endMs = world.nowMs + LIVENESS_MS
-  // Nobody may have noticed yet what the last fault did.
+  // The cluster may not have noticed the last fault yet.
   world.runFor(SESSION_MS)
   let reason: string | null = 'nothing happened'
   while ((reason = restlessness(cluster, history)) !== null) {
@@ -82,9 +82,8 @@ export function requireLiveness(cluster: SimCluster, history: History, client: S
 }
 
 /**
- * A broker that is well, for a topic of one replica. The choice is not left to the controller: what a broker that is dead
- * now sent while links were cut may arrive yet, and has it unfenced for another session. Null: all have given up, because
- * their disks have failed.
+ * Picks a healthy broker for the probe's topic. The controller might pick a dead one: a delayed heartbeat can unfence
+ * it for another session. Null if all brokers have halted because of their disks.
  */
 function healthyBroker({ brokers }: SimCluster): number | null {
   const running = brokers.filter((node) => node.running !== null)
@@ -98,24 +97,24 @@ async function probe(cluster: SimCluster, { admin, producer }: SimClient): Promi
   const assignments = [[broker]]
   try {
     await admin.createTopics([{ name: PROBE_TOPIC, assignments }]).catch((error) => {
-      // The answer to the first attempt was lost on a connection that had not noticed yet.
+      // The first attempt succeeded, but its response was lost on a broken connection.
       if (!(error instanceof BrokerError && error.code === 'TOPIC_ALREADY_EXISTS')) throw error
     })
     const { offset } = await producer.send(PROBE_TOPIC, { value: 'alive' })
     if (offset !== 0) checks.violate('liveness', `the first record is at ${offset}`)
   } catch (error) {
-    // Whatever it is: nothing stands in the way any more.
+    // All faults have ended, so any error is a violation.
     checks.violate('liveness', `a healthy cluster refuses: ${String(error)}`)
   }
 }
 
 /**
- * Nodes that are healthy in the second phase: a majority of every voter set that may be in force, and a broker; or, where
- * `all` is set, every node.
+ * Chooses the nodes that run in the second phase: a majority of every voter set that may be in force, and a broker.
+ * With `all`, every node.
  */
 export function chooseCore(cluster: SimCluster, order: readonly number[], all: boolean): ReadonlySet<number> {
   const core = new Set<number>()
-  // A quorum that has never had a leader needs all of its voters for the first.
+  // The first election needs all voters.
   if (all || cluster.checks.quorum.isGenesis) return new Set(cluster.nodes.map(({ id }) => id))
   const nodes = order.map((id) => cluster.node(id))
   const sets = cluster.checks.quorum.voterSets.map((voters) => voters.map(({ id }) => id))
@@ -126,7 +125,7 @@ export function chooseCore(cluster: SimCluster, order: readonly number[], all: b
     const isNeeded = sets.some((ids) => ids.includes(node.id) && !hasMajority(ids))
     if (node.plan.isController && isNeeded && !node.isDiskTouched) add(node)
   }
-  // A voter that lost its disk has rejoined, or is a voter that nobody can do without.
+  // If the undamaged voters are no majority, add all controllers. One that lost its disk may have rejoined.
   if (!sets.every(hasMajority)) for (const node of nodes) if (node.plan.isController) add(node)
   if (!nodes.some(({ id, plan, isDiskTouched }) => plan.isBroker && !isDiskTouched && core.has(id))) {
     const broker = nodes.find(({ plan, isDiskTouched }) => plan.isBroker && !isDiskTouched)

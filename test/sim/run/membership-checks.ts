@@ -1,6 +1,6 @@
 /**
- * Consumer groups at the end of a run, of members that operations start: all members come back, share the partitions out, and process what is left; then they
- * leave, and the committed offsets are what was acknowledged.
+ * The final checks of consumer groups that operations have started. All members come back, share the partitions and
+ * process the remaining records. Then they leave, and the committed offsets must match what was acknowledged.
  */
 import { partitionName, type TopicPartition } from '@millrace/client'
 import type { MetadataImage } from '@millrace/metadata'
@@ -17,13 +17,13 @@ export interface GroupParts {
   readonly history: History
   readonly groups: GroupHistory
   readonly members: readonly SimMember[]
-  /** Asks for offsets. */
+  /** Fetches the committed offsets. */
   readonly client: SimClient
 }
 
-/** Who was there before is given up, then all join; and a request that was lost is sent again. */
+/** Time for former members to expire, for a rebalance, and for the retry of a lost request. */
 const WHOLE_MS = SESSION_MS + REBALANCE_MS + 20_000
-/** All that was ever written is a few hundred messages of 200 ms at most. */
+/** A run writes at most a few hundred messages, and each takes at most 200 ms. */
 const PROCESSED_MS = 600_000
 const LEAVE_MS = 60_000
 const FETCH_MS = 60_000
@@ -37,7 +37,7 @@ export function checkMemberships(parts: GroupParts): void {
   for (const member of joined) member.start()
   waitFor(parts, 'group-whole', WHOLE_MS, () => brokenGroup(parts, joined))
   waitFor(parts, 'group-skips-nothing', PROCESSED_MS, () => missedMessage(parts, joined))
-  // Without a coordinator, those who leave look for one for a minute.
+  // Without a coordinator, a leaving member would search for one for a minute.
   const isServed = areGroupsServed(parts)
   const owed = owedCommits(joined)
   for (const member of joined) {
@@ -49,8 +49,8 @@ export function checkMemberships(parts: GroupParts): void {
 }
 
 /**
- * How far the members have processed their partitions, by group and partition. What only a crashed process had processed is not
- * theirs to commit: they may leave before they have read it again.
+ * How far the current members have processed their partitions, by group and partition. They need not commit what only a
+ * crashed process has processed, because they may leave before they have read it again.
  */
 function owedCommits(members: readonly SimMember[]): ReadonlyMap<string, number> {
   return new Map(
@@ -63,7 +63,7 @@ function owedCommits(members: readonly SimMember[]): ReadonlyMap<string, number>
   )
 }
 
-/** What was acknowledged is there, and members that commit by themselves have committed everything as they left. */
+/** Acknowledged commits must still be there, and auto-committing members must have committed everything on leaving. */
 function checkCommitted(
   parts: GroupParts,
   members: readonly SimMember[],
@@ -90,7 +90,7 @@ function checkCommitted(
   if (world.scheduler.violation !== null) throw world.scheduler.violation
 }
 
-/** Behind the last message that had to be processed. */
+/** The offset after the last message that had to be processed. */
 function endOf(parts: GroupParts, { topic, partition }: TopicPartition): number {
   const image = parts.cluster.active!.quorum!.image
   const offsets = parts.history.acknowledged
@@ -109,7 +109,7 @@ function placesOf({ cluster }: GroupParts, topics: readonly string[]): TopicPart
   )
 }
 
-/** @param find what is not as it should be, in words; null: nothing */
+/** @param find describes a problem; null if there is none */
 function waitFor(
   { cluster }: GroupParts,
   invariant: string,
@@ -126,7 +126,7 @@ function waitFor(
   }
 }
 
-/** Groups work where their topic takes writes. One that nobody has used yet is about to be created. */
+/** Groups work if the offsets topic accepts writes. If it does not exist yet, its first use creates it. */
 function areGroupsServed({ cluster }: GroupParts): boolean {
   const image = cluster.active?.quorum?.image
   const partitions = image?.topics.byName(GROUPS_TOPIC)?.partitions
@@ -139,7 +139,7 @@ function areGroupsServed({ cluster }: GroupParts): boolean {
   })
 }
 
-/** Each partition is one member's. */
+/** Describes a partition that does not have exactly one owner; null if there is none. */
 function brokenGroup(parts: GroupParts, members: readonly SimMember[]): string | null {
   if (!areGroupsServed(parts)) return null
   for (const [group, { topics, ownedBy }] of byGroup(members)) {

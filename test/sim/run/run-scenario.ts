@@ -18,9 +18,9 @@ import { checkMemberships } from './membership-checks.ts'
 import type { Scenario } from './scenario.ts'
 
 export interface RunOptions {
-  /** Keep what a chart is drawn from. */
+  /** Record the events for a chart. */
   readonly recording?: boolean
-  /** A violation that is an error says where it was made. Default false. */
+  /** Capture stack traces for errors. Default false. */
   readonly stackTraces?: boolean
 }
 
@@ -33,22 +33,22 @@ export interface RunResult {
   readonly outcomes: Readonly<Record<string, number>>
   readonly elections: number
   readonly violation: ViolationReport | null
-  /** The last log lines; only of a run that failed. */
+  /** The last log lines; empty unless the run failed. */
   readonly log: string
-  /** Of a run that was recorded. */
+  /** Empty unless the run was recorded. */
   readonly chart: string
 }
 
 export interface ViolationReport {
   readonly message: string
-  /** Name of the invariant, or the kind of what happened. */
+  /** Name of the invariant, or else the kind of the violation. */
   readonly invariant: string
   readonly step: number
   readonly atMs: number
 }
 
 const READER = 'reader'
-/** Clocks that drift are off by this part of the time. */
+/** The largest drift of a clock, as a fraction of the elapsed time. */
 const DRIFT_MAX = 0.05
 const RUN_MS_MAX = 3_600_000
 const RECORDED_LINES_MAX = 1_000_000
@@ -182,17 +182,17 @@ class Run {
     const order = this.cluster.nodes.map(({ id }) => ({ id, rank: rng.fork(`rank/${id}`).u32() }))
     order.sort((a, b) => a.rank - b.rank)
     const ids = order.map(({ id }) => id)
-    // A change of voters that is still asked for may make any of them the one that is needed.
+    // A pending change of voters may make any node necessary.
     const all = this.#scenario.config.load.voterChanges || rng.below(2) === 0
     const core = chooseCore(this.cluster, ids, all)
     for (const node of this.cluster.nodes) {
-      // A disk that failed once is trusted again only by a new process: its partitions are offline until then.
+      // After a disk failure, partitions stay offline until the process restarts.
       if (!core.has(node.id) || node.isDiskTouched) node.kill()
       if (core.has(node.id)) node.start()
     }
   }
 
-  /** How long records surely stay: no longer than that by the clock of any broker. */
+  /** How long records must stay, allowing for the drift and jumps of the brokers' clocks. */
   #retentionMs(topic: string): number {
     const retentionMs = this.cluster.checks.facts.smallestConfig(topic, RETENTION_KEY, Infinity)
     const isForever = retentionMs < 0
@@ -202,8 +202,9 @@ class Run {
   }
 
   /**
-   * Whether what was acknowledged must still be there: unless something was lost, by whoever ever had a replica, while so
-   * many of them ended uncleanly that all who have it may look as if they had lost it.
+   * Whether acknowledged records must still be there. They may be gone only if a current or former replica has lost
+   * data, and at least `min.insync.replicas` of these replicas are suspect. Then every replica with the records may
+   * look as if it had lost them.
    */
   #isKept(topic: string, partition: number): boolean {
     const { checks } = this.cluster

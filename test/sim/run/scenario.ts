@@ -1,4 +1,4 @@
-/** A run, written down: what a seed stands for, or what is left of it after shrinking. */
+/** A run as data: drawn from a seed, and perhaps shrunk. */
 import type { FaultEvent } from '../fault/fault-event.ts'
 import type { Operation } from '../workload/operation.ts'
 import type { SwarmConfig } from './swarm-config.ts'
@@ -8,8 +8,8 @@ export interface Scenario {
   readonly config: SwarmConfig
   readonly operations: readonly Operation[]
   readonly faults: readonly FaultEvent[]
-  /** What it shows, for a person who reads it. */
+  /** A description for the reader of the file. */
   readonly about?: string
-  /** Where it was found, for a person who reads it. */
+  /** Where it was found. The simulator does not use this. */
   readonly found?: { readonly gitHash: string; readonly violation: string }
 }

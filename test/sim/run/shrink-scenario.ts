@@ -1,4 +1,4 @@
-/** Makes a scenario that fails as small as time allows: fewer faults and operations, then shorter and smaller ones. */
+/** Shrinks a failing scenario as far as time allows: first fewer faults and operations, then smaller faults. */
 import type { Clock } from '@millrace/base'
 import type { FaultEvent } from '../fault/fault-event.ts'
 import { ddmin } from '../shrink/ddmin.ts'
@@ -8,7 +8,7 @@ import type { Scenario } from './scenario.ts'
 
 export interface ShrinkOptions {
   readonly clock: Pick<Clock, 'monoMs'>
-  /** Real time, all steps together. */
+  /** Real time for all steps together. */
   readonly limitMs: number
   /** The invariant that must break. */
   readonly invariant: string
@@ -47,7 +47,7 @@ export async function shrinkScenario(
   )
 }
 
-/** Nothing behind the violation is needed. */
+/** Drops everything after the violation. */
 async function shortened(
   scenario: Scenario,
   breaks: (candidate: Scenario) => Promise<boolean>,

@@ -1,6 +1,6 @@
 /**
- * Runs the simulator as people do. Vitest loads modules in its own asynchronous way, in which a node's `import()` would
- * need real time; a process of its own loads them as production does.
+ * Runs the simulator in a child process. Vitest loads modules asynchronously, so a node's `import()` would need real
+ * time there.
  */
 import { execFile } from 'node:child_process'
 
@@ -16,7 +16,7 @@ export function sim(...args: readonly string[]): Promise<SimOutcome> {
   return run([SCRIPT, ...args], {})
 }
 
-/** With the bug in it. */
+/** Runs it with a planted bug. */
 export function simWithMutant(mutant: string, ...args: readonly string[]): Promise<SimOutcome> {
   return run(['--import', WITH_MUTANT, SCRIPT, ...args], { SIM_MUTANT: mutant })
 }

@@ -1,6 +1,6 @@
 /**
- * What kind of cluster, load and trouble a seed stands for. Each seed leaves most of what can happen out: some bugs show
- * only when other faults are absent (swarm testing).
+ * Draws the cluster, the load and the kinds of faults from a seed. Each seed leaves out most features, because some
+ * bugs show only when other faults are absent (swarm testing).
  */
 import { type Rng, seededRng } from '@millrace/base'
 import type { FaultKind } from '../fault/fault-event.ts'
@@ -12,18 +12,18 @@ export type FlushPolicy = 'commit' | 'interval' | 'os'
 export interface SwarmConfig {
   readonly controllers: 1 | 3 | 5
   readonly brokers: number
-  /** Controllers are brokers too, as far as there are brokers. */
+  /** The first brokers are also the controllers. */
   readonly isCombined: boolean
-  /** Of the quorum's and the sessions' timeouts. */
+  /** Scales the timeouts of the quorum and of broker sessions. */
   readonly timeoutFactor: number
   readonly flushPolicy: FlushPolicy
-  /** Of every second process of a node; default: the same. */
+  /** The flush policy at every second start of a node. Default: `flushPolicy`. */
   readonly restartFlushPolicy?: FlushPolicy
-  /** Of the metadata log. */
+  /** Segment size of the metadata log. */
   readonly segmentBytes: number
   readonly snapshotBytes: number
   readonly snapshotIntervalMs: number
-  /** `log.dir.reserve.bytes`; default: none, as on a disk whose reserve is used up. */
+  /** `log.dir.reserve.bytes`; default: none, as if the reserve were used up. */
   readonly reserveBytes?: number
   readonly autoJoin: boolean
   readonly latencyMs: number
@@ -46,36 +46,36 @@ export interface SwarmConfig {
 export interface LoadConfig {
   readonly admins: number
   readonly producers: number
-  /** Operations, of all clients together. */
+  /** The number of operations of all clients together. */
   readonly operations: number
-  /** Names that topics are created and deleted under. */
+  /** How many names are used for creating and deleting topics. */
   readonly topicNames: number
   /** Topics that only producers and readers use. */
   readonly dataTopics: number
   readonly voterChanges: boolean
-  /** Partitions of data topics get other replicas, and the former ones back. */
+  /** Partitions of data topics move to other replicas, and back. */
   readonly reassignments?: boolean
-  /** Data topics start segments again and again, and their records are deleted. */
+  /** Data topics roll their segments often, and their records are deleted. */
   readonly deletions?: boolean
   /** Data topics keep their records for seconds only. */
   readonly expiry?: boolean
   /** The `min.insync.replicas` of data topics change. */
   readonly minimums?: boolean
-  /** When appends to data topics count as stored changes, for a topic or a broker. */
+  /** The flush policy of data topics or brokers changes. */
   readonly flushPolicies?: boolean
-  /** What is replicated of data topics to those out of sync keeps to a rate (KIP-73), which changes. */
+  /** Data topics get changing replication throttles (KIP-73). */
   readonly throttles?: boolean
   /** Topics with records and several replicas are deleted and made again. */
   readonly remadeTopics?: boolean
-  /** And so at once, while they are written to. */
+  /** Such topics are recreated right after their deletion, while producers write to them. */
   readonly remadeAtOnce?: boolean
-  /** Of a consumer group that reads all data topics. */
+  /** Size of a consumer group that reads all data topics. */
   readonly groupMembers?: number
-  /** Members of groups that are started, crash and leave by operations of their own. */
+  /** How many group members are started, crashed and stopped by operations. */
   readonly consumers?: number
-  /** Groups that they are in; default 1. */
+  /** How many groups these members form. Default 1. */
   readonly consumerGroups?: number
-  /** Of producers' batches; their default when left out. A small one puts several of a partition in flight. */
+  /** The producers' batch size, if not their default. A small one puts several batches of a partition in flight. */
   readonly batchBytesMax?: number
 }
 
@@ -86,7 +86,7 @@ interface FaultConfig {
   readonly everyMs: number
 }
 
-/** Not more than a record or two. */
+/** Room for one or two records. */
 const SMALL_BATCH_BYTES = 100
 export const FLUSH_POLICIES: readonly FlushPolicy[] = ['commit', 'interval', 'os']
 const CONTROLLERS = [1, 3, 3, 3, 3, 5] as const

@@ -14,9 +14,9 @@ const COMPACTED = {
   'delete.retention.ms': '1',
 }
 const LOOK_MS = 500
-/** Twice as long as brokers wait until they count on what all replicas have, and some compactions. */
+/** Twice the time that brokers wait before they rely on what all replicas have, plus some compactions. */
 const CLEANED_MS = 25_000
-/** Of the smallest segment that a topic can have. A replica is sent a segment at a time. */
+/** Half of the smallest allowed segment. A replica fetches one segment at a time. */
 const HALF_OF_SEGMENT = 'x'.repeat(500_000)
 
 const deletedKey: ScriptedScenario = {
@@ -30,7 +30,7 @@ const deletedKey: ScriptedScenario = {
     client.createTopic('data', 1, 2, COMPACTED)
     const write = (key: string, value: string | null): void => void client.produceKeyed('data', key, value)
     write('a', 'value')
-    // Of these the late one has the first, and none is left: it has to go on in the middle of what is gone.
+    // The late replica gets these, but compaction removes them and the next ones. So it must resume inside a gap.
     write('often', '1')
     write('often', '2')
     requireAllInSync(cluster)
@@ -41,7 +41,7 @@ const deletedKey: ScriptedScenario = {
     write('often', '4')
     write('a', null)
     world.runFor(CLEANED_MS)
-    // The last segment is never cleaned: this has those before end.
+    // The active segment is never compacted. This write rolls it.
     write('b', '1')
     world.runFor(CLEANED_MS)
     late.start()
@@ -64,7 +64,7 @@ const deletedKey: ScriptedScenario = {
 const halfCopy: ScriptedScenario = {
   id: 'half-copied-replica-begins-anew',
   title:
-    'a new replica that has copied a value from one leader, and whose next leader has dropped its tombstone, does not keep it (trap 38)',
+    'a new replica does not keep a copied value if its next leader has already dropped the tombstone (trap 38)',
   shape: { controllers: 1, brokers: 3, cleanerMs: LOOK_MS },
   script(cluster) {
     const { world } = cluster
@@ -99,7 +99,7 @@ function isInSync(cluster: SimCluster, { id }: ClusterNode): boolean {
   return partitionOf(cluster).isr.some((member) => member === id)
 }
 
-/** In the folder of the topic's partition. */
+/** The size of this node's segments of the partition. */
 function bytesOf({ machine: { disk } }: ClusterNode): number {
   const segments = disk.files().filter((path) => /^\/data\/data-0\/\d+\.log$/.test(path))
   return segments.reduce((sum, path) => sum + disk.contentOf(path).length, 0)

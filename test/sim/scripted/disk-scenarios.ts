@@ -1,4 +1,4 @@
-/** Traps of what lies on disk: power cuts at every write, damage, no space, log starts (`docs/traps.md`, 9, 30–36). */
+/** Disk traps: power cuts at every write, damage, full disks, log starts (`docs/traps.md`, 9, 30–36). */
 import { assert, nodeId } from '@millrace/base'
 import type { CrashMode } from '@millrace/sim'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
@@ -15,11 +15,11 @@ import {
 
 const CUT_MODES: readonly CrashMode[] = ['none', 'torn', 'subset', 'torn', 'prefix']
 const LARGE = 'x'.repeat(1500)
-/** Checkpoints are written meanwhile. */
+/** Long enough for checkpoints to be written. */
 const FOLDER_FAILS_MS = 120_000
-/** `file.delete.delay.ms`, and the next look at what is to go. */
+/** Covers `file.delete.delay.ms` and the next check for files to delete. */
 const FOLDER_GONE_MS = 600_000
-/** Of the smallest that a topic can have. */
+/** A quarter of the smallest allowed segment. */
 const QUARTER_OF_SEGMENT = 'x'.repeat(250_000)
 
 const snapshotCuts: ScriptedScenario = {
@@ -67,14 +67,14 @@ const installCuts: ScriptedScenario = {
 const appendCuts: ScriptedScenario = {
   id: 'power-cut-in-append',
   title:
-    'a tail that a power cut tears is cut, and nothing acknowledged with it, after a clean stop, too (traps 30, 31)',
+    'a tail torn by a power cut is truncated without losing acknowledged records, also after a clean stop (traps 30, 31)',
   shape: { controllers: 1 },
   script(cluster) {
     const client = new ScriptedClient(cluster)
     const [broker] = cluster.brokers
     client.createTopic('data')
     const kept = new Map<number, string>()
-    // Each mode at each of the first writes, and most often at the append: few of its torn remains look whole.
+    // Try each mode at each of the first writes. Hit the append most often, because a torn one rarely looks whole.
     for (let round = 0; round < 14 * CUT_MODES.length; round += 1) {
       if (round % 3 === 0) restart(cluster, broker!)
       cutPowerAtWrite(cluster, broker!, Math.max(1, (round % 14) - 6), CUT_MODES[round % CUT_MODES.length]!)
@@ -91,8 +91,7 @@ const appendCuts: ScriptedScenario = {
 const failedSyncs: ScriptedScenario = {
   id: 'power-cut-after-failed-sync',
   title:
-    'what a failed sync left to be seen is on disk before the next process counts on it: a power cut loses nothing ' +
-    'acknowledged (trap 33)',
+    'the next process rewrites the data of a failed sync, so a power cut loses nothing acknowledged (trap 33)',
   shape: { controllers: 1, snapshotBytes: 1500, segmentBytes: 1500 },
   script(cluster) {
     const { world } = cluster
@@ -103,7 +102,7 @@ const failedSyncs: ScriptedScenario = {
       const isController = round % 2 === 0
       const node = isController ? cluster.controllers[0]! : cluster.brokers[0]!
       const { disk } = node.machine
-      // It may halt for it.
+      // The node may halt because of this fault.
       node.isDiskTouched = true
       disk.fail({
         operation: round % 4 < 2 ? 'sync' : 'syncDir',
@@ -133,8 +132,7 @@ const failedSyncs: ScriptedScenario = {
 const failedFolder: ScriptedScenario = {
   id: 'failed-sync-of-data-folder',
   title:
-    'a broker whose data folder could not be synced ends, and the next process makes new partitions durable again ' +
-    '(trap 33)',
+    'a broker exits if its data folder can’t be synced, and the next process makes new partitions durable (trap 33)',
   shape: { controllers: 1 },
   script(cluster) {
     const { world } = cluster
@@ -147,7 +145,7 @@ const failedFolder: ScriptedScenario = {
     for (let round = 0; round < 6; round += 1) {
       const { lives } = machine
       machine.disk.fail({ operation: 'syncDir', path: /^\/data$/, code: 'EIO' })
-      // The name of a new partition's folder, or that of a checkpoint which takes the place of an older one.
+      // The failing sync is for a new partition's folder, or for the rename of a checkpoint file.
       if (round % 2 === 0) {
         client.createTopic(`failing-${round}`)
         attempt(() => client.produce(`failing-${round}`, ['lost']))
@@ -170,8 +168,7 @@ const failedFolder: ScriptedScenario = {
 
 const damagedVoter: ScriptedScenario = {
   id: 'damaged-voter',
-  title:
-    'a voter whose log is damaged where it was durable says so, and does not vote with what is left (trap 32)',
+  title: 'a voter with a damaged durable log reports it, and does not vote with what is left (trap 32)',
   shape: {},
   script(cluster) {
     const { world } = cluster
@@ -213,7 +210,7 @@ const damagedPartition: ScriptedScenario = {
 
 const damagedOnly: ScriptedScenario = {
   id: 'damaged-only-replica',
-  title: 'what is sound of a damaged log is read as long as nobody else could have the rest (trap 32)',
+  title: 'the sound part of a damaged log can be read if no other replica could have the rest (trap 32)',
   shape: { controllers: 1, brokers: 3 },
   script(cluster) {
     const { world } = cluster
@@ -243,7 +240,7 @@ const damagedOnly: ScriptedScenario = {
 }
 
 function requireSound(cluster: SimCluster, when: string): void {
-  // A new replica comes to the damage.
+  // Give a new replica time to reach the damage.
   cluster.world.runFor(1000)
   const seen = new ScriptedClient(cluster, `reader when ${when}`).follow('data')
   cluster.world.runFor(1000)
@@ -275,7 +272,7 @@ const damagedTopicId: ScriptedScenario = {
   },
 }
 
-/** A bit of the id's `character` whose flip leaves a character that ids may have. */
+/** Finds a bit in the id's `character` that can be flipped without making the id invalid. */
 function flippableInTopicId(content: Buffer, character: number): { byte: number; bit: number } {
   const byte = content.indexOf('topic_id: ') + 'topic_id: '.length + character
   const flipped = (bit: number): string => String.fromCodePoint(content[byte]! ^ (1 << bit))
@@ -315,7 +312,7 @@ const fullDisk: ScriptedScenario = {
     const kept = new Map<number, string>()
     const lives = cluster.nodes.map(({ machine }) => machine.lives)
     for (let round = 0; round < 6; round += 1) {
-      // A leader that is full writes nothing that its followers could have no space for.
+      // Spare the leader in some rounds: a full leader writes nothing, so its followers would never run out of space.
       const leader = round % 2 === 0 ? null : requireActive(cluster, 20_000)
       for (const node of cluster.nodes) {
         const { disk } = node.machine
@@ -366,8 +363,7 @@ const unopenedLog: ScriptedScenario = {
 const unopenedLast: ScriptedScenario = {
   id: 'unopened-log-of-last-replica',
   title:
-    'a broker that can’t open a log leads once it can when nobody else is alive who has the records, and leaves it to ' +
-    'whoever comes back before',
+    'the last replica leads once it can open its log, unless another replica with the records returns first',
   shape: { controllers: 1, brokers: 2 },
   script(cluster) {
     const { world } = cluster
@@ -422,7 +418,7 @@ const deletedWhenFull: ScriptedScenario = {
 
 const logStart: ScriptedScenario = {
   id: 'log-start-stays',
-  title: 'the log start that DeleteRecords told of is that of after a power cut, too (trap 36)',
+  title: 'the log start that DeleteRecords reported survives a power cut (trap 36)',
   shape: { controllers: 1 },
   script(cluster) {
     const client = new ScriptedClient(cluster)
@@ -440,7 +436,7 @@ const logStart: ScriptedScenario = {
   },
 }
 
-/** Files of a partition, and the data folder's that speak of it. */
+/** The files of a partition, and the checkpoint files that mention it. */
 const FILE_KINDS: readonly RegExp[] = [
   /data-0\/\d+\.log$/,
   /data-0\/\d+\.index$/,
@@ -489,12 +485,12 @@ function powerCutAll(cluster: SimCluster): void {
   cluster.world.runFor(5000)
 }
 
-/** Its name; empty when there is none. */
+/** The path of the node's latest snapshot; empty if there is none. */
 function latestSnapshot({ machine }: ClusterNode): string {
   return machine.disk.files().findLast((path) => path.endsWith('.checkpoint')) ?? ''
 }
 
-/** One bit in the middle of the folder's first segment. */
+/** Flips one bit in the middle of the folder's first segment. */
 function damage(node: ClusterNode, folder: string): void {
   const { disk } = node.machine
   const path = `${folder}/00000000000000000000.log`

@@ -1,6 +1,6 @@
 /**
- * For how long writes stand still when the leader of a partition goes, in one way or another: an upper bound for each, in a
- * world where a message takes a fraction of a millisecond and a sync some. What is left is what the protocol waits for.
+ * Upper bounds on how long writes stall when a partition's leader fails, for each kind of failure. Messages take a
+ * fraction of a millisecond here and syncs a few, so the stall is the time that the protocol itself waits.
  */
 import { assert } from '@millrace/base'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
@@ -11,10 +11,10 @@ import { cutOff, reconnect, restart, type ScriptedScenario } from './scripted-cl
 import { SteadyWriter } from './steady-writer.ts'
 
 const ROUNDS = 3
-/** Three disks that each take so long for a sync once in a while are no failover. */
+/** Keeps sync stalls short, so that they are not mistaken for a failover. */
 const SHAPE = { controllers: 3, brokers: 3, syncStallMs: 5 } as const
 const SETTLE_MS = 500
-/** Longer than a session, and than a client takes to notice. */
+/** Longer than a session, and longer than a client takes to notice the fault. */
 const FAULT_MS = 5000
 
 const rolling: ScriptedScenario = {
@@ -129,7 +129,7 @@ interface Fault {
   end(leader: ClusterNode): void
 }
 
-/** Again and again, at another moment between two heartbeats. */
+/** Repeats the fault, each time at another point between two heartbeats. */
 function faultsOfLeaders(cluster: SimCluster, stallMsMax: number, { begin, end }: Fault): void {
   const writer = startWriting(cluster)
   for (let round = 0; round < ROUNDS; round += 1) {

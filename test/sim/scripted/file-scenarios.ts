@@ -1,4 +1,4 @@
-/** Files of a broker that alone has everything, each of them damaged or lost: it leads with all records, or not at all. */
+/** Damages each file of the only broker that has all records. The broker must lead with all records, or not at all. */
 import { assert } from '@millrace/base'
 import type { SimDisk } from '@millrace/sim'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
@@ -21,7 +21,7 @@ const DAMAGES = {
 } as const
 type Damage = keyof typeof DAMAGES
 
-/** One scenario for each, because many starts take their time. */
+/** One scenario per kind of damage, because the many restarts are slow. */
 function lostFiles(damage: Damage): ScriptedScenario {
   return {
     id: `file-${damage.replaceAll(' ', '-').toLowerCase()}`,
@@ -41,7 +41,7 @@ function lostFiles(damage: Damage): ScriptedScenario {
         const content = disk.contentOf(path)
         DAMAGES[damage](disk, path)
         start(cluster)
-        // Refused, the whole broker or the partition: the file is put back, as the message says.
+        // If the broker or the partition refuses to serve, restore the file, as its error message advises.
         const read = attempt(() => client.read('data'))
         if (read === null) {
           last.kill()
@@ -55,7 +55,7 @@ function lostFiles(damage: Damage): ScriptedScenario {
   }
 }
 
-/** The others are gone before its last record comes. @returns it, stopped in order */
+/** Kills the followers, writes a last record, and stops the leader cleanly. @returns the leader */
 function requireLast(
   cluster: SimCluster,
   client: ScriptedClient,

@@ -1,4 +1,4 @@
-/** Traps of logs that begin, roll and are cut while something else goes on with them. */
+/** Traps of logs that are created, rolled or truncated while something else happens to them. */
 import { assert } from '@millrace/base'
 import { CHANGE_MS, keep, leaderOf, partitionOf, requireAllInSync } from './replicated-topic.ts'
 import { requireRead, ScriptedClient } from './scripted-client.ts'
@@ -15,12 +15,12 @@ import {
 const CHECKPOINT_MS = 6000
 /** Long enough for what was sent to be stored, and for an answer to be lost. */
 const STORED_MS = 400
-/** Retention looks at logs while the checkpoint of a cut is on its way. */
+/** Short, so that a retention check runs while a truncation's checkpoint is being written. */
 const LOOK_MS = 20
 const SLOW_MS = 200
 const ROUNDS = 4
 const FLUSH_MS = 1000
-/** A replica that is new has begun its log by then. */
+/** A new replica has created its log by then. */
 const BEGUN_MS = 12
 
 const madeAgain: ScriptedScenario = {
@@ -34,7 +34,7 @@ const madeAgain: ScriptedScenario = {
     client.produce('data', ['0', '1', '2'])
     cluster.world.runFor(CHECKPOINT_MS)
     restart(cluster, cluster.brokers[0]!)
-    // Who reads the new topic knows the other one, in a higher leader epoch.
+    // The reader now knows the old topic, which has a higher leader epoch than the new one will.
     client.read('data')
     client.deleteTopic('data')
     client.createTopic('data')
@@ -74,11 +74,11 @@ const madeAgainAfterCut: ScriptedScenario = {
 const madeAgainWhileBegun: ScriptedScenario = {
   id: 'topic-made-again-while-begun',
   title:
-    'a topic keeps its records, though a deleted one of its name was about to begin its log anew when it was made',
+    'a recreated topic keeps its records, although a replica of the deleted topic was just restarting its log',
   shape: { controllers: 1, brokers: 2 },
   script(cluster) {
     const { world } = cluster
-    // At each moment of what a new replica does that learns where its leader's log starts.
+    // Try each moment at which a new replica learns its leader's log start.
     for (let waitMs = 0; waitMs < BEGUN_MS; waitMs += 1) {
       const client = new ScriptedClient(cluster, `client-${waitMs}`)
       client.createTopic('data')
@@ -133,7 +133,7 @@ const rolledInCut: ScriptedScenario = {
       world.network.healAll()
       answers().forEach((offset) => kept.set(offset, `${round} cut`))
       keep(kept, other, [`${round}.1`])
-      // Nobody else is there who could give it back.
+      // Kill the other replica, so that it can't supply lost records.
       next.kill()
       world.runUntil(() => leaderOf(cluster) === former, CHANGE_MS, 'the former to lead')
       former.kill()
@@ -219,7 +219,7 @@ const partedInBatch: ScriptedScenario = {
     const answers = client.produceSoon('data', ['cut'])
     world.runUntil(() => leaderOf(cluster) === next, CHANGE_MS, 'the other to lead')
     other.produce('data', ['1', '2', '3'])
-    // As far as the former leader has come.
+    // Offset 2 is the former leader's log end.
     other.deleteBefore('data', 2)
     reconnect(cluster, former)
     requireAllInSync(cluster)
@@ -246,7 +246,7 @@ const flushedInTime: ScriptedScenario = {
     client.createTopic('data', 1, 1, { 'flush.policy': 'interval', 'flush.ms': String(FLUSH_MS) })
     const kept = new Map<number, string>()
     keep(kept, client, ['old'])
-    // A flush that each record puts off never comes.
+    // Keep writing: if each record postponed the flush, it would never happen.
     const endMs = world.nowMs + 2 * FLUSH_MS
     while (world.nowMs < endMs) {
       client.produce('data', [`at ${world.nowMs}`])

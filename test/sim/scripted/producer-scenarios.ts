@@ -1,4 +1,4 @@
-/** Traps of producers that send again what may be stored already (`docs/traps.md`, 42–45), and of their ids. */
+/** Traps of producer retries and producer ids (`docs/traps.md`, 42–45). */
 import { assert, crc32c } from '@millrace/base'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
@@ -15,10 +15,10 @@ import {
 } from './scripted-cluster.ts'
 
 const ROUNDS = 4
-/** As long as it takes to show what happens within days. */
+/** A scaled-down hour, so that days pass quickly. */
 const HOUR_MS = 500
 const DAY_MS = 24 * HOUR_MS
-/** Nothing is forgotten by the wall clock. */
+/** A jump of the wall clock must not expire producers. */
 const JUMP_MS = 365 * 86_400_000
 /** Long enough for what was sent to be stored, and for an answer to be lost. */
 const STORED_MS = 400
@@ -46,7 +46,7 @@ const answersLost: ScriptedScenario = {
       world.network.cut(leader.plan.name, 'client')
       const answers = client.produceSoon('data', values)
       world.runFor(STORED_MS)
-      // Without power it does not send again what was lost on its way.
+      // After a power cut, its kernel does not retransmit the lost responses.
       leader.powerCut('all')
       world.network.healAll()
       answers().forEach((offset, i) => kept.set(offset, values[i]!))
@@ -84,7 +84,7 @@ const droppedSince: ScriptedScenario = {
 const snapshotCuts: ScriptedScenario = {
   id: 'power-cut-after-producer-snapshot',
   title:
-    'what only a snapshot of the producers still tells survives a power cut: nothing is stored again (traps 43, 45)',
+    'producer state that only a snapshot holds survives a power cut, so nothing is stored again (traps 43, 45)',
   shape: { controllers: 1 },
   script(cluster) {
     const { world } = cluster
@@ -114,8 +114,7 @@ const SEQUENCE_MAX = 2 ** 31 - 1
 
 const wrapped: ScriptedScenario = {
   id: 'sequence-wraps',
-  title:
-    'behind sequence 2^31 − 1 comes 0: between two batches, inside of one, and when one is sent again (trap 44)',
+  title: 'sequence 2^31 − 1 is followed by 0: between two batches, inside one, and in a retry (trap 44)',
   shape: { controllers: 1, brokers: 2 },
   script(cluster) {
     const client = new ScriptedClient(cluster)
@@ -131,7 +130,7 @@ const wrapped: ScriptedScenario = {
         values.forEach((value, i) => kept.set(offset + i, value))
       }
       append(0, [`${at} first`])
-      // Nobody waits for two thousand million records.
+      // Skip ahead instead of writing two billion records.
       for (const broker of cluster.brokers) restartWithSequence(cluster, broker, producerId, SEQUENCE_MAX - 2)
       if (at === 0) {
         append(SEQUENCE_MAX - 1, ['0 last but one', '0 last'])
@@ -147,7 +146,7 @@ const wrapped: ScriptedScenario = {
   },
 }
 
-/** Stops it, and has what it remembers of a producer with one batch, its latest, say that it ended at `sequence`. */
+/** Restarts the broker with an edited snapshot, in which the producer's latest batch ends at `sequence`. */
 function restartWithSequence(
   cluster: SimCluster,
   broker: ClusterNode,
@@ -175,13 +174,13 @@ function restartWithSequence(
   requireAllInSync(cluster)
 }
 
-/** Where things are in Kafka's `.snapshot` files; in an entry: where its last sequence is. */
+/** Byte positions in Kafka's `.snapshot` files. `lastSequence` is relative to an entry. */
 const Snapshot = { crc: 2, count: 6, entries: 10, entryBytes: 46, lastSequence: 10 } as const
 
 const afterAppend: ScriptedScenario = {
   id: 'not-enough-after-append',
   title:
-    'what was stored before the ISR became too small is no failure: it is acknowledged, once, when it is in sync (trap 23)',
+    'a record stored before the ISR became too small is acknowledged once the ISR has recovered, and stored once (trap 23)',
   shape: { controllers: 1, brokers: 2 },
   script(cluster) {
     const { world } = cluster
@@ -240,7 +239,7 @@ const days: ScriptedScenario = {
 
 const truncated: ScriptedScenario = {
   id: 'truncated-producer',
-  title: 'a leader whose log was cut does not take what went with it for stored (trap 45)',
+  title: 'a leader does not treat a batch that it has truncated as a duplicate (trap 45)',
   shape: { controllers: 1, brokers: 2 },
   script(cluster) {
     const { world } = cluster
@@ -297,14 +296,14 @@ const ids: ScriptedScenario = {
   },
 }
 
-/** A new segment begins with one of them. */
+/** Values that are large enough to roll a segment. */
 function fillers(label: string): string[] {
   return Array.from({ length: 3 }, (_, i) => `${label}.${i} ${THIRD_OF_SEGMENT}`)
 }
 
 /**
- * Stored by the only broker, whose answer is lost; it can't be asked again until the link is healed.
- * @returns waits for it
+ * Sends values that the only broker stores, but its response is lost. Retries fail until the link is healed.
+ * @returns a function that waits for the offsets
  */
 function sendUnanswered(
   cluster: SimCluster,

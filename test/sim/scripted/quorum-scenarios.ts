@@ -1,4 +1,4 @@
-/** Traps that chance finds late, or that no invariant of a single step shows (`docs/traps.md`). */
+/** Quorum traps that random faults rarely hit, or that no single-step invariant shows (`docs/traps.md`). */
 import { assert, nodeId } from '@millrace/base'
 import { cutOff, reconnect, requireActive, type ScriptedScenario } from './scripted-cluster.ts'
 
@@ -44,7 +44,7 @@ const deafLeader: ScriptedScenario = {
 
 const wipedVoter: ScriptedScenario = {
   id: 'wiped-voter',
-  title: 'a voter whose disk was replaced has no vote under its old id (trap 8)',
+  title: 'a voter with a replaced disk has no vote under its old id (trap 8)',
   shape: { autoJoin: false },
   script(cluster) {
     const { world } = cluster

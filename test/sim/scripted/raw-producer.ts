@@ -1,4 +1,4 @@
-/** A producer that numbers its batches as the scenario says: what no well-behaved client would come to within a run. */
+/** A producer with scripted sequence numbers, for cases that a real client would not reach within a run. */
 import { assert } from '@millrace/base'
 import { Cluster } from '@millrace/client'
 import { RecordBatchBuilder } from '@millrace/record'
@@ -9,7 +9,7 @@ export interface SequencedBatch {
   readonly values: readonly string[]
   readonly producerId: number
   readonly producerEpoch: number
-  /** Of the first value. */
+  /** Sequence number of the first value. */
   readonly baseSequence: number
 }
 
@@ -22,7 +22,7 @@ export class RawProducer {
   readonly #machine: SimNode
   #client: Cluster | null = null
 
-  /** @param name of its machine */
+  /** @param name the name of its machine */
   constructor({ world, bootstrap }: SimCluster, name: string) {
     this.#world = world
     this.#machine = world.addNode(name)
@@ -32,7 +32,7 @@ export class RawProducer {
     world.runFor(1)
   }
 
-  /** Asks the leader of the topic's first partition once. @returns the offset of the first value. @throws Error when refused */
+  /** Sends one request to the leader of partition 0. @returns the offset of the first value. @throws Error if refused */
   append(topic: string, { values, ...sequence }: SequencedBatch): number {
     const client = this.#client!
     const answer = this.#world.begin(this.#machine, async ({ clock }) => {

@@ -10,17 +10,17 @@ import { cutOff, requireActive, requireServing, type ScriptedScenario, separate 
 const ROUNDS = 4
 /** `replica.lag.time.max.ms` */
 const LAG_MS = 10_000
-/** Of a sync on a slow disk: longer than it takes to notice that a leader is gone. */
+/** Duration of a sync on a slow disk. It is longer than it takes to notice that a leader is gone. */
 const SLOW_SYNC_MS = 3000
-/** For a broker to learn of what was decided, and to have a change of its ISR made. */
+/** Time for a broker to learn of a decision, and to complete an ISR change. */
 const SETTLED_MS = 1000
-/** Longer than the controller takes to change an ISR, shorter than what a replica may lag behind. */
+/** Longer than an ISR change takes, and shorter than the allowed replica lag. */
 const SLOW_LINK = { latencyMs: 300, jitterMs: 1 }
 
 const joining: ScriptedScenario = {
   id: 'leader-ends-as-another-joins',
   title:
-    'whoever has just been taken into the ISR has all that was acknowledged, and what is acknowledged then (traps 19, 20)',
+    'a replica that has just joined the ISR has all records acknowledged before and since (traps 19, 20)',
   shape: { controllers: 1, brokers: 2 },
   script(cluster) {
     const { world } = cluster
@@ -35,7 +35,7 @@ const joining: ScriptedScenario = {
       world.network.setDelay(leader.plan.name, other.plan.name, SLOW_LINK)
       other.start()
       world.runUntil(() => partitionOf(cluster).isr.length === 2, CHANGE_MS, 'two in sync')
-      // The leader does not hear that it is so, and nothing gets to the other any more.
+      // The leader does not learn of the larger ISR, and the follower gets no more records.
       world.network.cut(cluster.controllers[0]!.plan.name, leader.plan.name)
       world.network.cut(leader.plan.name, other.plan.name)
       attempt(() => keep(kept, client, [`${round} to one of two`]))
@@ -98,7 +98,7 @@ const slowDisk: ScriptedScenario = {
   },
 }
 
-/** What its slow disk has not synced is gone; it starts again at once, and is slow no more. */
+/** Cuts the power, which loses all unsynced writes. The node restarts at once, with a disk of normal speed. */
 function powerCutSlow(node: ClusterNode): void {
   node.powerCut('none')
   node.machine.disk.setSlow(0)
@@ -107,7 +107,8 @@ function powerCutSlow(node: ClusterNode): void {
 
 const failedLeader: ScriptedScenario = {
   id: 'leader-disk-fails',
-  title: 'a leader whose disk failed takes no more appends, and another replica in sync leads (traps 29, 33)',
+  title:
+    'a leader with a failed disk takes no more appends, and another in-sync replica leads (traps 29, 33)',
   shape: { controllers: 1, brokers: 2 },
   script(cluster) {
     const client = new ScriptedClient(cluster)
@@ -182,17 +183,17 @@ const replacedDisk: ScriptedScenario = {
       const other = cluster.brokers.find((broker) => broker !== leader)!
       other.kill()
       world.runUntil(() => partitionOf(cluster).isr.length === 1, CHANGE_MS, 'a smaller ISR')
-      // A producer of its own: whose records are lost can't go on in their sequence.
+      // Use a separate producer, because one that has lost records can't continue its sequence.
       new ScriptedClient(cluster, `writer-${round}`).produce('data', [`${round} lost`])
       leader.wipe()
-      // Whoever comes first.
+      // Try both start orders.
       const [first, second] = round % 2 === 0 ? [leader, other] : [other, leader]
       first.start()
       world.runFor(SETTLED_MS)
       second.start()
       requireServing(cluster)
       world.runFor(SETTLED_MS)
-      assert(leaderOf(cluster) === undefined, 'somebody leads who lacks acknowledged records')
+      assert(leaderOf(cluster) === undefined, 'the leader lacks acknowledged records')
       client.electUncleanly('data')
       assert(leaderOf(cluster) === other, 'the empty disk was elected')
       requireRead(client, kept)
@@ -222,7 +223,7 @@ const unmountedDisk: ScriptedScenario = {
       for (const broker of cluster.brokers) broker.start()
       requireServing(cluster)
       world.runFor(SETTLED_MS)
-      assert(leaderOf(cluster) === undefined, 'somebody leads who lacks acknowledged records')
+      assert(leaderOf(cluster) === undefined, 'the leader lacks acknowledged records')
       mount()
       leader.start()
       requireAllInSync(cluster)
@@ -289,7 +290,7 @@ const readersFollow: ScriptedScenario = {
       const other = cluster.brokers.find((broker) => broker !== leader)!
       other.kill()
       const lost = [`${round} lost 0`, `${round} lost 1`]
-      // A producer of its own: whose records are lost can't go on in their sequence.
+      // Use a separate producer, because one that has lost records can't continue its sequence.
       new ScriptedClient(cluster, `writer-${round}`).produce('data', lost)
       world.runUntil(() => lost.every((value) => seen.includes(value)), CHANGE_MS, 'what is lost to be read')
       leader.kill()
@@ -308,7 +309,7 @@ const readersFollow: ScriptedScenario = {
 
 const thereAndBack: ScriptedScenario = {
   id: 'reassigned-and-back',
-  title: 'a replica taken away and given back at once is not in sync by what it had before (trap 28)',
+  title: 'a replica that is removed and added again at once is not in sync by its old progress (trap 28)',
   shape: { controllers: 1, brokers: 2 },
   script(cluster) {
     const { world } = cluster
@@ -323,7 +324,7 @@ const thereAndBack: ScriptedScenario = {
       const admin = `admin-${round}`
       separate(cluster, admin, [leader.plan.name])
       const operator = new ScriptedClient(cluster, admin)
-      // The leader sees both changes as one, the other each by itself.
+      // The leader sees both changes at once; the follower sees them one by one.
       world.network.cut(controller!.plan.name, leader.plan.name)
       world.network.cut(other.plan.name, leader.plan.name)
       const taken = operator.reassignSoon('data', [leader.id])
@@ -374,14 +375,14 @@ const raisedMinimum: ScriptedScenario = {
 const minimumUnheard: ScriptedScenario = {
   id: 'minimum-raised-unheard',
   title:
-    'a leader whose ISR shrinks commits nothing alone when min.insync.replicas is higher than it has heard (KIP-966)',
+    'a leader with a shrinking ISR commits nothing alone if min.insync.replicas was raised without its knowledge (KIP-966)',
   shape: { controllers: 1, brokers: 3 },
   script(cluster) {
     const { world } = cluster
     raiseMinimum(cluster, (leader, _other, raise) => {
       world.runFor(LAG_MS - 300)
       assert(partitionOf(cluster).isr.length === 2, 'the other is out of sync already')
-      // What it is told of the metadata takes long to be on its disk, and is not applied before.
+      // The leader applies metadata only once it is on disk, so a slow disk delays the new minimum.
       leader.machine.disk.setSlow(SLOW_SYNC_MS)
       raise()
       world.runUntil(() => partitionOf(cluster).isr.length === 1, CHANGE_MS, 'a smaller ISR')
@@ -390,8 +391,8 @@ const minimumUnheard: ScriptedScenario = {
 }
 
 /**
- * While a record waits for one of two replicas to get it, that one leaves the ISR and becomes eligible. Then it leads.
- * @param shrink has the ISR shrink after `raise`, which raises the minimum from 1 to 2
+ * One of two replicas leaves the ISR and becomes eligible while a record waits for it. Then that replica leads.
+ * @param shrink calls `raise`, which raises the minimum from 1 to 2, and then makes the ISR shrink
  */
 function raiseMinimum(
   cluster: SimCluster,
@@ -474,7 +475,7 @@ const deletedDurably: ScriptedScenario = {
       client.deleteBefore('data', last)
       for (const broker of cluster.brokers) broker.powerCut('none')
       cluster.world.runFor(1000)
-      // Whoever comes last stays in the ISR, and leads.
+      // The broker that starts last stays in the ISR, and leads.
       const inTurn = round % 2 === 0 ? cluster.brokers : cluster.brokers.toReversed()
       for (const broker of inTurn) {
         broker.start()
@@ -516,8 +517,7 @@ const newAfterDeletion: ScriptedScenario = {
 
 const zombie: ScriptedScenario = {
   id: 'zombie-leader',
-  title:
-    'a client that knows a newer leader does not go back to one that does not know its end (traps 16, 26)',
+  title: 'a client that knows a newer leader does not go back to a replaced one (traps 16, 26)',
   shape: { controllers: 1, brokers: 2 },
   script(cluster) {
     const { world } = cluster

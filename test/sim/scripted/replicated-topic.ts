@@ -5,10 +5,10 @@ import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { ScriptedClient } from './scripted-client.ts'
 import { requireActive, requireServing } from './scripted-cluster.ts'
 
-/** Within so long the cluster does what it has to. */
+/** The time limit for any change that a scenario waits for. */
 export const CHANGE_MS = 60_000
 
-/** Writes, and remembers what was acknowledged where. @throws MillraceError */
+/** Writes the values, and records their acknowledged offsets in `kept`. @throws MillraceError */
 export function keep(kept: Map<number, string>, client: ScriptedClient, values: readonly string[]): void {
   client.produce('data', values).forEach((offset, i) => kept.set(offset, values[i]!))
 }
@@ -17,7 +17,7 @@ export function partitionOf(cluster: SimCluster): PartitionImage {
   return requireActive(cluster, CHANGE_MS).quorum!.image.partition('data', 0)!
 }
 
-/** Who leads the topic's partition, as the controllers see it; undefined: nobody does. */
+/** The partition's leader according to the active controller; undefined if it has none. */
 export function leaderOf(cluster: SimCluster): ClusterNode | undefined {
   const { leader } = partitionOf(cluster)
   return cluster.brokers.find(({ id }) => id === leader)

@@ -1,4 +1,4 @@
-/** A client for scenarios that are written by hand: what it asks for is done when the call returns. */
+/** A blocking client for scripted scenarios. Methods that end in `Soon` only start their request. */
 import { assert } from '@millrace/base'
 import { MillraceError } from '@millrace/client'
 import type { ConfigAlteration } from '@millrace/client'
@@ -12,7 +12,7 @@ export class ScriptedClient {
   readonly #cluster: SimCluster
   readonly #client: SimClient
 
-  /** @param name of its machine */
+  /** @param name the name of its machine */
   constructor(cluster: SimCluster, name = 'client', options: Pick<SimClientOptions, 'batchBytesMax'> = {}) {
     const { world, checks, bootstrap } = cluster
     this.#cluster = cluster
@@ -47,7 +47,7 @@ export class ScriptedClient {
     this.#perform(({ admin }) => admin.deleteTopics([name]))
   }
 
-  /** Whatever comes of it. */
+  /** Ignores the outcome. */
   createTopicSoon(name: string): void {
     const { machine } = this.#client
     machine.run(() => {
@@ -71,7 +71,7 @@ export class ScriptedClient {
     })
   }
 
-  /** The same, begun. @returns waits for the answers */
+  /** @returns a function that waits for the offsets */
   produceSoon(topic: string, values: readonly string[]): () => readonly number[] {
     return this.#begin(async ({ producer }) => {
       const sent = await Promise.all(values.map((value) => producer.send(topic, { value, partition: 0 })))
@@ -79,12 +79,12 @@ export class ScriptedClient {
     })
   }
 
-  /** Begun. @returns waits until the controller has begun it, and the brokers know */
+  /** @returns a function that waits until the reassignment has started and the brokers know of it */
   reassignSoon(topic: string, replicas: readonly number[]): () => void {
     return this.#begin(({ admin }) => admin.alterPartitionReassignments([{ topic, partition: 0, replicas }]))
   }
 
-  /** As an operator who accepts that records are lost. @throws MillraceError */
+  /** Forces an unclean election, as an operator would. @throws MillraceError */
   electUncleanly(topic: string): void {
     this.#cluster.checks.image.allowUncleanElection(topic)
     this.#perform(({ admin }) => admin.electLeaders('unclean', [{ topic, partition: 0 }]))
@@ -95,7 +95,7 @@ export class ScriptedClient {
     this.alterConfigsSoon(alterations)()
   }
 
-  /** Begun. @returns waits until the brokers know */
+  /** @returns a function that waits until the brokers know of the change */
   alterConfigsSoon(alterations: readonly ConfigAlteration[]): () => void {
     return this.#begin(({ admin }) => admin.alterConfigs(alterations))
   }
@@ -106,7 +106,7 @@ export class ScriptedClient {
     return new Map([...read].map(([key, value]) => [Number(key.slice(key.indexOf('@') + 1)), value]))
   }
 
-  /** Reads on and on. @returns the values so far, in the order in which they came */
+  /** Keeps reading. @returns an array that collects the values as they arrive */
   follow(topic: string): readonly string[] {
     const values: string[] = []
     this.#begin((client) => client.follow({ topic, partition: 0 }, (value) => values.push(value)))
@@ -117,7 +117,7 @@ export class ScriptedClient {
     this.deleteBeforeSoon(topic, before)()
   }
 
-  /** Begun. @returns waits until it is done */
+  /** @returns a function that waits for the deletion */
   deleteBeforeSoon(topic: string, before: number): () => void {
     return this.#begin(({ admin }) => admin.deleteRecords([{ topic, partition: 0, before }]))
   }
@@ -157,7 +157,7 @@ export class ScriptedClient {
   }
 }
 
-/** While faults are at work, a client may be told that it did not work, or not be told what came of it. */
+/** For calls that may fail during a fault. @returns null after a client error */
 export function attempt<T>(call: () => T): T | null {
   try {
     return call()
@@ -167,7 +167,7 @@ export function attempt<T>(call: () => T): T | null {
   }
 }
 
-/** @throws AssertionError when a record that was acknowledged is not read where it was said to be, or any record twice */
+/** @throws AssertionError if an acknowledged record is not at its offset, or any record is read twice */
 export function requireRead(client: ScriptedClient, kept: ReadonlyMap<number, string>): void {
   const read = client.read('data')
   const offsets = new Map<string, number>()

@@ -30,11 +30,11 @@ export interface ScriptedScenario {
   /** The guarantee. */
   readonly title: string
   readonly shape: Partial<ClusterShape>
-  /** @param cluster with a leader, and all of it serving. @throws Violation, Error */
+  /** @param cluster a cluster that has a leader, with all nodes serving. @throws Violation, Error */
   script(cluster: SimCluster): void
 }
 
-/** @throws Violation, Error where the guarantee does not hold */
+/** @throws Violation or Error if the guarantee does not hold */
 export async function runScripted({ shape, script }: ScriptedScenario, seed = SEED): Promise<void> {
   const whole = { ...CALM, ...shape }
   const plans = await loadPlans(whole)
@@ -56,7 +56,7 @@ export function requireActive(cluster: SimCluster, limitMs: number): ClusterNode
   return cluster.active!
 }
 
-/** In the middle of what `node` writes next: `changes` more changes of its disk succeed. It starts again soon after. */
+/** Cuts the power after `changes` more modifying disk calls. The node restarts soon after. */
 export function cutPowerAtWrite(
   cluster: SimCluster,
   node: ClusterNode,
@@ -98,7 +98,7 @@ export function reconnect(cluster: SimCluster, node: ClusterNode): void {
   })
 }
 
-/** Nothing passes between the machines of these names, in either direction; of the one and each of the others. */
+/** Cuts the links between `one` and each of the others, in both directions. */
 export function separate({ world }: SimCluster, one: string, others: readonly string[]): void {
   for (const other of others) {
     world.network.cut(one, other)

@@ -1,6 +1,6 @@
 /**
- * An application that sends a record to partition 0 every few milliseconds with the producer as it comes, whatever becomes
- * of those before, and for how long it was not told that any was stored.
+ * Sends a record to partition 0 every few milliseconds with a default producer, without waiting for earlier sends. It
+ * measures the longest time without an acknowledgement.
  */
 import { Producer } from '@millrace/producer-client'
 import type { SimNode } from '@millrace/sim'
@@ -13,7 +13,7 @@ export class SteadyWriter {
   readonly #cluster: SimCluster
   readonly #machine: SimNode
   readonly #topic: string
-  /** What the application was told of records that were not stored. */
+  /** The errors of failed sends. */
   readonly errors: string[] = []
   #producer: Producer | null = null
   #next = 0
@@ -40,7 +40,7 @@ export class SteadyWriter {
     return longestMs
   }
 
-  /** Until a record that is sent from now on is acknowledged. @throws Violation of kind `stuck` */
+  /** Waits until a record that is sent from now on is acknowledged. @throws Violation of kind `stuck` */
   waitForNext(): void {
     const from = this.#next
     this.#cluster.world.runUntil(() => this.#newest >= from, WAIT_MS, 'an acknowledged record')

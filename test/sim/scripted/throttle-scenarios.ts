@@ -1,4 +1,4 @@
-/** Replication throttles (KIP-73): how long a move takes under a rate, and that nobody in sync waits for it. */
+/** Replication throttles (KIP-73): a move keeps to its rate, and writes to in-sync replicas do not wait for it. */
 import { assert } from '@millrace/base'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
@@ -12,10 +12,13 @@ const VALUES = 40
 const BYTES = VALUE.length * VALUES
 const BYTES_PER_SECOND = 500_000
 const SHARE_MS = (BYTES / BYTES_PER_SECOND) * 1000
-/** A quota gives the second before at once, and may give one batch more than it has; what is written meanwhile counts, too. */
+/**
+ * Tolerances: a quota starts with one second's budget and may overdraw by a batch, and new writes count against it,
+ * too.
+ */
 const SPARE_MS = 1000
 const LATE_MS = 2000
-/** Of a write that no other replica has anything to do with, with room for a slow sync. */
+/** The limit for a write that the throttle must not affect, with room for a slow sync. */
 const SILENCE_MS_MAX = 50
 
 const SIDES = ['leader', 'follower'] as const
@@ -59,7 +62,7 @@ const freed = SIDES.map((side): ScriptedScenario => ({
   },
 }))
 
-/** A topic with something in it, and the broker that has nothing of it. */
+/** Creates and fills a topic, and finds the broker that has no replica of it. */
 function newcomerTo(cluster: SimCluster): { client: ScriptedClient; newcomer: ClusterNode } {
   const client = new ScriptedClient(cluster)
   client.createTopic('data', 1, 2)
@@ -70,7 +73,7 @@ function newcomerTo(cluster: SimCluster): { client: ScriptedClient; newcomer: Cl
   return { client, newcomer }
 }
 
-/** Until the newcomer has all. */
+/** Adds the newcomer as a replica. @returns the time until it is in sync */
 function moveMs(cluster: SimCluster, client: ScriptedClient, newcomer: ClusterNode): number {
   const { world } = cluster
   const beganMs = world.nowMs

@@ -6,7 +6,7 @@ export interface ShrinkBudget {
   readonly limitMs: number
 }
 
-/** @returns what says whether the time is over */
+/** @returns a function that tells whether the time is over */
 export function deadlineOf({ clock, limitMs }: ShrinkBudget): () => boolean {
   const endMs = clock.monoMs() + limitMs
   return () => clock.monoMs() >= endMs

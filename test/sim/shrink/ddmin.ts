@@ -1,15 +1,15 @@
 /**
- * Delta debugging: the smallest part of a list that still shows what the whole list shows.
+ * Delta debugging: finds a minimal part of a list that still reproduces a failure.
  * Source: Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input" (2002), algorithm ddmin.
  */
 import { deadlineOf, type ShrinkBudget } from './budget.ts'
 
-/** Whether what was found with all items is found with these too. */
+/** Whether these items still reproduce the failure. */
 export type Reproduces<T> = (items: readonly T[]) => boolean | Promise<boolean>
 
 /**
- * @param items a list that reproduces; order is kept
- * @returns a part that reproduces, of which no single item can be left out unless the time was over
+ * @param items a list that reproduces the failure; its order is kept
+ * @returns a part that reproduces it. Unless the time ran out, no single item can be left out.
  */
 export async function ddmin<T>(
   items: readonly T[],
@@ -33,7 +33,7 @@ export async function ddmin<T>(
   return kept
 }
 
-/** Each part alone while there are two; else everything but one part. */
+/** Tries leaving out each of the parts. @returns the first remainder that reproduces, or null */
 async function withoutOnePart<T>(
   items: readonly T[],
   parts: number,

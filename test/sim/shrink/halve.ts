@@ -1,10 +1,10 @@
-/** Makes the numbers in a list smaller, as far as the list still shows what it shows: delays, sizes, counts. */
+/** Halves the numbers in a list (delays, sizes, counts) for as long as it still reproduces a failure. */
 import { deadlineOf, type ShrinkBudget } from './budget.ts'
 import type { Reproduces } from './ddmin.ts'
 
 /**
- * @param fields numeric properties that may fall; others keep their value
- * @returns the list with each of these as small as halving finds it, 0 at best
+ * @param fields the numeric properties that may shrink
+ * @returns the list with these as small as halving can make them, down to 0
  */
 export async function halveNumbers<T extends object>(
   items: readonly T[],

@@ -1,26 +1,26 @@
 /**
- * What members of consumer groups were given, and what they were told of their commits: nobody goes on before an offset
- * whose commit was acknowledged.
+ * The messages that group members have processed, and their acknowledged commits. No member may resume below an
+ * acknowledged commit.
  *
- * Owns: processed messages and acknowledged commits. Must not know: how groups work inside.
+ * Must not know: how groups work inside.
  */
 import type { TopicPartition } from '@millrace/client'
 import type { Stored } from './history.ts'
 
 export interface GroupHistoryOptions {
   violate(invariant: string, details: string): void
-  /** False where what was acknowledged may be lost by what its brokers went through. */
+  /** False if faults may have lost acknowledged records of this partition. */
   isKept(topic: string, partition: number): boolean
 }
 
-/** Where brokers keep committed offsets, in how many partitions simulated clusters have. */
+/** The topic for committed offsets, and its number of partitions in simulated clusters. */
 export const GROUPS_TOPIC = '__consumer_offsets'
 const GROUPS_PARTITIONS = 2
 
 export class GroupHistory {
   readonly #options: GroupHistoryOptions
   readonly #processed = new Set<string>()
-  /** The highest that was acknowledged, by group and partition. */
+  /** The highest acknowledged commit, by group and partition. */
   readonly #committed = new Map<string, number>()
 
   constructor(options: GroupHistoryOptions) {
@@ -36,7 +36,7 @@ export class GroupHistory {
     return this.#processed.has(`${group} ${topic}-${partition}@${offset} ${value}`)
   }
 
-  /** @param offset of the next message to process */
+  /** @param offset the offset of the next message to process */
   acknowledgeCommit(group: string, { topic, partition }: TopicPartition, offset: number): void {
     const key = `${group} ${topic}-${partition}`
     this.#committed.set(key, Math.max(offset, this.#committed.get(key) ?? 0))
@@ -48,8 +48,8 @@ export class GroupHistory {
   }
 
   /**
-   * @param offset that the group is said to have; 0: none
-   * @param least that was acknowledged before it was asked for
+   * @param offset the offset at which the group resumes; 0 if it has none
+   * @param least the highest commit that was acknowledged before that
    */
   checkCommitted(group: string, place: TopicPartition, offset: number, least: number): void {
     if (offset >= least || !this.#areCommitsKept() || !this.#options.isKept(place.topic, place.partition))

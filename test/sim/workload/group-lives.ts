@@ -1,4 +1,4 @@
-/** When members of consumer groups start, leave and die. Each has a stream of its own. */
+/** Draws when group members start, leave and die. Each member has its own random stream. */
 import type { Rng } from '@millrace/base'
 import type { LoadConfig } from '../run/swarm-config.ts'
 import { dataTopic, consumerNames, START_MS } from './names.ts'
@@ -22,7 +22,7 @@ export function groupLives(rng: Rng, { load, chaosMs }: WorkloadTargets): Unnumb
       lives.push({ ...join, atMs })
       atMs += draw.below(LIFE_MS_MAX)
       if (atMs < chaosMs) lives.push({ kind: draw.below(3) === 0 ? 'leave' : 'crash', atMs, client })
-      // Often at once, as a supervisor would.
+      // It often restarts at once, as under a supervisor.
       atMs += 1 + draw.below(2) * draw.below(PAUSE_MS_MAX)
     }
     return lives

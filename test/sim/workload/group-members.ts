@@ -1,9 +1,10 @@
 /**
- * Members of one consumer group that reads everything producers write, each on a machine of its own. They are killed and come
- * back all the time, so that partitions change hands and what was committed is used.
+ * Members of one consumer group that reads all data topics, each on its own machine. They are killed and restarted
+ * often, so that partitions change owners and committed offsets are used. A new owner must not start below an
+ * acknowledged commit.
  *
- * Owns: what they have processed, and what they were told is committed: whoever gets a partition must begin there, or behind.
- * Must not know: how the cluster works, what has to be processed.
+ * Owns: the processed values and the acknowledged commits. Must not know: how the cluster works, what has to be
+ * processed.
  */
 import { MillraceError } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
@@ -15,10 +16,10 @@ export interface GroupMembersOptions {
   readonly bootstrap: string
   readonly count: number
   readonly topics: readonly string[]
-  /** Nobody is killed afterwards. */
+  /** No member is killed after this time. */
   readonly chaosMs: number
   readonly rng: Rng
-  /** False where the data of this partition may be lost by what its brokers went through. */
+  /** False if faults may have lost acknowledged records of this partition. */
   isKept(topic: string, partition: number): boolean
   violate(invariant: string, details: string): void
 }
@@ -26,18 +27,18 @@ export interface GroupMembersOptions {
 const GROUP = 'readers'
 /** It has two partitions here. */
 const GROUPS_TOPIC = '__consumer_offsets'
-/** Kafka's least. */
+/** The shortest session that Kafka accepts. */
 const SESSION_TIMEOUT_MS = 6000
 const HEARTBEAT_INTERVAL_MS = 500
 const KILLS_PER_MEMBER = 4
 const ABSENCE_MS_MAX = 8000
-/** Before a member that was refused tries again. */
+/** Wait before a member starts over after an error. */
 const PAUSE_MS = 500
 
 export class GroupMembers {
-  /** Values, however often each came. */
+  /** Every value that was processed at least once. */
   readonly processed = new Set<string>()
-  /** Behind the last record whose commit was acknowledged, by partition. */
+  /** The highest acknowledged commit, by partition. */
   readonly #committed = new Map<string, number>()
   readonly #options: GroupMembersOptions
   readonly #machines: readonly SimNode[]
@@ -66,7 +67,7 @@ export class GroupMembers {
   }
 
   async #read(consumer: Consumer): Promise<void> {
-    /** What was committed of each partition when this member got it. */
+    /** Each partition's committed offset when this member got it. */
     const starts = new Map<string, number>()
     const reader = consumer.subscribe(this.#options.topics, {
       commit: 'manual',
@@ -87,7 +88,7 @@ export class GroupMembers {
         await reader.commit(message)
         this.#committed.set(name, Math.max(this.#committed.get(name) ?? 0, offset + 1))
       } catch (error) {
-        // The partition is another member's by now, or the coordinator is gone: it comes again, here or there.
+        // The partition has a new owner, or the coordinator is gone. The message will be delivered again.
         if (!(error instanceof MillraceError)) throw error
       }
     }
@@ -98,7 +99,7 @@ export class GroupMembers {
     return isKept(topic, partition) && isKept(GROUPS_TOPIC, 0) && isKept(GROUPS_TOPIC, 1)
   }
 
-  /** For good. */
+  /** Kills all members for good. */
   stop(): void {
     for (const machine of this.#machines) machine.kill()
   }
@@ -116,7 +117,7 @@ export class GroupMembers {
       try {
         await this.#read(consumer)
       } catch (error) {
-        // It gave up while nothing could be reached, or its partition was deleted: applications begin anew.
+        // The consumer gave up during an outage, or its partition was deleted. Start over, as an application would.
         if (!(error instanceof MillraceError)) throw error
       }
       await new Promise<void>((resolve) => void env.timers.after(PAUSE_MS, resolve))

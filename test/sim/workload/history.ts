@@ -12,7 +12,7 @@ export interface HistoryOptions {
   readonly facts: MetadataFacts
   nowMs(): number
   violate(invariant: string, details: string): void
-  /** False where the data of this partition may be lost by what its broker went through. */
+  /** False if faults may have lost acknowledged records of this partition. */
   isKept(topic: string, partition: number): boolean
   /** How long records of the topic must stay. */
   retentionMs(topic: string): number
@@ -51,7 +51,7 @@ export class History {
     this.#pending.set(operation.id, { operation, invokedMs: this.#options.nowMs() })
   }
 
-  /** @param topicId of what was created */
+  /** @param topicId the id of the topic that the operation created */
   resolve(operation: Operation, outcome: Outcome, topicId: string | null): void {
     const { invokedMs } = this.#pending.get(operation.id)!
     this.#pending.delete(operation.id)
@@ -78,13 +78,13 @@ export class History {
     this.of(stored).acknowledge([stored.offset, stored.value])
   }
 
-  /** A topic that may be deleted has acknowledged this value. */
+  /** Notes an acknowledged value in a topic that may be deleted. */
   fill(topic: string, value: string): void {
     const values = this.filled.get(topic) ?? new Map<string, number>()
     this.filled.set(topic, values.set(value, this.#options.nowMs()))
   }
 
-  /** Something below this offset may have been deleted, whatever its client was told, or have expired. */
+  /** Records below this offset may have expired, or been deleted by a request that was not acknowledged. */
   mayBeGoneBefore(place: Place): number {
     const asked = this.of(place).mayBeDeletedBefore
     return this.expires(place.topic) ? Math.max(asked, this.#starts.get(nameOf(place)) ?? Infinity) : asked

@@ -1,7 +1,7 @@
-/** Who works on what in a run, and from when on. */
+/** The names of a run's clients and topics, and when the clients start. */
 import type { LoadConfig } from '../run/swarm-config.ts'
 
-/** The cluster is up by then, if nothing is in its way. */
+/** Without faults, the cluster is up by then. */
 export const START_MS = 1500
 export const DATA_PARTITIONS = 3
 

@@ -1,4 +1,4 @@
-/** What clients do in a run, with all that is random about it drawn: it can be written down, cut and replayed. */
+/** The operations of clients, as plain data with no randomness left, so that they can be saved, shrunk and replayed. */
 import type { AssignorName } from '@millrace/consumer-client'
 import type { MetadataImage } from '@millrace/metadata'
 import type { FlushPolicy } from '../run/swarm-config.ts'
@@ -11,7 +11,7 @@ export type Operation = OperationBase &
         readonly partitions: number
         /** 1 when left out. */
         readonly replicas?: number
-        /** On top of `min.insync.replicas`. */
+        /** Topic settings in addition to `min.insync.replicas`. */
         readonly configs?: Readonly<Record<string, string>>
       }
     | { readonly kind: 'delete'; readonly topic: string }
@@ -23,10 +23,10 @@ export type Operation = OperationBase &
         readonly partition: number
         readonly values: string[]
       }
-    /** To the first partition of a topic that may be deleted, and made again, at any time. */
+    /** Writes to partition 0 of a topic that may be deleted and recreated at any time. */
     | { readonly kind: 'fill'; readonly topic: string; readonly values: readonly string[] }
     | { readonly kind: 'read'; readonly topic: string }
-    /** All records but the last `keep`. */
+    /** Deletes all records but the last `keep`. */
     | {
         readonly kind: 'delete-records'
         readonly topic: string
@@ -34,14 +34,14 @@ export type Operation = OperationBase &
         readonly keep: number
       }
     | { readonly kind: 'minimum'; readonly topic: string; readonly replicas: number }
-    /** Of a topic, or of a broker for topics that leave it open, '' for all brokers; null: it is left open again. */
+    /** Sets the flush policy of a topic or a broker. The name '' means all brokers; the value null removes the setting. */
     | {
         readonly kind: 'flush-policy'
         readonly of: 'topic' | 'broker'
         readonly name: string
         readonly value: FlushPolicy | null
       }
-    /** Of all replicas of the topic, on one side; null: none. */
+    /** Throttles one side of all the topic's replicas; null removes the throttle. */
     | {
         readonly kind: 'throttle'
         readonly topic: string
@@ -49,7 +49,7 @@ export type Operation = OperationBase &
         readonly bytesPerSecond: number | null
       }
     | { readonly kind: 'list' }
-    /** With `backMs`, so much later the replicas that it had get it back, unless another reassignment was in progress. */
+    /** With `backMs`, the partition moves back that much later, unless another reassignment was in progress. */
     | {
         readonly kind: 'reassign'
         readonly topic: string
@@ -60,7 +60,7 @@ export type Operation = OperationBase &
     | { readonly kind: 'remove-voter'; readonly node: number }
     | { readonly kind: 'add-voter'; readonly node: number }
     | Join
-    /** The member finishes its message, commits, and says so. */
+    /** The member finishes its message, commits, and leaves the group. */
     | { readonly kind: 'leave' }
     /** The member's process dies. */
     | { readonly kind: 'crash' }
@@ -73,11 +73,11 @@ interface Join {
   readonly topics: readonly string[]
   /** All members of a group have the same. */
   readonly assignor: AssignorName
-  /** Of a static member; null: another id with each start. */
+  /** The id of a static member; null for a dynamic one. */
   readonly instanceId: string | null
-  /** The application commits every so many messages; 0: the client does it by itself, now and then. */
+  /** The application commits after this many messages; 0 means auto-commit. */
   readonly commitEvery: number
-  /** For each message. */
+  /** Processing time for each message. */
   readonly workMs: number
 }
 
@@ -97,18 +97,21 @@ export function leastInSync(replicas: number): number {
   return Math.ceil((replicas + 1) / 2) - (replicas === 2 ? 1 : 0)
 }
 
-/** The `min.insync.replicas` that a topic has: 1 if its first use created it, however many replicas it was given since. */
+/** A topic's `min.insync.replicas`. For an auto-created topic it stays 1, even if replicas are added later. */
 export function minInsyncReplicas({ configs }: MetadataImage, topic: string): number {
   return Number(configs.forTopic(topic).get(MINIMUM_KEY) ?? 1)
 }
 
 export const MINIMUM_KEY = 'min.insync.replicas'
 
-/** The key that says when a record counts as acknowledged: of topics, and of brokers for those that leave it open. */
+/** The config keys for the flush policy of a topic, and for the brokers' default. */
 export const FLUSH_KEYS = { topic: 'flush.policy', broker: 'log.flush.policy' } as const
 
-/** Alterations set it to tell-tale values, far above anything that would drop data; topics whose records expire, to seconds. */
+/**
+ * `alter` operations set it to unique values that are too large to expire anything. Topics that should expire set it to
+ * seconds.
+ */
 export const RETENTION_KEY = 'retention.ms'
 
-/** What its client was told. `info`: nothing definite. */
+/** The result that the client saw. `info` means that the outcome is unknown. */
 export type Outcome = 'ok' | 'fail' | 'info'

@@ -1,6 +1,6 @@
 /**
- * A process with the real clients in it, on a machine of its own. It lives as long as the run; each operation is an event
- * of its own, so that operations of one client overlap.
+ * A process with the real clients, on its own machine. It lives as long as the run. Each operation starts in its own
+ * event, so the operations of one client overlap.
  */
 import { Admin, type ClientOptions, MillraceError } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
@@ -22,7 +22,7 @@ export interface SimClientOptions {
   readonly machine: SimNode
   readonly bootstrap: string
   readonly history: History
-  /** Of the producer's batches; undefined: its default. With a small one several of a partition are in flight. */
+  /** The producer's batch size, if not its default. A small one puts several batches of a partition in flight. */
   readonly batchBytesMax?: number | undefined
 }
 
@@ -94,7 +94,7 @@ export class SimClient {
     return read
   }
 
-  /** From the beginning on, for ever: each as it comes. */
+  /** Reads the partition from its beginning, and never ends. */
   async follow(partition: Omit<Stored, 'offset' | 'value'>, onValue: (value: string) => void): Promise<void> {
     for await (const { value } of this.#live.consumer.assign([{ ...partition, from: 'beginning' }])) {
       onValue(value?.toString('utf8') ?? '')
@@ -220,7 +220,7 @@ export class SimClient {
     history.of(operation).acknowledgeDeletion(before)
   }
 
-  /** Ends: what was the end may be gone, where nothing was promised to stay. */
+  /** Has a timeout, because a partition that may lose data may never reach its former end offset again. */
   async #read(topic: string): Promise<void> {
     const { history } = this.#options
     const { consumer, env } = this.#live
@@ -273,7 +273,7 @@ function batchLimits(
   return batchBytesMax === undefined ? {} : { batchBytes: batchBytesMax, batchBytesMax }
 }
 
-/** What a client can't know for sure is `info`; anything that is not one of its errors is a defect. */
+/** An error that leaves the outcome unknown is `info`. Anything but a `MillraceError` is a bug. */
 function outcomeOf(error: unknown): Outcome {
   if (!(error instanceof MillraceError)) throw error
   return error.retriable || error.code === 'TIMEOUT' || error.code === 'CONNECTION' ? 'info' : 'fail'

@@ -11,8 +11,8 @@ export interface SimMemberOptions {
   readonly bootstrap: string
   readonly history: GroupHistory
   /**
-   * A power cut may take records that were acknowledged, those of static members' ids among them: a member is refused then for its
-   * former self, and its application begins anew.
+   * A power cut may lose acknowledged records, including those with the ids of static members. Such a member is then
+   * fenced by its own former id, and its application starts over.
    */
   readonly canForget: boolean
 }
@@ -21,19 +21,19 @@ type Join = Extract<MemberOperation, { readonly kind: 'join' }>
 type Reader = GroupReader<Buffer | null, Buffer | null>
 type Message = Reader extends AsyncIterable<infer T> ? T : never
 
-/** The least that brokers take. */
+/** The shortest session that brokers accept. */
 export const SESSION_MS = 6000
 export const REBALANCE_MS = 10_000
 const HEARTBEAT_MS = 500
 const COMMIT_MS = 1000
 const REQUEST_TIMEOUT_MS = 10_000
-/** No cluster is away for so long. */
+/** Longer than any outage. */
 const NO_BROKER_MS = 3_600_000
 
 export class SimMember {
   readonly machine: SimNode
   readonly #options: SimMemberOptions
-  /** What it was started for last. */
+  /** Its latest `join` operation. */
   #join: Join | null = null
   #consumer: Consumer | null = null
   #reader: Reader | null = null
@@ -45,12 +45,12 @@ export class SimMember {
     this.#options = options
   }
 
-  /** Null: it never was in one. */
+  /** Null if it has never joined a group. */
   get membership(): Pick<Join, 'group' | 'topics' | 'commitEvery'> | null {
     return this.#join
   }
 
-  /** What it reads now. */
+  /** The partitions that it reads now. */
   get partitions(): readonly TopicPartition[] {
     return this.machine.isAlive ? (this.#reader?.partitions ?? []) : []
   }
@@ -75,7 +75,7 @@ export class SimMember {
     }
   }
 
-  /** No effect where it runs, or never joined a group. */
+  /** Does nothing if it is running, or has never joined a group. */
   start(): void {
     const join = this.#join
     if (join === null || this.machine.isAlive) return
@@ -84,7 +84,7 @@ export class SimMember {
     this.machine.start((env) => this.#untilDone(env, join))
   }
 
-  /** The process ends when the group knows. */
+  /** Leaves the group; then the process ends. */
   leave(): void {
     if (this.machine.isAlive) this.machine.run(() => void this.#consumer?.close())
   }
@@ -117,7 +117,7 @@ export class SimMember {
       assignors: [assignor],
     })
     const { history } = this.#options
-    /** What the group has to have of partitions whose first message has not come yet. */
+    /** The offset that each newly assigned partition must at least start at, until its first message arrives. */
     const expected = new Map<string, number>()
     const reader: Reader = consumer.subscribe(topics, {
       commit: commitEvery === 0 ? 'processed' : 'manual',
@@ -145,7 +145,7 @@ export class SimMember {
     env.timers.after(0, () => this.machine.kill())
   }
 
-  /** The partition may be another member's by now: then the message comes again there. */
+  /** The commit may fail because the partition has a new owner, which then gets the message again. */
   async #commit(reader: Reader, group: string, message: Message): Promise<void> {
     try {
       await reader.commit(message)

@@ -1,6 +1,6 @@
 /**
- * What happens to topics apart from reads and writes: their records are deleted, the minimum of their replicas in sync
- * changes, they are deleted themselves and made again under the same name. Each operation has a stream of its own.
+ * Draws the operations on topics other than reads and writes: deleting records, changing settings, and deleting and
+ * recreating topics. Each operation has its own random stream.
  */
 import type { Rng } from '@millrace/base'
 import { FLUSH_POLICIES, type LoadConfig } from '../run/swarm-config.ts'
@@ -15,10 +15,10 @@ const DELETIONS = 8
 const MINIMUMS = 8
 const FLUSH_CHANGES = 8
 const THROTTLES = 6
-/** So that nobody who was left behind at the end needs more than seconds: all records together are a few thousand bytes. */
+/** High enough for a lagging replica to catch up in seconds: all records together are a few thousand bytes. */
 const THROTTLED_BYTES_MIN = 500
 const REMADE_TOPICS = 2
-/** Of each topic that is made again. */
+/** Operations for each recreated topic. */
 const STEPS = 14
 const REMADE_AT_ONCE = 8
 const FILLS_MEANWHILE = 8
@@ -26,7 +26,7 @@ const MEANWHILE_MS = 200
 const KEPT_MAX = 8
 const REPLICAS_MAX = 3
 
-/** Segments are full after a moment, and their files go soon after they were dropped. */
+/** Settings with which segments roll quickly, and dropped files are deleted soon. */
 export function rollingConfigs(rng: Rng, { expiry }: LoadConfig): Readonly<Record<string, string>> {
   return {
     'segment.ms': String(100 + rng.below(4000)),
@@ -35,7 +35,7 @@ export function rollingConfigs(rng: Rng, { expiry }: LoadConfig): Readonly<Recor
   }
 }
 
-/** Every other topic leaves it to its brokers. */
+/** Half of the topics use their brokers' policy. */
 export function firstFlushPolicy(rng: Rng): Readonly<Record<string, string>> {
   return rng.below(2) === 0 ? {} : { [FLUSH_KEYS.topic]: FLUSH_POLICIES[rng.below(FLUSH_POLICIES.length)]! }
 }
@@ -92,7 +92,7 @@ export function topicLives(rng: Rng, targets: WorkloadTargets, factors: readonly
   return lives
 }
 
-/** Mostly of a topic; else of one broker, or of all. */
+/** Usually changes a topic's policy; otherwise that of one broker or all. */
 function flushPolicyChange(rng: Rng, { brokers }: WorkloadTargets, factors: readonly number[]) {
   const value = [...FLUSH_POLICIES, null][rng.below(FLUSH_POLICIES.length + 1)]!
   if (rng.below(3) > 0) return { of: 'topic', name: dataTopic(rng.below(factors.length)), value } as const
@@ -100,7 +100,7 @@ function flushPolicyChange(rng: Rng, { brokers }: WorkloadTargets, factors: read
   return { of: 'broker', name: broker === 0 ? '' : String(broker), value } as const
 }
 
-/** Made, filled and deleted in no order: what is not possible then is refused. */
+/** Creates, fills or deletes a topic in random order. The cluster refuses what is impossible at that moment. */
 function remaking(rng: Rng, step: number, { load, brokers }: WorkloadTargets, admin: string) {
   const topic = `again${step % REMADE_TOPICS}`
   const kind = rng.below(7)
@@ -113,7 +113,7 @@ function remaking(rng: Rng, step: number, { load, brokers }: WorkloadTargets, ad
   return { kind: 'fill', client, topic, values: [`fill ${step}.0`, `fill ${step}.1`] } as const
 }
 
-/** Deleted between two writes, and made again between the next; the second try is for a deletion that took longer. */
+/** Deletes and recreates a topic amid writes. The second `create` is for the case that the deletion is slow. */
 function remakingAtOnce(
   rng: Rng,
   round: number,

@@ -10,9 +10,9 @@ import { firstFlushPolicy, rollingConfigs, topicLives } from './topic-lives.ts'
 export interface WorkloadTargets {
   readonly load: LoadConfig
   readonly chaosMs: number
-  /** Their ids are 1 to this. */
+  /** The number of brokers. Their ids start at 1. */
   readonly brokers: number
-  /** Nodes that may lose and get a vote. */
+  /** The nodes that may be removed from and added to the voters. */
   readonly controllers: readonly number[]
 }
 
@@ -82,7 +82,10 @@ export function planWorkload(rng: Rng, targets: WorkloadTargets): Operation[] {
   return operations.sort((a, b) => a.atMs - b.atMs || a.id - b.id)
 }
 
-/** There and back at once, within seconds, or there only. @param factors replication factor of each data topic */
+/**
+ * A move to other replicas, which may be undone at once or within seconds. @param factors replication factor of each
+ * data topic
+ */
 function reassignment(rng: Rng, factors: readonly number[], { chaosMs, brokers }: WorkloadTargets) {
   const topic = rng.below(factors.length)
   const ids = Array.from({ length: brokers }, (_, i) => i + 1)
@@ -96,7 +99,7 @@ function reassignment(rng: Rng, factors: readonly number[], { chaosMs, brokers }
   } as const
 }
 
-/** As many as are usual, where there are so many brokers; now and then fewer. */
+/** Usually three replicas, or as many as there are brokers; sometimes fewer. */
 function replicasOf(rng: Rng, brokers: number): number {
   const most = Math.min(REPLICAS_MAX, brokers)
   return rng.below(4) === 0 ? 1 + rng.below(most) : most
@@ -150,7 +153,7 @@ function oneOf<T>(rng: Rng, choices: readonly T[]): T {
   return choices[rng.below(choices.length)]!
 }
 
-/** What a run of this configuration works on. */
+/** The workload's targets for this configuration. */
 export function targetsOf(config: SwarmConfig, controllers: readonly number[]): WorkloadTargets {
   const { load, chaosMs, brokers } = config
   return { load, chaosMs, brokers, controllers }
