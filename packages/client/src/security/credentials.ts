@@ -1,12 +1,11 @@
 /** The secrets of one client: its password, or the tokens that its callback gives. They stay in private fields, which don't print. */
-import { messageOf } from '@millrace/base'
+import { messageOf, scramName } from '@millrace/base'
 import type { ClientEnv, SaslSecret } from '@millrace/base'
 import { AuthenticationError } from '../errors.ts'
 import { abortable } from '../retry/call-scope.ts'
 import { bearerMessage, checkedToken, tokenAdvice } from './bearer-token.ts'
 import { checkedSaslOptions } from './sasl-options.ts'
 import type { BearerToken, PasswordLogin, SaslOptions, TokenLogin } from './sasl-options.ts'
-import { scramName } from './scram.ts'
 
 /** What one login needs. */
 export interface Credential {

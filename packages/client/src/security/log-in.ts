@@ -1,4 +1,5 @@
 /** One login on one connection, on either wire: SaslHandshake, then the mechanism's messages in SaslAuthenticate. */
+import { LoginRefusal, scram } from '@millrace/base'
 import type { Endpoint, Entropy } from '@millrace/base'
 import { ErrorCode, errorInfo } from '@millrace/protocol'
 import { formatEndpoint } from '../bootstrap.ts'
@@ -6,8 +7,6 @@ import type { Link, RequestOptions } from '../cluster/link.ts'
 import { AuthenticationError, ConnectionError } from '../errors.ts'
 import { FIELD_END } from './bearer-token.ts'
 import type { Credential } from './credentials.ts'
-import { LoginRefusal } from './login-refusal.ts'
-import { scram } from './scram.ts'
 
 const NONCE_BYTES = 24
 

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest'
-import { scram, scramName } from '../../src/security/scram.ts'
+import { scram, scramName } from '../src/scram.ts'
 
 // The example of RFC 7677, section 3.
 const SECRET = { hash: 'sha256', name: 'user', password: 'pencil' } as const

@@ -2,7 +2,7 @@
  * The client's side of SCRAM (RFC 5802, RFC 7677): both sides prove that they know the password, and neither sends it.
  * Passwords are not normalized with SASLprep, because Kafka hashes their UTF-8 bytes as they are.
  */
-import type { ScramSecret } from '@millrace/base'
+import type { ScramSecret } from './env.ts'
 import { LoginRefusal } from './login-refusal.ts'
 
 /** Fewer rounds would make the password easier to guess from the proof. Kafka has the same minimum. */
