@@ -155,6 +155,22 @@ describe('with other tools', () => {
     },
   )
 
+  it(
+    'the heartbeat thread keeps a busy member in its group: imported, required and bundled',
+    { timeout: TIMEOUT_MS },
+    async () => {
+      const bundle = join(work, 'bundles/busy.cjs')
+      const flags = ['--bundle', '--minify', '--platform=node', `--outfile=${bundle}`]
+      await run(join(folder, 'node_modules/.bin/esbuild'), ['busy.js', ...flags], { cwd: folder })
+      await using broker = await BrokerProcess.start()
+      const outputs = [join(folder, 'busy.js'), join(folder, 'busy.cjs'), bundle].map(
+        async (program, index) =>
+          (await run(process.execPath, [program, broker.bootstrap, `busy-${index}`])).stdout,
+      )
+      expect(await Promise.all(outputs)).toEqual(['kept\n', 'kept\n', 'kept\n'])
+    },
+  )
+
   it('a bundle by webpack runs, with all codecs', { timeout: TIMEOUT_MS }, async () => {
     const output = { path: join(work, 'bundles'), filename: 'webpack.cjs' }
     const config = { mode: 'development', devtool: false, target: 'node', entry: './bundled.js', output }

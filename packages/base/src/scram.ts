@@ -9,6 +9,7 @@ import { LoginRefusal } from './login-refusal.ts'
 const ITERATIONS_MIN = 4096
 /** More rounds would keep a thread busy for seconds. Kafka allows 16,384. */
 const ITERATIONS_MAX = 1_000_000
+export const SCRAM_NONCE_BYTES = 24
 const KEY_BYTES = { sha256: 32, sha512: 64 } as const
 
 /** A user's name as SCRAM's messages carry it. */
@@ -18,25 +19,28 @@ export function scramName(username: string): string {
 
 /**
  * @param exchange sends a message to the broker and resolves with the answer
+ * @param options `mayBlock` hashes the password on this thread instead of in Node's thread pool
  * @throws LoginRefusal when the broker's answers prove nothing
  */
 export async function scram(
   { hash, name, password }: ScramSecret,
   nonce: string,
   exchange: (message: string) => Promise<string>,
+  { mayBlock = false } = {},
 ): Promise<void> {
   // Loaded here, so that clients without SCRAM start faster.
-  const { createHash, createHmac, pbkdf2 } = process.getBuiltinModule('node:crypto')
+  const { createHash, createHmac, pbkdf2, pbkdf2Sync } = process.getBuiltinModule('node:crypto')
   const hmac = (key: Buffer, text: string): Buffer => createHmac(hash, key).update(text).digest()
 
   const first = `n=${name},r=${nonce}`
   const challenge = await exchange(`n,,${first}`)
   const { nonces, salt, iterations } = parseChallenge(challenge, nonce)
-  const salted = await new Promise<Buffer>((resolve, reject) =>
-    pbkdf2(password, salt, iterations, KEY_BYTES[hash], hash, (error, key) =>
-      error ? reject(error) : resolve(key),
-    ),
-  )
+  const hashing = [password, salt, iterations, KEY_BYTES[hash], hash] as const
+  const salted = mayBlock
+    ? pbkdf2Sync(...hashing)
+    : await new Promise<Buffer>((resolve, reject) =>
+        pbkdf2(...hashing, (error, key) => (error ? reject(error) : resolve(key))),
+      )
   const final = `c=biws,r=${nonces}`
   const transcript = `${first},${challenge},${final}`
   const clientKey = hmac(salted, 'Client Key')

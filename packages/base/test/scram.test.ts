@@ -10,9 +10,9 @@ const VERDICT = 'v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4='
 
 const server = (...answers: string[]) => vi.fn(async (_message: string) => answers.shift()!)
 
-test('the messages are those of RFC 7677', async () => {
+test.each([false, true])('the messages are those of RFC 7677 (mayBlock: %s)', async (mayBlock) => {
   const exchange = server(CHALLENGE, VERDICT)
-  await scram(SECRET, NONCE, exchange)
+  await scram(SECRET, NONCE, exchange, { mayBlock })
   expect(exchange.mock.calls.flat()).toEqual([
     `n,,n=user,r=${NONCE}`,
     `c=biws,r=${NONCES},p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=`,

@@ -1,116 +1,180 @@
 /**
- * What the thread of `pulse.ts` runs. It is a string, because bundlers and Jest would lose a file of its own: plain CommonJS that
- * can import nothing of ours. That is why it has a short login of its own, beside the clients' in `client/src/security`.
+ * Generated from `pulse-thread/` by `vitest run --project tidy pulse-program --update`. Do not edit.
+ *
+ * The heartbeat thread's program is a string of CommonJS, because bundlers and Jest would lose a file of its own.
  */
-import { SERVER_NAME } from './server-name.ts'
-
-/** SaslHandshake v1, then SaslAuthenticate v0. Any refusal throws: the busy thread finds the reason when it is back. */
-const LOGIN = `
-function sized(width, content) {
-  const bytes = Buffer.concat([Buffer.alloc(width), Buffer.from(content)])
-  bytes.writeUIntBE(bytes.length - width, 0, width)
-  return bytes
+export const PULSE_PROGRAM: string = `
+"use strict";
+let node_net = require("node:net");
+let node_worker_threads = require("node:worker_threads");
+let node_events = require("node:events");
+const SERVER_NAME = /^(?![\\d.]+$)(?:(?!-)[a-z\\d-]{1,63}(?<!-)(?:\\.(?!$)|$))+$/i;
+function serverCheck(options, host) {
+  const tls = process.getBuiltinModule("node:tls");
+  const { rejectUnauthorized = true } = options;
+  const name = options.servername ?? host;
+  return {
+    rejectUnauthorized,
+    servername: SERVER_NAME.test(name) ? name : void 0,
+    checkServerIdentity: (_host, certificate) => options.checkHostname === false ? void 0 : tls.checkServerIdentity(name, certificate)
+  };
 }
-// Resolves with the answer's fields behind its error code.
-async function ask(socket, apiKey, version, body) {
-  const header = Buffer.from([0, apiKey, 0, version, 0, 0, 0, 0])
-  socket.write(sized(4, Buffer.concat([header, sized(2, 'millrace'), body])))
-  let answer = Buffer.alloc(0)
-  for await (const [chunk] of require('node:events').on(socket, 'data', { close: ['close'] })) {
-    answer = Buffer.concat([answer, chunk])
-    if (answer.length >= 4 && answer.length >= 4 + Math.min(answer.readInt32BE(0), 65536)) break
-  }
-  if (answer.readInt16BE(8) !== 0) throw new Error('refused')
-  return answer.subarray(10)
+var LoginRefusal = class extends Error {
+  name = "LoginRefusal";
+};
+const ITERATIONS_MIN = 4096;
+const ITERATIONS_MAX = 1e6;
+const KEY_BYTES = {
+  sha256: 32,
+  sha512: 64
+};
+async function scram({ hash, name, password }, nonce, exchange, { mayBlock = false } = {}) {
+  const { createHash, createHmac, pbkdf2, pbkdf2Sync } = process.getBuiltinModule("node:crypto");
+  const hmac = (key, text) => createHmac(hash, key).update(text).digest();
+  const first = \`n=\${name},r=\${nonce}\`;
+  const challenge = await exchange(\`n,,\${first}\`);
+  const { nonces, salt, iterations } = parseChallenge(challenge, nonce);
+  const hashing = [
+    password,
+    salt,
+    iterations,
+    KEY_BYTES[hash],
+    hash
+  ];
+  const salted = mayBlock ? pbkdf2Sync(...hashing) : await new Promise((resolve, reject) => pbkdf2(...hashing, (error, key) => error ? reject(error) : resolve(key)));
+  const final = \`c=biws,r=\${nonces}\`;
+  const transcript = \`\${first},\${challenge},\${final}\`;
+  const clientKey = hmac(salted, "Client Key");
+  const signature = hmac(createHash(hash).update(clientKey).digest(), transcript);
+  const [verdict = ""] = (await exchange(\`\${final},p=\${Buffer.from(clientKey.map((byte, at) => byte ^ signature[at])).toString("base64")}\`)).split(",");
+  if (verdict.startsWith("e=")) throw new LoginRefusal(\`the broker refuses the login (\${verdict.slice(2)}): check sasl.username and sasl.password\`);
+  if (verdict !== \`v=\${hmac(hmac(salted, "Server Key"), transcript).toString("base64")}\`) throw new LoginRefusal("the server can't prove that it knows the password: check that this address is your broker's");
 }
-async function logIn(socket, login) {
-  await ask(socket, 17, 1, sized(2, login.mechanism))
+function parseChallenge(challenge, nonce) {
+  const [, nonces = "", salt = "", rounds = ""] = /^r=([^,]+),s=([^,]+),i=(\\d+)(?:,|$)/.exec(challenge) ?? [];
+  if (!nonces.startsWith(nonce)) throw new LoginRefusal("the server's SCRAM challenge is not for this login: check that this address is your broker's");
+  const iterations = Number(rounds);
+  if (iterations < ITERATIONS_MIN || iterations > ITERATIONS_MAX) throw new LoginRefusal(\`the broker asks for \${iterations} SCRAM iterations: set the password again with \${ITERATIONS_MIN} to \${ITERATIONS_MAX}\`);
+  return {
+    nonces,
+    salt: Buffer.from(salt, "base64"),
+    iterations
+  };
+}
+const SASL_HANDSHAKE = {
+  key: 17,
+  version: 1
+};
+const SASL_AUTHENTICATE = {
+  key: 36,
+  version: 0
+};
+const ANSWER_BYTES_MAX = 65536;
+const ERROR_CODE_AT = 8;
+async function logIn(socket, secret) {
+  await ask(socket, SASL_HANDSHAKE, sized(2, secret.mechanism));
   const exchange = async (message) => {
-    const fields = await ask(socket, 36, 0, sized(4, message))
-    return fields.toString('utf8', 2 + Math.max(0, fields.readInt16BE(0)) + 4)
+    const fields = await ask(socket, SASL_AUTHENTICATE, sized(4, message));
+    return fields.toString("utf8", 2 + Math.max(0, fields.readInt16BE(0)) + 4);
+  };
+  if (!("hash" in secret)) return void await exchange(secret.message);
+  await scram(secret, process.getBuiltinModule("node:crypto").randomBytes(24).toString("hex"), exchange, { mayBlock: true });
+}
+async function ask(socket, { key, version }, body) {
+  const header = Buffer.from([
+    0,
+    key,
+    0,
+    version,
+    0,
+    0,
+    0,
+    0
+  ]);
+  socket.write(sized(4, Buffer.concat([
+    header,
+    sized(2, "millrace"),
+    body
+  ])));
+  let answer = Buffer.alloc(0);
+  for await (const [chunk] of (0, node_events.on)(socket, "data", { close: ["close"] })) {
+    answer = Buffer.concat([answer, chunk]);
+    if (answer.length >= 4 && answer.length >= 4 + Math.min(answer.readInt32BE(0), ANSWER_BYTES_MAX)) break;
   }
-  await ('hash' in login ? scram(login, exchange) : exchange(login.message))
+  const errorCode = answer.readInt16BE(ERROR_CODE_AT);
+  if (errorCode !== 0) throw new LoginRefusal(\`the broker refuses the login with error \${errorCode}\`);
+  return answer.subarray(10);
 }
-async function scram({ hash, name, password }, exchange) {
-  const crypto = require('node:crypto')
-  const hmac = (key, text) => crypto.createHmac(hash, key).update(text).digest()
-  const nonce = crypto.randomBytes(24).toString('hex')
-  const first = 'n=' + name + ',r=' + nonce
-  const challenge = await exchange('n,,' + first)
-  const [nonces, salt, rounds] = challenge.split(',').map((field) => field.slice(2))
-  if (!nonces.startsWith(nonce) || !(rounds >= 4096 && rounds <= 1e6)) throw new Error('bad challenge')
-  const salted = crypto.pbkdf2Sync(password, Buffer.from(salt, 'base64'), Number(rounds), hash === 'sha256' ? 32 : 64, hash)
-  const final = 'c=biws,r=' + nonces
-  const transcript = [first, challenge, final].join()
-  const key = hmac(salted, 'Client Key')
-  const signature = hmac(crypto.createHash(hash).update(key).digest(), transcript)
-  const verdict = await exchange(final + ',p=' + key.map((byte, at) => byte ^ signature[at]).toString('base64'))
-  if (!verdict.startsWith('v=' + hmac(hmac(salted, 'Server Key'), transcript).toString('base64'))) throw new Error('bad proof')
+function sized(width, content) {
+  const bytes = Buffer.concat([Buffer.alloc(width), Buffer.from(content)]);
+  bytes.writeUIntBE(bytes.length - width, 0, width);
+  return bytes;
 }
-`
-
-export const PULSE_PROGRAM = `
-const { parentPort } = require('node:worker_threads')
-const net = require('node:net')
-const pulses = new Map()
-parentPort.on('message', ({ id, task, beats }) => {
-  const known = pulses.get(id)
-  if (known !== undefined) end(known)
-  pulses.delete(id)
-  if (task !== null) pulses.set(id, begin(task, beats))
-})
-function end(pulse) {
-  clearInterval(pulse.timer)
-  if (pulse.socket !== null) pulse.socket.destroy()
-}
-function begin(task, beats) {
-  const { frame, intervalMs, lastsMs } = task
-  const pulse = { socket: null, isReady: false, timer: null }
-  let seen = Atomics.load(beats, 0)
-  let quietMs = 0
-  pulse.timer = setInterval(() => {
-    const now = Atomics.load(beats, 0)
-    quietMs = now === seen ? quietMs + intervalMs : 0
-    seen = now
-    // One interval may fall between two beats.
-    if (quietMs < 2 * intervalMs || quietMs > lastsMs) {
-      if (pulse.socket !== null) pulse.socket.destroy()
-      return
-    }
-    if (pulse.socket === null) open(pulse, task)
-    else if (pulse.isReady) pulse.socket.write(frame)
-  }, intervalMs)
-  return pulse
-}
-function open(pulse, { endpoint, tls, login, frame }) {
-  const socket = dial(endpoint, tls)
-  pulse.socket = socket
-  pulse.isReady = false
-  // The busy thread finds out what is answered. The next beat replaces a connection that broke, or whose session ended.
-  socket.on('data', () => {}).on('error', () => socket.destroy())
-  socket.on('close', () => { if (pulse.socket === socket) pulse.socket = null })
-  socket.once(tls === undefined ? 'connect' : 'secureConnect', async () => {
-    try {
-      if (login !== undefined) await logIn(socket, login)
-      pulse.isReady = true
-      socket.write(frame)
-    } catch (error) {
-      socket.destroy(error)
-    }
-  })
-}
-function dial({ host, port }, options) {
-  // Node's 250 ms for each address of a name are too short for a broker that is far away.
-  const address = { host, port, autoSelectFamilyAttemptTimeout: 1500 }
-  if (options === undefined) return net.connect(address)
-  const tls = require('node:tls')
-  const name = options.servername ?? host
-  return tls.connect({
-    rejectUnauthorized: true,
-    ...options,
+const ADDRESS_TIMEOUT_MS = 1500;
+var RunningPulse = class {
+  #task;
+  #beats;
+  #timer;
+  #seenBeats;
+  #quietMs = 0;
+  #socket = null;
+  #isReady = false;
+  constructor(task, beats) {
+    this.#task = task;
+    this.#beats = beats;
+    this.#seenBeats = Atomics.load(beats, 0);
+    this.#timer = setInterval(() => this.#onInterval(), task.intervalMs);
+  }
+  end() {
+    clearInterval(this.#timer);
+    this.#socket?.destroy();
+  }
+  #onInterval() {
+    const { frame, intervalMs, lastsMs } = this.#task;
+    const beats = Atomics.load(this.#beats, 0);
+    this.#quietMs = beats === this.#seenBeats ? this.#quietMs + intervalMs : 0;
+    this.#seenBeats = beats;
+    if (this.#quietMs < 2 * intervalMs || this.#quietMs > lastsMs) this.#socket?.destroy();
+    else if (this.#socket === null) this.#open();
+    else if (this.#isReady) this.#socket.write(frame);
+  }
+  #open() {
+    const socket = dial(this.#task);
+    this.#socket = socket;
+    this.#isReady = false;
+    socket.on("data", () => {}).on("error", () => socket.destroy());
+    socket.on("close", () => {
+      if (this.#socket === socket) this.#socket = null;
+    });
+    socket.once(this.#task.tls === void 0 ? "connect" : "secureConnect", () => {
+      this.#onOpen(socket).catch((error) => socket.destroy(error));
+    });
+  }
+  async #onOpen(socket) {
+    const { login, frame } = this.#task;
+    if (login !== void 0) await logIn(socket, login);
+    this.#isReady = true;
+    socket.write(frame);
+  }
+};
+function dial({ endpoint: { host, port }, tls }) {
+  const address = {
+    host,
+    port,
+    autoSelectFamilyAttemptTimeout: ADDRESS_TIMEOUT_MS
+  };
+  if (tls === void 0) return (0, node_net.connect)(address);
+  const material = tls;
+  return process.getBuiltinModule("node:tls").connect({
+    ...material,
     ...address,
-    servername: ${String(SERVER_NAME)}.test(name) ? name : undefined,
-    checkServerIdentity: (_host, certificate) => (options.checkHostname === false ? undefined : tls.checkServerIdentity(name, certificate)),
-  })
+    ...serverCheck(tls, host)
+  });
 }
-${LOGIN}`
+const pulses = new Map();
+node_worker_threads.parentPort.on("message", ({ id, task, beats }) => {
+  pulses.get(id)?.end();
+  if (task === null) pulses.delete(id);
+  else pulses.set(id, new RunningPulse(task, beats));
+});
+`

@@ -3,13 +3,14 @@
  * itself. One thread serves the whole process. It starts with the first pulse and doesn't keep the process running.
  */
 import { Worker } from 'node:worker_threads'
-import type { Pulse, PulseTask } from '../env.ts'
+import type { Pulse } from '../env.ts'
 import { PULSE_PROGRAM } from './pulse-program.ts'
+import type { PulseMessage } from './pulse-thread/main.ts'
 
 let thread: Worker | null = null
 let nextId = 1
 
-function post(message: { id: number; task: PulseTask | null; beats: Int32Array }): void {
+function post(message: PulseMessage): void {
   if (thread === null) {
     const started = new Worker(PULSE_PROGRAM, {
       eval: true,

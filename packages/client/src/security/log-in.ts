@@ -1,5 +1,5 @@
 /** One login on one connection, on either wire: SaslHandshake, then the mechanism's messages in SaslAuthenticate. */
-import { LoginRefusal, scram } from '@millrace/base'
+import { LoginRefusal, scram, SCRAM_NONCE_BYTES } from '@millrace/base'
 import type { Endpoint, Entropy } from '@millrace/base'
 import { ErrorCode, errorInfo } from '@millrace/protocol'
 import { formatEndpoint } from '../bootstrap.ts'
@@ -7,8 +7,6 @@ import type { Link, RequestOptions } from '../cluster/link.ts'
 import { AuthenticationError, ConnectionError } from '../errors.ts'
 import { FIELD_END } from './bearer-token.ts'
 import type { Credential } from './credentials.ts'
-
-const NONCE_BYTES = 24
 
 interface LoginAttempt {
   readonly link: Link
@@ -70,7 +68,7 @@ async function authenticate({ link, endpoint, entropy, credential, limits }: Log
 
   const { secret } = credential
   if ('hash' in secret) {
-    await scram(secret, Buffer.from(entropy.bytes(NONCE_BYTES)).toString('hex'), exchange)
+    await scram(secret, Buffer.from(entropy.bytes(SCRAM_NONCE_BYTES)).toString('hex'), exchange)
   } else {
     const answer = await exchange(secret.message)
     // A broker refuses a token with a status and no error code. The error follows the client's acknowledgement (RFC

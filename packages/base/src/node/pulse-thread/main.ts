@@ -1,0 +1,92 @@
+/**
+ * The heartbeat thread. For each pulse it watches a counter that the main thread raises, and sends the pulse's frame while the
+ * counter stands still. It runs as the text in `../pulse-program.ts`, which is generated from this folder.
+ */
+import { connect, type Socket } from 'node:net'
+import type { SecureContextOptions } from 'node:tls'
+import { parentPort } from 'node:worker_threads'
+import type { PulseTask } from '../../env.ts'
+import { serverCheck } from '../server-check.ts'
+import { logIn } from './log-in.ts'
+
+export interface PulseMessage {
+  readonly id: number
+  /** Replaces the pulse's earlier task; null ends it. */
+  readonly task: PulseTask | null
+  /** One counter in shared memory, raised by each beat of the main thread. */
+  readonly beats: Int32Array
+}
+
+/** Node's default of 250 ms for each address of a name is too short for a broker that is far away. */
+const ADDRESS_TIMEOUT_MS = 1500
+
+class RunningPulse {
+  readonly #task: PulseTask
+  readonly #beats: Int32Array
+  readonly #timer: NodeJS.Timeout
+  #seenBeats: number
+  #quietMs = 0
+  #socket: Socket | null = null
+  #isReady = false
+
+  constructor(task: PulseTask, beats: Int32Array) {
+    this.#task = task
+    this.#beats = beats
+    this.#seenBeats = Atomics.load(beats, 0)
+    this.#timer = setInterval(() => this.#onInterval(), task.intervalMs)
+  }
+
+  end(): void {
+    clearInterval(this.#timer)
+    this.#socket?.destroy()
+  }
+
+  #onInterval(): void {
+    const { frame, intervalMs, lastsMs } = this.#task
+    const beats = Atomics.load(this.#beats, 0)
+    this.#quietMs = beats === this.#seenBeats ? this.#quietMs + intervalMs : 0
+    this.#seenBeats = beats
+    // One quiet interval means nothing: it may fall between two beats.
+    if (this.#quietMs < 2 * intervalMs || this.#quietMs > lastsMs) this.#socket?.destroy()
+    else if (this.#socket === null) this.#open()
+    else if (this.#isReady) this.#socket.write(frame)
+  }
+
+  #open(): void {
+    const socket = dial(this.#task)
+    this.#socket = socket
+    this.#isReady = false
+    // Answers and errors are dropped: the main thread gets the same ones when it is back. If the connection breaks, or the
+    // broker closes it at the end of a session, the next interval opens a new one.
+    socket.on('data', () => {}).on('error', () => socket.destroy())
+    socket.on('close', () => {
+      if (this.#socket === socket) this.#socket = null
+    })
+    socket.once(this.#task.tls === undefined ? 'connect' : 'secureConnect', () => {
+      this.#onOpen(socket).catch((error: Error) => socket.destroy(error))
+    })
+  }
+
+  async #onOpen(socket: Socket): Promise<void> {
+    const { login, frame } = this.#task
+    if (login !== undefined) await logIn(socket, login)
+    this.#isReady = true
+    socket.write(frame)
+  }
+}
+
+function dial({ endpoint: { host, port }, tls }: PulseTask): Socket {
+  const address = { host, port, autoSelectFamilyAttemptTimeout: ADDRESS_TIMEOUT_MS }
+  if (tls === undefined) return connect(address)
+  // `TlsDialler.options` has replaced paths by the files' contents.
+  const material = tls as SecureContextOptions
+  return process.getBuiltinModule('node:tls').connect({ ...material, ...address, ...serverCheck(tls, host) })
+}
+
+const pulses = new Map<number, RunningPulse>()
+
+parentPort!.on('message', ({ id, task, beats }: PulseMessage) => {
+  pulses.get(id)?.end()
+  if (task === null) pulses.delete(id)
+  else pulses.set(id, new RunningPulse(task, beats))
+})

@@ -1,0 +1,1 @@
+require('./busy-member.cjs').busyMember(require('millrace'))
