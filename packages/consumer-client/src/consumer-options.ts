@@ -9,6 +9,8 @@ import {
 import type { ClientOptions, IsolationLevel, TracingOptions } from '@millrace/client'
 import type { GroupOptions } from './group/group-options.ts'
 import type { PartitionOffsets } from './start-offsets.ts'
+import type { Position } from './position.ts'
+import type { Unfinished } from './delivery/unfinished.ts'
 
 /** Only `bootstrap` is required; the defaults are for throughput. */
 export interface ConsumerOptions extends ClientOptions, GroupOptions, TracingOptions {
@@ -44,9 +46,6 @@ export interface ConsumerOptions extends ClientOptions, GroupOptions, TracingOpt
   readonly decompressedBytesMax?: number | undefined
 }
 
-/** What happens to a loop's current message when the loop exits by `break` or by an error. */
-export type Unfinished = 'done' | 'again'
-
 export type OffsetReset = 'earliest' | 'latest' | 'error'
 
 /** The consumer's own options, with the defaults filled in. */
@@ -55,13 +54,6 @@ export type ResolvedConsumerOptions = {
     Key in Exclude<keyof ConsumerOptions, keyof ClientOptions | keyof GroupOptions | keyof TracingOptions>
   ]-?: NonNullable<ConsumerOptions[Key]>
 }
-
-/** An offset, the first record that is not older than a time, or one of the ends of the log. */
-export type Position =
-  | 'beginning'
-  | 'end'
-  | { readonly offset: number }
-  | { readonly timestamp: number | Date }
 
 export interface ReadOptions {
   /** `false`: this reader makes no spans, although its consumer has `tracing`. For replays of old records. */
@@ -152,26 +144,9 @@ export function resolveConsumerOptions(options: ConsumerOptions): ResolvedConsum
   return resolved
 }
 
-/** @throws ConfigError for an invalid position */
-export function requirePosition(option: string, position: Position): void {
-  if (position === 'beginning' || position === 'end') return
-  if (typeof position === 'object' && position !== null) {
-    if ('offset' in position && Number.isSafeInteger(position.offset) && position.offset >= 0) return
-    if ('timestamp' in position && Number.isSafeInteger(Number(position.timestamp))) return
-  }
-  const given = JSON.stringify(position)
-  throw new ConfigError(`${option} must be 'beginning', 'end', { offset } or { timestamp }, not ${given}`)
-}
-
 /** @throws ConfigError for another value @returns whether a topic that does not exist is waited for */
 export function waitsForTopics(missingTopic: MissingTopic | undefined, isEndless: boolean): boolean {
   if (missingTopic === undefined) return isEndless
   if (missingTopic === 'wait' || missingTopic === 'error') return missingTopic === 'wait'
   throw new ConfigError(`missingTopic must be 'wait' or 'error', not ${JSON.stringify(missingTopic)}`)
-}
-
-/** @throws ConfigError for another value */
-export function requireUnfinished(unfinished: Unfinished | undefined): void {
-  if (unfinished === undefined || unfinished === 'done' || unfinished === 'again') return
-  throw new ConfigError(`unfinished must be 'done' or 'again', not ${JSON.stringify(unfinished)}`)
 }

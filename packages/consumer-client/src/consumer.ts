@@ -9,12 +9,9 @@ import {
   warnOfUnknownOptions,
 } from '@millrace/client'
 import type { CallOptions } from '@millrace/client'
-import {
-  CONSUMER_OPTION_NAMES,
-  READ_OPTION_NAMES,
-  requirePosition,
-  requireUnfinished,
-} from './consumer-options.ts'
+import { CONSUMER_OPTION_NAMES, READ_OPTION_NAMES } from './consumer-options.ts'
+import { requireUnfinished } from './delivery/unfinished.ts'
+import { requirePosition } from './position.ts'
 import { resolveConsumerOptions, waitsForTopics } from './consumer-options.ts'
 import type {
   Assignment,

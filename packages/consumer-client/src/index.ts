@@ -4,10 +4,10 @@ export type {
   ConsumerOptions,
   MissingTopic,
   OffsetReset,
-  Position,
   ReadOptions,
-  Unfinished,
 } from './consumer-options.ts'
+export type { Unfinished } from './delivery/unfinished.ts'
+export type { Position } from './position.ts'
 export type { PartitionOffset, PartitionOffsets } from './start-offsets.ts'
 export type { AssignorName } from '@millrace/member'
 export type { GroupOptions, SubscribeOptions } from './group/group-options.ts'

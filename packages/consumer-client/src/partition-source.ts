@@ -1,7 +1,7 @@
 /** The interface between a reader and the consumer group that assigns its partitions. */
 import type { LeaderEpoch, Uuid } from '@millrace/base'
 import type { TopicPartition } from '@millrace/client'
-import type { Position } from './consumer-options.ts'
+import type { Position } from './position.ts'
 import type { MessagesInHand } from './delivery/messages-in-hand.ts'
 import type { PartitionCursor } from './fetch/partition-cursor.ts'
 

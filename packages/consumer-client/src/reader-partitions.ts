@@ -1,7 +1,7 @@
 /** A reader's partitions, and the application's pauses and seeks, including those for partitions that it does not have now. */
 import { partitionName } from '@millrace/client'
 import type { TopicPartition } from '@millrace/client'
-import type { Position } from './consumer-options.ts'
+import type { Position } from './position.ts'
 import type { PartitionCursor } from './fetch/partition-cursor.ts'
 
 export class ReaderPartitions {

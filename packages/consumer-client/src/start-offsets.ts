@@ -1,8 +1,8 @@
 /** Resolves where each partition starts, including a `from` with saved offsets per partition. Pure. */
 import { ConfigError, partitionName } from '@millrace/client'
 import type { TopicPartition } from '@millrace/client'
-import type { Position } from './consumer-options.ts'
-import { requirePosition } from './consumer-options.ts'
+import type { Position } from './position.ts'
+import { requirePosition } from './position.ts'
 
 /** Offset of the next record to read of a partition. */
 export interface PartitionOffset {

@@ -2,11 +2,18 @@
  * What every decision of the controller has in common: what it may look at, and what comes out. A decision looks at
  * nothing else, so the same input gives the same records on any machine, at any time.
  */
-import type { ConfigOf, NodeId, Offset, Uuid } from '@millrace/base'
+import type { ConfigOf, LeaderEpoch, NodeId, Offset, Uuid } from '@millrace/base'
 import type { ConfigEntries, ConfigTable, MetadataImage, MetadataRecord } from '@millrace/metadata'
 import { ErrorCode } from '@millrace/protocol'
-import type { UncleanElection } from './partition-changes.ts'
 import type { controllerArea } from './controller-keys.ts'
+
+/** The election of a replica that may lack acknowledged records. Any that it lacks are lost. */
+export interface UncleanElection {
+  readonly topic: string
+  readonly partition: number
+  readonly leader: NodeId
+  readonly leaderEpoch: LeaderEpoch
+}
 
 /** Records to append, all or none. */
 export interface DecidedChanges {

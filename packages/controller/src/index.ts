@@ -10,11 +10,11 @@ export type {
   LiveSessions,
   RandomInput,
   Refusal,
+  UncleanElection,
 } from './decision.ts'
 export { type BrokerFenced, type BrokerProcess, fenceBroker } from './fence-broker.ts'
 export { firstRecords } from './first-records.ts'
 export { noteDiskState } from './disk-state.ts'
 export { growInternalTopics } from './internal-topics.ts'
 export { balanceLeaders, type LeaderBalance } from './leader-balance.ts'
-export type { UncleanElection } from './partition-changes.ts'
 export { raiseFeatureLevel } from './raise-feature-level.ts'

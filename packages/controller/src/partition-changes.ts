@@ -4,7 +4,7 @@
  *
  * Invariant: a second change of a partition in one decision starts from the result of the first.
  */
-import type { LeaderEpoch, NodeId, Uuid } from '@millrace/base'
+import type { NodeId, Uuid } from '@millrace/base'
 import {
   type BrokerImage,
   hasDirectory,
@@ -15,17 +15,9 @@ import {
   type PartitionImage,
   type TopicImage,
 } from '@millrace/metadata'
-import type { DecisionContext } from './decision.ts'
+import type { DecisionContext, UncleanElection } from './decision.ts'
 import { directoryOf } from './log-directory.ts'
 import { changePartition, type PartitionRules, type WantedPartition } from './partition-change.ts'
-
-/** The election of a replica that may lack acknowledged records. Any that it lacks are lost. */
-export interface UncleanElection {
-  readonly topic: string
-  readonly partition: number
-  readonly leader: NodeId
-  readonly leaderEpoch: LeaderEpoch
-}
 
 /** A broker's change of state that is part of this decision and not in the image yet. */
 export interface BrokerEvent {

@@ -12,10 +12,15 @@ import {
 import { metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { handleBrokerHeartbeat } from '../src/broker-heartbeat.ts'
 import { BrokerSessions } from '../src/broker-sessions.ts'
-import type { ControllerConfig, DecidedChanges, Decision, DecisionContext } from '../src/decision.ts'
+import type {
+  ControllerConfig,
+  DecidedChanges,
+  Decision,
+  DecisionContext,
+  UncleanElection,
+} from '../src/decision.ts'
 import { noteDiskState } from '../src/disk-state.ts'
 import { type BrokerProcess, fenceBroker } from '../src/fence-broker.ts'
-import type { UncleanElection } from '../src/partition-changes.ts'
 import { handleBrokerRegistration } from '../src/register-broker.ts'
 
 type RegistrationResponse = ResponseInputOf<'BrokerRegistration'>

@@ -1,7 +1,6 @@
 /** Everything that a member asks of its driver, to be done in this order. */
 import type { LeaderEpoch, Uuid } from '@millrace/base'
 import type { RequestInputOf } from '@millrace/protocol'
-import type { MemberIdentity } from './join-protocol.ts'
 import type { TopicPartition } from './partitions-by-topic.ts'
 
 export type GroupApi =
@@ -20,6 +19,14 @@ export interface MemberRequest<Api extends GroupApi = GroupApi> {
   readonly timeoutMs: number
   /** The coordinator holds it until other members have come, so it must not keep heartbeats and commits waiting. */
   readonly isHeld: boolean
+}
+
+/** The identity that commits carry. */
+export interface MemberIdentity {
+  readonly memberId: string
+  /** −1: the member is in no generation. */
+  readonly generationId: number
+  readonly groupInstanceId: string | null
 }
 
 export type Callback = 'onAssigned' | 'onRevoked' | 'onLost'

@@ -2,16 +2,8 @@
  * How a member gets and keeps its place in a group. The classic protocol is one way, and KIP-848 can be another: partitions,
  * callbacks and commits know only this interface.
  */
-import type { Problem } from './effect.ts'
+import type { MemberIdentity, Problem } from './effect.ts'
 import type { TopicPartition } from './partitions-by-topic.ts'
-
-/** The identity that commits carry. */
-export interface MemberIdentity {
-  readonly memberId: string
-  /** −1: the member is in no generation. */
-  readonly generationId: number
-  readonly groupInstanceId: string | null
-}
 
 export interface JoinProtocol {
   readonly identity: MemberIdentity

@@ -38,7 +38,8 @@ export {
 export { imageDifferenceRecords } from './image/image-difference.ts'
 export { imageRecords } from './image/image-records.ts'
 export { type ImagePosition, MetadataImage } from './image/metadata-image.ts'
-export type { LocatedPartition, PartitionImage, TopicImage } from './image/topics-image.ts'
+export type { LocatedPartition } from './image/topics-image.ts'
+export type { PartitionImage, TopicImage } from './image/topic-image.ts'
 export { collisionKey, INTERNAL_TOPICS, invalidTopicName, isInternalTopic } from './topic-name.ts'
 export {
   FEATURE_LEVEL_MAX,

@@ -8,10 +8,10 @@ export { Partition, type PartitionRead, type PartitionDependencies } from './par
 export { AlterPartitionQueue } from './replica/alter-partition-queue.ts'
 export { ReplicaFetcher } from './replica/fetcher/replica-fetcher.ts'
 export { ReplicaClock } from './replica/replica-clock.ts'
-export type { ReplicaDriver } from './replica/replica-driver.ts'
 export type { ReplicaFetchWaiter, ServingReplica } from './replica/replica-fetch.ts'
 export type {
   ProposingReplica,
+  CheckpointedReplica,
   ReplicaCheckpoint,
   ReplicaDependencies,
 } from './replica/replica-dependencies.ts'

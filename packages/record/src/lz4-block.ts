@@ -2,7 +2,6 @@
  * LZ4 blocks in plain TypeScript (lz4_Block_format.md), used if the native package is missing. As in `lz4-napi`, each
  * block is prefixed with its decompressed size as a little-endian uint32.
  */
-import type { Lz4Library } from './optional-codec.ts'
 import { repeat } from './snappy-block.ts'
 
 const PREFIX_BYTES = 4
@@ -13,6 +12,12 @@ const OFFSET_MAX = 65_535
 /** The format's two rules for the end of a block: the last 5 bytes are literals, and no match starts in the last 12. */
 const LAST_LITERALS = 5
 const LAST_MATCH_DISTANCE = 12
+
+/** Raw LZ4 blocks, prefixed with the decompressed size as a little-endian uint32. That size bounds the output. */
+export interface Lz4Library {
+  compressSync(bytes: Uint8Array): Buffer
+  uncompressSync(bytes: Uint8Array): Buffer
+}
 
 export const lz4Blocks: Lz4Library = { compressSync: compressBlock, uncompressSync: uncompressBlock }
 

@@ -9,7 +9,7 @@
 import type { BatchError } from './batch-error.ts'
 import { batchError, isBatchError } from './batch-error.ts'
 import type { Surplus } from './compression-type.ts'
-import type { Lz4Library } from './optional-codec.ts'
+import type { Lz4Library } from './lz4-block.ts'
 import { lz4 } from './optional-codec.ts'
 import { xxhash32 } from './xxhash32.ts'
 

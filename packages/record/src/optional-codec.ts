@@ -5,20 +5,8 @@
  */
 import { loadNativeModule } from '@millrace/base'
 import { compressionName, CompressionType } from './compression-type.ts'
-import { lz4Blocks } from './lz4-block.ts'
-import { snappyBlocks } from './snappy-block.ts'
-
-/** Raw snappy blocks. Both functions throw when the input is not what they expect. */
-export interface SnappyLibrary {
-  compressSync(bytes: Uint8Array): Buffer
-  uncompressSync(bytes: Uint8Array): Buffer
-}
-
-/** Raw LZ4 blocks, prefixed with the decompressed size as a little-endian uint32. That size bounds the output. */
-export interface Lz4Library {
-  compressSync(bytes: Uint8Array): Buffer
-  uncompressSync(bytes: Uint8Array): Buffer
-}
+import { lz4Blocks, type Lz4Library } from './lz4-block.ts'
+import { snappyBlocks, type SnappyLibrary } from './snappy-block.ts'
 
 /** The batch needs a codec that this Node version lacks, or an unknown one. */
 export class UnsupportedCompressionError extends Error {

@@ -2,7 +2,6 @@
  * Raw snappy blocks in plain TypeScript (format_description.txt of google/snappy): the length as a varint, then literals
  * and copies. Used where the native package is missing.
  */
-import type { SnappyLibrary } from './optional-codec.ts'
 
 const HASH_BITS = 14
 const HASH_FACTOR = 0x1e35a7bd
@@ -13,6 +12,12 @@ const COPY_BYTES_MAX = 64
 const OFFSET_MAX = 65_535
 
 const Tag = { literal: 0, copy1: 1, copy2: 2, copy4: 3 } as const
+
+/** Raw snappy blocks. Both functions throw when the input is not what they expect. */
+export interface SnappyLibrary {
+  compressSync(bytes: Uint8Array): Buffer
+  uncompressSync(bytes: Uint8Array): Buffer
+}
 
 export const snappyBlocks: SnappyLibrary = { compressSync: compressBlock, uncompressSync: uncompressBlock }
 

@@ -5,7 +5,7 @@
  */
 import type { BatchError } from './batch-error.ts'
 import { batchError } from './batch-error.ts'
-import type { SnappyLibrary } from './optional-codec.ts'
+import type { SnappyLibrary } from './snappy-block.ts'
 import { snappy } from './optional-codec.ts'
 
 const MAGIC = Buffer.from('82534e4150505900', 'hex')

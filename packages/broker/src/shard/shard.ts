@@ -24,7 +24,7 @@ import {
   StagedWrites,
   WaitingBytes,
 } from '@millrace/partition'
-import type { ReplicaDriver, ReplicaDependencies } from '@millrace/partition'
+import type { CheckpointedReplica, ReplicaDependencies } from '@millrace/partition'
 import type { TopicPartition } from '@millrace/storage'
 import { GroupCoordinators } from '../coordinator/group-coordinators.ts'
 import { GroupRouter } from '../coordinator/group-router.ts'
@@ -464,7 +464,7 @@ function checkpointOf({
   log,
   highWatermark,
   owedEndOffset,
-}: ReplicaDriver): PartitionCheckpoint {
+}: CheckpointedReplica): PartitionCheckpoint {
   const { recoveryPoint, logStartOffset } = log
   return { topic, partition, recoveryPoint, logStartOffset, highWatermark, owedEndOffset }
 }

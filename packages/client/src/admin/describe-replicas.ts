@@ -4,8 +4,8 @@
  */
 import type { NodeId } from '@millrace/base'
 import type { ResponseOf } from '@millrace/protocol'
-import { partitionName } from '../cluster/by-leader.ts'
-import type { TopicPartition } from '../cluster/by-leader.ts'
+import { partitionName } from '../cluster/topic-partition.ts'
+import type { TopicPartition } from '../cluster/topic-partition.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { BrokerMetadata } from '../cluster/metadata-cache.ts'
 import { isTooOld } from '../cluster/older-brokers.ts'

@@ -10,21 +10,7 @@ import { formatEndpoint } from '../bootstrap.ts'
 import { BrokerError, ConnectionError } from '../errors.ts'
 import type { CallScope } from '../retry/call-scope.ts'
 import type { Cluster } from './cluster.ts'
-
-export interface TopicPartition {
-  readonly topic: string
-  readonly partition: number
-}
-
-/** `topic-partition`, as Kafka writes it. */
-export function partitionName({ topic, partition }: TopicPartition): string {
-  return `${topic}-${partition}`
-}
-
-/** Groups partitions by topic, as most requests need them. */
-export function byTopic<Place extends TopicPartition>(partitions: readonly Place[]): [string, Place[]][] {
-  return [...Map.groupBy(partitions, ({ topic }) => topic)]
-}
+import { type TopicPartition, partitionName } from './topic-partition.ts'
 
 /**
  * @param send asks one leader about some of the partitions, once; outcomes are keyed by `partitionName`

@@ -1,5 +1,5 @@
 /** The events that clients publish on `node:diagnostics_channel`. No event holds keys, values, headers or credentials. */
-import type { TopicPartition } from '../cluster/by-leader.ts'
+import type { TopicPartition } from '../cluster/topic-partition.ts'
 import type { Wire } from '../cluster/link.ts'
 
 /** All events of a client carry the same object, so it can be the key of a `WeakMap`. */

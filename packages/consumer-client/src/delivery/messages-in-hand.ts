@@ -4,7 +4,7 @@
  */
 import type { Clock } from '@millrace/base'
 import type { TopicPartition } from '@millrace/client'
-import type { Unfinished } from '../consumer-options.ts'
+import type { Unfinished } from './unfinished.ts'
 import type { PartitionCursor } from '../fetch/partition-cursor.ts'
 import type { OpenBatch } from './open-batch.ts'
 

@@ -8,7 +8,7 @@
 import { NO_LEADER_EPOCH, NO_NODE } from '@millrace/base'
 import type { LeaderEpoch, NodeId, Uuid } from '@millrace/base'
 import type { EpochStart } from '@millrace/member'
-import type { Position } from '../consumer-options.ts'
+import type { Position } from '../position.ts'
 import { ReadReplica } from './read-replica.ts'
 
 const UNKNOWN = -1

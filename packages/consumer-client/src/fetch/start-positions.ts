@@ -1,7 +1,7 @@
 /** Turns positions into offsets, with ListOffsets for those that are not offsets already. */
 import { listOffsets } from '@millrace/client'
 import type { CallScope, Cluster, IsolationLevel, TopicPartition } from '@millrace/client'
-import type { Position } from '../consumer-options.ts'
+import type { Position } from '../position.ts'
 
 export interface PositionQuery extends TopicPartition {
   readonly at: Position

@@ -3,8 +3,10 @@ import { ConfigError, requireBetween, withDefaults } from '@millrace/client'
 import type { TopicPartition } from '@millrace/client'
 import { assignors } from '@millrace/member'
 import type { AssignorName } from '@millrace/member'
-import { requirePosition, requireUnfinished } from '../consumer-options.ts'
-import type { Position, Unfinished } from '../consumer-options.ts'
+import { requireUnfinished } from '../delivery/unfinished.ts'
+import { requirePosition } from '../position.ts'
+import type { Unfinished } from '../delivery/unfinished.ts'
+import type { Position } from '../position.ts'
 
 /** Options of a consumer that shares the work of a group. Only `group` is required. */
 export interface GroupOptions {

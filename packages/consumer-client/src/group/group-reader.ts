@@ -2,7 +2,7 @@
 import type { Clock } from '@millrace/base'
 import { ConfigError } from '@millrace/client'
 import type { TopicPartition } from '@millrace/client'
-import type { Position } from '../consumer-options.ts'
+import type { Position } from '../position.ts'
 import type { MessageBatch } from '../message-batch.ts'
 import type { Message } from '../message.ts'
 import { wallTimeOf } from '../reader-status.ts'

@@ -3,8 +3,7 @@
  * and must know that its session is valid.
  */
 import { ErrorCode } from '@millrace/protocol'
-import type { Problem } from '../effect.ts'
-import type { MemberIdentity } from '../join-protocol.ts'
+import type { MemberIdentity, Problem } from '../effect.ts'
 import { isRetriableCode } from '../outbox.ts'
 import type { Outbox } from '../outbox.ts'
 

@@ -3,7 +3,7 @@
  */
 import type { LeaderEpoch } from '@millrace/base'
 import { type MetadataRecordOf, NO_LEADER_CHANGE } from '@millrace/protocol'
-import type { PartitionImage } from '../image/topics-image.ts'
+import type { PartitionImage } from '../image/topic-image.ts'
 
 /** A record that names a leader raises the leader epoch, even if the leader stays the same. */
 export function changedPartition(

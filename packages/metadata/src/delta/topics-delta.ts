@@ -6,7 +6,8 @@
  */
 import { assert, type Uuid } from '@millrace/base'
 import type { MetadataRecordOf } from '@millrace/protocol'
-import { type PartitionImage, type TopicImage, TopicsImage } from '../image/topics-image.ts'
+import { TopicsImage } from '../image/topics-image.ts'
+import type { PartitionImage, TopicImage } from '../image/topic-image.ts'
 import type { PartitionDifference } from '../image/leadership-index.ts'
 import type { PersistentMapEditor } from '../image/persistent-map.ts'
 import { changedPartition } from './changed-partition.ts'

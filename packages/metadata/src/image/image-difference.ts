@@ -8,7 +8,7 @@ import type { BrokerEndpoint, BrokerFeature, BrokerImage } from './brokers-image
 import { type ConfigEntries, ConfigHistoryType, ConfigResourceType } from './configs-image.ts'
 import { brokerRecord, partitionRecord, producerIdsRecord, topicRecords } from './image-records.ts'
 import type { MetadataImage } from './metadata-image.ts'
-import type { PartitionImage, TopicImage } from './topics-image.ts'
+import type { PartitionImage, TopicImage } from './topic-image.ts'
 
 /**
  * @param to an image of the same cluster, not older than `from`

@@ -6,7 +6,7 @@ import { NO_NODE } from '@millrace/base'
 import { metadataRecord, type MetadataRecord } from '@millrace/protocol'
 import type { BrokerImage } from './brokers-image.ts'
 import type { MetadataImage } from './metadata-image.ts'
-import type { PartitionImage, TopicImage } from './topics-image.ts'
+import type { PartitionImage, TopicImage } from './topic-image.ts'
 
 /** Features first, as every metadata log begins, so that a reader knows at once whether it can read the rest. */
 export function* imageRecords(image: MetadataImage): IterableIterator<MetadataRecord> {

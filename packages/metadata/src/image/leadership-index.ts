@@ -7,7 +7,7 @@
  */
 import { NO_NODE, type NodeId, type Uuid } from '@millrace/base'
 import { PersistentMap } from './persistent-map.ts'
-import type { PartitionImage, TopicImage } from './topics-image.ts'
+import type { PartitionImage, TopicImage } from './topic-image.ts'
 
 /** Partition indexes by topic id. */
 type Partitions = PersistentMap<ReadonlySet<number>>

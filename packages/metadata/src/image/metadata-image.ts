@@ -5,7 +5,8 @@
 import { NO_NODE, NO_OFFSET, NO_TIMESTAMP, type NodeId, type Offset, type TimestampMs } from '@millrace/base'
 import type { BrokersImage } from './brokers-image.ts'
 import { ConfigsImage } from './configs-image.ts'
-import { type PartitionImage, TopicsImage } from './topics-image.ts'
+import { TopicsImage } from './topics-image.ts'
+import type { PartitionImage } from './topic-image.ts'
 
 /** How far into the metadata log an image goes. */
 export interface ImagePosition {

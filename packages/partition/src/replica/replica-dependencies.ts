@@ -10,8 +10,8 @@ import type {
   ReplicationEffect,
   ReplicationSettings,
 } from '@millrace/replication'
+import type { Log } from '@millrace/storage'
 import type { Deadlines } from '../deadlines.ts'
-import type { ReplicaDriver } from './replica-driver.ts'
 import type { ReplicaFetches } from './replica-fetch.ts'
 
 /** What all replicas of a shard share. */
@@ -34,7 +34,14 @@ export interface ReplicaDependencies {
   /** Called repeatedly while a leader suspects that it has been replaced. */
   onDoubted(): void
   /** Durably saves this replica's checkpoint. */
-  saveCheckpoint(replica: ReplicaDriver): Promise<void>
+  saveCheckpoint(replica: CheckpointedReplica): Promise<void>
+}
+
+/** What `saveCheckpoint` needs from a replica. */
+export interface CheckpointedReplica extends ReplicaCheckpoint {
+  readonly topic: string
+  readonly index: number
+  readonly log: Log
 }
 
 /** What `PartitionProposals` needs from a leader. */

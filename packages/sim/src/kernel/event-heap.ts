@@ -2,20 +2,7 @@
  * A binary heap of future events, ordered by (time, sequence). Cancelled events stay in it until they reach the top, or
  * until they are the majority.
  */
-import type { Incarnation } from './incarnation.ts'
-import type { EventKind } from './trace.ts'
-
-export interface SimEvent {
-  timeMs: number
-  sequence: number
-  readonly kind: EventKind
-  /** The process that the event runs in; null for the world's own events. */
-  readonly owner: Incarnation | null
-  /** null once it ran or was cancelled */
-  run: (() => void) | null
-  /** In the heap, as opposed to held by a paused process. */
-  queued: boolean
-}
+import type { SimEvent } from './incarnation.ts'
 
 /** Below this many, cancelled events are not worth a clean-up. */
 const CANCELLED_MIN = 1024

@@ -3,7 +3,19 @@
  * incarnation, so its death drops all of that at once, and nothing reaches a later incarnation.
  */
 import { SimulatedStop } from './simulated-stop.ts'
-import type { SimEvent } from './event-heap.ts'
+import type { EventKind } from './trace.ts'
+
+export interface SimEvent {
+  timeMs: number
+  sequence: number
+  readonly kind: EventKind
+  /** The process that the event runs in; null for the world's own events. */
+  readonly owner: Incarnation | null
+  /** null once it ran or was cancelled */
+  run: (() => void) | null
+  /** In the heap, as opposed to held by a paused process. */
+  queued: boolean
+}
 
 export class Incarnation {
   readonly node: string

@@ -8,8 +8,8 @@
  * Must not know: nodes, networks, disks.
  * Invariants: time never goes back; events of a dead incarnation never run; events of a paused one wait in order.
  */
-import { EventHeap, type SimEvent } from './event-heap.ts'
-import type { Incarnation } from './incarnation.ts'
+import { EventHeap } from './event-heap.ts'
+import type { Incarnation, SimEvent } from './incarnation.ts'
 import { microtaskDrain } from './microtasks.ts'
 import { EventKind, type Trace } from './trace.ts'
 import { Violation, type ViolationKind } from './violation.ts'

@@ -1,6 +1,5 @@
 import type { TimerId, Timers } from '@millrace/base'
-import type { SimEvent } from './event-heap.ts'
-import type { Incarnation } from './incarnation.ts'
+import type { Incarnation, SimEvent } from './incarnation.ts'
 import type { Scheduler } from './scheduler.ts'
 import type { SimClock } from './sim-clock.ts'
 import { EventKind } from './trace.ts'

@@ -4,7 +4,7 @@
  *
  * Owns: the segments between two kernels. Must not know: what the ends do with them.
  */
-import type { SimEvent } from '../kernel/event-heap.ts'
+import type { SimEvent } from '../kernel/incarnation.ts'
 import type { Scheduler } from '../kernel/scheduler.ts'
 import { EventKind } from '../kernel/trace.ts'
 import type { Link } from './link.ts'

@@ -2,7 +2,7 @@
  * TCP's keep-alive for one end of a connection: the kernel probes a peer that has been quiet, and ends the connection when the
  * peer is gone. It runs in the kernel, so a paused process still probes and answers.
  */
-import type { SimEvent } from '../kernel/event-heap.ts'
+import type { SimEvent } from '../kernel/incarnation.ts'
 import type { Scheduler } from '../kernel/scheduler.ts'
 import { EventKind } from '../kernel/trace.ts'
 

@@ -1,6 +1,7 @@
 import { seededRng } from '@millrace/base'
 import { expect, it } from 'vitest'
-import { EventHeap, type SimEvent } from '../../src/kernel/event-heap.ts'
+import { EventHeap } from '../../src/kernel/event-heap.ts'
+import type { SimEvent } from '../../src/kernel/incarnation.ts'
 import { EventKind } from '../../src/kernel/trace.ts'
 
 it('gives events back by time, then in the order in which they came, without the cancelled ones', () => {

@@ -2,7 +2,6 @@
 import type { Clock, Disk, DiskError, Logger, Offset, Uuid } from '@millrace/base'
 import type { DiskDone } from '../files/disk-step.ts'
 import type { LogConfig } from './log-config.ts'
-import type { Log } from './log.ts'
 import type { RecoveryReport } from '../recovery/recovery.ts'
 
 export interface LogOptions {
@@ -34,10 +33,18 @@ export interface LogOptions {
   readonly producerIdExpirationMs?: number
 }
 
+/** What `LogCheckpoints` reads from a `Log`. */
+export interface CheckpointedLog {
+  readonly recoveryPoint: Offset
+  readonly logStartOffset: Offset
+  readonly cleanedEndOffset: Offset
+  readonly isBeingCut: boolean
+}
+
 /** Makes a log's offsets durable. It is a `LogDirectory`, or a proxy for one in another thread. */
 export interface LogCheckpoints {
   /** Makes `log.recoveryPoint`, lowered by a truncation, durable; `done` later. */
-  persistRecoveryPoint(log: Log, done: DiskDone): void
+  persistRecoveryPoint(log: CheckpointedLog, done: DiskDone): void
   /** Makes `log.logStartOffset`, raised by retention or DeleteRecords, durable; `done` later. */
-  persistLogStartOffset(log: Log, done: DiskDone): void
+  persistLogStartOffset(log: CheckpointedLog, done: DiskDone): void
 }

@@ -1,19 +1,30 @@
 /** The state that the parts of an open log share. Each part's header says what it changes. */
+import type { DiskError, Offset } from '@millrace/base'
 import type { CompactionHistory } from '../compaction/compaction-history.ts'
+import type { Corruption } from '../files/corruption.ts'
 import type { LogConfig } from './log-config.ts'
-import type { LogOptions } from './log-options.ts'
+import type { CheckpointedLog, LogOptions } from './log-options.ts'
 import type { LogReader } from './log-reader.ts'
 import type { LogAppender } from './log-appender.ts'
 import type { DroppedSegments } from './dropped-segments.ts'
 import type { SegmentList } from './segment-list.ts'
-import type { Log } from './log.ts'
 import type { Flusher } from '../flush/flusher.ts'
 import type { LeaderEpochCache } from '../files/leader-epoch-cache.ts'
 import type { LogProducers } from '../producer/log-producers.ts'
+import type { ProducerEntry } from '../producer/producer-entry.ts'
+
+/** What the parts read from the `Log` that owns them. */
+interface LogState extends CheckpointedLog {
+  readonly config: LogConfig
+  readonly logEndOffset: Offset
+  readonly sizeBytes: number
+  readonly failure: DiskError | null
+  readonly corruption: Corruption | null
+  readonly producers: readonly ProducerEntry[]
+}
 
 export interface LogParts {
-  /** The log's public interface. */
-  readonly log: Log
+  readonly log: LogState
   readonly options: LogOptions
   readonly segments: SegmentList
   readonly epochs: LeaderEpochCache

@@ -1,0 +1,33 @@
+/** One topic and its partitions, at one offset of the metadata log. */
+import type { LeaderEpoch, NodeId, Uuid } from '@millrace/base'
+
+export interface PartitionImage {
+  /** In order of preference for the leadership. */
+  readonly replicas: readonly NodeId[]
+  readonly isr: readonly NodeId[]
+  readonly removingReplicas: readonly NodeId[]
+  readonly addingReplicas: readonly NodeId[]
+  /** Out of sync, yet known to hold everything below the high watermark (KIP-966). */
+  readonly eligibleLeaderReplicas: readonly NodeId[]
+  /**
+   * Replicas that were in sync or eligible since the ISR became too small, but no longer are. An unclean election tries
+   * them first.
+   */
+  readonly lastKnownElr: readonly NodeId[]
+  /** In which log directory each replica was last in sync, in the order of `replicas`. */
+  readonly directories: readonly Uuid[]
+  /** `NO_NODE` while there is none. */
+  readonly leader: NodeId
+  /** Rises with every election, also when the same broker is elected again. Never falls for the same topic id. */
+  readonly leaderEpoch: LeaderEpoch
+  /** Rises with every change of this partition. */
+  readonly partitionEpoch: number
+  /** 1 while the leader recovers from an unclean election. */
+  readonly leaderRecoveryState: number
+}
+
+export interface TopicImage {
+  readonly name: string
+  readonly id: Uuid
+  readonly partitions: readonly PartitionImage[]
+}
