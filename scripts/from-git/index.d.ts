@@ -2765,6 +2765,13 @@ interface CallScope {
   readonly deadlineMs: number;
   readonly signal: AbortSignal | undefined;
 }
+/** A partition, named by its topic and its number. */
+interface TopicPartition {
+  readonly topic: string;
+  readonly partition: number;
+}
+/** `topic-partition`, as Kafka writes it. */
+export declare function partitionName({ topic, partition }: TopicPartition): string;
 /** All events of a client carry the same object, so it can be the key of a `WeakMap`. */
 interface ClientIdentity {
   readonly kind: 'producer' | 'consumer' | 'admin';
@@ -3037,121 +3044,6 @@ declare class Cluster {
   /** Closes all connections; requests in flight reject. */
   close(): void;
 }
-/**
- * The Standard Schema interface, version 1 (https://standardschema.dev): what zod, valibot, arktype and others
- * implement, so that `json(schema)` takes any of them without depending on one.
- */
-interface StandardSchema<Input = unknown, Output = Input> {
-  readonly '~standard': {
-    readonly version: 1;
-    readonly vendor: string;
-    readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>;
-    /** Exists only for the compiler. */
-    readonly types?: {
-      readonly input: Input;
-      readonly output: Output;
-    } | undefined;
-  };
-}
-type SchemaResult<Output> = {
-  readonly value: Output;
-  readonly issues?: undefined;
-} | {
-  readonly issues: readonly SchemaIssue[];
-};
-interface SchemaIssue {
-  readonly message: string;
-  readonly path?: readonly (PropertyKey | {
-    readonly key: PropertyKey;
-  })[] | undefined;
-}
-/** What a caller has to pass for this schema: the type before transformations and defaults. */
-type SchemaInput<Schema extends StandardSchema> = NonNullable<Schema['~standard']['types']>['input'];
-/** What validation gives back: the type after transformations and defaults. */
-type SchemaOutput<Schema extends StandardSchema> = NonNullable<Schema['~standard']['types']>['output'];
-/** The common class: `catch (error) { if (error instanceof MillraceError && error.retriable) … }`. */
-export declare class MillraceError extends Error {
-  static readonly [KIND]: string;
-  readonly name: string;
-  /** Stable name for programs, such as `TIMEOUT` or Kafka's `TOPIC_ALREADY_EXISTS`. */
-  readonly code: string;
-  /** Whether the same call may succeed later without a change. The clients have already retried such errors. */
-  readonly retriable: boolean;
-  constructor(code: string, message: string, retriable?: boolean, cause?: unknown);
-  /** True for errors of another installed copy of the clients as well. */
-  static [Symbol.hasInstance](value: unknown): boolean;
-}
-/** A broker refused: `code` is Kafka's name of the error and `errorCode` its number. */
-export declare class BrokerError extends MillraceError {
-  static readonly [KIND] = "BrokerError";
-  readonly name = "BrokerError";
-  readonly errorCode: number;
-  /** Whether the error says that what the client knows about leaders and brokers is out of date. */
-  readonly refreshMetadata: boolean;
-  /**
-   * @param what the operation and its object, such as `produce to flights-3`
-   * @param detail the broker's own message, when it sent one
-   */
-  constructor(errorCode: number, what: string, detail?: string | null);
-}
-/** No connection could be made, or the one in use broke. */
-export declare class ConnectionError extends MillraceError {
-  static readonly [KIND] = "ConnectionError";
-  readonly name = "ConnectionError";
-  /** False if no connection was ever established, so the request was certainly not carried out. */
-  readonly wasOpen: boolean;
-  constructor(message: string, cause?: unknown, wasOpen?: boolean);
-}
-/**
- * Client and broker don't accept each other, and trying again doesn't help. `code` is `TLS` for certificates and for a
- * mix-up of TLS and plaintext ports, `SASL` for logins.
- */
-export declare class AuthenticationError extends MillraceError {
-  static readonly [KIND] = "AuthenticationError";
-  readonly name = "AuthenticationError";
-  constructor(code: 'TLS' | 'SASL', message: string, cause?: unknown);
-}
-/** The operation did not finish in its time, retries included. Whether it took effect is unknown. */
-export declare class TimeoutError extends MillraceError {
-  static readonly [KIND] = "TimeoutError";
-  readonly name = "TimeoutError";
-  constructor(message: string, cause?: unknown);
-}
-/** An option or argument that can never work. */
-export declare class ConfigError extends MillraceError {
-  static readonly [KIND] = "ConfigError";
-  readonly name = "ConfigError";
-  constructor(message: string);
-}
-/** A key or value is not what its serde expects. */
-export declare class SerdeError extends MillraceError {
-  static readonly [KIND] = "SerdeError";
-  readonly name = "SerdeError";
-  /** The validator's findings, each with `message` and `path`. Empty if validation was not the cause, as with invalid JSON. */
-  readonly issues: readonly SchemaIssue[];
-  /** @param place what was being converted, such as `value of flights-3 at offset 42` */
-  constructor(direction: 'encode' | 'decode', place: string, cause: unknown);
-}
-/** The client was closed before or during the call. */
-export declare class ClosedError extends MillraceError {
-  static readonly [KIND] = "ClosedError";
-  readonly name = "ClosedError";
-  constructor(what: string);
-}
-/** Some items of a batch operation failed; the others are done. */
-export declare class PartialFailureError extends MillraceError {
-  static readonly [KIND] = "PartialFailureError";
-  readonly name = "PartialFailureError";
-  /** By item, such as the name of the topic. */
-  readonly failures: ReadonlyMap<string, BrokerError>;
-  constructor(what: string, failures: ReadonlyMap<string, BrokerError>, total: number);
-}
-interface TopicPartition {
-  readonly topic: string;
-  readonly partition: number;
-}
-/** `topic-partition`, as Kafka writes it. */
-export declare function partitionName({ topic, partition }: TopicPartition): string;
 /**
  * `read_committed`: records of open and aborted transactions don't count, so that the log ends where the first open transaction
  * begins, at its last stable offset. `read_uncommitted`: all records do.
@@ -3574,6 +3466,115 @@ export declare class Admin {
 export declare function parseBootstrap(bootstrap: string | readonly string[] | undefined): readonly Endpoint[];
 /** Formats `host:port` for messages and map keys, with brackets around IPv6. */
 export declare function formatEndpoint({ host, port }: Endpoint): string;
+/**
+ * The Standard Schema interface, version 1 (https://standardschema.dev): what zod, valibot, arktype and others
+ * implement, so that `json(schema)` takes any of them without depending on one.
+ */
+interface StandardSchema<Input = unknown, Output = Input> {
+  readonly '~standard': {
+    readonly version: 1;
+    readonly vendor: string;
+    readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>;
+    /** Exists only for the compiler. */
+    readonly types?: {
+      readonly input: Input;
+      readonly output: Output;
+    } | undefined;
+  };
+}
+type SchemaResult<Output> = {
+  readonly value: Output;
+  readonly issues?: undefined;
+} | {
+  readonly issues: readonly SchemaIssue[];
+};
+interface SchemaIssue {
+  readonly message: string;
+  readonly path?: readonly (PropertyKey | {
+    readonly key: PropertyKey;
+  })[] | undefined;
+}
+/** What a caller has to pass for this schema: the type before transformations and defaults. */
+type SchemaInput<Schema extends StandardSchema> = NonNullable<Schema['~standard']['types']>['input'];
+/** What validation gives back: the type after transformations and defaults. */
+type SchemaOutput<Schema extends StandardSchema> = NonNullable<Schema['~standard']['types']>['output'];
+/** The common class: `catch (error) { if (error instanceof MillraceError && error.retriable) … }`. */
+export declare class MillraceError extends Error {
+  static readonly [KIND]: string;
+  readonly name: string;
+  /** Stable name for programs, such as `TIMEOUT` or Kafka's `TOPIC_ALREADY_EXISTS`. */
+  readonly code: string;
+  /** Whether the same call may succeed later without a change. The clients have already retried such errors. */
+  readonly retriable: boolean;
+  constructor(code: string, message: string, retriable?: boolean, cause?: unknown);
+  /** True for errors of another installed copy of the clients as well. */
+  static [Symbol.hasInstance](value: unknown): boolean;
+}
+/** A broker refused: `code` is Kafka's name of the error and `errorCode` its number. */
+export declare class BrokerError extends MillraceError {
+  static readonly [KIND] = "BrokerError";
+  readonly name = "BrokerError";
+  readonly errorCode: number;
+  /** Whether the error says that what the client knows about leaders and brokers is out of date. */
+  readonly refreshMetadata: boolean;
+  /**
+   * @param what the operation and its object, such as `produce to flights-3`
+   * @param detail the broker's own message, when it sent one
+   */
+  constructor(errorCode: number, what: string, detail?: string | null);
+}
+/** No connection could be made, or the one in use broke. */
+export declare class ConnectionError extends MillraceError {
+  static readonly [KIND] = "ConnectionError";
+  readonly name = "ConnectionError";
+  /** False if no connection was ever established, so the request was certainly not carried out. */
+  readonly wasOpen: boolean;
+  constructor(message: string, cause?: unknown, wasOpen?: boolean);
+}
+/**
+ * Client and broker don't accept each other, and trying again doesn't help. `code` is `TLS` for certificates and for a
+ * mix-up of TLS and plaintext ports, `SASL` for logins.
+ */
+export declare class AuthenticationError extends MillraceError {
+  static readonly [KIND] = "AuthenticationError";
+  readonly name = "AuthenticationError";
+  constructor(code: 'TLS' | 'SASL', message: string, cause?: unknown);
+}
+/** The operation did not finish in its time, retries included. Whether it took effect is unknown. */
+export declare class TimeoutError extends MillraceError {
+  static readonly [KIND] = "TimeoutError";
+  readonly name = "TimeoutError";
+  constructor(message: string, cause?: unknown);
+}
+/** An option or argument that can never work. */
+export declare class ConfigError extends MillraceError {
+  static readonly [KIND] = "ConfigError";
+  readonly name = "ConfigError";
+  constructor(message: string);
+}
+/** A key or value is not what its serde expects. */
+export declare class SerdeError extends MillraceError {
+  static readonly [KIND] = "SerdeError";
+  readonly name = "SerdeError";
+  /** The validator's findings, each with `message` and `path`. Empty if validation was not the cause, as with invalid JSON. */
+  readonly issues: readonly SchemaIssue[];
+  /** @param place what was being converted, such as `value of flights-3 at offset 42` */
+  constructor(direction: 'encode' | 'decode', place: string, cause: unknown);
+}
+/** The client was closed before or during the call. */
+export declare class ClosedError extends MillraceError {
+  static readonly [KIND] = "ClosedError";
+  readonly name = "ClosedError";
+  constructor(what: string);
+}
+/** Some items of a batch operation failed; the others are done. */
+export declare class PartialFailureError extends MillraceError {
+  static readonly [KIND] = "PartialFailureError";
+  readonly name = "PartialFailureError";
+  /** By item, such as the name of the topic. */
+  readonly failures: ReadonlyMap<string, BrokerError>;
+  constructor(what: string, failures: ReadonlyMap<string, BrokerError>, total: number);
+}
 /** How an application turns spans on. These types compile without `@opentelemetry/api`. */
 /** The module `@opentelemetry/api`, version 1. */
 interface OpenTelemetryApi {
@@ -3818,6 +3819,14 @@ interface MemberStatus {
   readonly committedAtMs: number | null;
   readonly waits: readonly MemberWait[];
 }
+/** What happens to a loop's current message when the loop exits by `break` or by an error. */
+type Unfinished = 'done' | 'again';
+/** An offset, the first record that is not older than a time, or one of the ends of the log. */
+type Position = 'beginning' | 'end' | {
+  readonly offset: number;
+} | {
+  readonly timestamp: number | Date;
+};
 /** Options of a consumer that shares the work of a group. Only `group` is required. */
 interface GroupOptions {
   /** Name of the group (Kafka's `group.id`). Its members share the partitions, and resume at its committed offsets. */
@@ -3928,17 +3937,9 @@ interface ConsumerOptions extends ClientOptions, GroupOptions, TracingOptions {
   /** A compressed batch that unpacks to more bytes than this is refused. Default 134,217,728. */
   readonly decompressedBytesMax?: number | undefined;
 }
-/** What happens to a loop's current message when the loop exits by `break` or by an error. */
-type Unfinished = 'done' | 'again';
 type OffsetReset = 'earliest' | 'latest' | 'error';
 /** The consumer's own options, with the defaults filled in. */
 type ResolvedConsumerOptions = { readonly [Key in Exclude<keyof ConsumerOptions, keyof ClientOptions | keyof GroupOptions | keyof TracingOptions>]-?: NonNullable<ConsumerOptions[Key]>; };
-/** An offset, the first record that is not older than a time, or one of the ends of the log. */
-type Position = 'beginning' | 'end' | {
-  readonly offset: number;
-} | {
-  readonly timestamp: number | Date;
-};
 interface ReadOptions {
   /** `false`: this reader makes no spans, although its consumer has `tracing`. For replays of old records. */
   readonly tracing?: false | undefined;
@@ -5171,22 +5172,6 @@ interface BrokerImage {
   readonly isDiskFull: boolean;
 }
 type BrokersImage = ReadonlyMap<NodeId, BrokerImage>;
-/** One partition before and after a change; undefined if it does not exist on that side. */
-interface PartitionDifference {
-  readonly topicId: Uuid;
-  readonly partitionId: number;
-  readonly before: PartitionImage | undefined;
-  readonly after: PartitionImage | undefined;
-}
-declare class LeadershipIndex {
-  #private;
-  private constructor();
-  static of(topics: Iterable<TopicImage>): LeadershipIndex;
-  /** The partitions that the broker may lead, by topic id and unordered. For `NO_NODE`: the leaderless partitions. */
-  entries(broker: NodeId): IterableIterator<[Uuid, ReadonlySet<number>]>;
-  /** The cost is proportional to the size of the change. */
-  changed(changes: Iterable<PartitionDifference>): LeadershipIndex;
-}
 interface PartitionImage {
   /** In order of preference for the leadership. */
   readonly replicas: readonly NodeId[];
@@ -5215,6 +5200,22 @@ interface TopicImage {
   readonly name: string;
   readonly id: Uuid;
   readonly partitions: readonly PartitionImage[];
+}
+/** One partition before and after a change; undefined if it does not exist on that side. */
+interface PartitionDifference {
+  readonly topicId: Uuid;
+  readonly partitionId: number;
+  readonly before: PartitionImage | undefined;
+  readonly after: PartitionImage | undefined;
+}
+declare class LeadershipIndex {
+  #private;
+  private constructor();
+  static of(topics: Iterable<TopicImage>): LeadershipIndex;
+  /** The partitions that the broker may lead, by topic id and unordered. For `NO_NODE`: the leaderless partitions. */
+  entries(broker: NodeId): IterableIterator<[Uuid, ReadonlySet<number>]>;
+  /** The cost is proportional to the size of the change. */
+  changed(changes: Iterable<PartitionDifference>): LeadershipIndex;
 }
 /** A partition with its topic and index. */
 interface LocatedPartition {
