@@ -6,12 +6,15 @@ import type { Offset } from '@millrace/base'
 import type { CoordinatorRecord } from '@millrace/protocol'
 import type { GroupResponse } from './message.ts'
 
-export type CoordinatorEffect =
+export type CoordinatorEffect = CoreEffect<GroupResponse, CoordinatorRecord>
+
+/** The effects of every kind of coordinator, with its own responses and stored records. */
+export type CoreEffect<Response, Stored> =
   /**
    * Append these records now, in one batch if `isAtomic`, and report `appended` or `append-failed` before any other
    * event. Always the last effect of its step.
    */
-  | { readonly kind: 'append'; readonly records: readonly CoordinatorRecord[]; readonly isAtomic?: boolean }
+  | { readonly kind: 'append'; readonly records: readonly Stored[]; readonly isAtomic?: boolean }
   /**
    * Send the response once the log is committed up to `committedOffset` (0: at once). If that fails or times out, send
    * `refusal(request, coordinatorError(…))` instead. The core is not notified, and the records stay.
@@ -19,7 +22,7 @@ export type CoordinatorEffect =
   | {
       readonly kind: 'respond'
       readonly requestId: number
-      readonly response: GroupResponse
+      readonly response: Response
       readonly committedOffset: Offset
     }
   /** Send a `timer` event at this monotonic time, replacing the earlier timer. Null cancels it. */

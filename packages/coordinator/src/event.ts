@@ -16,33 +16,37 @@ export interface Now {
   readonly wallMs: number
 }
 
-export interface LoadedRecord {
+export interface LoadedRecord<Stored = CoordinatorRecord> {
   readonly offset: Offset
-  readonly record: CoordinatorRecord
+  readonly record: Stored
+}
+
+export interface GroupCall {
+  readonly request: GroupRequest
+  readonly requester: Requester
+  /** Random, new for each JoinGroup: a new member's id ends with it. Empty for other requests. */
+  readonly memberUuid: string
 }
 
 export type CoordinatorEvent =
+  | CoreEvent<GroupCall, CoordinatorRecord>
+  | { readonly kind: 'config'; readonly config: GroupCoordinatorConfig }
+
+/** The events that every kind of coordinator gets, with its own calls and stored records. */
+export type CoreEvent<Call, Stored> =
   /**
    * The next records of the log, in order, without those of unknown types. An unreadable record must fail the load, so
    * that partial state is never served.
    */
-  | { readonly kind: 'loaded'; readonly records: readonly LoadedRecord[]; readonly isLast: boolean }
+  | { readonly kind: 'loaded'; readonly records: readonly LoadedRecord<Stored>[]; readonly isLast: boolean }
   /** Answered by exactly one `respond`, sooner or later, unless its connection closes. */
-  | {
-      readonly kind: 'request'
-      readonly requestId: number
-      readonly request: GroupRequest
-      readonly requester: Requester
-      /** Random, new for each JoinGroup: a new member's id ends with it. Empty for other requests. */
-      readonly memberUuid: string
-    }
+  | ({ readonly kind: 'request'; readonly requestId: number } & Call)
   /** The connection closed. Its parked requests get no response. */
   | { readonly kind: 'connection-closed'; readonly connectionId: number }
   /** The deadline of the latest `timer` effect has passed. An early event is harmless. */
   | { readonly kind: 'timer' }
   /** Topics were created, deleted or got more partitions. */
   | { readonly kind: 'metadata'; readonly topics: TopicsView }
-  | { readonly kind: 'config'; readonly config: GroupCoordinatorConfig }
   /** This broker no longer leads the partition. Parked and later requests get NOT_COORDINATOR. */
   | { readonly kind: 'resign' }
 

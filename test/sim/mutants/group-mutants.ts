@@ -1,7 +1,7 @@
 /** Bugs in the group coordinator and its driver. */
 import type { Mutant } from './mutant.ts'
 
-const COORDINATOR = 'packages/broker/src/coordinator'
+const COORDINATOR = 'packages/broker/src/coordinator/runtime'
 
 export const groupMutants: readonly Mutant[] = [
   {

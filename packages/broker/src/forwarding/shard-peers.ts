@@ -5,7 +5,6 @@
  * Invariant: memory that crosses to another thread is either a copy or handed over for good.
  */
 import type { Timers } from '@millrace/base'
-import type { GroupResponse } from '@millrace/coordinator'
 import type { RequestContext } from '@millrace/net'
 import { LateAnswer } from '@millrace/protocol'
 import type {
@@ -16,8 +15,8 @@ import type {
   RequestOf,
   ResponseInputOf,
 } from '@millrace/protocol'
-import type { GroupCoordinators, GroupSlice } from '../coordinator/group-coordinators.ts'
-import type { GroupPeers } from '../coordinator/group-router.ts'
+import type { CoordinatorPeers, CoordinatorSlice } from '../coordinator/runtime/coordinator-router.ts'
+import type { ShardCoordinators } from '../coordinator/shard-coordinators.ts'
 import type { UnsentRecords } from '../unsent-records.ts'
 import { Calls, Moved, PortClosedError } from '../thread/calls.ts'
 import type { Port } from '../thread/port.ts'
@@ -44,9 +43,9 @@ interface PeerCalls {
   press(nothing: null): void
   /** The caller has written this many bytes of the callee's records to clients. */
   written(bytes: number): void
-  askGroups(slice: GroupSlice): GroupResponse
-  /** The partitions that have an active coordinator on the callee. */
-  groupPartitions(_: null): readonly number[]
+  askCoordinator(slice: CoordinatorSlice): object
+  /** The partitions of this topic that have an active coordinator on the callee. */
+  coordinatorPartitions(topic: string): readonly number[]
   /** A client's connection has closed. The id is the one that coordinators know. */
   connectionClosed(connectionId: number): void
 }
@@ -89,16 +88,14 @@ export interface ShardPeersOptions {
   readonly timers: Timers
   readonly handlers: HandlersOf<SlicedApi, RequestContext>
   readonly unsentRecords: UnsentRecords
-  readonly groups: GroupCoordinators
-  /** The broker's number of shards, including this one. */
-  readonly shardCount: number
+  readonly coordinators: ShardCoordinators
   /** Called after each slice, which may have staged appends outside of any connection's read. */
   onStaged(): void
   /** Another shard needs the memory that this shard's stalled clients hold. */
   onPressure(): void
 }
 
-export class ShardPeers implements GroupPeers {
+export class ShardPeers implements CoordinatorPeers {
   readonly #options: ShardPeersOptions
   readonly #peers = new Map<number, Calls<PeerCalls, PeerCalls>>()
   #nextSliceId = 0
@@ -110,7 +107,7 @@ export class ShardPeers implements GroupPeers {
   /** Connects to a shard. After a restart this replaces the old pipe, and aborts the calls that waited on it. */
   connect(shard: number, port: Port): void {
     this.disconnect(shard)
-    const { timers, unsentRecords, groups, shardCount } = this.#options
+    const { timers, unsentRecords, coordinators } = this.#options
     const underWay = new Map<number, SliceContext>()
     const lent = new LentRecords(unsentRecords)
     this.#peers.set(
@@ -128,16 +125,13 @@ export class ShardPeers implements GroupPeers {
           hurry: (id) => underWay.get(id)?.hurry(),
           press: () => this.#options.onPressure(),
           written: (bytes) => lent.remove(bytes),
-          askGroups: (slice) => {
-            const given = groups.ask(slice)
-            return new Promise<GroupResponse>((resolve) => given.whenGiven(resolve))
-          },
-          groupPartitions: () => groups.activePartitions(),
-          connectionClosed: (connectionId) => groups.onConnectionClosed(connectionId),
+          askCoordinator: (slice) => coordinators.ask(slice),
+          coordinatorPartitions: (topic) => coordinators.activePartitions(topic),
+          connectionClosed: (connectionId) => coordinators.onConnectionClosed(connectionId),
         },
         () => {
           lent.end()
-          groups.onConnectionsLost((connectionId) => connectionId % shardCount === shard)
+          coordinators.onShardLost(shard)
         },
       ),
     )
@@ -163,12 +157,15 @@ export class ShardPeers implements GroupPeers {
     return [...this.#peers.keys()]
   }
 
-  askGroups(shard: number, slice: GroupSlice): Promise<GroupResponse | null> {
-    return this.#peers.get(shard)?.call('askGroups', slice).catch(goneToNull) ?? Promise.resolve(null)
+  askCoordinator(shard: number, slice: CoordinatorSlice): Promise<object | null> {
+    return this.#peers.get(shard)?.call('askCoordinator', slice).catch(goneToNull) ?? Promise.resolve(null)
   }
 
-  async groupPartitions(shard: number): Promise<readonly number[]> {
-    return (await this.#peers.get(shard)?.call('groupPartitions', null).catch(goneToNull)) ?? []
+  async coordinatorPartitions(topic: string): Promise<readonly number[]> {
+    const asked = [...this.#peers.values()].map((peer) =>
+      peer.call('coordinatorPartitions', topic).catch(goneToNull),
+    )
+    return (await Promise.all(asked)).flatMap((partitions) => partitions ?? [])
   }
 
   connectionClosed(connectionId: number): void {

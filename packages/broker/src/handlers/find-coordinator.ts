@@ -10,8 +10,7 @@ import { NO_NODE } from '@millrace/base'
 import type { RequestContext, Requester } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
 import type { Handler } from '@millrace/protocol'
-import { groupPartition, GROUPS_TOPIC } from '../coordinator/group-partition.ts'
-import type { GroupsTopic } from '../coordinator/groups-topic.ts'
+import type { CoordinatorTopic } from '../coordinator/runtime/coordinator-topic.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 
 const NOBODY = { nodeId: NO_NODE, host: '', port: -1 } as const
@@ -25,7 +24,7 @@ const GROUP = 0
 
 export interface FindCoordinatorDependencies {
   readonly cluster: ClusterView
-  readonly groupsTopic: Pick<GroupsTopic, 'create'>
+  readonly groupsTopic: CoordinatorTopic
 }
 
 export function findCoordinatorHandler({
@@ -33,8 +32,8 @@ export function findCoordinatorHandler({
   groupsTopic,
 }: FindCoordinatorDependencies): Handler<'FindCoordinator', RequestContext> {
   const coordinatorOf = (groupId: string, requester: Requester) => {
-    const partitions = cluster.image.topics.byName(GROUPS_TOPIC)?.partitions ?? []
-    const leader = partitions[groupPartition(groupId, partitions.length)]?.leader ?? NO_NODE
+    const partitions = cluster.image.topics.byName(groupsTopic.name)?.partitions ?? []
+    const leader = partitions[groupsTopic.partitionOf(groupId)]?.leader ?? NO_NODE
     const address = cluster.addressOf(leader, requester)
     if (address === null) {
       const errorMessage = 'the coordinator is not available'
@@ -52,7 +51,7 @@ export function findCoordinatorHandler({
         coordinators: coordinatorKeys.map((each) => ({ key: each, ...NOT_SUPPORTED })),
       }
     }
-    if (cluster.image.topics.byName(GROUPS_TOPIC) === undefined) await groupsTopic.create(requester)
+    if (cluster.image.topics.byName(groupsTopic.name) === undefined) await groupsTopic.create(requester)
     return {
       ...coordinatorOf(key, requester),
       coordinators: coordinatorKeys.map((each) => ({ key: each, ...coordinatorOf(each, requester) })),

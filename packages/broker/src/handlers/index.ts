@@ -7,7 +7,7 @@ import type { RequestContext } from '@millrace/net'
 import { type ApiNameOn, type Handler, type Handlers, type HandlersOf, mapApisOn } from '@millrace/protocol'
 import type { ShardConfig } from '../config.ts'
 import type { ControllerChannel, ForwardedApi } from '../controller-channel.ts'
-import type { GroupRouter } from '../coordinator/group-router.ts'
+import type { ShardCoordinators } from '../coordinator/shard-coordinators.ts'
 import { shardedHandlers, type Shards } from '../forwarding/sharded-handler.ts'
 import { alterReplicaLogDirsHandler } from './alter-replica-log-dirs.ts'
 import { apiVersionsHandler } from './api-versions.ts'
@@ -71,21 +71,21 @@ export function localHandlers(dependencies: HandlerDependencies): LocalHandlers 
 interface Routes {
   /** Null if this is the broker's only shard. */
   readonly shards: Shards | null
-  readonly groups: GroupRouter
+  readonly coordinators: ShardCoordinators
   readonly controller: ControllerChannel<ForwardedApi>
 }
 
 /** The handlers for requests from clients, wherever the answer is made. */
 export function brokerHandlers(
   local: LocalHandlers,
-  { shards, groups, controller }: Routes,
+  { shards, coordinators, controller }: Routes,
 ): Handlers<RequestContext> {
   const forwarded =
     <N extends ForwardedApi>(api: N): Handler<N, RequestContext> =>
     (request, { requester }) =>
       controller.request(api, request, requester)
   const routed = {
-    ...mapApisOn('broker', 'group-coordinator', (api) => groups.handler(api)),
+    ...mapApisOn('broker', 'group-coordinator', (api) => coordinators.groups.handler(api)),
     ...mapApisOn('broker', 'active-controller', forwarded),
   } as HandlersOf<GroupApiName | ForwardedApi, RequestContext>
   return {

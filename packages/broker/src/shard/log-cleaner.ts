@@ -10,7 +10,7 @@ import type { Partition } from '@millrace/partition'
 import { AbandonedCleaningError, cleaningSteps, cleanSegments, CorruptLogError } from '@millrace/storage'
 import type { CleanableRange, CleaningLimits, CleaningTask, TopicPartition } from '@millrace/storage'
 import type { ShardConfig } from '../config.ts'
-import { GROUPS_TOPIC } from '../coordinator/group-partition.ts'
+import { GROUPS_TOPIC } from '../coordinator/group-kind.ts'
 import type { DirtyLog } from './shard-control.ts'
 
 export interface LogCleanerOptions {

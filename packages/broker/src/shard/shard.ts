@@ -8,7 +8,6 @@
  */
 import { BufferPool, DurationHistogram } from '@millrace/base'
 import type { Endpoint, Env, NodeId } from '@millrace/base'
-import { GroupCoordinator } from '@millrace/coordinator'
 import { dispatchOn, nodeDialler, RequestMetrics, Server } from '@millrace/net'
 import type { Dispatch } from '@millrace/net'
 import { isAvailable, MetadataDelta } from '@millrace/metadata'
@@ -26,9 +25,7 @@ import {
 } from '@millrace/partition'
 import type { CheckpointedReplica, ReplicaDependencies } from '@millrace/partition'
 import type { TopicPartition } from '@millrace/storage'
-import { GroupCoordinators } from '../coordinator/group-coordinators.ts'
-import { GroupRouter } from '../coordinator/group-router.ts'
-import { GroupsTopic } from '../coordinator/groups-topic.ts'
+import { ShardCoordinators } from '../coordinator/shard-coordinators.ts'
 import { ShardPeers } from '../forwarding/shard-peers.ts'
 import { brokerHandlers, type LocalHandlers, localHandlers } from '../handlers/index.ts'
 import { TopicCreation } from '../handlers/topic-creation.ts'
@@ -83,7 +80,7 @@ export class Shard implements ShardControl {
   readonly #proposals: AlterPartitionQueue
   readonly #replicaServing: ReplicaServing
   readonly #unsentRecords: UnsentRecords
-  readonly #groups: GroupCoordinators
+  readonly #coordinators: ShardCoordinators
   readonly #producerBudget: ProducerBudget
   readonly #peers: ShardPeers
   readonly #server: Server
@@ -129,7 +126,7 @@ export class Shard implements ShardControl {
       ask: (request) => supervisor.alterPartition(request),
     })
     this.#producerBudget = this.#newProducerBudget()
-    this.#groups = this.#newCoordinators(pool)
+    this.#coordinators = this.#newCoordinators(pool, supervisor)
     this.#partitions = this.#partitionHost(topics, supervisor)
     this.#cleaner = new LogCleaner({ env, config, partitions: () => this.#partitions.partitions() })
     const isDraining = (): boolean => this.#draining
@@ -151,14 +148,13 @@ export class Shard implements ShardControl {
       timers: env.timers,
       handlers: local,
       unsentRecords: this.#unsentRecords,
-      groups: this.#groups,
-      shardCount: this.#shardCount,
+      coordinators: this.#coordinators,
       onStaged: () => this.#stagedWrites.writeSoon(),
       onPressure: () => this.#server.closeStalled(STALLED_MS),
     })
     const handlers = brokerHandlers(local, {
       shards: this.#shardCount > 1 ? { topics, pool, peers: this.#peers } : null,
-      groups: this.#groupRouter(topics),
+      coordinators: this.#coordinators,
       controller: controllerThrough(supervisor),
     })
     this.dispatch = dispatchOn('broker', handlers)
@@ -226,7 +222,7 @@ export class Shard implements ShardControl {
     this.#fetcher.onImage(image)
     if (delta.configs.changedBrokers.size > 0) this.#configureQuotas()
     const applied = this.#partitions.apply(delta, image, placements)
-    if (!delta.topics.isEmpty) this.#groups.onTopicsChanged()
+    if (!delta.topics.isEmpty) this.#coordinators.onTopicsChanged()
     // The replicas' throttle settings are up to date by now, and may release fetches that were held back.
     this.#fetcher.onThrottlesChanged()
     this.#replicaServing.onThrottlesChanged()
@@ -248,9 +244,9 @@ export class Shard implements ShardControl {
       traffic: this.#topics.traffic(),
       formerTraffic: this.#topics.formerTraffic,
       partitions: await partitionTable(this.#partitions.partitions(), timers),
-      groupState: this.#groups.budget.use(),
+      groupState: this.#coordinators.groupBudget.use(),
       producerState: this.#producerBudget.use(),
-      commits: await commitTable(this.#groups.groups(), timers),
+      commits: await commitTable(this.#coordinators.storedGroups(), timers),
     }
   }
 
@@ -276,7 +272,7 @@ export class Shard implements ShardControl {
     this.#draining = true
     const closed = this.#server.close(this.#config.drainTimeoutMs)
     this.#replicaServing.drain()
-    this.#groups.close()
+    this.#coordinators.close()
     this.#metadataWaits.hurry()
     this.#unsentRecords.hurry()
     for (const partition of this.#partitions.partitions()) partition.wakeFetches()
@@ -320,12 +316,7 @@ export class Shard implements ShardControl {
       }),
       metadataWaits: this.#metadataWaits,
       topicCreation: new TopicCreation(controller, this.#deadlines, config),
-      groupsTopic: new GroupsTopic({
-        controller,
-        config: config.groups.topic,
-        logger: log,
-        image: () => this.#cluster.image,
-      }),
+      groupsTopic: this.#coordinators.groups.topic,
       isDraining: () => this.#draining,
       describeConfigs: (request) => supervisor.describeConfigs(request),
     })
@@ -337,33 +328,21 @@ export class Shard implements ShardControl {
       log: this.#env.log,
       heapBytes: this.#config.shardHeapBytes ?? Infinity,
       partitions: () => this.#partitions.partitions(),
-      groupBytes: () => this.#groups.budget.reservedBytes,
+      groupBytes: () => this.#coordinators.groupBudget.reservedBytes,
     })
   }
 
-  #newCoordinators(pool: BufferPool): GroupCoordinators {
-    const { coordinator: config, commitTimeoutMs } = this.#config.groups
-    return new GroupCoordinators({
-      clock: this.#env.clock,
+  #newCoordinators(pool: BufferPool, supervisor: SupervisorCalls): ShardCoordinators {
+    return new ShardCoordinators({
+      env: this.#env,
+      config: this.#config,
+      cluster: this.#cluster,
+      topics: this.#topics,
       deadlines: this.#deadlines,
-      logger: this.#env.log,
       pool,
-      commitTimeoutMs,
-      heapBytes: this.#config.shardHeapBytes ?? Infinity,
+      controller: controllerThrough(supervisor),
+      peers: () => this.#peers,
       producerBytes: () => this.#producerBudget.usedBytes,
-      newCore: (topics, shardFill) => new GroupCoordinator({ config, topics, shardFill }),
-      topics: () => this.#cluster.image.topics,
-    })
-  }
-
-  #groupRouter(topics: TopicTable): GroupRouter {
-    return new GroupRouter({
-      topics,
-      coordinators: this.#groups,
-      peers: this.#peers,
-      entropy: this.#env.entropy,
-      shardCount: this.#shardCount,
-      image: () => this.#cluster.image,
     })
   }
 
@@ -437,7 +416,7 @@ export class Shard implements ShardControl {
       config,
       topics,
       folders: supervisor,
-      onOpened: (partition) => this.#groups.onOpened(partition),
+      onOpened: (partition) => this.#coordinators.onOpened(partition),
       logs: new LogOpener({
         env,
         startingPoints,

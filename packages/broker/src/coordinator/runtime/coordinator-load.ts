@@ -8,14 +8,15 @@ import type { BufferPool, Clock, Offset } from '@millrace/base'
 import type { LoadedRecord } from '@millrace/coordinator'
 import type { Deadline, Deadlines, Partition } from '@millrace/partition'
 import { ErrorCode } from '@millrace/protocol'
-import { UnreadableRecordError, readCoordinatorRecords } from './coordinator-records.ts'
+import { readCoordinatorRecords, type RecordCodec, UnreadableRecordError } from './coordinator-records.ts'
 
-interface CoordinatorLoadOptions {
+interface CoordinatorLoadOptions<Stored> {
   readonly partition: Partition
+  readonly codec: RecordCodec<Stored>
   readonly pool: BufferPool
   readonly clock: Clock
   readonly deadlines: Deadlines
-  onRecords(records: readonly LoadedRecord[], isLast: boolean): void
+  onRecords(records: readonly LoadedRecord<Stored>[], isLast: boolean): void
   /** @param reason human-readable */
   onFailed(reason: string): void
 }
@@ -25,14 +26,14 @@ const READ_BYTES = 256 * 1024
 /** The load yields to other work after this long. */
 const SLICE_MS = 5
 
-export class CoordinatorLoad {
-  readonly #options: CoordinatorLoadOptions
+export class CoordinatorLoad<Stored extends object> {
+  readonly #options: CoordinatorLoadOptions<Stored>
   readonly #endOffset: Offset
   #offset: Offset
   #pause: Deadline | null = null
   #isStopped = false
 
-  constructor(options: CoordinatorLoadOptions) {
+  constructor(options: CoordinatorLoadOptions<Stored>) {
     const { log } = options.partition
     this.#options = options
     this.#offset = log.logStartOffset
@@ -57,7 +58,7 @@ export class CoordinatorLoad {
 
   /** @returns whether the load has ended */
   #readOnce(): boolean {
-    const { partition, pool, onRecords, onFailed } = this.#options
+    const { partition, codec, pool, onRecords, onFailed } = this.#options
     if (this.#offset >= this.#endOffset) {
       onRecords([], true)
       return true
@@ -69,9 +70,9 @@ export class CoordinatorLoad {
       )
       return true
     }
-    let records: LoadedRecord[]
+    let records: LoadedRecord<Stored>[]
     try {
-      records = readCoordinatorRecords(read.records)
+      records = readCoordinatorRecords(codec, read.records)
     } catch (error) {
       if (!(error instanceof UnreadableRecordError)) throw error
       onFailed(error.message)

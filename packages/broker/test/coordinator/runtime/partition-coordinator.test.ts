@@ -1,14 +1,22 @@
 import { BufferPool, type Offset } from '@millrace/base'
 import { silentLog } from '@millrace/base/node'
 import type { CoordinatorEffect, CoordinatorEvent, GroupRequest, GroupResponse } from '@millrace/coordinator'
-import { coordinatorRecord, encodeCoordinatorRecord, ErrorCode } from '@millrace/protocol'
+import {
+  type CoordinatorRecord,
+  coordinatorRecord,
+  encodeCoordinatorRecord,
+  ErrorCode,
+} from '@millrace/protocol'
 import { RecordBatchBuilder } from '@millrace/record'
 import { expect, test } from 'vitest'
-import { IMAGE, PartitionRig } from '../../../partition/test/partition-rig.ts'
-import { batchOf } from '../../../partition/test/support/batches.ts'
-import { recordBatchesOf } from '../../src/coordinator/coordinator-records.ts'
-import { PartitionCoordinator } from '../../src/coordinator/partition-coordinator.ts'
+import { IMAGE, PartitionRig } from '../../../../partition/test/partition-rig.ts'
+import { batchOf } from '../../../../partition/test/support/batches.ts'
+import { groupKind, type Groups } from '../../../src/coordinator/group-kind.ts'
+import { recordBatchesOf } from '../../../src/coordinator/runtime/coordinator-records.ts'
+import { PartitionCoordinator } from '../../../src/coordinator/runtime/partition-coordinator.ts'
+import { testConfig } from '../../support/config.ts'
 
+const GROUPS = groupKind(testConfig('/data'), { bytes: (count) => new Uint8Array(count) }, () => 0)
 const REQUESTER = { clientId: 'test', clientHost: '/127.0.0.1', connectionId: 1 }
 const HEARTBEAT: GroupRequest = {
   api: 'Heartbeat',
@@ -16,8 +24,8 @@ const HEARTBEAT: GroupRequest = {
   body: { groupId: 'g', generationId: 1, memberId: 'm', groupInstanceId: null },
 }
 const DONE: GroupResponse = { errorCode: ErrorCode.NONE }
-const recordBatchOf = (records: Parameters<typeof recordBatchesOf>[0], nowMs: number) =>
-  recordBatchesOf(records, nowMs, { maxBatchBytes: Infinity, isAtomic: true })![0]!
+const recordBatchOf = (records: CoordinatorRecord[], nowMs: number) =>
+  recordBatchesOf(GROUPS.codec, records, nowMs, { maxBatchBytes: Infinity, isAtomic: true })![0]!
 const deletion = (group: string) => coordinatorRecord('GroupMetadata', { group }, null)
 
 /** A coordinator with a scripted core, on a log on a simulated disk. */
@@ -29,43 +37,48 @@ class Rig {
   defect: Error | null = null
   readonly warnings: string[] = []
   readonly rig: PartitionRig
-  readonly coordinator: PartitionCoordinator
+  readonly coordinator: PartitionCoordinator<Groups>
 
   /** @param written what the log has when it is led */
   constructor(written: readonly Buffer[] = []) {
     this.rig = new PartitionRig({ 'flush.policy': 'commit' })
     for (const batch of written) this.rig.partition.own.append(batch, () => [])
-    this.coordinator = new PartitionCoordinator(this.rig.partition, {
+    const kind = { ...GROUPS, commitTimeoutMs: 5000, newCore: () => this.#newCore() }
+    this.coordinator = new PartitionCoordinator<Groups>(this.rig.partition, kind, {
       clock: this.rig.time,
       deadlines: this.rig.deadlines,
       logger: { ...silentLog, warn: (_fields, message) => void this.warnings.push(message) },
       pool: new BufferPool({ maxPooledBytes: 1 << 20 }),
-      commitTimeoutMs: 5000,
       topics: () => ({ byName: () => undefined, byId: () => undefined }),
-      newCore: () => {
-        const events: CoordinatorEvent[] = []
-        this.events.push(events)
-        return {
-          step: (_now, event) => {
-            events.push(event)
-            const { defect } = this
-            this.defect = null
-            if (defect !== null) throw defect
-            const effects = this.wants.get(event.kind) ?? []
-            this.wants.delete(event.kind)
-            return effects
-          },
-        }
-      },
     })
     this.rig.partition.observe(this.coordinator)
     this.coordinator.onLed()
   }
 
+  #newCore(): ReturnType<typeof GROUPS.newCore> {
+    const events: CoordinatorEvent[] = []
+    this.events.push(events)
+    return {
+      bytes: 0,
+      groups: () => [],
+      step: (_now, event) => {
+        events.push(event)
+        const { defect } = this
+        this.defect = null
+        if (defect !== null) throw defect
+        const effects = this.wants.get(event.kind) ?? []
+        this.wants.delete(event.kind)
+        return effects
+      },
+    }
+  }
+
   /** @returns where its answer will be */
   ask(): { answer: GroupResponse | null } {
     const result: { answer: GroupResponse | null } = { answer: null }
-    this.coordinator.ask(HEARTBEAT, REQUESTER, '').whenGiven((answer) => (result.answer = answer))
+    this.coordinator
+      .ask({ request: HEARTBEAT, requester: REQUESTER, memberUuid: '' })
+      .whenGiven((answer) => (result.answer = answer))
     return result
   }
 

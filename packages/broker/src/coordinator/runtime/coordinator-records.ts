@@ -1,7 +1,22 @@
-/** Coordinator records as record batches of `__consumer_offsets`, and back. */
+/** Converts a coordinator's records to record batches and back. */
 import type { LoadedRecord } from '@millrace/coordinator'
-import { type CoordinatorRecord, decodeCoordinatorRecord, encodeCoordinatorRecord } from '@millrace/protocol'
 import { CorruptRecordError, readRecords, RecordBatchBuilder, RecordBatchView } from '@millrace/record'
+
+/** A record type must have no field named `kind`, which marks a failure to decode. */
+export interface RecordCodec<Stored> {
+  /** @throws EncodeError if a value does not fit its field */
+  encode(record: Stored): { readonly key: Uint8Array; readonly value: Uint8Array | null }
+  /** The record must own its bytes. */
+  decode(
+    key: Uint8Array | null,
+    value: Uint8Array | null,
+  ):
+    | Stored
+    | { readonly kind: 'unknown-record' }
+    | { readonly kind: 'unreadable-record'; readonly reason: string }
+  /** Fields that identify the record in a log line. */
+  describe(record: Stored): object
+}
 
 /** Limit on a decompressed batch. Kafka compresses these batches if `offsets.topic.compression.codec` is set. */
 const DECOMPRESSED_BYTES_MAX = 64 * 1024 * 1024
@@ -12,21 +27,22 @@ export class UnreadableRecordError extends Error {
 }
 
 /**
- * Encodes records into as few batches as possible. It stops at the first record that doesn't fit, because each record repeats the
- * group id: a small request can name gigabytes of them.
+ * Encodes records into as few batches as possible. It stops at the first record that doesn't fit, because each record
+ * repeats its key, such as a group id: a small request can name gigabytes of them.
  *
  * @param isAtomic all must be in one batch, so that a crash leaves none of them or all
  * @returns null if they don't fit
  */
-export function recordBatchesOf(
-  records: readonly CoordinatorRecord[],
+export function recordBatchesOf<Stored>(
+  codec: RecordCodec<Stored>,
+  records: readonly Stored[],
   nowWallMs: number,
   { maxBatchBytes, isAtomic }: { readonly maxBatchBytes: number; readonly isAtomic: boolean },
 ): Buffer[] | null {
   const batches: Buffer[] = []
   let builder = new RecordBatchBuilder({ maxBytes: maxBatchBytes })
   for (const record of records) {
-    const { key, value } = encodeCoordinatorRecord(record)
+    const { key, value } = codec.encode(record)
     if (!builder.tryAppend(nowWallMs, key, value)) {
       if (isAtomic) return null
       batches.push(builder.build())
@@ -43,8 +59,11 @@ export function recordBatchesOf(
  * Decodes whole batches. Records of unknown types are skipped: they belong to a newer version or to share groups.
  * @throws UnreadableRecordError
  */
-export function readCoordinatorRecords(batches: Buffer): LoadedRecord[] {
-  const loaded: LoadedRecord[] = []
+export function readCoordinatorRecords<Stored extends object>(
+  codec: RecordCodec<Stored>,
+  batches: Buffer,
+): LoadedRecord<Stored>[] {
+  const loaded: LoadedRecord<Stored>[] = []
   const view = new RecordBatchView(batches)
   for (let position = 0; position < batches.length; position = view.end) {
     view.at(batches, position)
@@ -53,7 +72,7 @@ export function readCoordinatorRecords(batches: Buffer): LoadedRecord[] {
     if ('kind' in reader) throw new UnreadableRecordError(reader.message)
     try {
       for (const { offset, key, value } of reader) {
-        const record = decodeCoordinatorRecord(key, value)
+        const record = codec.decode(key, value)
         if (!('kind' in record)) loaded.push({ offset, record })
         else if (record.kind === 'unreadable-record')
           throw new UnreadableRecordError(`offset ${offset}: ${record.reason}`)

@@ -1,56 +1,22 @@
 /**
- * Drives the group coordinator of one partition of `__consumer_offsets`: loads a core when this replica becomes leader, and
- * carries out the core's effects on the log.
+ * Drives the coordinator of one partition: loads a core when this replica becomes leader, and carries out the core's
+ * effects on the log.
  *
- * Owns: one core per leader epoch, and the pending requests. Must not know: groups, routes, connections.
+ * Owns: one core per leader epoch, and the pending requests. Must not know: the kind of coordinator, routes, connections.
  * Invariants: the core gets one event at a time. A response leaves once its records are committed, or else with an error.
  * Each request is answered exactly once, also when the leadership ends.
  */
-import { AssertionError, BufferPool, type Clock, type Logger, type Offset } from '@millrace/base'
-import {
-  type CoordinatorEffect,
-  coordinatorError,
-  type CoordinatorEvent,
-  type GroupRequest,
-  type GroupResponse,
-  refusal,
-  type Requester,
-  type StoredGroup,
-  type TopicsView,
-} from '@millrace/coordinator'
-import type { CommitWaiter, Deadline, Deadlines, PartitionObserver, Partition } from '@millrace/partition'
-import { type CoordinatorRecord, EncodeError, ErrorCode, LateAnswer } from '@millrace/protocol'
+import { AssertionError, type Offset } from '@millrace/base'
+import type { CommitWaiter, Deadline, Partition, PartitionObserver } from '@millrace/partition'
+import { EncodeError, ErrorCode, LateAnswer } from '@millrace/protocol'
+import type { CoordinatorDependencies, CoordinatorKind, CoordinatorTypes } from './coordinator-kind.ts'
+import type { Core, EffectOf, EventOf } from './coordinator-kind.ts'
 import { CoordinatorLoad } from './coordinator-load.ts'
 import { recordBatchesOf } from './coordinator-records.ts'
 
-/** The pure core, implemented by `@millrace/coordinator`. */
-export interface GroupCore {
-  /** Estimated memory of its groups, members and offsets. */
-  readonly bytes?: number
-  /** The groups as stored in the log; none before it is loaded. */
-  groups?(): Iterable<StoredGroup>
-  step(
-    now: { readonly monoMs: number; readonly wallMs: number },
-    event: CoordinatorEvent,
-  ): readonly CoordinatorEffect[]
-}
-
-/** What all coordinators of a shard share. */
-export interface CoordinatorDependencies {
-  readonly clock: Clock
-  readonly deadlines: Deadlines
-  readonly logger: Logger
-  readonly pool: BufferPool
-  /** `offsets.commit.timeout.ms`: how long an answer waits for the other replicas. */
-  readonly commitTimeoutMs: number
-  newCore(topics: TopicsView, shardFill: () => number): GroupCore
-  topics(): TopicsView
-}
-
-interface WaitingRequest {
-  readonly request: GroupRequest
-  readonly connectionId: number
-  readonly answer: LateAnswer<GroupResponse>
+interface WaitingRequest<T extends CoordinatorTypes> {
+  readonly call: T['call']
+  readonly answer: LateAnswer<T['response']>
 }
 
 /** A failed load is retried after this pause: the disk may have recovered, or compaction may have removed the damage. */
@@ -59,13 +25,14 @@ const RELOAD_PAUSE_MS = 10_000
 const RECOVERY_PAUSE_MS = 100
 const WARNING_PAUSE_MS = 60_000
 
-export class PartitionCoordinator implements PartitionObserver {
+export class PartitionCoordinator<T extends CoordinatorTypes> implements PartitionObserver {
+  readonly #kind: CoordinatorKind<T>
   readonly #dependencies: CoordinatorDependencies
-  readonly #waiting = new Map<number, WaitingRequest>()
+  readonly #waiting = new Map<number, WaitingRequest<T>>()
   readonly #partition: Partition
   #isLed = false
-  #core: GroupCore | null = null
-  #load: CoordinatorLoad | null = null
+  #core: Core<T> | null = null
+  #load: CoordinatorLoad<T['record']> | null = null
   #nextRequestId = 0
   #timer: Deadline | null = null
   /** Waiters for the batch that is being appended. */
@@ -73,12 +40,10 @@ export class PartitionCoordinator implements PartitionObserver {
   #isAppending = false
   #isToResign = false
   #warnedAtMonoMs = -Infinity
-  readonly #shardFill: () => number
 
-  /** @param shardFill how full the budget of the shard's coordinators is, as a fraction */
-  constructor(partition: Partition, dependencies: CoordinatorDependencies, shardFill = (): number => 0) {
+  constructor(partition: Partition, kind: CoordinatorKind<T>, dependencies: CoordinatorDependencies) {
     this.#partition = partition
-    this.#shardFill = shardFill
+    this.#kind = kind
     this.#dependencies = dependencies
   }
 
@@ -90,9 +55,9 @@ export class PartitionCoordinator implements PartitionObserver {
     return this.#core?.bytes ?? 0
   }
 
-  /** The groups that it coordinates now. */
-  groups(): Iterable<StoredGroup> {
-    return this.#core?.groups?.() ?? []
+  /** Null while it is not active. */
+  get view(): T['view'] | null {
+    return this.#core
   }
 
   onLed(): void {
@@ -106,23 +71,19 @@ export class PartitionCoordinator implements PartitionObserver {
     else this.#resign()
   }
 
-  /** @param memberUuid see `CoordinatorEvent` */
-  ask(request: GroupRequest, requester: Requester, memberUuid: string): LateAnswer<GroupResponse> {
-    const answer = new LateAnswer<GroupResponse>()
-    if (this.#core === null) {
-      answer.give(refusal(request, ErrorCode.NOT_COORDINATOR))
-      return answer
-    }
+  ask(call: T['call']): LateAnswer<T['response']> {
+    if (this.#core === null) return notCoordinator(this.#kind, call.request)
+    const answer = new LateAnswer<T['response']>()
     const requestId = this.#nextRequestId++
-    this.#waiting.set(requestId, { request, connectionId: requester.connectionId, answer })
-    this.#step({ kind: 'request', requestId, request, requester, memberUuid })
+    this.#waiting.set(requestId, { call, answer })
+    this.#step({ kind: 'request', requestId, ...call })
     return answer
   }
 
   onConnectionClosed(connectionId: number): void {
     // The client is gone, but another shard may be waiting for these responses.
-    for (const [requestId, { request, connectionId: askedBy }] of this.#waiting) {
-      if (askedBy === connectionId) this.#answer(requestId, refusal(request, ErrorCode.NOT_COORDINATOR))
+    for (const [requestId, { call }] of this.#waiting) {
+      if (call.requester.connectionId === connectionId) this.#refuse(requestId, ErrorCode.NOT_COORDINATOR)
     }
     this.#step({ kind: 'connection-closed', connectionId })
   }
@@ -139,19 +100,20 @@ export class PartitionCoordinator implements PartitionObserver {
   /* ------------------------------------------------ one core after another */
 
   #begin(): void {
-    const { newCore, topics, deadlines, clock, pool, logger } = this.#dependencies
+    const { topics, deadlines, clock, pool, logger } = this.#dependencies
     const partition = this.#partition
-    const core = newCore(topics(), this.#shardFill)
+    const core = this.#kind.newCore(topics())
     this.#core = core
     this.#load = new CoordinatorLoad({
       partition,
+      codec: this.#kind.codec,
       pool,
       clock,
       deadlines,
       onRecords: (records, isLast) => this.#step({ kind: 'loaded', records, isLast }),
       onFailed: (reason) => {
         const { topic, index } = partition
-        logger.error({ topic, partition: index, reason }, 'groups could not be loaded')
+        logger.error({ topic, partition: index, reason }, `${this.#kind.noun}s could not be loaded`)
         this.#setTimer(clock.monoMs() + RELOAD_PAUSE_MS, () => this.#reload())
       },
     })
@@ -175,13 +137,12 @@ export class PartitionCoordinator implements PartitionObserver {
     this.#load = null
     this.#core = null
     this.#setTimer(null)
-    for (const [requestId, { request }] of this.#waiting)
-      this.#answer(requestId, refusal(request, ErrorCode.NOT_COORDINATOR))
+    for (const requestId of this.#waiting.keys()) this.#refuse(requestId, ErrorCode.NOT_COORDINATOR)
   }
 
   /* ------------------------------------------------ events and effects */
 
-  #step(event: CoordinatorEvent): void {
+  #step(event: EventOf<T>): void {
     const core = this.#core
     if (core === null) return
     const { clock } = this.#dependencies
@@ -199,11 +160,11 @@ export class PartitionCoordinator implements PartitionObserver {
   }
 
   /** A step that threw may have left the state half changed. Clients get a retriable error, and the log is loaded again. */
-  #recover(error: unknown, { kind }: CoordinatorEvent): void {
+  #recover(error: unknown, { kind }: EventOf<T>): void {
     const { clock, logger } = this.#dependencies
     logger.error(
       { partition: this.#partition.index, event: kind, error },
-      'a group coordinator failed and is loaded again',
+      `a ${this.#kind.noun} coordinator failed and is loaded again`,
     )
     this.#end()
     if (!this.#isLed) return
@@ -212,7 +173,7 @@ export class PartitionCoordinator implements PartitionObserver {
     )
   }
 
-  #carryOut(effect: CoordinatorEffect): void {
+  #carryOut(effect: EffectOf<T>): void {
     switch (effect.kind) {
       case 'append':
         return this.#append(effect.records, effect.isAtomic === true)
@@ -226,7 +187,7 @@ export class PartitionCoordinator implements PartitionObserver {
     }
   }
 
-  #append(records: readonly CoordinatorRecord[], isAtomic: boolean): void {
+  #append(records: readonly T['record'][], isAtomic: boolean): void {
     const batches = this.#encode(records, isAtomic)
     if (typeof batches === 'number')
       return this.#step({ kind: 'append-failed', errorCode: batches, isRefused: true })
@@ -262,53 +223,46 @@ export class PartitionCoordinator implements PartitionObserver {
   }
 
   /** @returns the batches, or why the records can't be written */
-  #encode(records: readonly CoordinatorRecord[], isAtomic: boolean): Buffer[] | ErrorCode {
+  #encode(records: readonly T['record'][], isAtomic: boolean): Buffer[] | ErrorCode {
     const { maxBatchBytes, topic } = this.#partition
+    const { codec, noun } = this.#kind
     try {
-      const batches = recordBatchesOf(records, this.#dependencies.clock.wallMs(), { maxBatchBytes, isAtomic })
+      const batches = recordBatchesOf(codec, records, this.#dependencies.clock.wallMs(), {
+        maxBatchBytes,
+        isAtomic,
+      })
       if (batches !== null) return batches
       this.#warn(
         records,
         { maxBatchBytes },
-        `a group's write is too large: raise max.message.bytes of ${topic}`,
+        `a ${noun}'s write is too large: raise max.message.bytes of ${topic}`,
       )
       return ErrorCode.MESSAGE_TOO_LARGE
     } catch (error) {
       // Flexible requests can carry longer strings than the records have room for.
       if (!(error instanceof EncodeError)) throw error
-      this.#warn(records, { error }, "a group's write has a value that its record can't hold")
+      this.#warn(records, { error }, `a ${noun}'s write has a value that its record can't hold`)
       return ErrorCode.UNKNOWN_SERVER_ERROR
     }
   }
 
   /** Logs once a minute at most, because clients retry. */
-  #warn(records: readonly CoordinatorRecord[], fields: object, message: string): void {
+  #warn(records: readonly T['record'][], fields: object, message: string): void {
     const { clock, logger } = this.#dependencies
     if (clock.monoMs() - this.#warnedAtMonoMs < WARNING_PAUSE_MS) return
     this.#warnedAtMonoMs = clock.monoMs()
-    const { type, key } = records[0]!
-    logger.warn(
-      {
-        group: ('group' in key ? key.group : key.groupId).slice(0, 200),
-        type,
-        records: records.length,
-        ...fields,
-      },
-      message,
-    )
+    logger.warn({ ...this.#kind.codec.describe(records[0]!), records: records.length, ...fields }, message)
   }
 
-  #respond(requestId: number, response: GroupResponse, committedOffset: Offset): void {
+  #respond(requestId: number, response: T['response'], committedOffset: Offset): void {
     const partition = this.#partition
     if (!this.#isLed || committedOffset <= partition.highWatermark) return this.#answer(requestId, response)
-    const { deadlines, commitTimeoutMs } = this.#dependencies
+    const { deadlines } = this.#dependencies
     const fail = (errorCode: ErrorCode): void => {
-      const waiting = this.#waiting.get(requestId)
-      if (waiting === undefined) return
-      const { request } = waiting
-      this.#answer(requestId, refusal(request, coordinatorError(request.api, errorCode)))
+      const api = this.#waiting.get(requestId)?.call.request.api
+      if (api !== undefined) this.#refuse(requestId, this.#kind.commitError(api, errorCode))
     }
-    const deadline = deadlines.after(commitTimeoutMs, () => fail(ErrorCode.REQUEST_TIMED_OUT))
+    const deadline = deadlines.after(this.#kind.commitTimeoutMs, () => fail(ErrorCode.REQUEST_TIMED_OUT))
     const waiter: CommitWaiter = {
       succeed: () => {
         deadlines.cancel(deadline)
@@ -323,8 +277,12 @@ export class PartitionCoordinator implements PartitionObserver {
     else this.#batchWaiters.push(waiter)
   }
 
+  #refuse(requestId: number, errorCode: ErrorCode): void {
+    this.#answer(requestId, this.#kind.refusal(this.#waiting.get(requestId)!.call.request, errorCode))
+  }
+
   /** Does nothing if the request was already answered, after a timeout or a closed connection. */
-  #answer(requestId: number, response: GroupResponse): void {
+  #answer(requestId: number, response: T['response']): void {
     const waiting = this.#waiting.get(requestId)
     this.#waiting.delete(requestId)
     waiting?.answer.give(response)
@@ -335,4 +293,13 @@ export class PartitionCoordinator implements PartitionObserver {
     if (this.#timer !== null) deadlines.cancel(this.#timer)
     this.#timer = atMonoMs === null ? null : deadlines.after(Math.max(0, atMonoMs - clock.monoMs()), onDue)
   }
+}
+
+export function notCoordinator<T extends CoordinatorTypes>(
+  kind: CoordinatorKind<T>,
+  request: T['call']['request'],
+): LateAnswer<T['response']> {
+  const answer = new LateAnswer<T['response']>()
+  answer.give(kind.refusal(request, ErrorCode.NOT_COORDINATOR))
+  return answer
 }

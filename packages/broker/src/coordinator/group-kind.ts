@@ -1,0 +1,64 @@
+/** Consumer groups as a kind of coordinator: `__consumer_offsets`, its records, and the core of `@millrace/coordinator`. */
+import type { Entropy } from '@millrace/base'
+import { coordinatorError, GroupCoordinator, refusal } from '@millrace/coordinator'
+import type { GroupCall, GroupResponse } from '@millrace/coordinator'
+import { type CoordinatorRecord, decodeCoordinatorRecord, encodeCoordinatorRecord } from '@millrace/protocol'
+import type { ShardConfig } from '../config.ts'
+import { heartbeatsInBackground } from './background-heartbeats.ts'
+import type { CoordinatorKind } from './runtime/coordinator-kind.ts'
+
+export const GROUPS_TOPIC = '__consumer_offsets'
+
+/** A group is one record, which can't be split. Kafka's 1 MiB is too little for 500 members with 60 topics each. */
+const BATCH_BYTES_MAX = 4 * 1024 * 1024
+
+export interface Groups {
+  readonly call: GroupCall
+  readonly response: GroupResponse
+  readonly record: CoordinatorRecord
+  readonly view: Pick<GroupCoordinator, 'groups'>
+}
+
+/** @param shardFill how full the budget of the shard's groups is, as a fraction */
+export function groupKind(
+  { groups }: Pick<ShardConfig, 'groups'>,
+  entropy: Entropy,
+  shardFill: () => number,
+): CoordinatorKind<Groups> {
+  return {
+    noun: 'group',
+    topic: { name: GROUPS_TOPIC, ...groups.topic, batchBytesMax: BATCH_BYTES_MAX },
+    codec: {
+      encode: encodeCoordinatorRecord,
+      decode: decodeCoordinatorRecord,
+      describe: ({ type, key }) => ({
+        group: ('group' in key ? key.group : key.groupId).slice(0, 200),
+        type,
+      }),
+    },
+    commitTimeoutMs: groups.commitTimeoutMs,
+    newCore: (topics) => new GroupCoordinator({ config: groups.coordinator, topics, shardFill }),
+    callOf: (request, { requester: { clientId, remote }, connection }, connectionId) => ({
+      request,
+      requester: {
+        clientId,
+        clientHost: `/${remote.host.replace(/^::ffff:/, '')}`,
+        connectionId,
+        heartbeatsInBackground: heartbeatsInBackground(connection?.clientSoftwareName),
+      },
+      memberUuid: request.api === 'JoinGroup' ? javaUuid(entropy) : '',
+    }),
+    refusal,
+    commitError: coordinatorError,
+  }
+}
+
+/** A random UUID in Java's format, which people know from Kafka's member ids. */
+function javaUuid(entropy: Entropy): string {
+  const bytes = entropy.bytes(16)
+  bytes[6] = (bytes[6]! & 0x0f) | 0x40
+  bytes[8] = (bytes[8]! & 0x3f) | 0x80
+  return Buffer.from(bytes)
+    .toString('hex')
+    .replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
+}

@@ -1,0 +1,58 @@
+/**
+ * Everything that differs between kinds of coordinators, such as those of groups and of transactions: the topic, the
+ * record codec, the pure core, and the errors. The rest of this folder is the same for all kinds.
+ */
+import type { Clock, Logger, BufferPool } from '@millrace/base'
+import type { CoreEffect, CoreEvent, Now, TopicsView } from '@millrace/coordinator'
+import type { RequestContext } from '@millrace/net'
+import type { Deadlines } from '@millrace/partition'
+import type { ApiName, ErrorCode } from '@millrace/protocol'
+import type { RecordCodec } from './coordinator-records.ts'
+import type { TopicLayout } from './coordinator-topic.ts'
+
+/** The types of one kind, in a single type parameter. */
+export interface CoordinatorTypes {
+  /** A request, with what the core must know about its sender. Cloneable. */
+  readonly call: {
+    readonly request: { readonly api: ApiName; readonly version: number; readonly body: unknown }
+    readonly requester: { readonly connectionId: number }
+  }
+  readonly response: object
+  readonly record: object
+  /** What the rest of the shard may read from a core, for example for metrics. */
+  readonly view: object
+}
+
+export type EventOf<T extends CoordinatorTypes> = CoreEvent<T['call'], T['record']>
+export type EffectOf<T extends CoordinatorTypes> = CoreEffect<T['response'], T['record']>
+
+export type Core<T extends CoordinatorTypes> = T['view'] & {
+  /** Estimated memory of its state. */
+  readonly bytes: number
+  step(now: Now, event: EventOf<T>): readonly EffectOf<T>[]
+}
+
+export interface CoordinatorKind<T extends CoordinatorTypes> {
+  /** What one key stands for, such as `group`. Used in log lines. */
+  readonly noun: string
+  readonly topic: TopicLayout
+  readonly codec: RecordCodec<T['record']>
+  /** How long a response waits for its records to be committed. */
+  readonly commitTimeoutMs: number
+  newCore(topics: TopicsView): Core<T>
+  /** Runs on the shard that has the client's connection. */
+  callOf(request: T['call']['request'], context: RequestContext, connectionId: number): T['call']
+  /** The response to a request that failed as a whole. */
+  refusal(request: T['call']['request'], errorCode: ErrorCode): T['response']
+  /** Translates a partition's error, or a timeout, into the error that clients of this API expect. */
+  commitError(api: T['call']['request']['api'], errorCode: ErrorCode): ErrorCode
+}
+
+/** What all coordinators of a shard share. */
+export interface CoordinatorDependencies {
+  readonly clock: Clock
+  readonly deadlines: Deadlines
+  readonly logger: Logger
+  readonly pool: BufferPool
+  topics(): TopicsView
+}

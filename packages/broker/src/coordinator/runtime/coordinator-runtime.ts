@@ -1,0 +1,69 @@
+/**
+ * One shard's coordinators of one kind: one for each partition of the kind's topic that has a replica here.
+ *
+ * Owns: which coordinators each connection has used. Must not know: how requests get here.
+ */
+import type { Partition } from '@millrace/partition'
+import type { LateAnswer } from '@millrace/protocol'
+import type { CoordinatorDependencies, CoordinatorKind, CoordinatorTypes } from './coordinator-kind.ts'
+import { notCoordinator, PartitionCoordinator } from './partition-coordinator.ts'
+
+export class CoordinatorRuntime<T extends CoordinatorTypes> {
+  readonly kind: CoordinatorKind<T>
+  readonly #dependencies: CoordinatorDependencies
+  readonly #byPartition = new Map<number, PartitionCoordinator<T>>()
+  /** The coordinators that each open connection has sent requests to. */
+  readonly #askedBy = new Map<number, Set<PartitionCoordinator<T>>>()
+
+  constructor(kind: CoordinatorKind<T>, dependencies: CoordinatorDependencies) {
+    this.kind = kind
+    this.#dependencies = dependencies
+  }
+
+  /** Call before a partition starts. Partitions of other topics are ignored. */
+  onOpened(partition: Partition): void {
+    if (partition.topic !== this.kind.topic.name) return
+    const coordinator = new PartitionCoordinator(partition, this.kind, this.#dependencies)
+    this.#byPartition.set(partition.index, coordinator)
+    partition.observe(coordinator)
+  }
+
+  /** All coordinators, active or not. */
+  coordinators(): Iterable<PartitionCoordinator<T>> {
+    return this.#byPartition.values()
+  }
+
+  activePartitions(): number[] {
+    return [...this.#byPartition].filter(([, { isActive }]) => isActive).map(([partition]) => partition)
+  }
+
+  ask(partition: number, call: T['call']): LateAnswer<T['response']> {
+    const coordinator = this.#byPartition.get(partition)
+    if (coordinator === undefined) return notCoordinator(this.kind, call.request)
+    const { connectionId } = call.requester
+    const asked = this.#askedBy.get(connectionId)
+    if (asked === undefined) this.#askedBy.set(connectionId, new Set([coordinator]))
+    else asked.add(coordinator)
+    return coordinator.ask(call)
+  }
+
+  /** The open connections that have sent requests. */
+  connectionIds(): number[] {
+    return [...this.#askedBy.keys()]
+  }
+
+  onConnectionClosed(connectionId: number): void {
+    const asked = this.#askedBy.get(connectionId)
+    this.#askedBy.delete(connectionId)
+    for (const coordinator of asked ?? []) coordinator.onConnectionClosed(connectionId)
+  }
+
+  onTopicsChanged(): void {
+    for (const coordinator of this.coordinators()) coordinator.onTopicsChanged()
+  }
+
+  /** The shard is about to stop: waiting clients are sent to another coordinator. */
+  close(): void {
+    for (const coordinator of this.coordinators()) coordinator.close()
+  }
+}

@@ -1,0 +1,86 @@
+/**
+ * The internal topic of one kind of coordinator. The leader of each partition coordinates the keys that hash to it. The
+ * first FindCoordinator request creates the topic, through the controller.
+ *
+ * Invariant: at most one CreateTopics request is in flight, however many clients ask.
+ */
+import type { Logger } from '@millrace/base'
+import type { MetadataImage } from '@millrace/metadata'
+import type { Requester } from '@millrace/net'
+import { ErrorCode } from '@millrace/protocol'
+import type { ControllerChannel, ForwardedApi } from '../../controller-channel.ts'
+
+/** How the topic is created. */
+export interface TopicLayout {
+  readonly name: string
+  readonly partitions: number
+  readonly replicationFactor: number
+  readonly segmentBytes: number
+  readonly batchBytesMax: number
+}
+
+export interface CoordinatorTopicDependencies {
+  readonly controller: ControllerChannel<ForwardedApi>
+  readonly logger: Logger
+  image(): MetadataImage
+}
+
+/** The longest that a client is held up. It retries anyway. */
+const CREATION_TIMEOUT_MS = 5000
+
+export class CoordinatorTopic {
+  readonly name: string
+  readonly #layout: TopicLayout
+  readonly #dependencies: CoordinatorTopicDependencies
+  #underWay: Promise<void> | null = null
+
+  constructor(layout: TopicLayout, dependencies: CoordinatorTopicDependencies) {
+    this.name = layout.name
+    this.#layout = layout
+    this.#dependencies = dependencies
+  }
+
+  /** @returns −1 if the topic does not exist yet */
+  partitionOf(key: string): number {
+    const partitions = this.#dependencies.image().topics.byName(this.name)?.partitions.length
+    return partitions === undefined ? -1 : keyPartition(key, partitions)
+  }
+
+  /** Resolves when the topic exists, or when this attempt has failed. */
+  create(requester: Requester): Promise<void> {
+    this.#underWay ??= this.#request(requester).finally(() => (this.#underWay = null))
+    return this.#underWay
+  }
+
+  async #request(requester: Requester): Promise<void> {
+    const { controller, logger, image } = this.#dependencies
+    const { name, partitions, replicationFactor, segmentBytes, batchBytesMax } = this.#layout
+    const brokers = [...image().brokers.values()].filter(({ fenced }) => !fenced)
+    const topic = {
+      name,
+      numPartitions: partitions,
+      // A starting cluster may have too few brokers. The controller adds replicas as more arrive.
+      replicationFactor: Math.max(1, Math.min(replicationFactor, brokers.length)),
+      assignments: [],
+      configs: [
+        { name: 'cleanup.policy', value: 'compact' },
+        { name: 'segment.bytes', value: String(segmentBytes) },
+        { name: 'max.message.bytes', value: String(Math.min(batchBytesMax, segmentBytes)) },
+        // The effective value is capped at the number of replicas.
+        { name: 'min.insync.replicas', value: '2' },
+      ],
+    }
+    const request = { topics: [topic], timeoutMs: CREATION_TIMEOUT_MS, validateOnly: false }
+    const response = await controller.request('CreateTopics', request, { ...requester, apiVersion: 7 })
+    const { errorCode, errorMessage } = response.topics[0]!
+    if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) return
+    logger.warn({ topic: name, errorCode, errorMessage }, "the coordinators' topic could not be created")
+  }
+}
+
+/** As Kafka's brokers and tools compute it: the absolute value of Java's `String.hashCode`, with 0 for the smallest int32. */
+export function keyPartition(key: string, partitions: number): number {
+  let hash = 0
+  for (let i = 0; i < key.length; i++) hash = (Math.imul(31, hash) + key.charCodeAt(i)) | 0
+  return hash === -0x8000_0000 ? 0 : Math.abs(hash) % partitions
+}

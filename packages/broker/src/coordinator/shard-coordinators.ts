@@ -1,0 +1,125 @@
+/**
+ * All coordinators of one shard, of every kind. The shard and its peers talk only to this. To add a kind, write its
+ * `CoordinatorKind` and pass it to `#serve`.
+ *
+ * Owns: the ids by which coordinators know connections. Must not know: what the coordinators decide.
+ * Invariant: coordinators on every shard are notified when a connection closes, after its last request.
+ */
+import type { BufferPool, Env } from '@millrace/base'
+import type { StoredGroup } from '@millrace/coordinator'
+import type { Connection } from '@millrace/net'
+import type { Deadlines, Partition } from '@millrace/partition'
+import type { ShardConfig } from '../config.ts'
+import type { ClusterView } from '../view/cluster-view.ts'
+import type { TopicTable } from '../view/topic-table.ts'
+import { groupKind, type Groups } from './group-kind.ts'
+import type { CoordinatorKind, CoordinatorTypes } from './runtime/coordinator-kind.ts'
+import type { CoordinatorPeers, CoordinatorSlice } from './runtime/coordinator-router.ts'
+import { CoordinatorRouter, given } from './runtime/coordinator-router.ts'
+import { CoordinatorRuntime } from './runtime/coordinator-runtime.ts'
+import { CoordinatorTopic, type CoordinatorTopicDependencies } from './runtime/coordinator-topic.ts'
+import { StateBudget } from './state-budget.ts'
+
+interface ShardCoordinatorsOptions extends Pick<CoordinatorTopicDependencies, 'controller'> {
+  readonly env: Pick<Env, 'clock' | 'entropy' | 'log'>
+  readonly config: ShardConfig
+  readonly cluster: Pick<ClusterView, 'image'>
+  readonly topics: TopicTable
+  readonly deadlines: Deadlines
+  readonly pool: BufferPool
+  peers(): CoordinatorPeers
+  /** Heap used by idempotent producers, which share a budget with groups. */
+  producerBytes(): number
+}
+
+export class ShardCoordinators {
+  readonly groups: CoordinatorRouter<Groups>
+  readonly groupBudget: StateBudget
+  readonly #options: ShardCoordinatorsOptions
+  readonly #shardCount: number
+  /** By the name of their topic. */
+  readonly #runtimes = new Map<string, CoordinatorRuntime<CoordinatorTypes>>()
+  /** Connections that already have a close listener. */
+  readonly #watched = new WeakSet<Connection>()
+
+  constructor(options: ShardCoordinatorsOptions) {
+    const { env, config, producerBytes } = options
+    this.#options = options
+    this.#shardCount = Math.max(1, config.shards)
+    this.groupBudget = new StateBudget({
+      clock: env.clock,
+      log: env.log,
+      heapBytes: config.shardHeapBytes ?? Infinity,
+      producerBytes,
+      replicas: () => this.groups.runtime.coordinators(),
+    })
+    this.groups = this.#serve(groupKind(config, env.entropy, () => this.groupBudget.fill()))
+  }
+
+  /** The groups that this shard coordinates, as stored in the log. */
+  *storedGroups(): Generator<StoredGroup> {
+    for (const { view } of this.groups.runtime.coordinators()) if (view !== null) yield* view.groups()
+  }
+
+  /** Call before a partition starts. */
+  onOpened(partition: Partition): void {
+    for (const runtime of this.#runtimes.values()) runtime.onOpened(partition)
+  }
+
+  onTopicsChanged(): void {
+    for (const runtime of this.#runtimes.values()) runtime.onTopicsChanged()
+  }
+
+  close(): void {
+    for (const runtime of this.#runtimes.values()) runtime.close()
+  }
+
+  /** Answers a call that another shard has routed here. */
+  ask({ topic, partition, call }: CoordinatorSlice): Promise<object> {
+    return given(this.#runtimes.get(topic)!.ask(partition, call))
+  }
+
+  activePartitions(topic: string): number[] {
+    return this.#runtimes.get(topic)!.activePartitions()
+  }
+
+  onConnectionClosed(connectionId: number): void {
+    for (const runtime of this.#runtimes.values()) runtime.onConnectionClosed(connectionId)
+  }
+
+  /** Another shard died, and its connections with it. */
+  onShardLost(shard: number): void {
+    for (const runtime of this.#runtimes.values()) {
+      for (const id of runtime.connectionIds())
+        if (id % this.#shardCount === shard) runtime.onConnectionClosed(id)
+    }
+  }
+
+  #serve<T extends CoordinatorTypes>(kind: CoordinatorKind<T>): CoordinatorRouter<T> {
+    const { env, cluster, topics, deadlines, pool, controller, peers } = this.#options
+    const { clock, log: logger } = env
+    const dependencies = { clock, logger, deadlines, pool, topics: () => cluster.image.topics }
+    const runtime = new CoordinatorRuntime(kind, dependencies)
+    this.#runtimes.set(kind.topic.name, runtime)
+    return new CoordinatorRouter({
+      runtime,
+      topic: new CoordinatorTopic(kind.topic, { controller, logger, image: () => cluster.image }),
+      topics,
+      peers,
+      connectionId: (connection) => this.#connectionId(connection),
+    })
+  }
+
+  /** Unique over all shards of the broker. */
+  #connectionId(connection: Connection): number {
+    const { topics, peers } = this.#options
+    const connectionId = connection.id * this.#shardCount + topics.ownShard
+    if (this.#watched.has(connection)) return connectionId
+    this.#watched.add(connection)
+    connection.whenClosed(() => {
+      this.onConnectionClosed(connectionId)
+      peers().connectionClosed(connectionId)
+    })
+    return connectionId
+  }
+}
