@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { filesBelow, packages, root, sourcesOf, type Source } from './sources.ts'
+import { filesBelow, packages, root, sourcesBelow, type Source } from './sources.ts'
 
 const FILE_LINES_MAX = 600
 const FUNCTION_LINES_MAX = 80
@@ -47,9 +47,11 @@ function headerEnd(lines: readonly string[], index: number, indent: string): num
   return close > 0 && /\{\s*$/.test(lines[close]!) ? close : undefined
 }
 
+const FOLDERS = [...packages.map(({ folder }) => `packages/${folder}/src`), 'test/sim']
+
 describe('sizes', () => {
-  it.each(packages)(`keeps files of $folder below ${FILE_LINES_MAX} lines`, ({ folder }) => {
-    for (const { path, lines } of sourcesOf(folder)) {
+  it.each(FOLDERS)(`keeps files of %s below ${FILE_LINES_MAX} lines`, (folder) => {
+    for (const { path, lines } of sourcesBelow(folder)) {
       if (!allowed.has(path))
         expect(lines.length, `${path}: past ${FILE_LINES_MAX} lines it is two things`).toBeLessThanOrEqual(
           FILE_LINES_MAX,
@@ -57,8 +59,8 @@ describe('sizes', () => {
     }
   })
 
-  it.each(packages)(`keeps functions of $folder below ${FUNCTION_LINES_MAX} lines`, ({ folder }) => {
-    for (const source of sourcesOf(folder)) {
+  it.each(FOLDERS)(`keeps functions of %s below ${FUNCTION_LINES_MAX} lines`, (folder) => {
+    for (const source of sourcesBelow(folder)) {
       for (const { name, line, lines } of functionsOf(source)) {
         if (allowed.has(`${source.path}:${name}`)) continue
         expect(lines, `${source.path}:${line} ${name}`).toBeLessThanOrEqual(FUNCTION_LINES_MAX)

@@ -58,7 +58,11 @@ export function filesBelow(folder: string, ...endings: string[]): string[] {
 }
 
 export function sourcesOf(folder: string): Source[] {
-  return filesBelow(`packages/${folder}/src`, '.ts').map((path) => {
+  return sourcesBelow(`packages/${folder}/src`)
+}
+
+export function sourcesBelow(folder: string): Source[] {
+  return filesBelow(folder, '.ts').map((path) => {
     const text = readFileSync(join(root, path), 'utf8')
     return { path, text, lines: text.split('\n') }
   })

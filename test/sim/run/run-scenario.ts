@@ -39,7 +39,7 @@ export interface RunResult {
   readonly chart: string
 }
 
-export interface ViolationReport {
+interface ViolationReport {
   readonly message: string
   /** Name of the invariant, or else the kind of the violation. */
   readonly invariant: string
