@@ -17,6 +17,7 @@ import { configs } from './scenarios/configs.ts'
 import { doubles } from './scenarios/doubles.ts'
 import { fetching } from './scenarios/fetch.ts'
 import { consumerGroups, GROUP_SETTINGS } from './scenarios/groups.ts'
+import { newestVersions } from './scenarios/newest-versions.ts'
 import { offsets } from './scenarios/offsets.ts'
 import { producing } from './scenarios/produce.ts'
 import { topics } from './scenarios/topics.ts'
@@ -30,6 +31,7 @@ const groups: Readonly<Record<string, readonly Scenario[]>> = {
   doubles,
   compaction,
   groups: consumerGroups,
+  versions: newestVersions,
 }
 const keys = Object.entries(groups).flatMap(([group, scenarios]) =>
   scenarios.map(({ name }) => `${group}: ${name}`),

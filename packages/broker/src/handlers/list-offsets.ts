@@ -1,5 +1,5 @@
 /**
- * ListOffsets v1–9.
+ * ListOffsets v1–11.
  *
  * - A lookup by time returns the exact offset of the first record at or after that time, not the offset of its batch. If
  *   there is none, offset and timestamp are −1, without an error.
@@ -31,6 +31,8 @@ const SpecialTimestamp = {
   earliestLocal: -4,
   /** Nothing is tiered: there is none. */
   latestTiered: -5,
+  /** Nothing is tiered: no record waits for an upload. */
+  earliestPendingUpload: -6,
 } as const
 
 /** Version from which a special timestamp may be asked for. */
@@ -40,6 +42,7 @@ const SINCE_VERSION: ReadonlyMap<number, number> = new Map([
   [SpecialTimestamp.maxTimestamp, 7],
   [SpecialTimestamp.earliestLocal, 8],
   [SpecialTimestamp.latestTiered, 9],
+  [SpecialTimestamp.earliestPendingUpload, 11],
 ])
 
 interface FoundOffset {
@@ -144,6 +147,7 @@ function findOffset(partition: Partition, timestamp: TimestampMs, endOffset: Off
         leaderEpoch: epochOf(partition, log.logStartOffset),
       }
     case SpecialTimestamp.latestTiered:
+    case SpecialTimestamp.earliestPendingUpload:
       return NONE
     case SpecialTimestamp.maxTimestamp:
       return below(endOffset, log.maxTimestamp())

@@ -1,5 +1,5 @@
 /**
- * Metadata v0–12: brokers, topics, leaders. Answered from the image that this shard has replayed.
+ * Metadata v0–13: brokers, topics, leaders. Answered from the image that this shard has replayed.
  *
  * - v0: an empty list of topics asks for all; from v1 on null does. v12: topics may be asked for by id.
  * - A missing topic is created if both broker and request allow it (a flag from v4 on, implied before). The response

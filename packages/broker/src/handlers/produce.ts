@@ -1,10 +1,12 @@
 /**
- * Produce v3–11: one record batch v2 per partition, appended in the order of arrival (KIP-98).
+ * Produce v3–13: one record batch v2 per partition, appended in the order of arrival (KIP-98).
  *
  * - acks 0: no response; an error closes the connection, as Kafka does. acks 1: answered after the write. acks −1:
  *   after every in-sync replica has it, which under the flush policy `commit` means flushed.
  * - Batches with a producer id are stored once and in order, however often they come (`Log.checkProducers`).
  *   Transactional batches are refused, because no transaction can have been begun.
+ * - Version 12 would add the partition to a transaction, but only if the cluster announces `transaction.version` 2
+ *   (KIP-890), which we don't. From version 13 on topics are named by id; an unknown one is UNKNOWN_TOPIC_ID.
  * - A follower that can be elected holds batches for a moment, because the client may learn of the election first.
  */
 import { NO_OFFSET } from '@millrace/base'
@@ -18,7 +20,7 @@ import { Append } from '@millrace/partition'
 import type { Deadlines, Partition, RequiredAcks } from '@millrace/partition'
 import { appendedPartition } from '../view/topic-table.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
-import type { TopicTable } from '../view/topic-table.ts'
+import type { TopicEntry, TopicTable } from '../view/topic-table.ts'
 import { LeaderHints } from './leader-hints.ts'
 
 type ProduceResponse = ResponseInputOf<'Produce'>
@@ -44,11 +46,10 @@ export function produceHandler({
     const produce = new ProduceProgress(acks, cluster, context.requester.listener)
     for (const { name, topicId, partitionData } of request.topicData) {
       const topic = topics.find(name, topicId)
-      // Only coordinators write to internal topics.
-      const isInternal = topic !== undefined && isInternalTopic(topic.name)
+      const topicError = topicErrorOf(topic, name, context.requester.apiVersion)
       produce.beginTopic(name, topicId)
       for (const { index, records } of partitionData) {
-        const partition = isInternal ? ErrorCode.INVALID_TOPIC_EXCEPTION : appendedPartition(topic, index)
+        const partition = topicError ?? appendedPartition(topic, index)
         const append = produce.beginPartition(index, typeof partition === 'number' ? null : partition)
         if (typeof partition === 'number') {
           append.fail(partition, null)
@@ -61,6 +62,14 @@ export function produceHandler({
     }
     return answer(produce, request, context, deadlines)
   }
+}
+
+/** The error for all partitions of a topic; null if each is looked up. */
+function topicErrorOf(topic: TopicEntry | undefined, name: string, apiVersion: number): number | null {
+  // The native wire carries the name beside the id, and gets the error for an unknown name.
+  if (topic === undefined) return apiVersion >= 13 && name === '' ? ErrorCode.UNKNOWN_TOPIC_ID : null
+  // Only coordinators write to internal topics.
+  return isInternalTopic(topic.name) ? ErrorCode.INVALID_TOPIC_EXCEPTION : null
 }
 
 function answer(

@@ -191,7 +191,7 @@ export class ShardFixture implements AsyncDisposable {
     api: N,
     body: RequestInputOf<N>,
     {
-      version = apis[api].served.max,
+      version = usualVersion(api),
       connection = new TestConnection(),
       moreToCome = false,
       unread = false,
@@ -209,7 +209,7 @@ export class ShardFixture implements AsyncDisposable {
     api: N,
     body: RequestInputOf<N>,
     {
-      version = apis[api].served.max,
+      version = usualVersion(api),
       connection = new TestConnection(),
       moreToCome = false,
       unread = false,
@@ -335,4 +335,9 @@ export { ErrorCode } from '@millrace/protocol'
 
 function given<T>(answer: LateAnswer<T>): Promise<T> {
   return new Promise((resolve) => answer.whenGiven(resolve))
+}
+
+/** The newest version, except that tests produce to topics by name. */
+function usualVersion(api: ApiName): number {
+  return api === 'Produce' ? 12 : apis[api].served.max
 }

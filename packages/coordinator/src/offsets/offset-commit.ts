@@ -25,6 +25,7 @@ import type { TopicsView, TopicView } from '../message.ts'
 import { coordinatorError, refusal } from '../refusal.ts'
 import type { CommittedOffset } from '../stored-group.ts'
 import { AT_ONCE, type Turn } from '../turn.ts'
+import { requestedTopic } from './requested-topic.ts'
 
 const UNCHANGED_MS = 60_000
 /** The metadata of a known offset may always grow to this length, also when memory is short. */
@@ -52,10 +53,13 @@ export function handleOffsetCommit(commit: Commit): void {
   const records = new Map<string, CoordinatorRecord>()
   const hasRoom = live.hasRoomForState()
   const topics = request.topics.map((topic) => {
-    const view = version >= 10 ? commit.topics.byId(topic.topicId as Uuid) : commit.topics.byName(topic.name)
+    const view = requestedTopic(commit.topics, topic, version)
+    const isUnknownId = view === undefined && version >= 10 && topic.name === ''
     const partitions = topic.partitions.map((partition) => ({
       partitionIndex: partition.partitionIndex,
-      errorCode: commitPartition(commit, view, partition, records, hasRoom),
+      errorCode: isUnknownId
+        ? ErrorCode.UNKNOWN_TOPIC_ID
+        : commitPartition(commit, view, partition, records, hasRoom),
     }))
     return { name: topic.name, topicId: topic.topicId, partitions }
   })
@@ -101,13 +105,12 @@ function validate(live: LiveGroups, turn: Turn, version: number, request: Reques
 
 /** @returns the partition's error code. On success a record is added, unless the same offset is stored already. */
 function commitPartition(
-  { live, turn, version, request }: Commit,
+  { live, turn, request }: Commit,
   topic: TopicView | undefined,
   partition: Partition,
   records: Map<string, CoordinatorRecord>,
   hasRoom: boolean,
 ): ErrorCode {
-  if (topic === undefined && version >= 10) return ErrorCode.UNKNOWN_TOPIC_ID
   const { partitionIndex, committedMetadata } = partition
   if (topic === undefined || partitionIndex < 0 || partitionIndex >= topic.partitions.length) {
     return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION

@@ -11,6 +11,7 @@ import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/proto
 import type { GroupStore } from '../group-store.ts'
 import type { TopicsView } from '../message.ts'
 import type { CommittedOffset } from '../stored-group.ts'
+import { requestedTopic } from './requested-topic.ts'
 
 type Request = RequestOf<'OffsetFetch'>
 type GroupTopics = Request['groups'][number]['topics']
@@ -47,9 +48,9 @@ function askedOffsets(
   version: number,
   answered: Set<CommittedOffset>,
 ) {
-  const view = version >= 10 ? topics.byId(topicId) : topics.byName(askedName)
+  const view = requestedTopic(topics, { name: askedName, topicId }, version)
   const name = view?.name ?? askedName
-  const isUnknownId = view === undefined && version >= 10
+  const isUnknownId = view === undefined && version >= 10 && (topicId !== ZERO_UUID || askedName === '')
   const partitions = partitionIndexes.flatMap((partitionIndex) => {
     if (isUnknownId) return { ...fetched(partitionIndex, undefined), errorCode: ErrorCode.UNKNOWN_TOPIC_ID }
     const committed = store.committedOffset(groupId, name, partitionIndex)

@@ -25,7 +25,7 @@ export const listOffsets = defineApi({
   servedBy: { broker: 'partition-shard' },
   versions: '0-11',
   flexible: '6+',
-  served: '1-9',
+  served: '1-11',
   clientThrottlesFrom: 3,
   // A request may name every partition of a large broker or group, and each costs little.
   entries: { max: 150_000 },

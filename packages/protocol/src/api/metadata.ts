@@ -24,7 +24,7 @@ export const metadata = defineApi({
   servedBy: { broker: 'any-shard' },
   versions: '0-13',
   flexible: '9+',
-  served: '0-12',
+  served: '0-13',
   clientThrottlesFrom: 6,
   request: {
     topics: array(

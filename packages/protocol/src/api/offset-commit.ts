@@ -24,7 +24,7 @@ export const offsetCommit = defineApi({
   servedBy: { broker: 'group-coordinator' },
   versions: '0-10',
   flexible: '8+',
-  served: '2-9',
+  served: '2-10',
   clientThrottlesFrom: 4,
   // A request may name every partition of a large broker or group, and each costs little.
   entries: { max: 150_000 },

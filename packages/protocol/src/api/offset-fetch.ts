@@ -14,7 +14,7 @@ export const offsetFetch = defineApi({
   servedBy: { broker: 'group-coordinator' },
   versions: '0-10',
   flexible: '6+',
-  served: '1-9',
+  served: '1-10',
   clientThrottlesFrom: 4,
   // A topic with a short name and one partition has too few bytes to pay for its entries.
   entries: { max: 150_000, share: 5 / 4 },

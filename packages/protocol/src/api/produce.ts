@@ -27,8 +27,8 @@ export const produce = defineApi({
   servedBy: { broker: 'partition-shard' },
   versions: '0-13',
   flexible: '9+',
-  served: '3-11',
-  advertised: '0-11',
+  served: '3-13',
+  advertised: '0-13',
   clientThrottlesFrom: 6,
   // A request may name every partition of a large broker or group, and each costs little.
   entries: { max: 150_000 },

@@ -40,7 +40,7 @@ const exchanges: Exchange[] = readdirSync(folder)
 /** Frames that can't come out as they went in, with what happens instead. */
 const exceptions = {
   /** Three bytes (librdkafka) or one byte (its mock broker) behind the body: ignored, and not written again. */
-  surplus: ['librdkafka-2.15.0-vs-rdkafka-mock Metadata v12'],
+  surplus: ['librdkafka-2.15.0 Metadata v13', 'librdkafka-2.15.0-vs-rdkafka-mock Metadata v12'],
   /** The mock broker's refusal fits no version: only its error code is understood. */
   shapeless: [
     'librdkafka-2.0.2-vs-rdkafka-mock ApiVersions v3',

@@ -1,0 +1,12 @@
+/** Finds the topic that an entry of OffsetCommit or OffsetFetch means. */
+import { type Uuid, ZERO_UUID } from '@millrace/base'
+import type { TopicsView, TopicView } from '../message.ts'
+
+/** From version 10 on the id decides. The native wire also carries the name, which counts if the client knows no id. */
+export function requestedTopic(
+  topics: TopicsView,
+  { name, topicId }: { readonly name: string; readonly topicId: Uuid },
+  version: number,
+): TopicView | undefined {
+  return version >= 10 && topicId !== ZERO_UUID ? topics.byId(topicId) : topics.byName(name)
+}
