@@ -226,7 +226,16 @@ it('opens a partition when the disk has room again, with what it had', async () 
   await first.stop()
   broker.faulty.faults.failWrites = 'ENOSPC'
   broker.metadata.fence(NODE)
-  await using second = await ShardFixture.open({ broker, flushPolicy: 'commit' })
+  // Recovery can do without its indexes, so failing writes alone would not keep `t` from opening.
+  broker.startingPoints = [{ ...STARTING_POINT, cleanShutdown: false }]
+  const jobs: JobRunner = {
+    run: async (job, input) => {
+      if (broker.faulty.faults.failWrites !== null) throw new DiskError('ENOSPC', broker.directory, 'write')
+      return job.run(input)
+    },
+  }
+  const config = { jobThreads: { codec: 0, maintenance: 1 } }
+  await using second = await ShardFixture.open({ broker, flushPolicy: 'commit', jobs, config })
   broker.metadata.unfence(NODE)
   broker.metadata.createTopic('new')
   const errors = async () => {
@@ -292,7 +301,7 @@ it('leads a topic that was deleted and made again, though the log of the one bef
   await using first = await ShardFixture.open({ broker, topics: { t: 1 }, flushPolicy: 'commit' })
   await first.produce('t', 0, batchOf(['a']), { acks: -1 })
   await first.stop()
-  broker.faulty.faults.failWrites = 'ENOSPC'
+  broker.faulty.faults.failWrites = 'EIO'
   await using second = await ShardFixture.open({ broker })
   broker.faulty.faults.failWrites = null
   expect((await second.produce('t', 0, batchOf(['b']))).errorCode).toBe(ErrorCode.KAFKA_STORAGE_ERROR)
