@@ -1,6 +1,6 @@
 /**
- * A histogram of durations from a microsecond to half an hour, in logarithmic buckets, four for each doubling. Adding a
- * duration costs a few nanoseconds. Pure.
+ * A histogram of durations from a microsecond to an hour, in logarithmic buckets. Adding a duration costs a few
+ * nanoseconds. Pure.
  */
 
 /** A histogram as plain data that can be posted to another thread. */
@@ -10,28 +10,34 @@ export interface DurationCounts {
   readonly sumMs: number
 }
 
-const BUCKETS_PER_DOUBLING = 4
-const BUCKETS = 120
-const MICROSECONDS_MAX = 2 ** 31 - 1
+const MICROSECONDS_MAX = 2 ** 32 - 1
 
 export class DurationHistogram implements DurationCounts {
-  readonly counts = new Float64Array(BUCKETS)
+  readonly counts: Float64Array
   sumMs = 0
+  readonly #precisionBits: number
 
-  add(durationMs: number): void {
-    this.counts[bucketOf(durationMs)]!++
-    this.sumMs += durationMs
+  /** @param precisionBits each doubling has 2^precisionBits buckets. Only histograms with the same value can be combined */
+  constructor(precisionBits = 2) {
+    this.#precisionBits = precisionBits
+    this.counts = new Float64Array((33 - precisionBits) << precisionBits)
+  }
+
+  /** @param count how many events took this long */
+  add(durationMs: number, count = 1): void {
+    this.counts[bucketOf(durationMs, this.#precisionBits)]! += count
+    this.sumMs += durationMs * count
   }
 
   addAll({ counts, sumMs }: DurationCounts): void {
-    for (let bucket = 0; bucket < BUCKETS; bucket++) this.counts[bucket]! += counts[bucket]!
+    for (let bucket = 0; bucket < this.counts.length; bucket++) this.counts[bucket]! += counts[bucket]!
     this.sumMs += sumMs
   }
 
   /** The durations added since `earlier`, which is a previous state of this histogram. */
   since(earlier: DurationCounts): DurationHistogram {
-    const later = new DurationHistogram()
-    for (let bucket = 0; bucket < BUCKETS; bucket++)
+    const later = new DurationHistogram(this.#precisionBits)
+    for (let bucket = 0; bucket < this.counts.length; bucket++)
       later.counts[bucket] = this.counts[bucket]! - earlier.counts[bucket]!
     later.sumMs = this.sumMs - earlier.sumMs
     return later
@@ -43,29 +49,28 @@ export class DurationHistogram implements DurationCounts {
 
   /**
    * @param share from 0 to 1
-   * @returns milliseconds, accurate to an eighth; NaN if the histogram is empty
+   * @param point which point of the quantile's bucket to return. The `middle` is accurate to an eighth at the default
+   * precision, and the `top` is never too low
+   * @returns milliseconds; NaN if the histogram is empty
    */
-  quantile(share: number): number {
+  quantile(share: number, point: 'middle' | 'top' = 'middle'): number {
     const { count } = this
     if (count === 0) return NaN
     const rank = Math.max(1, Math.ceil(share * count))
     let seen = 0
     let bucket = 0
     while ((seen += this.counts[bucket]!) < rank) bucket++
-    return middleMs(bucket)
+    const perDoubling = 1 << this.#precisionBits
+    if (bucket < perDoubling) return bucket / 1000
+    const width = 2 ** ((bucket >> this.#precisionBits) - 1)
+    const lower = (perDoubling + (bucket % perDoubling)) * width
+    return (lower + (point === 'top' ? width - 1 : width / 2)) / 1000
   }
 }
 
-function bucketOf(durationMs: number): number {
-  const microseconds = Math.min(durationMs * 1000, MICROSECONDS_MAX) | 0
-  if (microseconds < BUCKETS_PER_DOUBLING) return Math.max(0, microseconds)
-  const exponent = 31 - Math.clz32(microseconds)
-  return (exponent - 1) * BUCKETS_PER_DOUBLING + ((microseconds >> (exponent - 2)) & 3)
-}
-
-function middleMs(bucket: number): number {
-  if (bucket < BUCKETS_PER_DOUBLING) return bucket / 1000
-  const width = 2 ** (Math.floor(bucket / BUCKETS_PER_DOUBLING) - 1)
-  const lower = (BUCKETS_PER_DOUBLING + (bucket % BUCKETS_PER_DOUBLING)) * width
-  return (lower + width / 2) / 1000
+/** The smallest durations have a bucket for each microsecond. */
+function bucketOf(durationMs: number, precisionBits: number): number {
+  const microseconds = Math.min(Math.max(0, durationMs * 1000 + 0.5), MICROSECONDS_MAX) >>> 0
+  const shift = Math.max(0, 31 - Math.clz32(microseconds) - precisionBits)
+  return (shift << precisionBits) + (microseconds >>> shift)
 }
