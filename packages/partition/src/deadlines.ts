@@ -4,9 +4,8 @@
  * Owns: a binary heap by due time, and at most one armed timer. A cancelled deadline leaves the heap at once, but the
  * timer stays: with a long poll per consumer and turn, re-arming would cost more than one idle wake-up.
  * Must not know: what waits.
- * Invariant: `heap[i].position === i`; a deadline outside the heap has position −1.
  */
-import type { Clock, TimerId, Timers } from '@millrace/base'
+import { type Clock, DueHeap, type TimerId, type Timers } from '@millrace/base'
 
 export class Deadline {
   readonly dueMs: number
@@ -23,7 +22,7 @@ export class Deadline {
 export class Deadlines {
   readonly #clock: Clock
   readonly #timers: Timers
-  readonly #heap: Deadline[] = []
+  readonly #heap = new DueHeap<Deadline>()
   #timer: TimerId | null = null
   #timerDueMs = Infinity
   #isClosed = false
@@ -34,27 +33,21 @@ export class Deadlines {
   }
 
   get size(): number {
-    return this.#heap.length
+    return this.#heap.size
   }
 
   /** Runs `onDue` once after at least `delayMs`, unless it is cancelled before. */
   after(delayMs: number, onDue: () => void): Deadline {
     const deadline = new Deadline(this.#clock.monoMs() + delayMs, onDue)
     if (this.#isClosed) return deadline
-    this.#siftUp(this.#heap.length, deadline)
+    this.#heap.add(deadline)
     if (deadline.dueMs < this.#timerDueMs) this.#arm(delayMs, deadline.dueMs)
     return deadline
   }
 
   /** No effect on a deadline that has run or was cancelled. */
   cancel(deadline: Deadline): void {
-    const position = deadline.position
-    if (position < 0) return
-    deadline.position = -1
-    const last = this.#heap.pop()!
-    if (last === deadline) return
-    this.#siftDown(position, last)
-    if (last.position === position) this.#siftUp(position, last)
+    this.#heap.remove(deadline)
   }
 
   /** Drops all deadlines without running them. Later ones are ignored too, because work in flight may still set some. */
@@ -63,8 +56,7 @@ export class Deadlines {
     if (this.#timer !== null) this.#timers.cancel(this.#timer)
     this.#timer = null
     this.#timerDueMs = Infinity
-    for (const deadline of this.#heap) deadline.position = -1
-    this.#heap.length = 0
+    this.#heap.clear()
   }
 
   #arm(delayMs: number, dueMs: number): void {
@@ -78,7 +70,7 @@ export class Deadlines {
     this.#timerDueMs = Infinity
     const nowMs = this.#clock.monoMs()
     for (;;) {
-      const first = this.#heap[0]
+      const { first } = this.#heap
       if (first === undefined) return
       if (first.dueMs > nowMs) {
         if (first.dueMs < this.#timerDueMs) this.#arm(first.dueMs - nowMs, first.dueMs)
@@ -87,36 +79,5 @@ export class Deadlines {
       this.cancel(first)
       first.onDue()
     }
-  }
-
-  #siftUp(from: number, deadline: Deadline): void {
-    let position = from
-    while (position > 0) {
-      const above = (position - 1) >> 1
-      const parent = this.#heap[above]!
-      if (parent.dueMs <= deadline.dueMs) break
-      this.#place(position, parent)
-      position = above
-    }
-    this.#place(position, deadline)
-  }
-
-  #siftDown(from: number, deadline: Deadline): void {
-    let position = from
-    for (;;) {
-      let below = 2 * position + 1
-      if (below >= this.#heap.length) break
-      if (below + 1 < this.#heap.length && this.#heap[below + 1]!.dueMs < this.#heap[below]!.dueMs) below++
-      const child = this.#heap[below]!
-      if (child.dueMs >= deadline.dueMs) break
-      this.#place(position, child)
-      position = below
-    }
-    this.#place(position, deadline)
-  }
-
-  #place(position: number, deadline: Deadline): void {
-    this.#heap[position] = deadline
-    deadline.position = position
   }
 }

@@ -6,7 +6,7 @@
  */
 import { ErrorCode } from '@millrace/protocol'
 import type { GroupCoordinatorConfig } from '../coordinator-config.ts'
-import { Deadlines } from '../deadlines.ts'
+import { GroupChecks } from '../group-checks.ts'
 import type { GroupStore } from '../group-store.ts'
 import type { Requester } from '../message.ts'
 import { QuietGroups } from '../quiet-groups.ts'
@@ -33,7 +33,7 @@ type Contact = ClassicMember | PendingMember
 export class LiveGroups {
   config: GroupCoordinatorConfig
   readonly store: GroupStore
-  readonly deadlines = new Deadlines()
+  readonly deadlines = new GroupChecks()
   readonly quiet: QuietGroups
   readonly #groups = new Map<string, ClassicGroup>()
   /** Members and unused ids, by the connections that their requests came over. */

@@ -1,0 +1,74 @@
+/**
+ * A binary heap by due time. Each entry knows its position, so that it can be removed in logarithmic time.
+ *
+ * Invariant: `heap[i].position === i`; an entry outside the heap has position −1.
+ */
+export interface DueEntry {
+  readonly dueMs: number
+  /** Its index in the heap; −1 while it is outside. */
+  position: number
+}
+
+export class DueHeap<Entry extends DueEntry> {
+  readonly #heap: Entry[] = []
+
+  get size(): number {
+    return this.#heap.length
+  }
+
+  /** The entry that is due first. */
+  get first(): Entry | undefined {
+    return this.#heap[0]
+  }
+
+  add(entry: Entry): void {
+    this.#siftUp(this.#heap.length, entry)
+  }
+
+  /** Does nothing if the entry is outside the heap. */
+  remove(entry: Entry): void {
+    const { position } = entry
+    if (position < 0) return
+    entry.position = -1
+    const last = this.#heap.pop()!
+    if (last === entry) return
+    this.#siftDown(position, last)
+    if (last.position === position) this.#siftUp(position, last)
+  }
+
+  clear(): void {
+    for (const entry of this.#heap) entry.position = -1
+    this.#heap.length = 0
+  }
+
+  #siftUp(from: number, entry: Entry): void {
+    let position = from
+    while (position > 0) {
+      const above = (position - 1) >> 1
+      const parent = this.#heap[above]!
+      if (parent.dueMs <= entry.dueMs) break
+      this.#place(position, parent)
+      position = above
+    }
+    this.#place(position, entry)
+  }
+
+  #siftDown(from: number, entry: Entry): void {
+    let position = from
+    for (;;) {
+      let below = 2 * position + 1
+      if (below >= this.#heap.length) break
+      if (below + 1 < this.#heap.length && this.#heap[below + 1]!.dueMs < this.#heap[below]!.dueMs) below++
+      const child = this.#heap[below]!
+      if (child.dueMs >= entry.dueMs) break
+      this.#place(position, child)
+      position = below
+    }
+    this.#place(position, entry)
+  }
+
+  #place(position: number, entry: Entry): void {
+    this.#heap[position] = entry
+    entry.position = position
+  }
+}

@@ -1,0 +1,52 @@
+/**
+ * Schedules when each group is checked. A check comes no later than the group's earliest deadline, but may come
+ * earlier: a heartbeat extends a deadline without updating this queue, and the early check then schedules the next one.
+ */
+import { type DueEntry, DueHeap } from '@millrace/base'
+
+interface Check extends DueEntry {
+  readonly groupId: string
+}
+
+export class GroupChecks {
+  readonly #heap = new DueHeap<Check>()
+  readonly #byGroup = new Map<string, Check>()
+
+  /** Number of groups with a scheduled check. */
+  get size(): number {
+    return this.#heap.size
+  }
+
+  /** The earliest time; null: none. */
+  get earliestMonoMs(): number | null {
+    return this.#heap.first?.dueMs ?? null
+  }
+
+  /** Schedules a check of the group, unless an earlier one is scheduled already. */
+  add(groupId: string, atMonoMs: number): void {
+    const scheduled = this.#byGroup.get(groupId)
+    if (scheduled !== undefined && scheduled.dueMs <= atMonoMs) return
+    this.remove(groupId)
+    const check = { groupId, dueMs: atMonoMs, position: -1 }
+    this.#byGroup.set(groupId, check)
+    this.#heap.add(check)
+  }
+
+  remove(groupId: string): void {
+    const check = this.#byGroup.get(groupId)
+    if (check === undefined) return
+    this.#byGroup.delete(groupId)
+    this.#heap.remove(check)
+  }
+
+  /** Removes and returns the groups that are due. */
+  due(nowMonoMs: number): string[] {
+    const groupIds: string[] = []
+    for (;;) {
+      const { first } = this.#heap
+      if (first === undefined || first.dueMs > nowMonoMs) return groupIds
+      this.remove(first.groupId)
+      groupIds.push(first.groupId)
+    }
+  }
+}
