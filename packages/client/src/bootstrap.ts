@@ -29,11 +29,6 @@ export function bootstrapProtocol(bootstrap: string | readonly string[]): string
   throw new ConfigError(`bootstrap mixes ${protocol}:// and ${other}://: give the addresses of one listener`)
 }
 
-/** Formats `host:port` for messages and map keys, with brackets around IPv6. */
-export function formatEndpoint({ host, port }: Endpoint): string {
-  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
-}
-
 function addressesOf(bootstrap: string | readonly string[] | undefined): string[] {
   const texts = typeof bootstrap === 'string' ? [bootstrap] : (bootstrap ?? [])
   // Checked first, because the other errors quote the address. Catches `user:password@host` and Event Hubs connection

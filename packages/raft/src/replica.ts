@@ -7,7 +7,7 @@
  * Must not know: its role, what messages mean.
  * Invariants: the epoch never falls; one vote per epoch; one leader per epoch.
  */
-import { assert, NO_NODE, type NodeId, offset as toOffset, type Offset } from '@millrace/base'
+import { assert, isSameEndpoint, NO_NODE, type NodeId, type Offset, offset as toOffset } from '@millrace/base'
 import type { Backoff } from './backoff.ts'
 import type { RaftEffect, RaftRole } from './effect.ts'
 import type { RaftTimer } from './event.ts'
@@ -387,8 +387,4 @@ export class Replica {
 interface Address {
   readonly id: NodeId
   readonly endpoint: VoterEndpoint
-}
-
-function isSameEndpoint(a: VoterEndpoint, b: VoterEndpoint): boolean {
-  return a.host === b.host && a.port === b.port
 }

@@ -1,4 +1,5 @@
 /** Decides which change of the voter set a caught-up replica requests from its leader. */
+import { isSameEndpoint } from '@millrace/base'
 import type { AddVoterRequest, RemoveVoterRequest, UpdateVoterRequest } from './message.ts'
 import type { Replica } from './replica.ts'
 
@@ -15,7 +16,7 @@ export function nextVoterRequest(
   const known = voters.get(self.id)
   const timeoutMs = config.requestTimeoutMs
   if (known?.directoryId === self.directoryId) {
-    const isRight = known.endpoint.host === endpoint.host && known.endpoint.port === endpoint.port
+    const isRight = isSameEndpoint(known.endpoint, endpoint)
     return isRight ? null : { kind: 'update-voter', epoch, voter: { ...self, endpoint } }
   }
   if (!config.autoJoin) return null

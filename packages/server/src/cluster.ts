@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import {
   bootstrapOf,
+  formatEndpoint,
   listenersAtPlace,
   type ListeningRole,
   type Logger,
@@ -21,7 +22,6 @@ import { nodeEnv, silentLog } from '@millrace/base/node'
 import { claimPort } from '@millrace/net'
 import type { ProcessRole } from './config/node-roles.ts'
 import { loadSettings, TEST_SETTINGS } from './embedded-server.ts'
-import { formatEndpoint } from './config/listener.ts'
 import type { RunningNode } from './node/node.ts'
 import { startConfigured } from './server.ts'
 

@@ -4,10 +4,9 @@
  *
  * Owns: the configured and learned addresses, the broker that answered last, the unhelpful brokers.
  */
-import { NO_NODE } from '@millrace/base'
+import { formatEndpoint, NO_NODE } from '@millrace/base'
 import type { ClientEnv, Endpoint } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
-import { formatEndpoint } from '../bootstrap.ts'
 import type { ConnectionPool } from './connection-pool.ts'
 import type { MetadataCache, MetadataResponse } from './metadata-cache.ts'
 

@@ -3,10 +3,9 @@
  * and retries the partitions that have moved to another leader.
  */
 import { ErrorCode } from '@millrace/protocol'
-import type { Endpoint } from '@millrace/base'
+import { type Endpoint, formatEndpoint } from '@millrace/base'
 import { settle } from './settle.ts'
 import type { Outcome } from './settle.ts'
-import { formatEndpoint } from '../bootstrap.ts'
 import { BrokerError, ConnectionError } from '../errors.ts'
 import type { CallScope } from '../retry/call-scope.ts'
 import type { Cluster } from './cluster.ts'

@@ -2,12 +2,12 @@
  * A cluster as producer, consumer and admin client see it: requests by broker, leadership by partition, retries. Owns
  * the connection pool and the metadata; knows nothing of records, and interprets no API but Metadata.
  */
-import { messageOf } from '@millrace/base'
+import { formatEndpoint, messageOf } from '@millrace/base'
 import type { ClientEnv, Endpoint, TimerId } from '@millrace/base'
 import { nodeClientEnv, silentLog } from '@millrace/base/node'
 import { ErrorCode } from '@millrace/protocol'
 import type { ApiName, RequestInputOf, ResponseOf } from '@millrace/protocol'
-import { formatEndpoint, parseBootstrap } from '../bootstrap.ts'
+import { parseBootstrap } from '../bootstrap.ts'
 import { resolveClientOptions } from '../client-options.ts'
 import type { ClientOptions, ResolvedClientOptions } from '../client-options.ts'
 import { BrokerError, ClosedError, ConfigError, ConnectionError } from '../errors.ts'

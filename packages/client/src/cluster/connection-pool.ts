@@ -5,8 +5,7 @@
  *
  * Must not know: topics, retries of requests.
  */
-import type { ClientEnv, Endpoint } from '@millrace/base'
-import { formatEndpoint } from '../bootstrap.ts'
+import { type ClientEnv, type Endpoint, formatEndpoint } from '@millrace/base'
 import { ClosedError, ConnectionError } from '../errors.ts'
 import type { ClientEvents } from '../observe/client-events.ts'
 import { LinkEvents } from '../observe/link-events.ts'

@@ -1,5 +1,5 @@
 /** Real connections: `net`'s client connection behind the `Link` interface, with errors that say what to do. */
-import { BufferPool } from '@millrace/base'
+import { BufferPool, formatEndpoint } from '@millrace/base'
 import type { ClientEnv, Endpoint, TlsDialler } from '@millrace/base'
 import {
   connect,
@@ -10,7 +10,6 @@ import {
 import type { ClientConnection } from '@millrace/net'
 import { EncodeError, UnsupportedFieldError } from '@millrace/protocol'
 import type { ApiName, RequestInputOf, ResponseOf } from '@millrace/protocol'
-import { formatEndpoint } from '../bootstrap.ts'
 import { AuthenticationError, ConfigError, ConnectionError, MillraceError, TimeoutError } from '../errors.ts'
 import { hungUp, wrongPortAdvice } from '../security/wrong-port.ts'
 import type { Dial, Link, RequestOptions, SendOptions, Wire } from './link.ts'

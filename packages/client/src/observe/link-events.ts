@@ -1,6 +1,5 @@
 /** Publishes the events of one connection: its dial, its requests and its end. */
-import type { Clock, Endpoint } from '@millrace/base'
-import { formatEndpoint } from '../bootstrap.ts'
+import { type Clock, type Endpoint, formatEndpoint } from '@millrace/base'
 import type { Link } from '../cluster/link.ts'
 import type { ClientEvents } from './client-events.ts'
 

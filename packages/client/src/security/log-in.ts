@@ -1,8 +1,7 @@
 /** One login on one connection, on either wire: SaslHandshake, then the mechanism's messages in SaslAuthenticate. */
-import { LoginRefusal, scram, SCRAM_NONCE_BYTES } from '@millrace/base'
+import { formatEndpoint, LoginRefusal, scram, SCRAM_NONCE_BYTES } from '@millrace/base'
 import type { Endpoint, Entropy } from '@millrace/base'
 import { ErrorCode, errorInfo } from '@millrace/protocol'
-import { formatEndpoint } from '../bootstrap.ts'
 import type { Link, RequestOptions } from '../cluster/link.ts'
 import { AuthenticationError, ConnectionError } from '../errors.ts'
 import { FIELD_END } from './bearer-token.ts'

@@ -2,9 +2,8 @@
  * A port that needs a login closes the connection on the first request, as does a restarting broker. A second
  * connection tells them apart.
  */
-import type { Endpoint } from '@millrace/base'
+import { type Endpoint, formatEndpoint } from '@millrace/base'
 import { ConnectionError as NetConnectionError } from '@millrace/net'
-import { formatEndpoint } from '../bootstrap.ts'
 import type { Link } from '../cluster/link.ts'
 import { AuthenticationError, ConnectionError, MillraceError } from '../errors.ts'
 import { offeredMechanisms } from './log-in.ts'

@@ -7,7 +7,7 @@
  * voters in force has *flushed*, and the leader counts only as one of them. It moves only to offsets past the start of
  * the epoch (Raft thesis §3.6.2).
  */
-import { NO_OFFSET, type NodeId, offset as toOffset, type Offset } from '@millrace/base'
+import { isSameEndpoint, NO_OFFSET, type NodeId, type Offset, offset as toOffset } from '@millrace/base'
 import type { LeaderEntry } from '../effect.ts'
 import type { RaftTimer } from '../event.ts'
 import { FetchService } from '../fetch-service.ts'
@@ -209,7 +209,7 @@ export class Leader extends Role {
     const { voters, self, endpoint, log } = this.replica
     const known = voters.get(self.id)
     if (endpoint === null || known === undefined || log.voters === null) return
-    if (known.endpoint.host === endpoint.host && known.endpoint.port === endpoint.port) return
+    if (isSameEndpoint(known.endpoint, endpoint)) return
     this.#appendVoters(voters.with({ ...self, endpoint }))
   }
 

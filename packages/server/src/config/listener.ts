@@ -29,10 +29,6 @@ export function parseEndpoint(text: string): Endpoint | null {
   return { host: v6 ?? (host === '' ? '0.0.0.0' : host), port: Number(port) }
 }
 
-export function formatEndpoint({ host, port }: Endpoint): string {
-  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
-}
-
 /** Whether only this machine can reach it. */
 export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || /^127(\.\d{1,3}){3}$/.test(host)

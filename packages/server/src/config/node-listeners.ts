@@ -1,8 +1,8 @@
 /** Works out the listeners of each role from `listeners` and `advertised.listeners`. */
 import { hostname } from 'node:os'
-import type { Endpoint } from '@millrace/base'
+import { type Endpoint, formatEndpoint } from '@millrace/base'
 import type { ListenerConfig } from '@millrace/broker'
-import { CONTROLLER, formatEndpoint, isLoopback, isWildcard, parseListener, PLAINTEXT } from './listener.ts'
+import { CONTROLLER, isLoopback, isWildcard, parseListener, PLAINTEXT } from './listener.ts'
 import { StartupError } from '../startup/startup-error.ts'
 import { invalidConfig, type LoadedConfig } from './load-config.ts'
 import type { NodeRoles } from './node-roles.ts'

@@ -1,8 +1,8 @@
 /** Parses `controller.quorum.voters`, the list of controllers that every node is given: `ID@HOST:PORT,…`. */
 import { createHash } from 'node:crypto'
-import { type NodeId, type Uuid, uuidFromBytes } from '@millrace/base'
+import { formatEndpoint, type NodeId, type Uuid, uuidFromBytes } from '@millrace/base'
 import type { BootstrapVoter } from '@millrace/metadata-log'
-import { formatEndpoint, isWildcard, parseEndpoint } from './listener.ts'
+import { isWildcard, parseEndpoint } from './listener.ts'
 
 const NODE_ID_MAX = 0x7fffffff
 

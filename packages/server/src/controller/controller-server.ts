@@ -12,6 +12,7 @@ import {
   type ConnEvents,
   type Endpoint,
   type Env,
+  formatEndpoint,
   type NetError,
   type NodeId,
 } from '@millrace/base'
@@ -23,7 +24,6 @@ import {
   NATIVE_CLIENT_NAME,
   NATIVE_WIRE_VERSION,
 } from '@millrace/protocol'
-import { formatEndpoint } from '../config/listener.ts'
 
 /** All handlers except ApiVersions, which every listener answers the same way. */
 export type ControllerListenerHandlers = Omit<ControllerHandlers<RequestContext>, 'ApiVersions'>

@@ -8,7 +8,7 @@
 import { once } from 'node:events'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import type { Endpoint, Logger } from '@millrace/base'
+import { type Endpoint, formatEndpoint, type Logger } from '@millrace/base'
 import {
   anonymousRequester,
   type HttpCall,
@@ -19,7 +19,6 @@ import {
   pathOf,
 } from '@millrace/base/node/http-routes'
 import type { HttpListenerConfig } from '../config/http-listeners.ts'
-import { formatEndpoint } from '../config/listener.ts'
 import { StartupError } from '../startup/startup-error.ts'
 import { crossSiteRefusalOf, refusalOf } from './request-guard.ts'
 

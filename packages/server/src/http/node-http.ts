@@ -1,9 +1,9 @@
 /**
  * A node's HTTP endpoints, served from before it starts until it has stopped. Loaded only if `http.listeners` is set.
  */
-import type { Env } from '@millrace/base'
+import { type Env, formatEndpoint } from '@millrace/base'
 import type { HttpListenerConfig } from '../config/http-listeners.ts'
-import { formatEndpoint, isWildcard, parseEndpoint } from '../config/listener.ts'
+import { isWildcard, parseEndpoint } from '../config/listener.ts'
 import type { NodeView } from '../node/node.ts'
 import { type HttpAnswer, type HttpPages, HttpServer, textRoute } from './http-server.ts'
 import { EXPOSITION_TYPE } from './metrics/exposition.ts'

@@ -2,7 +2,7 @@
  * One node with its configured roles, wired from its parts in start order. They stop in the opposite order on every
  * path. All access to the outside goes through `env`, so the simulator starts its nodes here, too.
  */
-import type { Endpoint, Env, NodeId } from '@millrace/base'
+import { type Endpoint, type Env, formatEndpoint, type NodeId } from '@millrace/base'
 import type { ListenerConfig, ShardMetrics } from '@millrace/broker'
 import { MetadataQuorum } from '@millrace/metadata-log'
 import { type DialNode, nodeDialler } from '@millrace/net'
@@ -12,7 +12,6 @@ import { type NodeConfig, nodeConfig } from '../config/node-config.ts'
 import { type ProcessRole, roleNames, roleWarnings } from '../config/node-roles.ts'
 import { ControllerRole } from '../controller/controller-role.ts'
 import { askForCluster } from './controller-question.ts'
-import { formatEndpoint } from '../config/listener.ts'
 import { minimumWarning } from './minimum-warning.ts'
 import { closeFolder, type NodeFolder, openNodeFolder } from '../data-folder/node-folder.ts'
 import { nodeSpace } from './node-space.ts'

@@ -4,11 +4,10 @@
  * Owns: one timer. Must not know: how a leader is elected.
  * Invariant: silent while a leader is known; at most one round of questions at a time.
  */
-import { type Endpoint, type Env, NO_NODE, type NodeId, type TimerId } from '@millrace/base'
+import { type Endpoint, type Env, formatEndpoint, NO_NODE, type NodeId, type TimerId } from '@millrace/base'
 import type { MetadataQuorum } from '@millrace/metadata-log'
 import type { DialNode } from '@millrace/net'
 import { askForCluster } from './controller-question.ts'
-import { formatEndpoint } from '../config/listener.ts'
 
 export interface QuorumWatchOptions {
   readonly env: Pick<Env, 'clock' | 'timers' | 'log'>

@@ -1,9 +1,8 @@
 /** Turns expected failures at start into a StartupError with a message for the operator. */
-import { DiskError, type Endpoint, NetError } from '@millrace/base'
+import { DiskError, type Endpoint, formatEndpoint, NetError } from '@millrace/base'
 import { BrokerRegistrationError } from '@millrace/broker'
 import { MetadataLogError } from '@millrace/metadata-log'
 import { CorruptLogError, DamagedFileError, isDiskFull, TopicIdMismatchError } from '@millrace/storage'
-import { formatEndpoint } from '../config/listener.ts'
 import { fullDisk, StartupError } from './startup-error.ts'
 
 /** @returns the error itself if it is not an expected failure */

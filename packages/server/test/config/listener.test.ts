@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { formatEndpoint, isLoopback, parseListener } from '../../src/config/listener.ts'
+import { formatEndpoint } from '@millrace/base'
+import { isLoopback, parseListener } from '../../src/config/listener.ts'
 
 test.each([
   ['PLAINTEXT://127.0.0.1:9092', { name: 'PLAINTEXT', host: '127.0.0.1', port: 9092 }],
