@@ -1,5 +1,5 @@
 /** A topic as a table: the current value of every key, in memory, kept up to date. */
-import type { Clock } from '@millrace/base'
+import { asBuffer, type Clock } from '@millrace/base'
 import { MillraceError, SerdeError } from '@millrace/client'
 import type { Cluster, Serde, Topic } from '@millrace/client'
 import { TableChanges } from './table-changes.ts'
@@ -275,7 +275,7 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
 
 /** One character per byte: the shortest string that is unique for these bytes. */
 function textOf(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
+  return asBuffer(bytes).toString('latin1')
 }
 
 /** The same topic, but null keys and values decode to null, whatever the serde would do. */

@@ -2,6 +2,7 @@
  * LZ4 blocks in plain TypeScript (lz4_Block_format.md), used if the native package is missing. As in `lz4-napi`, each
  * block is prefixed with its decompressed size as a little-endian uint32.
  */
+import { asBuffer } from '@millrace/base'
 import { repeat } from './snappy-block.ts'
 
 const PREFIX_BYTES = 4
@@ -22,7 +23,7 @@ export interface Lz4Library {
 export const lz4Blocks: Lz4Library = { compressSync: compressBlock, uncompressSync: uncompressBlock }
 
 function compressBlock(bytes: Uint8Array): Buffer {
-  const input = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+  const input = asBuffer(bytes)
   const output = Buffer.allocUnsafe(PREFIX_BYTES + 16 + input.length + Math.ceil(input.length / 255))
   output.writeUInt32LE(input.length, 0)
   let at = PREFIX_BYTES
@@ -68,7 +69,7 @@ function writeLength(output: Buffer, at: number, rest: number): number {
 
 /** @throws RangeError if the block is invalid, or holds more than its prefix says */
 function uncompressBlock(bytes: Uint8Array): Buffer {
-  const input = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+  const input = asBuffer(bytes)
   const output = Buffer.allocUnsafe(input.readUInt32LE(0))
   let at = PREFIX_BYTES
   let written = 0

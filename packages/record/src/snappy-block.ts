@@ -2,6 +2,7 @@
  * Raw snappy blocks in plain TypeScript (format_description.txt of google/snappy): the length as a varint, then literals
  * and copies. Used where the native package is missing.
  */
+import { asBuffer } from '@millrace/base'
 
 const HASH_BITS = 14
 const HASH_FACTOR = 0x1e35a7bd
@@ -22,7 +23,7 @@ export interface SnappyLibrary {
 export const snappyBlocks: SnappyLibrary = { compressSync: compressBlock, uncompressSync: uncompressBlock }
 
 function compressBlock(bytes: Uint8Array): Buffer {
-  const input = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+  const input = asBuffer(bytes)
   // A literal costs at most 5 bytes more than it holds, and there is one before each copy, which saves at least 1.
   const output = Buffer.allocUnsafe(32 + input.length + Math.ceil(input.length / 6))
   let at = writeVarint(output, input.length)
@@ -83,7 +84,7 @@ function writeCopy(output: Buffer, at: number, offset: number, length: number): 
 
 /** @throws RangeError if the block is invalid */
 function uncompressBlock(bytes: Uint8Array): Buffer {
-  const input = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+  const input = asBuffer(bytes)
   let size = 0
   let at = 0
   for (let factor = 1; ; factor *= 0x80) {

@@ -4,6 +4,7 @@
  */
 import { isUtf8 } from 'node:buffer'
 
+import { asBuffer } from '@millrace/base'
 import { plainText } from '../terminal/plain-text.ts'
 
 export type JsonBytes = string | { readonly base64: string } | null
@@ -41,7 +42,7 @@ export function printedRecord({ offset, timestamp, key, value, headers }: Record
 
 function jsonBytes(bytes: Uint8Array | null): JsonBytes {
   if (bytes === null) return null
-  const view = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+  const view = asBuffer(bytes)
   return isUtf8(view) ? view.toString('utf8') : { base64: view.toString('base64') }
 }
 

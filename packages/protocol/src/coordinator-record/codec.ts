@@ -2,6 +2,7 @@
  * Coordinator records as key and value of a record in `__consumer_offsets`. The key is an int16 type and the key's fields; the
  * value is an int16 version and the value's fields.
  */
+import { asBuffer } from '@millrace/base'
 import { DecodeError } from '../decode-error.ts'
 import { KafkaReader } from '../kafka/reader.ts'
 import { recordCodec, recordKeyCodec } from '../kafka/record-codec.ts'
@@ -113,5 +114,5 @@ function decodeValue(schema: Parameters<typeof recordCodec>[0], reader: KafkaRea
 }
 
 function readerOf(bytes: Uint8Array): KafkaReader {
-  return new KafkaReader(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length))
+  return new KafkaReader(asBuffer(bytes))
 }

@@ -3,6 +3,7 @@
  * varints of frame version, record key and record version, then the fields in the compact encoding. Always written in
  * the highest version declared.
  */
+import { asBuffer } from '@millrace/base'
 import { DecodeError } from '../decode-error.ts'
 import { KafkaReader } from '../kafka/reader.ts'
 import { recordCodec } from '../kafka/record-codec.ts'
@@ -34,7 +35,7 @@ export function encodeMetadataRecord(record: MetadataRecord): Uint8Array {
 
 export function decodeMetadataRecord(bytes: Uint8Array): MetadataRecord | UnknownMetadataRecord {
   try {
-    return decode(new KafkaReader(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)))
+    return decode(new KafkaReader(asBuffer(bytes)))
   } catch (error) {
     if (error instanceof DecodeError) return { kind: 'unknown-record', reason: error.message }
     throw error

@@ -2,6 +2,7 @@
  * Quorum records as key and value of a control record. The key is an int16 version, 0, and an int16 type; the value is
  * the fields in the compact encoding of the version that its first field names, without a frame around them.
  */
+import { asBuffer } from '@millrace/base'
 import { DecodeError } from '../decode-error.ts'
 import { KafkaReader } from '../kafka/reader.ts'
 import { recordCodec } from '../kafka/record-codec.ts'
@@ -57,7 +58,7 @@ export function decodeQuorumRecord(
 
 function readerOf(bytes: Uint8Array | null, part: string): KafkaReader {
   if (bytes === null) throw new DecodeError(`a control record without a ${part}`)
-  return new KafkaReader(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length))
+  return new KafkaReader(asBuffer(bytes))
 }
 
 /** @param ahead a second reader of the value, for the version in front of it */

@@ -1,5 +1,5 @@
 /** Carries the fetches of this shard's followers to the leaders' shards, checks the responses, and hands them back. */
-import { assert, NO_NODE } from '@millrace/base'
+import { asBuffer, assert, NO_NODE } from '@millrace/base'
 import type { BufferPool, Endpoint, Env, NodeId } from '@millrace/base'
 import { MetadataImage } from '@millrace/metadata'
 import type { DialNode } from '@millrace/net'
@@ -155,7 +155,7 @@ export class ReplicaFetcher implements ReplicaFetches {
     const { errorCode, divergingEpoch, logStartOffset, highWatermark, droppedTombstonesEnd } = response
     if (errorCode !== ErrorCode.NONE) return { kind: 'error', error: errorOf(errorCode), logStartOffset }
     if (divergingEpoch.endOffset >= 0) return { kind: 'diverging', end: divergingEpoch, logStartOffset }
-    const records = fetchedRecords(asBuffer(response.records))
+    const records = fetchedRecords(asBuffer(response.records ?? NO_BYTES))
     if (typeof records === 'string') {
       this.#options.env.log.error(
         { topicId, partition: index, problem: records },
@@ -168,11 +168,6 @@ export class ReplicaFetcher implements ReplicaFetches {
 }
 
 const NO_BYTES = Buffer.alloc(0)
-
-function asBuffer(records: Uint8Array | null): Buffer {
-  if (records === null) return NO_BYTES
-  return Buffer.isBuffer(records) ? records : Buffer.from(records.buffer, records.byteOffset, records.length)
-}
 
 /** Any error without special handling is treated as NOT_LEADER_OR_FOLLOWER, so the replica retries later. */
 function errorOf(code: number): FetchError {
