@@ -12,7 +12,7 @@ import type { ConfigEntries, MetadataDelta, PartitionImage, TopicDelta } from '@
 import { ErrorCode } from '@millrace/protocol'
 import type { Log } from '@millrace/storage'
 import type { ShardConfig } from '../config.ts'
-import { Partition, topicSettings } from '@millrace/partition'
+import { Partition, type CheckpointedReplica, topicSettings } from '@millrace/partition'
 import type { PartitionDependencies, TopicSettings } from '@millrace/partition'
 import type { Slot, TopicEntry, TopicTable } from '../view/topic-table.ts'
 import { FolderRemovals } from './folder-removals.ts'
@@ -107,7 +107,13 @@ export class PartitionHost {
 
   /** Leaves out logs that are being truncated. They save their own checkpoints, in a crash-safe order. */
   checkpoints(): PartitionCheckpoint[] {
-    return [...this.partitions()].filter(({ log }) => !log.isBeingCut).map(checkpointOf)
+    return [...this.partitions()]
+      .filter(({ log }) => !log.isBeingCut)
+      .map(({ log, replica }) => ({
+        ...checkpointOf(replica),
+        cleanedEndOffset: log.cleanedEndOffset,
+        ...(log.isClaimed && { topicId: log.topicId }),
+      }))
   }
 
   /** Flushes and closes every log. Afterwards nothing here touches the folders, which another process may own by then. */
@@ -410,11 +416,11 @@ function sparse(index: number, shard: number): number[] {
   return shards
 }
 
-function checkpointOf({ topic, index: partition, log, replica }: Partition): PartitionCheckpoint {
-  const { recoveryPoint, logStartOffset, cleanedEndOffset } = log
-  const { highWatermark, owedEndOffset } = replica
-  const offsets = { recoveryPoint, logStartOffset, highWatermark, owedEndOffset, cleanedEndOffset }
-  return { topic, partition, ...offsets, ...(log.isClaimed && { topicId: log.topicId }) }
+/** The offsets of a replica that recovery and replication start from. */
+export function checkpointOf(replica: CheckpointedReplica): PartitionCheckpoint {
+  const { topic, index: partition, log, highWatermark, owedEndOffset } = replica
+  const { recoveryPoint, logStartOffset } = log
+  return { topic, partition, recoveryPoint, logStartOffset, highWatermark, owedEndOffset }
 }
 
 function closed(log: Log): Promise<boolean> {

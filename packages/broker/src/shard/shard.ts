@@ -23,7 +23,7 @@ import {
   StagedWrites,
   WaitingBytes,
 } from '@millrace/partition'
-import type { CheckpointedReplica, ReplicaDependencies } from '@millrace/partition'
+import type { ReplicaDependencies } from '@millrace/partition'
 import type { TopicPartition } from '@millrace/storage'
 import { ShardCoordinators } from '../coordinator/shard-coordinators.ts'
 import { ShardPeers } from '../forwarding/shard-peers.ts'
@@ -40,7 +40,7 @@ import { LogOpener } from './log-opener.ts'
 import { LoopWatch } from './loop-watch.ts'
 import { LostLeaders } from '../view/lost-leaders.ts'
 import { MetadataWaits } from '../view/metadata-waits.ts'
-import { PartitionHost } from './partition-host.ts'
+import { checkpointOf, PartitionHost } from './partition-host.ts'
 import { ProducerBudget } from './producer-budget.ts'
 import { commitTable, partitionTable, type ShardMetrics } from './shard-metrics.ts'
 import { withTurnEnd } from './turn-end.ts'
@@ -435,17 +435,6 @@ export class Shard implements ShardControl {
       },
     })
   }
-}
-
-function checkpointOf({
-  topic,
-  index: partition,
-  log,
-  highWatermark,
-  owedEndOffset,
-}: CheckpointedReplica): PartitionCheckpoint {
-  const { recoveryPoint, logStartOffset } = log
-  return { topic, partition, recoveryPoint, logStartOffset, highWatermark, owedEndOffset }
 }
 
 function controllerThrough(supervisor: SupervisorCalls): ControllerChannel<ForwardedApi> {
