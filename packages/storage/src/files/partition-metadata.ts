@@ -7,7 +7,7 @@ import { crc32c, parseUuid } from '@millrace/base'
 import type { Disk, Uuid } from '@millrace/base'
 import { DamagedFileError } from './damaged-file.ts'
 import { FileSuffix, parseSegmentFileName, PARTITION_METADATA } from './file-name.ts'
-import { readFile, writeFully } from './transfer.ts'
+import { fileSize, readFile, writeFile } from './transfer.ts'
 
 /** Files written by Kafka or by older releases have no checksum line. */
 const FORMAT = /^(version: 0\ntopic_id: ([A-Za-z0-9_-]{22})\n?)(?:crc32c: ([0-9a-f]{8})\n)?$/
@@ -41,7 +41,7 @@ export function hasUnclaimedRecords(disk: Disk, directory: string): boolean {
   if (word !== null && word.some((byte) => byte !== 0)) return false
   return disk.list(directory).some(({ name }) => {
     const { suffix, stage } = parseSegmentFileName(name) ?? {}
-    return suffix === FileSuffix.log && stage === '' && sizeOf(disk, `${directory}/${name}`) > 0
+    return suffix === FileSuffix.log && stage === '' && fileSize(disk, `${directory}/${name}`) > 0
   })
 }
 
@@ -56,15 +56,6 @@ export function requireClaimedRecords(disk: Disk, directory: string, topicId: Uu
     `It says which topic these records belong to. If the topic was not deleted and made again since they were written, write two lines into it: "version: 0" and "topic_id: ${topicId}". Else move the folder away.`,
     'damaged or missing',
   )
-}
-
-function sizeOf(disk: Disk, path: string): number {
-  const file = disk.open(path, 'read')
-  try {
-    return disk.size(file)
-  } finally {
-    disk.close(file)
-  }
 }
 
 /**
@@ -82,13 +73,7 @@ export function claimFolder(disk: Disk, directory: string, topicId: Uuid): strin
 export function writePartitionMetadata(disk: Disk, directory: string, topicId: Uuid): string {
   const path = `${directory}/${PARTITION_METADATA}`
   const content = `version: 0\ntopic_id: ${topicId}\n`
-  const file = disk.open(path, 'create')
-  try {
-    disk.truncate(file, 0)
-    writeFully(disk, file, path, Buffer.from(`${content}crc32c: ${checksumOf(content)}\n`), 0)
-  } finally {
-    disk.close(file)
-  }
+  writeFile(disk, path, Buffer.from(`${content}crc32c: ${checksumOf(content)}\n`))
   return path
 }
 

@@ -1,6 +1,6 @@
 /** Complete reads and writes on top of a `Disk`, where single calls may be short. */
 import { DiskError } from '@millrace/base'
-import type { Disk, FileId } from '@millrace/base'
+import type { Disk, FileId, OpenMode } from '@millrace/base'
 
 /** @returns bytes read: fewer than `into` holds only at the end of the file */
 export function readFully(disk: Disk, file: FileId, into: Uint8Array, position: number): number {
@@ -31,10 +31,30 @@ export function writeFully(
 /** @returns the content, or null when there is no such file */
 export function readFile(disk: Disk, path: string): Buffer | null {
   if (!disk.exists(path)) return null
-  const file = disk.open(path, 'read')
-  try {
+  return withFile(disk, path, 'read', (file) => {
     const bytes = Buffer.alloc(disk.size(file))
     return bytes.subarray(0, readFully(disk, file, bytes, 0))
+  })
+}
+
+/** Overwrites the file in place, and does not sync it. @throws DiskError */
+export function writeFile(disk: Disk, path: string, content: Uint8Array): void {
+  withFile(disk, path, 'create', (file) => {
+    disk.truncate(file, 0)
+    writeFully(disk, file, path, content, 0)
+  })
+}
+
+/** @throws DiskError */
+export function fileSize(disk: Disk, path: string): number {
+  return withFile(disk, path, 'read', (file) => disk.size(file))
+}
+
+/** Opens the file for the duration of `use`. @throws DiskError */
+export function withFile<T>(disk: Disk, path: string, mode: OpenMode, use: (file: FileId) => T): T {
+  const file = disk.open(path, mode)
+  try {
+    return use(file)
   } finally {
     disk.close(file)
   }

@@ -14,7 +14,7 @@ import type { Disk } from '@millrace/base'
 import { diskErrorOf } from '../files/disk-step.ts'
 import type { DiskDone } from '../files/disk-step.ts'
 import { SYNC_FAILED_MARK } from '../files/file-name.ts'
-import { readFile, writeFully } from '../files/transfer.ts'
+import { fileSize, readFile, withFile, writeFully } from '../files/transfer.ts'
 
 /**
  * A number that rises with each failed sync of the folder or of a file in it, until the folder has been rewritten.
@@ -22,14 +22,8 @@ import { readFile, writeFully } from '../files/transfer.ts'
  */
 export function failedSyncs(disk: Disk, directory: string): number {
   const path = `${directory}/${SYNC_FAILED_MARK}`
-  if (!disk.exists(path)) return 0
-  const file = disk.open(path, 'read')
-  try {
-    // An empty mark, left by an interrupted write, still counts.
-    return Math.max(1, disk.size(file))
-  } finally {
-    disk.close(file)
-  }
+  // An empty mark, left by an interrupted write, still counts.
+  return disk.exists(path) ? Math.max(1, fileSize(disk, path)) : 0
 }
 
 /**
@@ -43,14 +37,10 @@ export function leaveSyncFailedMark(
   removed: Iterable<string> = [],
 ): DiskError | null {
   const path = `${directory}/${SYNC_FAILED_MARK}`
-  return diskErrorOf(() => {
-    const file = disk.open(path, 'create')
-    try {
-      writeFully(disk, file, path, Buffer.from(`${[...removed].join(' ')}\n`), disk.size(file))
-    } finally {
-      disk.close(file)
-    }
-  })
+  const line = Buffer.from(`${[...removed].join(' ')}\n`)
+  return diskErrorOf(() =>
+    withFile(disk, path, 'create', (file) => writeFully(disk, file, path, line, disk.size(file))),
+  )
 }
 
 /** The file names listed in the mark. @throws DiskError */

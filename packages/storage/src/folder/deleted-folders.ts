@@ -3,6 +3,7 @@ import type { Disk } from '@millrace/base'
 import { DelayedRemovals } from '../files/delayed-removals.ts'
 import { diskErrorOf } from '../files/disk-step.ts'
 import { isDeletedFolderName, parseSegmentFileName } from '../files/file-name.ts'
+import { withFile } from '../files/transfer.ts'
 
 export class DeletedFolders {
   readonly #disk: Disk
@@ -41,12 +42,7 @@ export class DeletedFolders {
 export function discardRecords(disk: Disk, directory: string): void {
   for (const { name } of disk.list(directory)) {
     if (parseSegmentFileName(name) === null) continue
-    const file = disk.open(`${directory}/${name}`, 'write')
-    try {
-      disk.truncate(file, 0)
-    } finally {
-      disk.close(file)
-    }
+    withFile(disk, `${directory}/${name}`, 'write', (file) => disk.truncate(file, 0))
   }
 }
 

@@ -3,7 +3,7 @@ import type { Disk, Offset } from '@millrace/base'
 import { diskErrorOf } from '../files/disk-step.ts'
 import { FileSuffix, segmentFileName } from '../files/file-name.ts'
 import { isOutOfSpace } from '../files/out-of-space.ts'
-import { readFile, writeFully } from '../files/transfer.ts'
+import { readFile, writeFile } from '../files/transfer.ts'
 import type { ProducerEntry } from './producer-entry.ts'
 import { formatProducerSnapshot, parseProducerSnapshot } from './producer-snapshot.ts'
 
@@ -31,14 +31,4 @@ export function writeSnapshot(
   if (disk.exists(path)) disk.unlink(path)
   if (isOutOfSpace(error)) return false
   throw error
-}
-
-function writeFile(disk: Disk, path: string, content: Buffer): void {
-  const file = disk.open(path, 'create')
-  try {
-    disk.truncate(file, 0)
-    writeFully(disk, file, path, content, 0)
-  } finally {
-    disk.close(file)
-  }
 }

@@ -3,8 +3,8 @@
  * a node needs to start, follow the metadata and delete data. Its size is its only state, so any thread can use it.
  */
 import { seededRng } from '@millrace/base'
-import type { Disk, FileId } from '@millrace/base'
-import { writeFully } from '../files/transfer.ts'
+import type { Disk } from '@millrace/base'
+import { withFile, writeFully } from '../files/transfer.ts'
 
 const RESERVE_FILE = '.reserve'
 const PROBE_FILE = '.reserve.probe'
@@ -17,7 +17,7 @@ let filler: Buffer | undefined
 /** @throws DiskError */
 export function reserveSize(disk: Disk, folder: string): number {
   const path = `${folder}/${RESERVE_FILE}`
-  return disk.exists(path) ? withFile(disk, path, (file) => disk.size(file)) : 0
+  return disk.exists(path) ? withFile(disk, path, 'create', (file) => disk.size(file)) : 0
 }
 
 /**
@@ -28,7 +28,7 @@ export function drawOnReserve(disk: Disk, folder: string, bytes = 0, keptBytes =
   const size = reserveSize(disk, folder)
   if (size <= keptBytes) return false
   const left = Math.max(keptBytes, size - Math.max(bytes, DRAW_BYTES_LEAST))
-  withFile(disk, `${folder}/${RESERVE_FILE}`, (file) => disk.truncate(file, left))
+  withFile(disk, `${folder}/${RESERVE_FILE}`, 'create', (file) => disk.truncate(file, left))
   return true
 }
 
@@ -52,7 +52,7 @@ export function probeSpace(disk: Disk, folder: string, bytes: number): void {
 function fill(disk: Disk, path: string, bytes: number): void {
   filler ??= noise()
   const piece = filler
-  withFile(disk, path, (file) => {
+  withFile(disk, path, 'create', (file) => {
     for (let size = disk.size(file); size < bytes; size += piece.length)
       writeFully(disk, file, path, piece.subarray(0, bytes - size), size)
   })
@@ -62,13 +62,4 @@ function fill(disk: Disk, path: string, bytes: number): void {
 function noise(): Buffer {
   const rng = seededRng(1)
   return Buffer.from(Uint32Array.from({ length: FILLER_BYTES / 4 }, () => rng.below(2 ** 32)).buffer)
-}
-
-function withFile<T>(disk: Disk, path: string, use: (file: FileId) => T): T {
-  const file = disk.open(path, 'create')
-  try {
-    return use(file)
-  } finally {
-    disk.close(file)
-  }
 }

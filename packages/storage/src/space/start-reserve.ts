@@ -13,6 +13,7 @@ import {
 } from '../files/file-name.ts'
 import { isDiskFull } from '../files/out-of-space.ts'
 import { fillReserve, reserveSize } from './reserve-file.ts'
+import { fileSize } from '../files/transfer.ts'
 
 /** A start usually needs less than this. */
 const LEAST_BYTES = 64 * 1024
@@ -69,20 +70,11 @@ function spareFiles(disk: Disk, folder: string): SpareFile[] {
       const isIndex = stage === '' && (suffix === FileSuffix.offsetIndex || suffix === FileSuffix.timeIndex)
       if (!isDeleted && !isIndex) continue
       const path = `${folder}/${partition}/${name}`
-      const bytes = sizeOf(disk, path)
+      const bytes = fileSize(disk, path)
       if (bytes > 0) found.push({ path, bytes, isDeleted })
     }
   }
   return found.toSorted(
     (one, other) => Number(other.isDeleted) - Number(one.isDeleted) || other.bytes - one.bytes,
   )
-}
-
-function sizeOf(disk: Disk, path: string): number {
-  const file = disk.open(path, 'read')
-  try {
-    return disk.size(file)
-  } finally {
-    disk.close(file)
-  }
 }
