@@ -21,22 +21,10 @@ export class Candidate extends Role {
 
   onEnter(): void {
     const { replica } = this
-    const { voters, self, epoch, log, config } = replica
+    const { config } = replica
     this.#voteOp = replica.persistVote()
     replica.arm('election', config.electionTimeoutMs, config.electionTimeoutMs)
-    for (const voter of voters.voters) {
-      if (voter.id === self.id) continue
-      const sendId = replica.send(voter.id, {
-        kind: 'vote',
-        voter: { id: voter.id, directoryId: voter.directoryId },
-        candidate: self,
-        epoch,
-        lastOffset: log.logEndOffset,
-        lastEpoch: log.lastEpoch,
-        preVote: false,
-      })
-      if (sendId !== null) this.#asked.set(sendId, voter.id)
-    }
+    this.requestVotes(false, this.#asked)
   }
 
   override onLeaderKnown({ epoch, leaderId, leaderEndpoint }: LeadershipClaim): boolean {

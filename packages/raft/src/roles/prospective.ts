@@ -58,26 +58,14 @@ export class Prospective extends Role {
 
   #ask(): void {
     const { replica } = this
-    const { voters, self, epoch, log, config } = replica
+    const { voters, self, log, config } = replica
     this.#tally = new VoteTally(voters)
     this.#tally.grant(self.id, self.directoryId)
     this.#asked.clear()
     this.#hasRival = false
     if (this.#tally.isWon) return this.changes.becomeCandidate()
     replica.arm('election', config.electionTimeoutMs, config.electionTimeoutMs)
-    for (const voter of voters.voters) {
-      if (voter.id === self.id) continue
-      const sendId = replica.send(voter.id, {
-        kind: 'vote',
-        voter: { id: voter.id, directoryId: voter.directoryId },
-        candidate: self,
-        epoch,
-        lastOffset: log.logEndOffset,
-        lastEpoch: log.lastEpoch,
-        preVote: true,
-      })
-      if (sendId !== null) this.#asked.set(sendId, voter.id)
-    }
+    this.requestVotes(true, this.#asked)
     const { leaderId } = replica
     if (leaderId === NO_NODE || leaderId === self.id || this.#fetchId !== null || !log.isFlushed) return
     this.#fetchId = replica.fetch(leaderId, 0)

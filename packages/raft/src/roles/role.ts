@@ -51,6 +51,24 @@ export abstract class Role {
 
   abstract onResponse(sendId: number, response: RaftResponse | null): void
 
+  /** Asks every other voter for its vote or pre-vote, and enters each request into `asked` by its `sendId`. */
+  protected requestVotes(preVote: boolean, asked: Map<number, NodeId>): void {
+    const { voters, self, epoch, log } = this.replica
+    for (const { id, directoryId } of voters.voters) {
+      if (id === self.id) continue
+      const sendId = this.replica.send(id, {
+        kind: 'vote',
+        voter: { id, directoryId },
+        candidate: self,
+        epoch,
+        lastOffset: log.logEndOffset,
+        lastEpoch: log.lastEpoch,
+        preVote,
+      })
+      if (sendId !== null) asked.set(sendId, id)
+    }
+  }
+
   /** Called after the next role is set, to answer waiting requests with the new leadership. */
   onLeave(): void {}
 
