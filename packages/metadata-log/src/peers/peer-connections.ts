@@ -1,5 +1,5 @@
 /** The connections to all other replicas of the metadata log, by node id. */
-import { BufferPool, type Env, type Logger, type NodeId } from '@millrace/base'
+import { BufferPool, type Env, isSameEndpoint, type Logger, type NodeId } from '@millrace/base'
 import type { DialNode } from '@millrace/net'
 import type { RaftEffect } from '@millrace/raft'
 import { type Answered, PeerConnection } from './peer-connection.ts'
@@ -39,8 +39,7 @@ export class PeerConnections {
 
   #peer({ id, endpoint }: Extract<RaftEffect, { kind: 'send' }>['to']): PeerConnection {
     const known = this.#peers.get(id)
-    if (known !== undefined && known.endpoint.host === endpoint.host && known.endpoint.port === endpoint.port)
-      return known
+    if (known !== undefined && isSameEndpoint(known.endpoint, endpoint)) return known
     known?.retire()
     const { env, dialNode, log, clusterId, nodeId, requestTimeoutMs } = this.#options
     const peer = new PeerConnection(endpoint, {

@@ -6,7 +6,14 @@
  * Invariants: each fetch is answered at most once, with null if the connection ends. While fetches wait at the leader, a
  * request is parked there too. Only responses on the current connection count.
  */
-import type { BufferPool, Endpoint, Env, NodeId, TimerId } from '@millrace/base'
+import {
+  type BufferPool,
+  type Endpoint,
+  type Env,
+  isSameEndpoint,
+  type NodeId,
+  type TimerId,
+} from '@millrace/base'
 import { ConnectionError, RequestTimeoutError } from '@millrace/net'
 import type { ClientConnection, DialNode } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
@@ -105,7 +112,7 @@ export class LeaderLink {
   onImage(isNewProcess: boolean): void {
     const endpoint = this.#options.endpoint()
     const current = this.#connection?.endpoint ?? this.#dialling?.endpoint
-    const hasMoved = current !== undefined && endpoint !== null && !isSame(current, endpoint)
+    const hasMoved = current !== undefined && endpoint !== null && !isSameEndpoint(current, endpoint)
     if (hasMoved) {
       this.#dialling?.attempt.abort(new Error('the leader listens elsewhere'))
       this.#connection?.close()
@@ -289,8 +296,4 @@ export class LeaderLink {
     }
     this.#schedule()
   }
-}
-
-function isSame(a: Endpoint, b: Endpoint): boolean {
-  return a.host === b.host && a.port === b.port
 }
