@@ -89,13 +89,14 @@ export class LogCleaner {
   stateOf(partition: Partition): CompactionState | null {
     const { log } = partition
     if (!log.config.cleanupPolicy.includes('compact')) return null
-    const { dirtyBytes, compactedAt: cleanedAt } = log
+    const { dirtyBytes, compactedAt: cleanedAt } = log.compaction
     return { dirtyBytes, cleanedAt, fault: this.#faultOf(partition) }
   }
 
   /** A log that is damaged or has failed is not even tried. */
   #faultOf(partition: Partition): string | null {
-    const { corruption, failure, wasKeyMapFull } = partition.log
+    const { corruption, failure } = partition.log
+    const { wasKeyMapFull } = partition.log.compaction
     if (corruption !== null) return new CorruptLogError(corruption).message
     const error = failure ?? this.#failures.get(partition)?.error ?? null
     if (error === null) return wasKeyMapFull ? KEY_MAP_FULL : null
@@ -110,7 +111,7 @@ export class LogCleaner {
     try {
       if (log.config.maxCompactionLagMs < NO_LIMIT) log.maybeRoll(limits.nowWallMs)
       if (topic === GROUPS_TOPIC) log.rollIfMostlyNew(GROUPS_BYTES)
-      const range = log.cleanableRange(limits)
+      const range = log.compaction.range(limits)
       // Nothing is due, so forget the earlier failure.
       if (!range.isDue) this.#failures.delete(partition)
       return range
@@ -130,7 +131,7 @@ export class LogCleaner {
     if (partition === undefined) return
     const startedMs = env.clock.monoMs()
     try {
-      const report = await partition.log.clean({
+      const report = await partition.log.compaction.clean({
         ...this.#limits(partition, startedMs),
         seed: env.entropy.bytes(SEED_BYTES),
         keyMapBytesMax: config.cleaner.keyMapBytesMax,
@@ -140,7 +141,7 @@ export class LogCleaner {
       if (report === null) return
       const tookMs = Math.round(env.clock.monoMs() - startedMs)
       env.log.info({ topic, partition: index, ...report, tookMs }, 'the log was compacted')
-      if (partition.log.wasKeyMapFull) env.log.warn({ topic, partition: index }, KEY_MAP_FULL)
+      if (partition.log.compaction.wasKeyMapFull) env.log.warn({ topic, partition: index }, KEY_MAP_FULL)
     } catch (error) {
       if (error instanceof AbandonedCleaningError) return
       this.#setAside(partition, error)

@@ -164,7 +164,7 @@ export class LogOpener {
     }
     return {
       // Save the cleaned end too: records that replace truncated ones have not been compacted.
-      persistRecoveryPoint: ({ recoveryPoint, cleanedEndOffset }, done) =>
+      persistRecoveryPoint: ({ recoveryPoint, compaction: { cleanedEndOffset } }, done) =>
         persist({ recoveryPoint, cleanedEndOffset }, done),
       // The producer state of deleted segments is in a snapshot, which is trusted only below the recovery point.
       persistLogStartOffset: ({ logStartOffset, recoveryPoint, isBeingCut }, done) =>

@@ -111,7 +111,7 @@ export class PartitionHost {
       .filter(({ log }) => !log.isBeingCut)
       .map(({ log, replica }) => ({
         ...checkpointOf(replica),
-        cleanedEndOffset: log.cleanedEndOffset,
+        cleanedEndOffset: log.compaction.cleanedEndOffset,
         ...(log.isClaimed && { topicId: log.topicId }),
       }))
   }

@@ -107,7 +107,7 @@ export class LogCuts {
   #cut(generation: number, change: () => void): void {
     const { begins, log } = this.#options
     const isWanted = begins()
-    log.whenCuttable(() => {
+    log.compaction.afterSwap(() => {
       if (isWanted()) this.#cutNow(generation, isWanted, change)
     })
   }

@@ -246,7 +246,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     const mayGoOn =
       answer?.kind !== 'records' ||
       answer.records === null ||
-      this.log.mayFollow(answer.droppedTombstonesEnd ?? NO_TOMBSTONES)
+      this.log.compaction.mayFollow(answer.droppedTombstonesEnd ?? NO_TOMBSTONES)
     if (mayGoOn) return this.#step({ kind: 'fetch-answer', fetchId, answer })
     const { logStartOffset } = answer
     this.#step({ kind: 'fetch-answer', fetchId, answer: { kind: 'deletions-missed', logStartOffset } })
@@ -269,7 +269,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
       const read = this.#reads.read(leaderEpoch, range, pool)
       if (read.kind === 'ok') {
         if (this.#traffic !== null) this.#traffic.replicationBytesOut += read.records.length
-        const { droppedTombstonesEnd } = this.log
+        const { droppedTombstonesEnd } = this.log.compaction
         return { kind: 'ok', records: read.records, droppedTombstonesEnd, release: () => read.release() }
       }
       if (read.kind === 'out-of-range') return { kind: 'failed', errorCode: ErrorCode.OFFSET_OUT_OF_RANGE }

@@ -33,7 +33,7 @@ export type ReplicaRead =
   | {
       readonly kind: 'ok'
       readonly records: Buffer
-      /** As `Log.droppedTombstonesEnd`, when the records were read. */
+      /** As `LogCompaction.droppedTombstonesEnd`, when the records were read. */
       readonly droppedTombstonesEnd: Offset
       release(): void
     }

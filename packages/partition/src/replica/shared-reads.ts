@@ -15,7 +15,9 @@ export interface ReadRange {
 }
 
 type GoodRead = Extract<LogRead, { kind: 'ok' }>
-type SharedLog = Pick<Log, 'read' | 'logStartOffset' | 'droppedTombstonesEnd'>
+type SharedLog = Pick<Log, 'read' | 'logStartOffset'> & {
+  readonly compaction: Pick<Log['compaction'], 'droppedTombstonesEnd'>
+}
 
 interface HeldRead {
   readonly leaderEpoch: LeaderEpoch
@@ -40,7 +42,7 @@ export class SharedReads {
     const { offset, endOffset, maxBytes } = range
     const read = this.#log.read({ offset, endOffset, maxBytes, atLeastOneBatch: true, pool })
     if (read.kind !== 'ok' || read.records.length === 0) return read
-    const { droppedTombstonesEnd } = this.#log
+    const { droppedTombstonesEnd } = this.#log.compaction
     this.#last = { leaderEpoch, offset, droppedTombstonesEnd, read, holders: 0 }
     return this.#hold(this.#last)
   }
@@ -50,7 +52,8 @@ export class SharedReads {
     const fits = held.offset === offset && nextOffset <= endOffset && records.length <= maxBytes
     // A slow follower may hold a read while retention and compaction go on.
     const isCurrent =
-      offset >= this.#log.logStartOffset && held.droppedTombstonesEnd === this.#log.droppedTombstonesEnd
+      offset >= this.#log.logStartOffset &&
+      held.droppedTombstonesEnd === this.#log.compaction.droppedTombstonesEnd
     return fits && isCurrent && held.leaderEpoch === leaderEpoch
   }
 

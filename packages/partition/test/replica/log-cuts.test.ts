@@ -27,7 +27,9 @@ class Rig {
     truncateTo: (end: Offset) => this.#change(`to ${end}`, end),
     truncateFullyAndStartAt: (start: Offset) => this.#change(`all, to begin at ${start}`, start),
     flush: (done: Done) => void this.flushes.push(done),
-    whenCuttable: (cut: () => void) => (this.heldUp === null ? cut() : void this.heldUp.push(cut)),
+    compaction: {
+      afterSwap: (cut: () => void) => (this.heldUp === null ? cut() : void this.heldUp.push(cut)),
+    },
   }
   readonly cuts: LogCuts
 

@@ -8,7 +8,7 @@ const range = { offset: offset(10), endOffset: offset(20), maxBytes: 1000 }
 function rig() {
   const log = {
     logStartOffset: offset(0),
-    droppedTombstonesEnd: offset(0),
+    compaction: { droppedTombstonesEnd: offset(0) },
     reads: 0,
     releases: 0,
     read() {
@@ -51,7 +51,10 @@ it.each<[string, (rig: Rig) => unknown]>([
   ['for fewer bytes', ({ read }) => read({ ...range, maxBytes: 499 })],
   ['in another epoch', ({ read }) => read(range, 2)],
   ['after retention', ({ log, read }) => [(log.logStartOffset = offset(11)), read()]],
-  ['after tombstones have gone', ({ log, read }) => [(log.droppedTombstonesEnd = offset(15)), read()]],
+  [
+    'after tombstones have gone',
+    ({ log, read }) => [(log.compaction.droppedTombstonesEnd = offset(15)), read()],
+  ],
 ])('reads anew %s', (_, readAgain) => {
   const made = rig()
   const first = made.read()

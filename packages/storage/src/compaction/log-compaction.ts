@@ -7,7 +7,7 @@
  * it deletes. During a swap, nothing else removes segments from the log.
  */
 import { DiskError, NO_TIMESTAMP, timestampMs } from '@millrace/base'
-import type { Offset } from '@millrace/base'
+import type { Offset, TimestampMs } from '@millrace/base'
 import { settled } from '../files/disk-step.ts'
 import type { LogConfig } from '../log/log-config.ts'
 import type { LogParts } from '../log/log-parts.ts'
@@ -44,6 +44,9 @@ export interface CleaningReport {
   readonly bytesAfter: number
   readonly cleanedEndOffset: Offset
 }
+
+/** Compaction as the users of a log see it (`Log.compaction`). The omitted members are for the log's own parts. */
+export type Compaction = Omit<LogCompaction, 'isSwapping' | 'onTruncated' | 'abandon'>
 
 interface LogCompactionOptions {
   readonly cleanedEndOffset: Offset
@@ -93,12 +96,31 @@ export class LogCompaction {
     return this.#wasKeyMapFull && this.#parts.log.logStartOffset < this.#chosenEndOffset
   }
 
+  /** When the last compaction ended; `NO_TIMESTAMP` if there was none. */
+  get compactedAt(): TimestampMs {
+    return this.#parts.compactions.compactedAt
+  }
+
+  /** All dropped tombstones lie below this offset. A replica that ends below it may have to start over. */
+  get droppedTombstonesEnd(): Offset {
+    return this.#parts.compactions.droppedTombstonesEnd
+  }
+
+  /**
+   * Call this before appending records from a leader that has dropped its tombstones below `leadersEnd`.
+   * @returns false if this log may have a value that one of them deletes, and so has to start over
+   */
+  mayFollow(leadersEnd: Offset): boolean {
+    const { logStartOffset, logEndOffset: endOffset } = this.#parts.log
+    return this.#parts.compactions.mayFollow(leadersEnd, { isEmpty: logStartOffset === endOffset, endOffset })
+  }
+
   /** Segment files are being swapped, so no segment may be removed. */
   get isSwapping(): boolean {
     return this.#isSwapping
   }
 
-  /** Runs `next` at once, or after the current swap. */
+  /** Runs `next` at once, or after the current swap, during which the log can't be truncated. */
   afterSwap(next: () => void): void {
     if (this.#isSwapping) this.#waiting.push(next)
     else next()
@@ -117,7 +139,7 @@ export class LogCompaction {
     this.#map?.abandon()
   }
 
-  /** @throws DiskError */
+  /** How much there is to compact, and whether it is due. @throws DiskError */
   range({ nowWallMs, highWatermark, replicatedEndOffset }: CleaningLimits): CleanableRange {
     const { log, segments, config, compactions, isSound } = this.#parts
     if (!isSound() || this.#map !== null) return { segments: 0, dirtyRatio: 0, isDue: false }

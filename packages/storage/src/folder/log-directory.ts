@@ -313,7 +313,7 @@ export class LogDirectory implements LogCheckpoints {
     for (const [log, partition] of this.#logs) {
       this.#recoveryPoints.set(partition, log.recoveryPoint)
       this.#logStartOffsets.set(partition, log.logStartOffset)
-      this.#setCleaned(partition, log.cleanedEndOffset)
+      this.#setCleaned(partition, log.compaction.cleanedEndOffset)
       if (log.isClaimed) this.#topicIds.set(partition, log.topicId)
     }
     this.#saveAll(done)
@@ -323,7 +323,7 @@ export class LogDirectory implements LogCheckpoints {
     const partition = this.#logs.get(log)
     if (partition !== undefined) {
       this.#recoveryPoints.set(partition, log.recoveryPoint)
-      this.#setCleaned(partition, log.cleanedEndOffset)
+      this.#setCleaned(partition, log.compaction.cleanedEndOffset)
     }
     // Also save the cleaned offset, because the records that replace truncated ones are not compacted.
     const files = [this.#recoveryPoints, this.#cleanedEndOffsets].filter(({ isInUse }) => isInUse)

@@ -37,7 +37,7 @@ export interface LogOptions {
 export interface CheckpointedLog {
   readonly recoveryPoint: Offset
   readonly logStartOffset: Offset
-  readonly cleanedEndOffset: Offset
+  readonly compaction: { readonly cleanedEndOffset: Offset }
   readonly isBeingCut: boolean
 }
 

@@ -132,7 +132,7 @@ export class LogTruncation {
     if (log.failure !== null) throw log.failure
   }
 
-  /** See `Log.whenCuttable`. */
+  /** See `LogCompaction.afterSwap`. */
   #assertNoSwap(): void {
     const { compaction, options } = this.#parts
     assert(!compaction.isSwapping, `truncation of ${options.directory} while segments are replaced`)

@@ -11,10 +11,8 @@ import { assert, DiskError, NO_OFFSET } from '@millrace/base'
 import type { Disk, LeaderEpoch, Offset, TimestampMs, Uuid } from '@millrace/base'
 import { type Corruption, CorruptLogError } from '../files/corruption.ts'
 import { type DiskDone, diskErrorOf, step } from '../files/disk-step.ts'
-import type { CleanableRange } from '../compaction/cleanable-range.ts'
 import { CompactionHistory } from '../compaction/compaction-history.ts'
-import { LogCompaction } from '../compaction/log-compaction.ts'
-import type { CleaningLimits, CleaningReport, CleaningRun } from '../compaction/log-compaction.ts'
+import { type Compaction, LogCompaction } from '../compaction/log-compaction.ts'
 import { DroppedSegments } from './dropped-segments.ts'
 import { leaveSyncFailedMark } from '../flush/failed-sync.ts'
 import { retiredFolderPath } from '../files/file-name.ts'
@@ -165,6 +163,14 @@ export class Log {
 
   get config(): LogConfig {
     return this.#config
+  }
+
+  updateConfig(config: LogConfig): void {
+    this.#config = config
+  }
+
+  get compaction(): Compaction {
+    return this.#compaction
   }
 
   get logStartOffset(): Offset {
@@ -373,61 +379,6 @@ export class Log {
    */
   applyRetention(nowWallMs: number, highWatermark: Offset): number {
     return this.#start.applyRetention(nowWallMs, highWatermark)
-  }
-
-  /* ------------------------------------------------------------ compaction */
-
-  /** Records below this offset have been compacted. */
-  get cleanedEndOffset(): Offset {
-    return this.#compaction.cleanedEndOffset
-  }
-
-  /** Size of the segments that are not compacted yet, including the active one. */
-  get dirtyBytes(): number {
-    return this.#compaction.dirtyBytes
-  }
-
-  /** The last compaction had more new keys than its memory holds; the next one goes on from there. */
-  get wasKeyMapFull(): boolean {
-    return this.#compaction.wasKeyMapFull
-  }
-
-  /** When the last compaction ended; `NO_TIMESTAMP`: never. */
-  get compactedAt(): TimestampMs {
-    return this.#compactions.compactedAt
-  }
-
-  /** All dropped tombstones lie below this offset. A replica that ends below it may have to start over. */
-  get droppedTombstonesEnd(): Offset {
-    return this.#compactions.droppedTombstonesEnd
-  }
-
-  /**
-   * Call this before appending records from a leader that has dropped its tombstones below `leadersEnd`.
-   * @returns false if this log may have a value that one of them deletes, and so has to start over
-   */
-  mayFollow(leadersEnd: Offset): boolean {
-    const { logStartOffset, logEndOffset: endOffset } = this
-    return this.#compactions.mayFollow(leadersEnd, { isEmpty: logStartOffset === endOffset, endOffset })
-  }
-
-  /** How much there is to compact, and whether it is time to. @throws DiskError */
-  cleanableRange(limits: CleaningLimits): CleanableRange {
-    return this.#compaction.range(limits)
-  }
-
-  /** See `LogCompaction.clean`. */
-  clean(run: CleaningRun): Promise<CleaningReport | null> {
-    return this.#compaction.clean(run)
-  }
-
-  /** Runs `cut` at once, or after compaction's current segment swap, during which the log can't be truncated. */
-  whenCuttable(cut: () => void): void {
-    this.#compaction.afterSwap(cut)
-  }
-
-  updateConfig(config: LogConfig): void {
-    this.#config = config
   }
 
   /* ------------------------------------------------------------ the end */

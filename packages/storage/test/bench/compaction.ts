@@ -113,12 +113,12 @@ async function compact(log: Log, keys: number): Promise<Cost> {
   const cpuBefore = process.cpuUsage()
   const startedMs = performance.now()
   let runs = 0
-  for (let before = -1; log.cleanedEndOffset > before; runs++) {
-    before = log.cleanedEndOffset
+  for (let before = -1; log.compaction.cleanedEndOffset > before; runs++) {
+    before = log.compaction.cleanedEndOffset
     const limits = { highWatermark: log.logEndOffset, replicatedEndOffset: log.logEndOffset }
     const nowWallMs = Date.now()
-    if (log.cleanableRange({ ...limits, nowWallMs }).dirtyRatio === 0) break
-    await log.clean({
+    if (log.compaction.range({ ...limits, nowWallMs }).dirtyRatio === 0) break
+    await log.compaction.clean({
       ...limits,
       nowWallMs,
       keyMapBytesMax: 128 * 2 ** 20,

@@ -52,7 +52,7 @@ export function clean(
     highWatermark = log.logEndOffset,
     bytesPerSecondMax = Infinity,
   } = settings
-  const cleaning = log.clean({
+  const cleaning = log.compaction.clean({
     nowWallMs,
     highWatermark: offset(highWatermark),
     replicatedEndOffset: offset(settings.replicatedEndOffset ?? highWatermark),

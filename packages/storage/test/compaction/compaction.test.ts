@@ -60,7 +60,8 @@ class Fixture {
   }
 
   reopen(config: OpenOptions['config'] = COMPACTED): void {
-    const { recoveryPoint, cleanedEndOffset } = this.log
+    const { recoveryPoint } = this.log
+    const { cleanedEndOffset } = this.log.compaction
     expect(close(this.log, this.disk)).toBeNull()
     this.disk.crash({ mode: 'none' })
     this.log = openLog(this.disk, { config, recoveryPoint, cleanedEndOffset, cleanShutdown: true })
@@ -215,15 +216,15 @@ describe('compaction', () => {
 
   it('is remembered with its time, through a restart and a power cut', async () => {
     const fixture = new Fixture()
-    expect(fixture.log.compactedAt).toBe(-1)
+    expect(fixture.log.compaction.compactedAt).toBe(-1)
     fixture.segment([set('a', '1'), set('a', '2')])
     await fixture.clean()
     fixture.reopen()
-    expect(fixture.log.compactedAt).toBe(NOW)
+    expect(fixture.log.compaction.compactedAt).toBe(NOW)
     await fixture.clean({ nowWallMs: NOW + 5 })
     fixture.disk.crash({ mode: 'none' })
     fixture.log = openLog(fixture.disk, { config: COMPACTED, recoveryPoint: offset(2) })
-    expect(fixture.log.compactedAt).toBe(NOW + 5)
+    expect(fixture.log.compaction.compactedAt).toBe(NOW + 5)
   })
 
   it('goes on from where its memory for keys was full', async () => {
@@ -231,7 +232,7 @@ describe('compaction', () => {
     const keys = Array.from({ length: 60 }, (_, index) => set(`k${index}`, '1'))
     fixture.segment(...keys.map((record) => [record]), ...keys.map((record) => [record]))
     let runs = 0
-    while (fixture.log.cleanedEndOffset < 120) {
+    while (fixture.log.compaction.cleanedEndOffset < 120) {
       await fixture.clean({ keyMapBytesMax: 1 })
       runs++
     }
@@ -287,7 +288,7 @@ describe('a tombstone', () => {
     const fixture = new Fixture()
     fixture.segment([set('a', '1'), set('b', '1')], [set('a', null), set('b', null)])
     const isDue = (end: number): boolean =>
-      fixture.log.cleanableRange({
+      fixture.log.compaction.range({
         highWatermark: offset(end),
         replicatedEndOffset: offset(end),
         nowWallMs: NOW + 3 * DAY_MS,
@@ -310,8 +311,8 @@ describe('a tombstone', () => {
     await fixture.clean({ nowWallMs: NOW + DAY_MS - 1 })
     expect(fixture.records).toEqual(['1 b=1', '2 a=null', '3 c=1'])
     const limits = { highWatermark: offset(4), replicatedEndOffset: offset(4) }
-    expect(fixture.log.cleanableRange({ ...limits, nowWallMs: NOW + DAY_MS }).isDue).toBe(false)
-    expect(fixture.log.cleanableRange({ ...limits, nowWallMs: NOW + DAY_MS + 1 }).isDue).toBe(true)
+    expect(fixture.log.compaction.range({ ...limits, nowWallMs: NOW + DAY_MS }).isDue).toBe(false)
+    expect(fixture.log.compaction.range({ ...limits, nowWallMs: NOW + DAY_MS + 1 }).isDue).toBe(true)
     await fixture.clean({ nowWallMs: NOW + DAY_MS + 1 })
     expect(fixture.records).toEqual(['1 b=1', '3 c=1'])
   })
@@ -322,12 +323,14 @@ describe('a tombstone', () => {
       const fixture = new Fixture()
       fixture.segment([set('a', '1'), set('b', '1')], [set('a', null), set('c', '1')])
       await fixture.clean()
-      expect(fixture.log.droppedTombstonesEnd).toBe(0)
+      expect(fixture.log.compaction.droppedTombstonesEnd).toBe(0)
       await fixture.clean({ nowWallMs: NOW + DAY_MS + 1, syncs })
       fixture.disk.crash({ mode: syncs % 2 === 0 ? 'none' : 'all' })
       fixture.log = openLog(fixture.disk, { config: COMPACTED, recoveryPoint: offset(4) })
       const isThere = fixture.records.includes('2 a=null')
-      seen.add(`${isThere ? 'there' : 'gone'}, remembered up to ${fixture.log.droppedTombstonesEnd}`)
+      seen.add(
+        `${isThere ? 'there' : 'gone'}, remembered up to ${fixture.log.compaction.droppedTombstonesEnd}`,
+      )
     }
     expect([...seen]).toEqual([
       'there, remembered up to 0',
@@ -356,7 +359,7 @@ describe('a tombstone', () => {
 describe('a log is due for compaction', () => {
   const due = ({ log }: Fixture, nowWallMs = NOW): boolean => {
     const highWatermark = log.logEndOffset
-    return log.cleanableRange({ nowWallMs, highWatermark, replicatedEndOffset: highWatermark }).isDue
+    return log.compaction.range({ nowWallMs, highWatermark, replicatedEndOffset: highWatermark }).isDue
   }
 
   it('when new records are more than min.cleanable.dirty.ratio of it', async () => {
@@ -419,7 +422,7 @@ describe('a log is due for compaction', () => {
     for (let segment = 0; segment < 6; segment++)
       fixture.segment(Array.from({ length: 10 }, (_, index) => set(`${segment}.${index}`, 'x'.repeat(60))))
     while (due(fixture)) await fixture.clean({ keyMapBytesMax: 1 })
-    expect(fixture.log.cleanedEndOffset).toBe(60)
+    expect(fixture.log.compaction.cleanedEndOffset).toBe(60)
   })
 
   it('only where the topic says so', async () => {
