@@ -13,6 +13,12 @@ export type Offset = Brand<number, 'Offset'>
 export type LeaderEpoch = Brand<number, 'LeaderEpoch'>
 /** Id of a broker or controller: 0 … 2^31 − 1, −1 for "none". */
 export type NodeId = Brand<number, 'NodeId'>
+/** Id of an idempotent producer (KIP-98): 0 … 2^53 − 1, −1 for "none". */
+export type ProducerId = Brand<number, 'ProducerId'>
+
+/** Rises when a producer restarts its sequence numbers under the same id: 0 … 2^15 − 1, −1 for "none". */
+export type ProducerEpoch = Brand<number, 'ProducerEpoch'>
+
 /** Milliseconds since 1970-01-01 UTC; −1 for "none". Only ever compared with other wall clock times. */
 export type TimestampMs = Brand<number, 'TimestampMs'>
 
@@ -39,4 +45,6 @@ export function timestampMs(value: number): TimestampMs {
 export const NO_OFFSET = -1 as Offset
 export const NO_LEADER_EPOCH = -1 as LeaderEpoch
 export const NO_NODE = -1 as NodeId
+export const NO_PRODUCER_ID = -1 as ProducerId
+export const NO_PRODUCER_EPOCH = -1 as ProducerEpoch
 export const NO_TIMESTAMP = -1 as TimestampMs

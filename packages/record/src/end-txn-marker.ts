@@ -2,7 +2,7 @@
  * The control batch that ends a transaction in a partition (KIP-98). Its one record has the marker type as its key, and
  * the coordinator's epoch as its value.
  */
-import type { LeaderEpoch, TimestampMs } from '@millrace/base'
+import type { LeaderEpoch, ProducerEpoch, ProducerId, TimestampMs } from '@millrace/base'
 import { RecordBatchBuilder } from './record-batch-builder.ts'
 
 export interface EndTxnMarker {
@@ -12,8 +12,8 @@ export interface EndTxnMarker {
 }
 
 export interface EndTxnBatch extends EndTxnMarker {
-  readonly producerId: number
-  readonly producerEpoch: number
+  readonly producerId: ProducerId
+  readonly producerEpoch: ProducerEpoch
   readonly timestamp: TimestampMs
   /** −1 when left out. */
   readonly partitionLeaderEpoch?: LeaderEpoch

@@ -6,7 +6,16 @@
  * Invariant: the records appended so far lie encoded in `[61, sizeInBytes)`; offset deltas are 0, 1, 2, …
  */
 import type { BufferPool, LeaderEpoch, Offset, TimestampMs } from '@millrace/base'
-import { assert, crc32c, varintSize, writeInt64, writeVarint, writeVarlong } from '@millrace/base'
+import {
+  assert,
+  crc32c,
+  type ProducerEpoch,
+  type ProducerId,
+  varintSize,
+  writeInt64,
+  writeVarint,
+  writeVarlong,
+} from '@millrace/base'
 import { CompressionType } from './compression-type.ts'
 import { compress } from './compression.ts'
 import {
@@ -42,8 +51,8 @@ export interface BuildOptions {
   /** For gzip and zstd. */
   readonly compressionLevel?: number
   /** With `producerEpoch` and `baseSequence` for idempotent producers; −1 each when left out. */
-  readonly producerId?: number
-  readonly producerEpoch?: number
+  readonly producerId?: ProducerId
+  readonly producerEpoch?: ProducerEpoch
   /** Sequence number of the first record. */
   readonly baseSequence?: number
   readonly isTransactional?: boolean

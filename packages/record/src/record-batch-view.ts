@@ -9,7 +9,7 @@
  * maxTimestamp int64 · producerId int64 · producerEpoch int16 · baseSequence int32 · recordCount int32 · records.
  */
 import type { LeaderEpoch, Offset, TimestampMs } from '@millrace/base'
-import { crc32c, readInt64, writeInt64 } from '@millrace/base'
+import { crc32c, type ProducerEpoch, type ProducerId, readInt64, writeInt64 } from '@millrace/base'
 
 /** Bytes before a batch's records. */
 export const RECORD_BATCH_HEADER_BYTES = 61
@@ -136,12 +136,12 @@ export class RecordBatchView {
    * −1 if the producer is not idempotent. Inexact beyond 2^53, but brokers count from 0 and only test servers use such
    * ids.
    */
-  get producerId(): number {
-    return readInt64(this.bytes, this.position + Position.producerId)
+  get producerId(): ProducerId {
+    return readInt64(this.bytes, this.position + Position.producerId) as ProducerId
   }
 
-  get producerEpoch(): number {
-    return this.bytes.readInt16BE(this.position + Position.producerEpoch)
+  get producerEpoch(): ProducerEpoch {
+    return this.bytes.readInt16BE(this.position + Position.producerEpoch) as ProducerEpoch
   }
 
   get baseSequence(): number {

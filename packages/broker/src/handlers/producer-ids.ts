@@ -4,7 +4,7 @@
  * Owns: the current block, and the next one, which is requested when 90% are used. Must not know: the producers.
  * Invariant: no id is given out twice, by any shard, broker or process. The rest of a block is lost when the shard ends.
  */
-import { messageOf } from '@millrace/base'
+import { messageOf, type ProducerId } from '@millrace/base'
 import type { Clock, Logger } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import type { ResponseInputOf } from '@millrace/protocol'
@@ -44,7 +44,7 @@ export class ProducerIds {
   }
 
   /** Returns a unique id. Rejects with NoProducerIdError if the controller provides no block. */
-  async take(): Promise<number> {
+  async take(): Promise<ProducerId> {
     // A loop, because other waiters may use up the new block first.
     while (this.#left === 0 && this.#nextBlock === null) await this.#ask()
     if (this.#left === 0) {
@@ -53,7 +53,7 @@ export class ProducerIds {
     }
     const id = this.#block.next++
     if (this.#left <= this.#block.length * PREFETCH_SHARE && this.#nextBlock === null) this.#prefetch()
-    return id
+    return id as ProducerId
   }
 
   get #left(): number {

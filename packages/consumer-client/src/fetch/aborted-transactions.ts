@@ -4,10 +4,11 @@
  *
  * Must be asked about every batch of the answer, in order.
  */
+import type { ProducerId } from '@millrace/base'
 import type { RecordBatchView } from '@millrace/record'
 
 export interface AbortedTransaction {
-  readonly producerId: number
+  readonly producerId: ProducerId
   readonly firstOffset: number
 }
 
@@ -15,7 +16,7 @@ export class AbortedTransactions {
   /** Transactions that begin further on, in descending order. */
   readonly #ahead: AbortedTransaction[]
   /** Producers with an aborted transaction open at the current offset. */
-  readonly #open = new Set<number>()
+  readonly #open = new Set<ProducerId>()
 
   constructor(transactions: readonly AbortedTransaction[]) {
     this.#ahead = transactions.toSorted((one, other) => other.firstOffset - one.firstOffset)

@@ -6,12 +6,13 @@
  * Invariant: sequences are assigned in the order in which batches are first sent. After a gap, a new epoch starts
  * first.
  */
+import { NO_PRODUCER_EPOCH, NO_PRODUCER_ID, type ProducerEpoch } from '@millrace/base'
 import { addToSequence } from '@millrace/record'
 import type { BatchSequence } from './batch-sequence.ts'
 import { EPOCH_MAX } from './producer-ids.ts'
 import type { ProducerIdentity } from './producer-ids.ts'
 
-const NO_IDENTITY: ProducerIdentity = { producerId: -1, producerEpoch: -1 }
+const NO_IDENTITY: ProducerIdentity = { producerId: NO_PRODUCER_ID, producerEpoch: NO_PRODUCER_EPOCH }
 
 export class PartitionSequence {
   #identity = NO_IDENTITY
@@ -69,7 +70,7 @@ export class PartitionSequence {
   #beginEpoch(identity: ProducerIdentity): void {
     const { producerId, producerEpoch } = this.#identity
     const isSame = producerId === identity.producerId
-    this.#identity = isSame ? { producerId, producerEpoch: producerEpoch + 1 } : identity
+    this.#identity = isSame ? { producerId, producerEpoch: (producerEpoch + 1) as ProducerEpoch } : identity
     this.#next = 0
     this.#hasGap = false
     this.#isProven = false

@@ -4,14 +4,15 @@
  *
  * Owns: the id in use, the one request that asks for another. Must not know: partitions, batches, sequences.
  */
+import type { ProducerEpoch, ProducerId } from '@millrace/base'
 import { backoffMs, BrokerError, isRetriable, MillraceError } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
 
 export interface ProducerIdentity {
-  readonly producerId: number
+  readonly producerId: ProducerId
   /** The first epoch that may be used. Each partition raises it on its own (KIP-360). */
-  readonly producerEpoch: number
+  readonly producerEpoch: ProducerEpoch
 }
 
 export interface ProducerIdsOptions {
@@ -49,7 +50,7 @@ export class ProducerIds {
   }
 
   /** Gives up this id, so that the next `current` requests a new one. */
-  abandon(producerId: number): void {
+  abandon(producerId: ProducerId): void {
     if (this.#current?.producerId === producerId) this.#current = null
   }
 
@@ -60,7 +61,8 @@ export class ProducerIds {
   retire({ producerId, producerEpoch }: ProducerIdentity): void {
     const current = this.#current
     if (current?.producerId !== producerId || producerEpoch < current.producerEpoch) return
-    this.#current = producerEpoch < EPOCH_MAX ? { producerId, producerEpoch: producerEpoch + 1 } : null
+    this.#current =
+      producerEpoch < EPOCH_MAX ? { producerId, producerEpoch: (producerEpoch + 1) as ProducerEpoch } : null
   }
 
   stop(): void {

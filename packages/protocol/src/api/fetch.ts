@@ -13,6 +13,7 @@ import {
   leaderEpoch,
   nodeId,
   offset,
+  producerId,
   records,
   string,
   struct,
@@ -126,7 +127,7 @@ export const fetch = defineApi({
               { versions: '12+', tag: 2, ignorable: true },
             ),
             /** Null unless the request was for committed records only. */
-            abortedTransactions: array(struct({ producerId: int64(), firstOffset: offset() }), {
+            abortedTransactions: array(struct({ producerId: producerId(), firstOffset: offset() }), {
               versions: '4+',
               nullable: '4+',
               default: null,

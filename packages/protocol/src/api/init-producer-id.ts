@@ -3,7 +3,7 @@
  * transactional id, it returns that id's producer id in a newer epoch (KIP-360 from version 3 on).
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
-import { int16, int32, int64, string } from '../schema/field.ts'
+import { int16, int32, producerEpoch, producerId, string } from '../schema/field.ts'
 import { onCluster, onTransactions } from '../schema/resource.ts'
 
 export const initProducerId = defineApi({
@@ -19,14 +19,14 @@ export const initProducerId = defineApi({
     transactionalId: string({ nullable: '0+' }),
     transactionTimeoutMs: int32(),
     /** The producer's current id; −1 if it has none. */
-    producerId: int64({ versions: '3+', default: -1 }),
-    producerEpoch: int16({ versions: '3+', default: -1 }),
+    producerId: producerId({ versions: '3+', default: -1 }),
+    producerEpoch: producerEpoch({ versions: '3+', default: -1 }),
   },
   response: {
     throttleTimeMs: int32({ default: 0 }),
     errorCode: int16({ default: 0 }),
-    producerId: int64({ default: -1 }),
-    producerEpoch: int16({ default: -1 }),
+    producerId: producerId({ default: -1 }),
+    producerEpoch: producerEpoch({ default: -1 }),
   },
   resources: ({ transactionalId }) =>
     transactionalId === null ? onCluster('IdempotentWrite') : onTransactions('Write', [transactionalId]),

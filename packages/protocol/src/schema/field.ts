@@ -10,12 +10,14 @@
  */
 import {
   assert,
-  ZERO_UUID,
   type LeaderEpoch,
   type NodeId,
   type Offset,
+  type ProducerEpoch,
+  type ProducerId,
   type TimestampMs,
   type Uuid,
+  ZERO_UUID,
 } from '@millrace/base'
 import {
   ALL_VERSIONS,
@@ -162,6 +164,12 @@ export const leaderEpoch = <const O extends Options<LeaderEpoch>>(options?: O) =
   scalar<LeaderEpoch, LeaderEpoch, O>('int32', options)
 export const nodeId = <const O extends Options<NodeId>>(options?: O) =>
   scalar<NodeId, NodeId, O>('int32', options)
+/** Decoded as a brand. Requests take any number, because applications build them too. */
+export const producerId = <const O extends Options<number>>(options?: O) =>
+  scalar<ProducerId, number, O>('int64', options)
+/** Decoded as a brand, like `producerId`. */
+export const producerEpoch = <const O extends Options<number>>(options?: O) =>
+  scalar<ProducerEpoch, number, O>('int16', options)
 
 /** The default of an array is the empty one, unless `default: null` says otherwise. */
 export function array<Value, Input, Optional extends boolean, const O extends Options<readonly []>>(

@@ -2,13 +2,13 @@
  * Finds from their markers how a log's transactions ended. Compaction must not let an aborted record replace a
  * committed one.
  */
-import type { BufferPool, Disk, Offset } from '@millrace/base'
+import type { BufferPool, Disk, Offset, ProducerId } from '@millrace/base'
 import { parseEndTxnMarker, readRecords, type RecordBatchView } from '@millrace/record'
 import { eachBatch, type SourceSegment } from './segment-source.ts'
 
 /** Plain data, to be handed from one job to the next. */
 export interface TransactionEnd {
-  readonly producerId: number
+  readonly producerId: ProducerId
   /** Offset of the marker, which ends the producer's earlier records. */
   readonly offset: Offset
   readonly isAborted: boolean
@@ -46,7 +46,7 @@ function markerTypeOf({ bytes, position }: RecordBatchView): 'abort' | 'commit' 
 }
 
 export class TransactionOutcomes {
-  readonly #ends = new Map<number, TransactionEnd[]>()
+  readonly #ends = new Map<ProducerId, TransactionEnd[]>()
 
   constructor(ends: readonly TransactionEnd[]) {
     for (const end of ends) {

@@ -2,7 +2,7 @@
  * A log's state for one producer (KIP-98): its epoch and the last batches that it appended. Entries are immutable plain
  * data, so a batch is undone by restoring the previous entry.
  */
-import { NO_OFFSET } from '@millrace/base'
+import { NO_OFFSET, type ProducerEpoch, type ProducerId } from '@millrace/base'
 import type { Offset, TimestampMs } from '@millrace/base'
 import { addToSequence, NO_SEQUENCE, subtractFromSequence } from '@millrace/record'
 import type { RecordBatchView } from '@millrace/record'
@@ -17,9 +17,9 @@ export interface ProducerBatchMetadata {
 }
 
 export interface ProducerEntry {
-  readonly producerId: number
+  readonly producerId: ProducerId
   /** −1 if the producer never had an epoch. */
-  readonly producerEpoch: number
+  readonly producerEpoch: ProducerEpoch
   /** The last batches of this epoch, oldest first; at most `BATCHES_KEPT`. */
   readonly batches: readonly ProducerBatchMetadata[]
   /** Largest timestamp of the last batch, a marker included. */

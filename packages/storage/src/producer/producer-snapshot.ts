@@ -6,7 +6,7 @@
  * Kafka keeps only the last batch of each producer. We append the four earlier batches and the last-seen time after the
  * entries, where Kafka's reader does not look. Files without that extension can be read too.
  */
-import { crc32c, readInt64, writeInt64 } from '@millrace/base'
+import { crc32c, type ProducerEpoch, type ProducerId, readInt64, writeInt64 } from '@millrace/base'
 import type { Offset, TimestampMs } from '@millrace/base'
 import { NO_SEQUENCE } from '@millrace/record'
 import type { ProducerBatchMetadata, ProducerEntry } from './producer-entry.ts'
@@ -70,8 +70,8 @@ function readEntry(bytes: Buffer, at: number): ProducerEntry {
   const offsetDelta = bytes.readInt32BE(at + 22)
   const timestamp = readInt64(bytes, at + 26) as TimestampMs
   return {
-    producerId: readInt64(bytes, at),
-    producerEpoch: bytes.readInt16BE(at + 8),
+    producerId: readInt64(bytes, at) as ProducerId,
+    producerEpoch: bytes.readInt16BE(at + 8) as ProducerEpoch,
     batches: lastOffset < 0 ? [] : [{ lastSequence, lastOffset, offsetDelta, timestamp }],
     lastTimestamp: timestamp,
     coordinatorEpoch: bytes.readInt32BE(at + 34),

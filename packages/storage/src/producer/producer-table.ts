@@ -6,7 +6,7 @@
  * Invariant: the entries reflect all of the log's batches, in order. A producer that appended nothing for
  * `expirationMs` is forgotten, and so are the oldest ones if there are too many.
  */
-import type { Offset, TimestampMs } from '@millrace/base'
+import type { Offset, ProducerId, TimestampMs } from '@millrace/base'
 import { followsSequence, RecordBatchView } from '@millrace/record'
 import { baseOffsetOf, baseSequenceOf, entryAfter, lastSequenceOf } from './producer-entry.ts'
 import type { ProducerBatchMetadata, ProducerEntry } from './producer-entry.ts'
@@ -42,7 +42,7 @@ const APPEND: ProducerVerdict = { kind: 'append' }
 const NO_BYTES = Buffer.alloc(0)
 
 interface Undo {
-  readonly producerId: number
+  readonly producerId: ProducerId
   readonly entry: ProducerEntry | undefined
 }
 
@@ -54,7 +54,7 @@ export interface ProducerTableOptions {
 export class ProducerTable {
   readonly #expirationMs: number
   readonly #producersMax: number
-  #entries = new Map<number, ProducerEntry>()
+  #entries = new Map<ProducerId, ProducerEntry>()
   /** The entries to restore, in reverse order, if the staged batches are not written. */
   readonly #undo: Undo[] = []
   readonly #view = new RecordBatchView(NO_BYTES)
@@ -84,7 +84,7 @@ export class ProducerTable {
   check(batches: Buffer, admit?: () => boolean): ProducerVerdict {
     const view = this.#view
     // Kafka allows one batch per request. If there are several, each is checked against the one before it.
-    let ahead: Map<number, ProducerEntry> | null = null
+    let ahead: Map<ProducerId, ProducerEntry> | null = null
     try {
       for (let position = 0; position < batches.length; position = view.end) {
         if (view.at(batches, position).producerId < 0) continue
