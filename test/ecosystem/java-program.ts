@@ -1,0 +1,95 @@
+/** A Java program from Kafka's ecosystem, run as a process. Maven downloads its jars at the first use. */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { onTestFinished } from 'vitest'
+import { findTool, runTool } from '../rig/tool.ts'
+
+const KAFKA_VERSION = '4.2.0'
+const CACHE = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'millrace/ecosystem')
+/** The first compiler tier and the simplest collector use the least CPU in a run of seconds. */
+const SHORT_RUN_JVM = ['-Xmx400m', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC']
+const WAIT_MAX_MS = 120_000
+
+const dependency = (group: string, artifact: string, version: string): string =>
+  `<dependency><groupId>${group}</groupId><artifactId>${artifact}</artifactId><version>${version}</version></dependency>`
+
+/** @returns the class path for these artifacts of `org.apache.kafka`; null, with a warning, if Java or Maven is missing */
+export async function kafkaClassPath(...artifacts: readonly string[]): Promise<string | null> {
+  if (findTool('java', 'openjdk-17-jre-headless') === null) return null
+  const jars = join(CACHE, `${artifacts.join('+')}-${KAFKA_VERSION}`)
+  if (existsSync(jars)) return `${jars}/*`
+  const maven = findTool('mvn', 'maven')
+  if (maven === null) return null
+
+  mkdirSync(CACHE, { recursive: true })
+  const work = mkdtempSync(join(CACHE, 'download-'))
+  try {
+    const dependencies = [
+      ...artifacts.map((artifact) => dependency('org.apache.kafka', artifact, KAFKA_VERSION)),
+      dependency('org.slf4j', 'slf4j-simple', '1.7.36'),
+    ]
+    const pom = join(work, 'pom.xml')
+    writeFileSync(
+      pom,
+      `<project><modelVersion>4.0.0</modelVersion><groupId>millrace</groupId><artifactId>ecosystem</artifactId>
+<version>1</version><dependencies>${dependencies.join('')}</dependencies></project>`,
+    )
+    const goal = ['dependency:copy-dependencies', `-DoutputDirectory=${work}/jars`]
+    const { code, stdout, stderr } = await runTool(maven, ['-B', '-q', '-f', pom, ...goal])
+    if (code !== 0) throw new Error(`Maven failed: ${stdout.toString()}${stderr}`)
+    // Another checkout may have downloaded the same jars meanwhile.
+    if (!existsSync(jars)) renameSync(join(work, 'jars'), jars)
+    return `${jars}/*`
+  } finally {
+    rmSync(work, { recursive: true, force: true })
+  }
+}
+
+/** It is killed when its test ends, even by a timeout. */
+export class JavaProgram {
+  readonly #child: ChildProcess
+  #output = ''
+
+  /** @param folder takes the program's temporary files, which a killed JVM leaves behind */
+  constructor(classPath: string, folder: string, args: readonly string[]) {
+    const options = [...SHORT_RUN_JVM, `-Djava.io.tmpdir=${folder}`, '-cp', classPath]
+    this.#child = spawn('java', [...options, ...args], { stdio: ['ignore', 'pipe', 'pipe'] })
+    for (const stream of [this.#child.stdout!, this.#child.stderr!])
+      stream.on('data', (text: Buffer) => (this.#output += text.toString()))
+    onTestFinished(() => this.#end('SIGKILL'))
+  }
+
+  /** Retries `check` until it passes. If the program exits or the time runs out, fails with the end of its log. */
+  async until<T>(check: () => Promise<T>): Promise<T> {
+    const deadlineMs = performance.now() + WAIT_MAX_MS
+    for (;;) {
+      try {
+        return await check()
+      } catch (cause) {
+        if (!this.#isRunning || performance.now() > deadlineMs)
+          throw new Error(`the program's log ends with:\n${this.#output.slice(-6000)}`, { cause })
+      }
+      await delay(250)
+    }
+  }
+
+  /** Sends SIGTERM, and waits for the program's shutdown. */
+  stop(): Promise<void> {
+    return this.#end('SIGTERM')
+  }
+
+  get #isRunning(): boolean {
+    return this.#child.exitCode === null && this.#child.signalCode === null
+  }
+
+  async #end(signal: NodeJS.Signals): Promise<void> {
+    if (!this.#isRunning) return
+    const exit = once(this.#child, 'exit')
+    this.#child.kill(signal)
+    await exit
+  }
+}
