@@ -1,5 +1,5 @@
 /**
- * Makes the README's pictures in docs/pictures from real runs, on Linux with Chromium. `--review` also saves each view
+ * Makes the screenshots in docs/pictures from real runs, on Linux with Chromium. `--review` also saves each view
  * of the dashboard, light and dark, wide and narrow, for checking after a change.
  *
  *   node --conditions=source scripts/pictures.ts [--no-chaos] [--review FOLDER] [--base-port 9092]
