@@ -12,6 +12,10 @@ type Offset = Brand<number, 'Offset'>;
 type LeaderEpoch = Brand<number, 'LeaderEpoch'>;
 /** Id of a broker or controller: 0 … 2^31 − 1, −1 for "none". */
 type NodeId = Brand<number, 'NodeId'>;
+/** Id of an idempotent producer (KIP-98): 0 … 2^53 − 1, −1 for "none". */
+type ProducerId = Brand<number, 'ProducerId'>;
+/** Rises when a producer restarts its sequence numbers under the same id: 0 … 2^15 − 1, −1 for "none". */
+type ProducerEpoch = Brand<number, 'ProducerEpoch'>;
 /** Milliseconds since 1970-01-01 UTC; −1 for "none". Only ever compared with other wall clock times. */
 type TimestampMs = Brand<number, 'TimestampMs'>;
 /**
@@ -306,6 +310,8 @@ interface Job<Input, Output> {
   readonly module: string;
   readonly run: (input: Input) => Output;
 }
+/** Formats `host:port` for messages and map keys, with brackets around IPv6. */
+export declare function formatEndpoint({ host, port }: Endpoint): string;
 type Uuid = Brand<string, 'Uuid'>;
 /** `3+`, `0-12` or `7`. */
 type VersionsText = `${number}+` | `${number}-${number}` | `${number}`;
@@ -619,7 +625,7 @@ declare const apis: {
           epoch: LeaderEpoch;
         };
         abortedTransactions: {
-          producerId: number;
+          producerId: ProducerId;
           firstOffset: Offset;
         }[] | null;
         preferredReadReplica: NodeId;
@@ -1281,13 +1287,13 @@ declare const apis: {
   readonly InitProducerId: Api<"InitProducerId", BodiesOf<{
     transactionalId: Field<string | null, string | null, false>;
     transactionTimeoutMs: Field<number, number, false>;
-    producerId: Field<number, number, true>;
-    producerEpoch: Field<number, number, true>;
+    producerId: Field<ProducerId, number, true>;
+    producerEpoch: Field<ProducerEpoch, number, true>;
   }, {
     throttleTimeMs: Field<number, number, true>;
     errorCode: Field<number, number, true>;
-    producerId: Field<number, number, true>;
-    producerEpoch: Field<number, number, true>;
+    producerId: Field<ProducerId, number, true>;
+    producerEpoch: Field<ProducerEpoch, number, true>;
   }>, {
     readonly broker: "any-shard";
   }>;
@@ -3464,8 +3470,6 @@ export declare class Admin {
  * @throws ConfigError naming the address that cannot be read
  */
 export declare function parseBootstrap(bootstrap: string | readonly string[] | undefined): readonly Endpoint[];
-/** Formats `host:port` for messages and map keys, with brackets around IPv6. */
-export declare function formatEndpoint({ host, port }: Endpoint): string;
 /**
  * The Standard Schema interface, version 1 (https://standardschema.dev): what zod, valibot, arktype and others
  * implement, so that `json(schema)` takes any of them without depending on one.
@@ -4034,8 +4038,8 @@ declare class RecordBatchView {
    * −1 if the producer is not idempotent. Inexact beyond 2^53, but brokers count from 0 and only test servers use such
    * ids.
    */
-  get producerId(): number;
-  get producerEpoch(): number;
+  get producerId(): ProducerId;
+  get producerEpoch(): ProducerEpoch;
   get baseSequence(): number;
   get recordCount(): number;
   computeCrc(): number;
