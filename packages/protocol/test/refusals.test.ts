@@ -22,7 +22,7 @@ describe('a request that is refused as a whole', () => {
         const frame = Buffer.concat(encodeKafkaResponse(name, version, 1, response)).subarray(4)
         const { body: read } = decodeKafkaResponse(name, version, frame) as { body: object }
         const { errorCode: whole, ...items } = read as { errorCode?: number }
-        expect(declaredErrorCodes(name, read as never).toSorted()).toEqual(errorCodesIn(read).toSorted())
+        expect(declaredErrorCodes(name, read as never)).toEqual(errorCodesIn(read))
         // A fetch has an error for all of it, too, but one that is about its session.
         if (hasErrorForAll(name, version) && name !== 'Fetch') expect(whole).toBe(refusal.errorCode)
         expect(errorCodesIn(items).filter((errorCode) => errorCode !== refusal.errorCode)).toEqual([])
