@@ -304,7 +304,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'log-start-not-saved',
     trap: 36,
-    foundBy: 'scenario power-cut-after-failed-sync',
+    foundBy: 'scenario log-start-stays',
     title:
       'Segments go, and readers are told so, before the new log start is on disk (barrier: log-start checkpoint)',
     edits: [

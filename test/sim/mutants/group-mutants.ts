@@ -47,7 +47,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'deletion-needs-its-group',
     trap: 0,
-    foundBy: 'core seed 2',
+    foundBy: 'core seed 1',
     title: 'A coordinator can not load a log in which compaction left a deletion without what it deletes',
     edits: [
       {
@@ -100,7 +100,7 @@ export const groupMutants: readonly Mutant[] = [
   {
     id: 'offsets-expire-in-use',
     trap: 51,
-    foundBy: 'core seed 86',
+    foundBy: 'core seed 102',
     title: 'Committed offsets expire whatever their group does, by the wall clock alone',
     edits: [
       {

@@ -33,7 +33,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'refusals-counted',
     trap: 2,
-    foundBy: 'core seed 7',
+    foundBy: 'core seed 25',
     title: 'Answers to a vote request are counted, whatever they say',
     edits: [
       {
@@ -46,7 +46,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'votes-counted-twice',
     trap: 2,
-    foundBy: 'core seed 221',
+    foundBy: 'core seed 24',
     title: 'A vote that arrives twice counts twice',
     edits: [
       {
@@ -87,7 +87,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'stale-flush',
     trap: 3,
-    foundBy: 'seed 73',
+    foundBy: 'core seed 1936',
     title:
       'A flush of the log before its truncation counts for the log after it, and fetches do not wait for the disk',
     edits: [
@@ -163,7 +163,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'genesis-by-majority',
     trap: 8,
-    foundBy: 'core seed 19',
+    foundBy: 'core seed 10',
     title: 'The first election needs only a majority, although the disks of the other voters are unknown',
     edits: [
       {
@@ -194,7 +194,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'empty-log-forgets-epoch',
     trap: 9,
-    foundBy: 'core seed 241',
+    foundBy: 'core seed 307',
     title: 'The last epoch of a log that a snapshot emptied is taken for 0',
     edits: [
       {
@@ -233,7 +233,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'two-changes-at-once',
     trap: 11,
-    foundBy: 'core seed 84',
+    foundBy: 'core seed 62',
     title: 'Voters change while an earlier change is not committed',
     edits: [
       {
@@ -260,7 +260,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'log-not-compared',
     trap: 4,
-    foundBy: 'core seed 3',
+    foundBy: 'core seed 11',
     title: 'A candidate with an outdated log gets votes',
     edits: [
       {

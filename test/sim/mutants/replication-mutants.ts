@@ -121,7 +121,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'confirmed-isr-only',
     trap: 19,
-    foundBy: 'core seed 9',
+    foundBy: 'core seed 1',
     title: 'The high watermark does not wait for a replica that is being taken into the ISR',
     edits: [
       {
@@ -147,7 +147,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'incomplete-log-leads',
     trap: 22,
-    foundBy: 'core seed 146',
+    foundBy: 'core seed 123',
     title: 'A replica leads although its log ends before what it knows to be committed',
     edits: [
       {
@@ -173,7 +173,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'lost-proposal-waited-for',
     trap: 25,
-    foundBy: 'core seed 12',
+    foundBy: 'core seed 22',
     title: 'A leader goes on waiting for the answer to a change of its ISR that was lost',
     edits: [
       {
@@ -196,7 +196,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'isr-shrinks-before-answer',
     trap: 26,
-    foundBy: 'core seed 1',
+    foundBy: 'core seed 2',
     title: 'A leader that was paused takes followers out of its ISR by itself, and acknowledges without them',
     edits: [
       {
@@ -224,7 +224,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: 'follower-state-survives',
     trap: 28,
-    foundBy: 'core seed 38',
+    foundBy: 'core seed 1303',
     title: 'A leader keeps the old progress of a replica that was removed and added again',
     edits: [
       {
