@@ -2,7 +2,7 @@
 import { NO_TIMESTAMP, nodeId, offset, timestampMs } from '@millrace/base'
 import type { Uuid } from '@millrace/base'
 import type { Answer, RequestContext } from '@millrace/net'
-import { advertisedVersions, ErrorCode, NO_RESPONSE } from '@millrace/protocol'
+import { advertisedVersions, apis, ErrorCode, NO_RESPONSE } from '@millrace/protocol'
 import type { DecodedRequest, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { readRecords } from '@millrace/record'
 import type { FakeCluster, FakeTopic } from './fake-cluster.ts'
@@ -16,7 +16,7 @@ export function answerRequest(
 ): Answer | Promise<Answer> {
   switch (request.api) {
     case 'ApiVersions':
-      return { apiKeys: advertisedVersions('broker'), nativeWire: apiVersion >= 3 ? cluster.nativeWire : 0 }
+      return { apiKeys: offeredVersions(), nativeWire: apiVersion >= 3 ? cluster.nativeWire : 0 }
     case 'Metadata':
       return metadata(cluster, request.body)
     case 'Produce':
@@ -89,6 +89,13 @@ function describeTopicPartitions(
     return { name, topicId: topic.topicId, partitions }
   })
   return { topics }
+}
+
+/** The fake and the tests' interceptors look topics up by name, which Produce 13 leaves out. */
+function offeredVersions() {
+  return advertisedVersions('broker').map((api) =>
+    api.apiKey === apis.Produce.key ? { ...api, maxVersion: 12 } : api,
+  )
 }
 
 function produce(cluster: FakeCluster, brokerId: number, body: RequestOf<'Produce'>): Answer {
