@@ -51,7 +51,7 @@ export function replaceModules(folder: string, files: ReadonlyMap<string, string
   }
 }
 
-/** One character beyond, and V8 keeps the whole module's text at two bytes for each. */
+/** A single character outside Latin-1 makes V8 store the whole module at two bytes per character. */
 function inLatin1(code: string): string {
   return code.replaceAll(/[^\0-\xff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }

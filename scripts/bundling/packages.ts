@@ -28,7 +28,7 @@ export function librariesOf(folder: string): string[] {
   const found = new Set<string>()
   const visit = (of: string): void => {
     const { dependencies, devDependencies } = manifestOf(of)
-    // What the command line contains, it needs only while it is developed; what others need for that are tests' tools.
+    // The command line lists its bundled packages as dev dependencies. In other packages, those are test tools.
     for (const name of Object.keys({ ...dependencies, ...(of === folder ? devDependencies : {}) })) {
       const library = resolve(folder, '..', name.replace('@millrace/', ''))
       if (!name.startsWith('@millrace/') || found.has(library)) continue

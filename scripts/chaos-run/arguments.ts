@@ -26,7 +26,7 @@ export interface RunArguments {
   readonly history: string | null
 }
 
-/** What needs nothing but a user, and loses nothing where records have several replicas. */
+/** Faults that need no privileges, and lose nothing if records have several replicas. */
 const DEFAULT_FAULTS = 'kill,stop,pause,partition,oneway,slow,restart-all,rolling'
 const ALL_FAULTS = Object.keys(FAULTS).join(',')
 const PORTS_MAX = 1000
@@ -72,7 +72,7 @@ function parse<T extends ParseArgsOptionsConfig>(args: readonly string[], option
   try {
     return parseArgs({ args: [...args], options }).values
   } catch (error) {
-    // parseArgs throws nothing but errors that say what is wrong with an argument, and how they are written.
+    // Every error of parseArgs says what is wrong with an argument, and how to write it.
     throw new UsageError((error as Error).message.split('. ')[0]!, { cause: error })
   }
 }

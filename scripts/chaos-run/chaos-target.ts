@@ -14,11 +14,11 @@ export interface ChaosTarget extends AsyncDisposable {
   /** What can't be done to this target, with the reason. */
   readonly missing: ReadonlyMap<FaultKind, string>
   states(): Promise<ReadonlyMap<string, NodeState>>
-  /** Nodes that ended though nobody ended them, in a sentence each. */
+  /** One sentence for each node that exited unexpectedly. */
   crashes(): Promise<readonly string[]>
   kill(node: string): Promise<void>
   stop(node: string): Promise<void>
-  /** Nothing, when it runs. */
+  /** Does nothing if the node is already running. */
   start(node: string): Promise<void>
   pause(node: string): Promise<void>
   resume(node: string): Promise<void>

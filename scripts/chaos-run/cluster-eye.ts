@@ -62,14 +62,14 @@ export class ClusterEye implements AsyncDisposable {
     return (await this.#admin.describeQuorum({ timeoutMs: ANSWER_MS })).leaderId
   }
 
-  /** A broker that was paused or cut off still tells of the time before: only what all of them say is so. */
+  /** A broker that was paused or cut off reports stale metadata, so all brokers must agree. */
   async #areInSync(): Promise<boolean> {
     try {
       const answers = await Promise.all(this.#admins.map((admin) => this.#inSyncLeaders(admin)))
       return answers.every((leaders) => leaders !== null && leaders === answers[0])
     } catch (error) {
       if (!(error instanceof MillraceError)) throw error
-      // somebody does not answer, so nobody knows
+      // a broker does not answer, so the state is unknown
       return false
     }
   }

@@ -9,13 +9,13 @@ export interface FinalReadOptions {
   readonly bootstrap: string
   readonly place: Place
   readonly recorder: HistoryRecorder
-  /** Everything acknowledged lies before it: waited for, as long as there is time. */
+  /** All acknowledged records are below this offset. The read waits for it until the time is up. */
   readonly endOffsetMin: number
 }
 
 /** After the last fault. */
 const TIMEOUT_MS = 60_000
-/** For a high watermark that a new leader does not know yet; a log that is shorter then has lost its end. */
+/** Time for a new leader to learn the high watermark. A log that is still too short after it has lost records. */
 const END_WAIT_MS = 20_000
 const POLL_MS = 100
 const POLL_RECORDS = 500

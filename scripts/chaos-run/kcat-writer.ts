@@ -26,7 +26,7 @@ export class KcatWriter implements Writer {
   #isRunning = true
   #next: number
   #incarnation = 0
-  /** Values that were given to the kcat that runs, and were not told of yet. */
+  /** Values that the running kcat has been given and has not reported yet. */
   #sent: number[] = []
 
   constructor(options: KcatWriterOptions) {

@@ -158,7 +158,7 @@ async function requireWritable(file: string): Promise<void> {
   }
 }
 
-/** The first Ctrl-C ends what goes on in good order, the second one at once. */
+/** The first Ctrl-C shuts down cleanly. The second exits at once. */
 function interruption(): AbortSignal {
   const abort = new AbortController()
   for (const signal of ['SIGINT', 'SIGTERM'] as const)

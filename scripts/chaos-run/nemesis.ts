@@ -10,7 +10,7 @@ export interface NemesisEvents {
   onFault(fault: PlannedFault, node: string | null): void
   onHealed(fault: PlannedFault, node: string | null): void
   onSkipped(fault: PlannedFault, reason: string): void
-  /** A node that nobody ended has ended. */
+  /** A node has exited unexpectedly. */
   onCrash(crash: string): void
 }
 
@@ -69,7 +69,7 @@ export class Nemesis {
   }
 
   async #one(fault: PlannedFault, signal: AbortSignal): Promise<void> {
-    // The only good copy of a record must not be on the disk that goes.
+    // The wiped disk must not hold the only good copy of a record.
     if (fault.kind === 'wipe' && !(await this.#eye.allInSync(IN_SYNC_MS, signal)))
       return this.#events.onSkipped(fault, 'not all replicas are in sync')
     const node = fault.aim === null ? null : await this.#eye.nodeOf(fault.aim)

@@ -31,7 +31,7 @@ export interface RunOptions {
 }
 
 export interface RunSummary {
-  /** Nodes that ended though nobody ended them. */
+  /** Nodes that exited unexpectedly. */
   readonly crashes: readonly string[]
 }
 
@@ -202,7 +202,7 @@ async function rest(ms: number, signal: AbortSignal): Promise<void> {
   try {
     await delay(ms, undefined, { signal })
   } catch (error) {
-    // cut short: what there is is judged
+    // the run was cut short: judge the history so far
     if (!signal.aborted) throw error
   }
 }

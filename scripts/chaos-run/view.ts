@@ -47,7 +47,7 @@ export class View {
   }
 
   #erase(): void {
-    // Up to the first line of the status, and everything below it away.
+    // Move the cursor up to the first status line, and erase everything from there down.
     if (this.#statusLines > 0) this.#output.write(`\u001B[${this.#statusLines}A\u001B[J`)
     this.#statusLines = 0
   }

@@ -36,7 +36,7 @@ export class DevCluster implements AsyncDisposable {
   static async start(folder: string, basePort = BASE_PORT): Promise<DevCluster> {
     const args = ['dev', '--data', folder, '--base-port', String(basePort), '--output', 'json']
     const child = spawn(process.execPath, [MAIN, ...args], { stdio: ['ignore', 'pipe', 'pipe'] })
-    // It says nothing more, and so would not notice that nobody reads it.
+    // The process prints nothing more, so it would not notice that its reader is gone.
     if (child.pid !== undefined) child.once('exit', bequeath(['kill', String(child.pid)], process.env))
     try {
       return new DevCluster(child, await readyLineOf(child))

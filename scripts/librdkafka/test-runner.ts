@@ -123,7 +123,7 @@ function resultsIn({ tests }: Report, number: string, said: string): TestResult[
     if (state === 'PASSED') results.push({ ...result, state: 'passed', note: '' })
     else if (state !== 'SKIPPED') results.push({ ...result, state: 'failed', note: failureOf(name, said) })
     else {
-      // Without a word it leaves out tests of another scenario.
+      // The suite silently skips tests that belong to another scenario.
       const why = new RegExp(`\\[${name} */.*SKIPPING TEST: (.*)`).exec(said)?.[1]
       if (why !== undefined && !why.includes('negative test flags'))
         results.push({ ...result, state: 'left out', note: why })

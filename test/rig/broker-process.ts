@@ -76,7 +76,7 @@ export class BrokerProcess implements AsyncDisposable {
     child.stderr.on('data', (text: Buffer) => (this.#output += text.toString()))
     const printedBefore = this.#output.length
     const deadline = performance.now() + startTimeoutMs
-    // Not just until somebody accepts: a broker that listens leads its partitions only when it is unfenced.
+    // An open port is not enough: a broker leads its partitions only once it is unfenced.
     while (!this.#output.includes(READY, printedBefore)) {
       if (!this.alive)
         throw new Error(`the broker ended (${child.exitCode ?? child.signalCode}):\n${this.#output}`)

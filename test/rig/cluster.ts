@@ -99,7 +99,7 @@ export class ClusterNode {
     return this.alive && this.#isPaused
   }
 
-  /** How it ended, when nobody had ended it: an exit code or a signal. Null otherwise. */
+  /** The exit code or signal if the process ended unexpectedly; otherwise null. */
   get endedByItself(): number | string | null {
     if (this.#child === null || this.alive) return null
     return this.#child.exitCode ?? this.#child.signalCode
@@ -123,7 +123,7 @@ export class ClusterNode {
     })
     this.#child = child
     this.#isPaused = false
-    // What ends the program that started it, such as a terminal that is closed, doesn't reach it either.
+    // Signals that end the parent, as when its terminal closes, don't reach the node either.
     if (this.#hasOwnGroup) child.once('exit', bequeath(['sh', '-c', `kill -KILL ${child.pid}`], process.env))
     child.stdout!.on('data', (text: Buffer) => (this.#output += text.toString()))
     child.stderr!.on('data', (text: Buffer) => (this.#output += text.toString()))
@@ -161,7 +161,7 @@ export class ClusterNode {
     return child.exitCode
   }
 
-  /** As a process that got no processor for a long time: its sockets stay open. */
+  /** Simulates a process that gets no CPU time for a long while. Its sockets stay open. */
   pause(): void {
     process.kill(this.pid, 'SIGSTOP')
     this.#isPaused = true
@@ -228,7 +228,7 @@ export class ClusterNode {
 
 export class Cluster implements AsyncDisposable {
   readonly nodes: readonly ClusterNode[]
-  /** As every node is told, `ID@HOST:PORT,…`. */
+  /** The voter list that every node gets: `ID@HOST:PORT,…`. */
   readonly voters: string
   readonly #folder: string
   readonly #removed: () => void
@@ -250,7 +250,7 @@ export class Cluster implements AsyncDisposable {
     const { controllers = 3, brokers = 3, proxied = false, settings = {}, main } = options
     const { brokerDiskMegabytes = null, settableClocks = false, ownProcessGroups = false } = options
     const folder = mkdtempSync(join(tmpdir(), 'millrace-cluster-'))
-    // The first of what is bequeathed, and so the last that is done: nodes and disks are gone then.
+    // This cleanup is registered first, so it runs last, after the nodes and disks are gone.
     const removed = ownProcessGroups ? bequeath(['rm', '-rf', folder], process.env) : () => undefined
     const planned = await Promise.all([
       ...Array.from({ length: controllers }, (_, i) => plan(101 + i, 'controller', proxied)),
@@ -334,7 +334,7 @@ export class Cluster implements AsyncDisposable {
 
   /** Cuts what `from` sends to `to`, and leaves the other direction alone. */
   cut(from: ClusterNode, to: ClusterNode): void {
-    // Each may have dialled the other: the bytes pass one of two proxies.
+    // Either node may have opened the connection, so the bytes can pass through either proxy.
     cutAt(to, from.id, 'to-node')
     cutAt(from, to.id, 'from-node')
   }

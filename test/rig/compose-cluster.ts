@@ -25,7 +25,7 @@ const BROKERS = [1, 2, 3].map((id) => `broker-${id}`)
  * settings.
  */
 const KEEPER = 'keeper'
-/** Fills the disk $0: in the end, with what is smaller than a block of the first writes. */
+/** Fills the disk $0 with large blocks, then fills the rest with smaller ones. */
 const FILL = `for size in 1M 4k; do
   dd if=/dev/zero of=$0/ballast bs=$size oflag=append conv=notrunc 2>&1 | grep -q 'No space left' || exit 1
 done`
@@ -35,7 +35,7 @@ const SET_CLOCK = 'echo "$1" > "/clocks/$0.new" && mv "/clocks/$0.new" "/clocks/
 /** What a container's links are reduced to, in each direction. */
 const SLOW_LINK = ['rate', '2mbit', 'burst', '16kb', 'latency', '400ms']
 
-/** Killed first: nobody waits for a clean end of what is thrown away. */
+/** Kills the containers first. They are thrown away, so a clean shutdown would waste time. */
 const TAKE_DOWN = [['kill'], ['down', '--volumes']]
 
 export type ContainerState = 'running' | 'paused' | 'down'
@@ -86,7 +86,7 @@ export class ComposeCluster implements AsyncDisposable {
       if (isChaotic) await cluster.#find(KEEPER)
       for (const service of cluster.services) {
         await cluster.#find(service)
-        // Once for all: a container that was killed has no address.
+        // Look up all addresses now, because a killed container has none.
         await cluster.#attachment(service)
       }
       await cluster.healthy()
@@ -122,7 +122,7 @@ export class ComposeCluster implements AsyncDisposable {
     await this.#engine.docker('stop', '--time', '30', this.#container(service))
   }
 
-  /** Again where runc gives up, and thaws what it had frozen: on a busy machine, and while a health check begins in there. */
+  /** Retries, because runc may give up and thaw the container: on a busy machine, or while a health check starts. */
   async pause(service: string): Promise<void> {
     for (let attempt = 1; ; attempt += 1) {
       try {
@@ -168,7 +168,7 @@ export class ComposeCluster implements AsyncDisposable {
     await this.#inKeeper('bash', '-c', SET_CLOCK, service, String(skewMs))
   }
 
-  /** The disk is lost: of a container that does not run. The next `start` finds it empty. */
+  /** Wipes the disk of a stopped container. The next `start` finds it empty. */
   async wipe(service: string): Promise<void> {
     if (this.#containers.has(KEEPER)) {
       await this.#inKeeper('find', `/disks/${service}`, '-mindepth', '1', '-delete')
@@ -207,7 +207,7 @@ export class ComposeCluster implements AsyncDisposable {
     await this.#inNetworkOf(service, 'tc', 'qdisc', 'replace', 'dev', 'eth0', 'root', 'tbf', ...SLOW_LINK)
   }
 
-  /** No link is cut or slow any more. Containers that are gone have taken theirs with them. */
+  /** No link is cut or slow any more. The rules of dead containers have already gone with them. */
   async heal(): Promise<void> {
     for (const pid of this.#spoiled) {
       if (!existsSync(`/proc/${pid}/ns/net`)) continue
@@ -292,7 +292,7 @@ export class ComposeCluster implements AsyncDisposable {
     await enter(pid, ...command)
   }
 
-  /** As it was when it was first asked for: a container that is off the network has none. */
+  /** The address is cached, because a container that is off the network has none. */
   async #attachment(service: string): Promise<Attachment> {
     const known = this.#attachments.get(service)
     if (known !== undefined) return known

@@ -47,7 +47,7 @@ export async function serveDashboard(options: DashboardOptions): Promise<ServedD
   }
 }
 
-/** A page on which nothing went wrong, which `failures` tells in the end: exceptions, and what the page's policy refused. */
+/** A page that collects its exceptions and policy violations in `failures`, to be checked at the end. */
 export async function openPage(
   browser: Browser,
   url: string,

@@ -28,7 +28,7 @@ const LOCAL_BASE = 'local/node:24-bookworm-slim'
 const INSTALL = 'Debian: apt-get install docker.io docker-compose'
 const START_TIMEOUT_MS = 60_000
 const NPM_ANSWERS = ['view', 'npm', 'version', '--fetch-retries=1', '--fetch-timeout=15000']
-/** Most of it is fetching packages: on a machine that reaches none, that ends by itself and says so. */
+/** Most of this time goes to fetching packages. Without a registry, the fetch fails by itself and says why. */
 const IMAGE_TIMEOUT_MS = 480_000
 const OUTPUT_MAX_BYTES = 64 << 20
 
@@ -51,7 +51,7 @@ const CGROUP_VERSIONS = [
 const REMOVE_FOLDER = `rmdir /sys/fs/cgroup/${CGROUP} /sys/fs/cgroup/*/${CGROUP} 2>/dev/null
 awk -v below="$0/" 'index($5, below) == 1 { print $5 }' /proc/self/mountinfo | xargs -r umount -l
 rm -rf "$0"`
-/** Ends the process $1, if need be the hard way, and removes the folder $0. */
+/** Stops the process $1, kills it if necessary, and removes the folder $0. */
 const END_ENGINE = `kill -TERM "$1"
 for i in $(seq 300); do kill -0 "$1" || break; sleep 0.1; done
 kill -KILL "$1"
@@ -120,14 +120,14 @@ export class DockerEngine implements AsyncDisposable {
   async image(): Promise<{ readonly tag: string } | string> {
     const tag = `${IMAGE}:${sourceHash()}`
     if (await this.#has(tag)) return { tag }
-    // Else a build would fail, after minutes, as it does when something is wrong with it.
+    // Otherwise the build would fail minutes later, and look like a broken build.
     if (!works('npm', NPM_ANSWERS)) return 'the image can not be built: the npm registry does not answer'
     const chosen = process.env['BASE_IMAGE'] ?? ((await this.#has(OFFICIAL_BASE)) ? OFFICIAL_BASE : null)
     const base = chosen ?? (await this.#makeBase())
     if (typeof base !== 'string') return base.problem
     const build = ['build', '-f', join(root, 'docker/Dockerfile'), '--build-arg', `BASE_IMAGE=${base}`]
     if (this.#own !== null) build.push('--network', 'host')
-    // Named, its layers survive and the next build starts from them.
+    // A tag keeps its layers, so the next build can reuse them.
     await this.docker(...build, '--target', 'build', '-t', BUILD_STAGE, root)
     await this.docker(...build, '-t', tag, root)
     await this.#removeOlder(tag)
@@ -199,7 +199,7 @@ async function startEngine(
   const DOCKER_HOST = `unix://${join(runFolder, 'docker.sock')}`
   const flags = ['--data-root', join(CACHE, 'data'), '--exec-root', join(runFolder, 'exec')]
   flags.push('--pidfile', join(runFolder, 'pid'), '--host', DOCKER_HOST, '--bridge=none')
-  // What an engine of before has left in the packet filter drops what passes between containers of an unknown network.
+  // An earlier engine may have left packet filter rules that drop container traffic on networks they don't know.
   if (!works('iptables', ['--list-rules', 'DOCKER-USER'])) flags.push(...LEAVES_NETWORK_ALONE)
   if (raiseWeight()) flags.push('--exec-opt', 'native.cgroupdriver=cgroupfs', '--cgroup-parent', `/${CGROUP}`)
   // In a session of its own: Ctrl-C must not end it before what runs in it has been removed.
@@ -239,7 +239,7 @@ function raiseWeight(): boolean {
     writeFileSync(join(group, version.file), version.weight)
     return true
   } catch {
-    // Not to be had here, as inside of another container: nodes are slower on a busy machine then, and nothing else.
+    // The group is unavailable, for example inside a container. That only makes nodes slower on a busy machine.
     return false
   }
 }

@@ -13,7 +13,7 @@ const END = LAST + 1
 /** A cluster that is given one port takes those behind it for its other nodes. */
 const STEP = 20
 
-/** Each process begins elsewhere, and no port comes twice: what was found free need not be bound yet. */
+/** Each process starts at a different port. It never returns a port twice, because the first user may not have bound it yet. */
 let next = FIRST + ((process.pid * 7 * STEP) % (END - FIRST))
 
 export async function freePort(): Promise<number> {

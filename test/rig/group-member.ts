@@ -8,7 +8,7 @@ import { findGo, findKafkaPython, findTool } from './tool.ts'
 
 export interface GroupClient {
   readonly name: string
-  /** It has its offset committed with the message that it gets while it is asked to end, and does not print it. */
+  /** If a message arrives while this client shuts down, the client commits its offset but does not print it. */
   readonly dropsInHand?: boolean
   /** Null: it is not installed here. */
   command(bootstrap: string, group: string, topic: string): readonly string[] | null
@@ -31,7 +31,7 @@ export const groupClients: readonly GroupClient[] = [
       const kcat = findTool('kcat', 'kcat')
       const settings = ['auto.offset.reset=earliest', 'session.timeout.ms=10000', 'heartbeat.interval.ms=500']
       const flags = settings.flatMap((setting) => ['-X', setting])
-      // Without -E it ends while no connection is open, if only until the next dial to a broker that is back.
+      // Without -E, kcat exits whenever it has no open connection, even just before it would reconnect.
       return kcat === null ? null : [kcat, '-E', '-b', bootstrap, '-u', '-q', ...flags, '-G', group, topic]
     },
   },

@@ -31,7 +31,7 @@ export function compiledCheckout(commit?: string): string {
 function install(checkout: string): string {
   const options = { cwd: checkout, stdio: 'inherit' } as const
   execFileSync(process.execPath, [join(checkout, 'node_modules/typescript/bin/tsc'), '-b'], options)
-  // In a place of its own until it is complete, and always at the same path at last: Node keeps compiled code by path.
+  // Build in a separate folder, then move the result to a fixed path: Node caches compiled code by path.
   const stage = join(checkout, `.cache/installed-${process.pid}`)
   const installed = join(checkout, '.cache/installed')
   // Older commits don't know the flag, which only saves time.

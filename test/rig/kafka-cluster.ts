@@ -15,7 +15,7 @@ const script = join(root, 'scripts/kafka')
 /** What scripts/kafka knows. */
 type KafkaVersion = '2.8' | '3.9' | '4.2'
 
-/** For runs of a minute: the faster compiler's code is good enough, and the slower one would take the processors. */
+/** For one-minute runs, the JVM's quick compiler is good enough. The optimizing one would use up the CPUs. */
 const SHORT_RUN_JVM = '-XX:TieredStopAtLevel=1'
 
 export interface KafkaClusterOptions {
@@ -101,7 +101,7 @@ export class KafkaCluster implements AsyncDisposable {
     return stdout
   }
 
-  /** Its data goes away, so nobody needs the seconds that it takes to end in peace. */
+  /** The data is deleted, so there is no need to spend seconds on a clean shutdown. */
   async [Symbol.asyncDispose](): Promise<void> {
     for (const name of ['node1', 'node2', 'node3', 'zookeeper'])
       if (existsSync(join(this.#data, name, 'pid'))) await this.#killProcess(name)

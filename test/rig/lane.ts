@@ -7,7 +7,7 @@
 import type { Socket } from 'node:net'
 
 export interface Slowness {
-  /** Added to the way of each byte. */
+  /** Delay added to each byte. */
   readonly latencyMs: number
   readonly bytesPerSecond: number
 }

@@ -38,7 +38,7 @@ function startExecutor(): ChildProcess {
   const file = join(import.meta.dirname, 'last-will-executor.ts')
   const child = spawn(process.execPath, [file], { detached: true, stdio: ['pipe', 'ignore', 'ignore'] })
   child.unref()
-  // Else the pipe would keep this process alive, which would then never end.
+  // Otherwise the pipe would keep this process alive for ever.
   ;(child.stdin as unknown as { unref(): void }).unref()
   return child
 }

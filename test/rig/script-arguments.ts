@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { parseArgs, type ParseArgsConfig } from 'node:util'
 
-/** As of the simulator and the chaos harness, where 1 says that something was found. */
+/** The same exit code as in the simulator and the chaos harness, where 1 means that a bug was found. */
 const WRONG_ARGUMENTS = 2
 
 /** @param script its path. @returns what was asked for; ends the process when that was help, or makes no sense */
@@ -22,7 +22,7 @@ export function scriptArguments<T extends ParseArgsConfig>(
   try {
     parsed = parseArgs(config)
   } catch (error) {
-    // parseArgs throws nothing but errors that say what is wrong with an argument, and how they are written.
+    // Every error of parseArgs says what is wrong with an argument, and how to write it.
     return refuseArguments(script, (error as Error).message.split('. ')[0]!)
   }
   // No round at all would measure nothing, and look like a pass.

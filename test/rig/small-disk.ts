@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { bequeath } from './last-will.ts'
 
 const LARGE = Buffer.alloc(1 << 20)
-/** A file system's page: what is left then can't hold anything. */
+/** One page of the file system. Less free space than this can't hold any data. */
 const SMALL = LARGE.subarray(0, 4096)
 
 export class SmallDisk implements Disposable {

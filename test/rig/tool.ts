@@ -26,7 +26,7 @@ export function runTool(program: string, args: readonly string[], input?: Uint8A
   })
 }
 
-/** The tool's path, or null with a loud line that says what is not tested for want of it. */
+/** The tool's path. If the tool is missing, warns about what goes untested and returns null. */
 export function findTool(program: string, debianPackage: string): string | null {
   const path = spawnSync('sh', ['-c', `command -v ${program}`], { encoding: 'utf8' }).stdout.trim()
   if (path !== '') return path

@@ -9,7 +9,7 @@ import type { PartitionCursor } from './fetch/partition-cursor.ts'
 export interface PartitionSource {
   /** Called once, before anything else. */
   attach(controls: ReaderControls): void
-  /** Whether partitions of this topic may come. */
+  /** Whether this source may assign partitions of the topic to the reader. */
   includes(topic: string): boolean
   /** Called before the first message. Partitions may come and go at any time afterwards. */
   join(): Promise<void>

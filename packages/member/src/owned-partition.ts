@@ -49,7 +49,7 @@ export class OwnedPartition implements TopicPartition {
   storedOffset = -1
   /** The offset that is waiting to be committed. */
   due: OffsetToCommit | null = null
-  /** The sequence of the last offset that was stored or given up. */
+  /** Each `due` offset has a sequence number. This is the highest one with a stored or abandoned commit. */
   settledSequence = 0
   /** Whether to commit the start offset as soon as it is known. Otherwise the next owner might start elsewhere. */
   mustCommitStart = false

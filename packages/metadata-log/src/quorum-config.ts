@@ -38,7 +38,7 @@ export const quorumArea = configArea(
     }),
     'controller.quorum.auto.join.enable': booleanKey({
       default: true,
-      text: 'A controller that is no voter, such as one whose disk was replaced, becomes one by itself as soon as it has caught up.',
+      text: 'Whether a controller that is not a voter becomes one automatically once it has caught up, for example after a disk replacement.',
     }),
     'metadata.log.max.record.bytes.between.snapshots': longKey({
       default: 20_971_520,

@@ -24,7 +24,7 @@ export class FollowerProgress {
   /** From its last fetch. */
   isDiskFull = false
   #fetchId = -1
-  /** The latest time at which the leader had only records that this follower has now. */
+  /** The follower has every record that the leader had at this time. It is the latest such time. */
   #caughtUpAtMs: number
   readonly #leaderEnds = new EndHistory()
   #fetchedAtMs = -Infinity

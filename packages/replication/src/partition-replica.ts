@@ -114,7 +114,7 @@ export class PartitionReplica {
     return this.#leader?.isr.confirmed ?? this.#partition?.isr ?? []
   }
 
-  /** On the leader: `isr` and every expansion that may have been made; else null. */
+  /** `isr` plus the proposed replicas that the controller may already have added. Null unless we lead. */
   get maximalIsr(): readonly NodeId[] | null {
     return this.#leader?.isr.maximal ?? null
   }

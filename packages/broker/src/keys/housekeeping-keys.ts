@@ -7,13 +7,13 @@ export const housekeepingArea = configArea(
       default: 86_400_000,
       min: 1,
       unit: 'ms',
-      text: 'How long a partition remembers an idempotent producer that sends nothing: a batch that it sends once more after that is stored again. Until then the producer counts against `shard.heap.max.bytes`.',
+      text: 'How long a partition remembers an idle idempotent producer. After that, a resent batch is stored twice. While it is remembered, the producer counts against `shard.heap.max.bytes`.',
     }),
     'log.flush.offset.checkpoint.interval.ms': intKey({
       default: 60_000,
       min: 1,
       unit: 'ms',
-      text: 'How often recovery points and log start offsets are written down. What lies above them is scanned after a crash, and damage there is taken for a torn write. They are written together with high watermarks, at the shorter of the two intervals.',
+      text: 'How often recovery points and log start offsets are written down. After a crash, the log is scanned from its recovery point, and damage in that part is treated as a torn write. Both are written together with high watermarks, at the shorter of the two intervals.',
     }),
     'replica.high.watermark.checkpoint.interval.ms': longKey({
       default: 5000,

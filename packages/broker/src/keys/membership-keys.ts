@@ -17,7 +17,7 @@ export const membershipArea = configArea(
       min: 50,
       max: DAY_MS,
       unit: 'ms',
-      text: 'A broker that was silent for this long is fenced: it leads nothing, and clients no longer see it. A process that is gone is noticed sooner, by its connection.',
+      text: 'A broker that was silent for this long is fenced: it leads nothing, and clients no longer see it. A dead process is noticed sooner, because its connection closes.',
     }),
     'controlled.shutdown.timeout.ms': intKey({
       default: 5000,

@@ -5,7 +5,7 @@ export const topicCreationArea = configArea(
   {
     'auto.create.topics.enable': booleanKey({
       default: true,
-      text: 'Asking for the metadata of a topic that does not exist creates it, where the request allows that too.',
+      text: 'Whether a Metadata request for a missing topic creates it. The request must allow that too.',
     }),
     'auto.create.timeout.ms': longKey({
       default: 5000,

@@ -6,7 +6,10 @@ import type { Cluster } from './cluster.ts'
 
 const GROUP_KEY_TYPE = 0
 
-/** One try. @throws BrokerError COORDINATOR_NOT_AVAILABLE while there is none, GROUP_AUTHORIZATION_FAILED, … */
+/**
+ * Asks for the group's coordinator once.
+ * @throws BrokerError such as GROUP_AUTHORIZATION_FAILED, or COORDINATOR_NOT_AVAILABLE while the group has none
+ */
 export async function findCoordinator(
   cluster: Cluster,
   group: string,

@@ -38,7 +38,7 @@ export const topicConfigKeys = {
     default: DAY_MS,
     min: 0,
     unit: 'ms',
-    text: 'How long a record without value, which deletes its key, stays readable in a compacted topic after the records that it deletes are gone. It also stays while a replica is out of sync.',
+    text: 'How long a tombstone stays readable in a compacted topic after the records that it deletes are gone. A tombstone is a record without a value; it deletes its key. It also stays while a replica is out of sync.',
   }),
   'file.delete.delay.ms': longKey({
     default: 60_000,
@@ -56,7 +56,7 @@ export const topicConfigKeys = {
     default: NO_LIMIT,
     min: 0,
     unit: 'ms',
-    text: 'Longest time that appended records stay unflushed with flush.policy=interval; without a limit 1000 is taken.',
+    text: 'Longest time that appended records stay unflushed with flush.policy=interval. If no limit is set, 1000 ms applies.',
   }),
   'flush.policy': enumKey({
     default: 'commit',
@@ -106,7 +106,7 @@ export const topicConfigKeys = {
   'message.timestamp.type': enumKey({
     default: 'CreateTime',
     values: ['CreateTime', 'LogAppendTime'],
-    text: 'Whether records keep the timestamp of their producer or get that of their append.',
+    text: 'Whether a record keeps the timestamp that its producer set, or gets the time at which the broker appends it.',
   }),
   'min.cleanable.dirty.ratio': doubleKey({
     default: 0.5,

@@ -449,7 +449,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
       case 'restart-log':
         return this.#cuts.restart(effect)
       case 'advance-log-start':
-        // The offset is past the log's end if the records that contain it could not be written.
+        // After a failed write, the new start offset can be past the end of our log.
         if (effect.offset <= this.log.logEndOffset) this.#advanceLogStart(effect.offset)
         return
       case 'high-watermark':

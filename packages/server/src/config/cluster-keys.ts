@@ -43,7 +43,7 @@ export const leaderBalanceArea = configArea(
       default: 0,
       min: 0,
       max: 100,
-      text: 'Share of the preferred partitions of a broker, in percent, that other brokers may lead before the leaderships go back. By default all go back, as with Kafka 4, which has no such key any more.',
+      text: "Percentage of a broker's preferred partitions that other brokers may lead. Above it, the leaderships go back. By default all go back, as with Kafka 4, which has no such key any more.",
     }),
   },
   (values) => ({

@@ -55,7 +55,7 @@ const INTRODUCTION = `# Configuration of a broker
 
 <!-- Do not edit: written by \`scripts/millrace config docs > docs/config.md\` from the keys' declarations. -->
 
-Every key has a default, so \`millrace broker\` runs without any. Values come, most specific first, from
+Every key has a default, so \`millrace broker\` runs without any. You can set a key in three places, highest priority first:
 
 1. flags: \`--set log.retention.ms=3600000\`, and short forms such as \`--listen\`, \`--data\`, \`--flush\`;
 2. environment variables: \`MILLRACE_LOG_RETENTION_MS=3600000\`;
@@ -68,9 +68,9 @@ Every key has a default, so \`millrace broker\` runs without any. Values come, m
      retention.ms: 3600000
    \`\`\`
 
-Names and meanings are Apache Kafka's; keys of our own are marked *(ours)*. An unknown key or a bad value is refused at
-start, with the place where it is written. So are quotation marks and odd spaces that would become part of a value, and a
-file that is neither UTF-8 nor UTF-16: a folder whose name is misread would be a new, empty one.
+Names and meanings are Apache Kafka's; keys of our own are marked *(ours)*. The broker refuses to start with an unknown key or
+a bad value, and says where you set it. It also refuses quotation marks and unusual spaces that would become part of a value,
+and files that are neither UTF-8 nor UTF-16. Otherwise it could misread a folder's name and start with a new, empty folder.
 `
 
 function entryText({

@@ -61,10 +61,10 @@ export const configSections: readonly ConfigSection[] = [
     'What members of a group may ask for, and how their offsets are kept.',
     brokerKeys.groups,
   ),
-  section('Housekeeping', 'How often the files are looked after.', brokerKeys.housekeeping),
+  section('Housekeeping', 'How often background maintenance runs.', brokerKeys.housekeeping),
   section(
     'Replication throttles',
-    'How much of the network replicas that catch up may take (KIP-73). `millrace partition reassign --throttle` sets all of it.',
+    'Bandwidth limits for replicas that are catching up (KIP-73). `millrace partition reassign --throttle` sets all of it.',
     replicationThrottleKeys,
   ),
   section('Resources', 'Threads, memory and timeouts.', shardKeys, brokerKeys.resources),

@@ -9,21 +9,21 @@ export const identityKeys = {
     default: 1,
     min: 0,
     max: INT_MAX,
-    text: 'Number of this node, unique in its cluster over brokers and controllers. Written into the data folder at the first start, and checked at every later one.',
+    text: 'Id of this node. No other broker or controller in the cluster may have it. It is written into the data folder at the first start, and checked at every later one.',
   }),
   'cluster.id': optionalStringKey({
-    text: 'Id of the cluster, 22 characters as `kafka-storage random-uuid` prints them. Not set: derived from `controller.quorum.voters`, or chosen at random without voters, at the first start; then kept in the data folder. Set it where a cluster began with other voters than are configured now. (ours)',
+    text: 'Id of the cluster, 22 characters as `kafka-storage random-uuid` prints them. If it is not set, the first start derives it from `controller.quorum.voters`, or picks a random one if there are no voters. It is then kept in the data folder. Set it if the configured voters have changed since the cluster began. (ours)',
   }),
   'broker.rack': optionalStringKey({ text: 'The location of this broker, such as an availability zone.' }),
   'log.dirs': listKey({
     default: ['./data'],
-    text: 'Folder of all data, made when missing. Exactly one; relative to where the process was started. Also written `log.dir` or `data.dir`.',
+    text: 'The folder for all data, created if it is missing. Give exactly one. A relative path starts at the working directory. Also written `log.dir` or `data.dir`.',
   }),
   'log.dir.reserve.bytes': intKey({
     default: 4_194_304,
     min: 0,
     unit: 'bytes',
-    text: 'Space that the file `.reserve` in the data folder holds back, so that a node with a full disk can still start, follow the metadata and delete. Records never get any of it. A small disk gives a 32nd of its free space, and at least 256 KiB. (ours)',
+    text: 'Space that the file `.reserve` in the data folder holds back, so that a node with a full disk can still start, follow the metadata and delete. Records never get any of it. On a small disk, the reserve is 1/32 of the free space, but at least 256 KiB. (ours)',
   }),
 }
 
@@ -31,18 +31,18 @@ export const roleKeys = {
   'process.roles': listKey({
     default: [],
     values: ['broker', 'controller'],
-    text: 'What this process is. Empty: broker and controller at once, a cluster of one, as long as `controller.quorum.voters` is empty too; with voters it must be set.',
+    text: 'The roles of this process. Required if `controller.quorum.voters` is set. If both are empty, the process is a one-node cluster: both broker and controller.',
   }),
   'controller.quorum.voters': listKey({
     default: [],
-    text: 'The controllers as `ID@HOST:PORT`, the same on every node: the addresses that are tried first, and the voters of a new cluster. Voters that are added or removed later are known to the quorum itself. An odd number, 3 or 5. Empty: this node alone.',
+    text: 'The controllers as `ID@HOST:PORT`, the same on every node. Nodes try these addresses first, and a new cluster starts with these voters. The quorum itself tracks voters that are added or removed later. List an odd number, 3 or 5. Empty: this node alone.',
   }),
 }
 
 export const listenerKeys = {
   listeners: listKey({
     default: ['PLAINTEXT://127.0.0.1:9092'],
-    text: 'Where clients connect, both wires on one port: `PLAINTEXT://HOST:PORT`, or `HOST:PORT` for short. Port 0 chooses a free one. Several, each under a name of its own such as `INTERNAL://HOST:PORT`, are for clients that have to be told different addresses (`advertised.listeners`). A process that is only a controller has one listener too, for controllers and brokers, and by default it is where `controller.quorum.voters` says; one that is both has `CONTROLLER://HOST:PORT` beside that of the broker, unless it is alone. Other machines can connect only to a host that is not loopback, which needs `allow.insecure`.',
+    text: 'Where clients connect: `PLAINTEXT://HOST:PORT`, or `HOST:PORT` for short. One port serves both wires. Port 0 chooses a free one. If clients need different addresses (`advertised.listeners`), list several listeners, each with its own name, such as `INTERNAL://HOST:PORT`. A process that is only a controller has one listener, for controllers and brokers. Its default is the address in `controller.quorum.voters`. A process with both roles also has `CONTROLLER://HOST:PORT`, unless it is the only node. To let other machines connect, use a host that is not loopback and set `allow.insecure`.',
   }),
   'advertised.listeners': listKey({
     default: [],
@@ -61,7 +61,7 @@ export const listenerKeys = {
   }),
   'http.listeners': listKey({
     default: [],
-    text: 'Where this node answers HTTP, as `HOST:PORT`: the dashboard, `/metrics` for Prometheus, `/healthz` while its process lives, `/readyz` while it serves, else 503 with the reason. `HOST:PORT-PORT` takes the first free port. Not set: `127.0.0.1:8092-8191` for `millrace broker` and the brokers of `millrace dev`, none for controllers and embedded servers. Set and empty: none. Other machines can connect only to a host that is not loopback, which needs `allow.insecure`. (ours)',
+    text: 'Where this node serves the dashboard, `/metrics` for Prometheus and the health checks, as `HOST:PORT`. `/healthz` succeeds while the process lives. `/readyz` succeeds while the node serves, and otherwise answers 503 with the reason. `HOST:PORT-PORT` takes the first free port. If it is not set, `millrace broker` and the brokers of `millrace dev` use `127.0.0.1:8092-8191`; controllers and embedded servers serve no HTTP. An empty value turns HTTP off. To let other machines connect, use a host that is not loopback and set `allow.insecure`. (ours)',
   }),
   'dashboard.read.only': booleanKey({
     default: false,
@@ -74,13 +74,13 @@ export const shardKeys = {
     default: -1,
     min: -1,
     max: 1024,
-    text: 'Worker threads that own connections and partitions. -1: one less than the machine has cores, at least one. 0: none, all on the main thread. (ours)',
+    text: 'Worker threads that own connections and partitions. -1: the number of cores minus one, but at least one. 0: none, all on the main thread. (ours)',
   }),
   'shard.heap.max.bytes': longKey({
     default: -1,
     min: -1,
     unit: 'bytes',
-    text: "Limit of each shard's heap, 64 MiB at least. -1: the shards share half of the container's or machine's memory, with at least 512 MiB each. Groups with their offsets and idempotent producers may fill half of it together, and 40 % each, including what a failover would bring; beyond that, new ones are refused. With `shards=0` Node's `--max-old-space-size` counts instead. (ours)",
+    text: "Limit of each shard's heap, 64 MiB at least. -1: the shards share half of the container's or machine's memory, with at least 512 MiB each. Groups (with their offsets) may fill 40 % of the heap, and so may idempotent producers; together they may fill half. State that a failover would add counts too. Beyond that, new groups and producers are refused. With `shards=0` Node's `--max-old-space-size` counts instead. (ours)",
   }),
 }
 
@@ -88,7 +88,7 @@ export const loggingKeys = {
   'logging.level': enumKey({
     values: ['debug', 'info', 'warn', 'error', 'silent'],
     default: 'info',
-    text: 'Least important lines that are printed. (ours)',
+    text: 'Lowest level that is logged. (ours)',
   }),
   'logging.format': enumKey({
     values: ['auto', 'human', 'json'],

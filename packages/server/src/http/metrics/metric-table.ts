@@ -106,22 +106,22 @@ export const requestMetrics = {
 
 export const replicationMetrics = {
   partitions: gauge('kafka_server_replicamanager_partitioncount', 'Replicas that this broker has.'),
-  leaders: gauge('kafka_server_replicamanager_leadercount', 'Partitions that it leads.'),
+  leaders: gauge('kafka_server_replicamanager_leadercount', 'Partitions that this broker leads.'),
   underReplicated: gauge(
     'kafka_server_replicamanager_underreplicatedpartitions',
-    'Partitions that it leads with a replica that is not in sync.',
+    'Partitions led by this broker that have an out-of-sync replica.',
   ),
   underMinIsr: gauge(
     'kafka_server_replicamanager_underminisrpartitioncount',
-    'Partitions that it leads with fewer in-sync replicas than `min.insync.replicas`: acks=all is refused.',
+    'Partitions led by this broker that have fewer in-sync replicas than `min.insync.replicas`. They refuse acks=all.',
   ),
   isrShrinks: counter(
     'kafka_server_replicamanager_isrshrinks_total',
-    'Replicas left the ISR of a partition that it leads.',
+    'Times that a replica left the ISR of a partition that this broker leads.',
   ),
   isrExpands: counter(
     'kafka_server_replicamanager_isrexpands_total',
-    'Replicas rejoined the ISR of a partition that it leads.',
+    'Times that a replica rejoined the ISR of a partition that this broker leads.',
   ),
   elections: counter(
     'millrace_replicamanager_elections_total',
@@ -132,7 +132,7 @@ export const replicationMetrics = {
 export const logMetrics = {
   size: gauge('kafka_log_log_size', 'Bytes of a replica on this broker.', PARTITION),
   startOffset: gauge('kafka_log_log_logstartoffset', 'First offset of a replica.', PARTITION),
-  endOffset: gauge('kafka_log_log_logendoffset', 'Offset that its next record gets.', PARTITION),
+  endOffset: gauge('kafka_log_log_logendoffset', 'Offset that the next record of a replica gets.', PARTITION),
   flushes: summary(
     'kafka_log_logflushstats_logflushrateandtimems',
     'Milliseconds that flushes to the disk take. With the policy `commit`, producers with acks=all wait for them.',
@@ -144,7 +144,7 @@ export const groupMetrics = {
     'kafka_coordinator_group_groupmetadatamanager_numgroups',
     'Consumer groups that this broker coordinates.',
   ),
-  members: gauge('kafka_consumergroup_members', 'Members of each group that it coordinates.', [
+  members: gauge('kafka_consumergroup_members', 'Members of each group that this broker coordinates.', [
     'consumergroup',
   ]),
   lag: gauge(
@@ -196,7 +196,7 @@ export const quorumMetrics = {
 export const processMetrics = {
   loopDelay: summary(
     'nodejs_eventloop_lag_seconds',
-    'How late timers run on a thread. Every request on it waits as long in addition. From the second scrape on.',
+    'How late timers run on a thread. Every request on that thread is delayed by as much. Reported from the second scrape on.',
     ['thread'],
   ),
   residentBytes: gauge('process_resident_memory_bytes', 'Memory of the process.'),
@@ -204,9 +204,11 @@ export const processMetrics = {
   shardHeapBytes: gauge('millrace_shard_heap_used_bytes', 'Heap of a shard that has its own thread.', [
     'shard',
   ]),
-  shardHeapBytesMax: gauge('millrace_shard_heap_max_bytes', 'Limit of that heap (`shard.heap.max.bytes`).', [
-    'shard',
-  ]),
+  shardHeapBytesMax: gauge(
+    'millrace_shard_heap_max_bytes',
+    'Heap limit of a shard (`shard.heap.max.bytes`).',
+    ['shard'],
+  ),
   groupStateBytes: gauge(
     'millrace_shard_group_state_bytes',
     'Estimated memory of the groups and committed offsets that a shard coordinates.',
@@ -227,11 +229,14 @@ export const processMetrics = {
     'The size at which the shard refuses new producers. It falls when groups take much of the heap.',
     ['shard'],
   ),
-  externalBytes: gauge('nodejs_external_memory_bytes', 'Buffers and the like of the main thread.'),
-  cpuSeconds: counter('process_cpu_seconds_total', 'Time of all threads on a processor.'),
+  externalBytes: gauge(
+    'nodejs_external_memory_bytes',
+    'Memory of the main thread outside its heap, such as buffers.',
+  ),
+  cpuSeconds: counter('process_cpu_seconds_total', 'CPU time of all threads.'),
   openFiles: gauge('process_open_fds', 'Open files and connections. Only on Linux.'),
   filesMax: gauge('process_max_fds', 'Limit on open files and connections.'),
-  startTime: gauge('process_start_time_seconds', 'When the process started, since 1970.'),
+  startTime: gauge('process_start_time_seconds', 'When the process started, in seconds since 1970.'),
 } as const
 
 export const metricSections: readonly MetricSection[] = [

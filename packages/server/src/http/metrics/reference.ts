@@ -105,19 +105,19 @@ scrape_configs:
     static_configs: [{ targets: ['127.0.0.1:8092'] }]
 \`\`\`
 
-Each node reports only its own metrics, so scrape all of them, controllers too. Names are those that the usual configuration of the JMX
-exporter gives to Apache Kafka's metrics, so that dashboards made for Kafka work here. Things are counted where they happen, and put
-together when somebody asks.
+Each node reports only its own metrics, so scrape all of them, controllers too. The names match Apache Kafka's under the usual JMX
+exporter configuration, so dashboards made for Kafka work here. Events are counted where they happen, and the counts are
+combined at each scrape.
 
-Two more paths are for health checks: \`/healthz\` answers 200 while the process lives, \`/readyz\` while the node serves, and else
-503 with the reason in one line. A broker whose shard has died twice within five minutes is not ready until that shard has stayed
-up for a minute, and for twice as long as it did before.
+Two more paths are for health checks. \`/healthz\` answers 200 while the process lives. \`/readyz\` answers 200 while the node serves,
+and otherwise 503 with the reason in one line. If a shard dies twice within five minutes, its broker is not ready. It becomes ready
+again once that shard has stayed up for at least a minute, and at least twice as long as it did before.
 
 All three paths answer under any host name, such as that of a Kubernetes service. Anyone who reaches the port can read the names of
 topics and groups in the metrics; so can a web page that points a DNS name of its own at the node.
 
 - Counters begin at zero when the process, or one of its shards, starts.
-- Metrics of topics have one sample without the label \`topic\`, for all topics, beside one for each that has had any traffic.
-- The two metrics whose names end in \`_count\` have Kafka's names. \`promtool check metrics\` objects to that ending, and to nothing else.
+- A topic metric has one sample for each topic that has had traffic. One more sample, without the label \`topic\`, is the total.
+- Two metric names end in \`_count\`, as they do in Kafka. \`promtool check metrics\` objects to that ending, and to nothing else.
 - Quantiles of summaries cover the last minute or two, and at least the time since the previous scrape.
 `
