@@ -25,6 +25,28 @@ const systems = [
   'test/kafka-versions/kafka-versions.test.ts',
 ]
 
+const unit = ['packages/*/test/**/*.test.ts', 'test/sim/**/*.test.ts']
+/** Models, fuzzers and real processes that compute for ten seconds or more. */
+const slow = unit.map((pattern) => pattern.replace('.test.ts', '.slow.test.ts'))
+/** These need a process each: for `vi.mock`, or because they count work that a cache of the empty image saves. */
+const isolated = [
+  'packages/base/test/node/listen.test.ts',
+  'packages/dashboard/test/watch/unanswered.test.ts',
+  'packages/controller/test/{create-topics,fence-broker}.test.ts',
+]
+
+/** Node loads the modules itself, which is faster than Vite's runner, also while they run. */
+const native = { experimental: { viteModuleRunner: false, nodeLoader: false } }
+/** The files share their processes: loading the packages for each of hundreds took longer than the tests. */
+const shared = {
+  ...native,
+  isolate: false,
+  setupFiles: ['test/rig/property-seed.ts', 'test/rig/shared-process.ts'],
+  // These limits are for what hangs, not for a machine that has other work.
+  testTimeout: 300_000,
+  hookTimeout: 300_000,
+}
+
 export default defineConfig({
   resolve: { conditions: [...conditions, 'module', 'node', 'development|production'] },
   ssr: {
@@ -41,20 +63,21 @@ export default defineConfig({
     maxWorkers: '100%',
     projects: [
       {
-        // The limits here are for what hangs, not for a machine that has other work.
         extends: true,
         test: {
+          ...shared,
           name: 'unit',
-          include: ['packages/*/test/**/*.test.ts', 'test/sim/**/*.test.ts'],
-          setupFiles: ['test/rig/property-seed.ts'],
-          testTimeout: 120_000,
-          hookTimeout: 120_000,
+          include: unit,
+          exclude: [...slow, ...isolated, '**/node_modules/**'],
         },
       },
-      { extends: true, test: { name: 'tidy', include: ['test/tidy/**/*.test.ts'], testTimeout: 300_000 } },
+      { extends: true, test: { ...shared, name: 'slow', include: slow } },
+      { extends: true, test: { name: 'isolated', include: isolated, testTimeout: 120_000 } },
+      { extends: true, test: { ...shared, name: 'tidy', include: ['test/tidy/**/*.test.ts'] } },
       {
         extends: true,
         test: {
+          ...native,
           name: 'integration',
           include: ['test/integration/**/*.test.ts', 'test/oracle/**/*.test.ts'],
           // The projects in packed-testkit are run by testkit.test.ts, each under its own runner.
@@ -67,6 +90,7 @@ export default defineConfig({
       {
         extends: true,
         test: {
+          ...native,
           name: 'systems',
           include: systems,
           testTimeout: 240_000,

@@ -1,192 +1,147 @@
 /**
- * The check, the same for a person and for CI. Prints what each step found, what failed once more at the end, and as its last
- * line `N passed, N failed`.
+ * The check, the same for a person and for CI. It prints one line per step, the details of what failed, and as its last line
+ * `N passed, N failed`. Each step's whole output is in .cache/check.
  *
- *   pnpm test                 what a change is judged by: types, lint, format, unit, tidy, simulation, integration
- *   pnpm test --long          the rest, which takes longer: systems, hunt, compose, chaos
- *   pnpm test --only unit     one step
+ *   pnpm test                  types, lint, format, tidy, unit, simulation, integration
+ *   pnpm test --long           what is slow by nature: slow, hunt, systems, compose, chaos
+ *   pnpm test --only unit      one step
+ *   pnpm test --changed [REF]  what the changes since REF can affect; by default, the uncommitted ones
+ *   pnpm test --verbose        with the output of the steps, which then run one after another
  *
- * The last two need a Docker engine. Where none answers and none can be started they print NOT TESTED and why, and count as
- * skipped.
+ * Compose and chaos need a Docker engine. Where none answers and none can be started, they say why and count as skipped.
  */
-import { spawn, spawnSync } from 'node:child_process'
-import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join, relative } from 'node:path'
+import { relative } from 'node:path'
 import { styleText } from 'node:util'
-import { scriptArguments } from '../test/rig/script-arguments.ts'
+import { refuseArguments, scriptArguments } from '../test/rig/script-arguments.ts'
+import { affectedBy, changedSince, importsOf } from './check/affected.ts'
+import type { Affected } from './check/affected.ts'
+import { command, logOf, root, vitest } from './check/step.ts'
+import type { Step, StepResult } from './check/step.ts'
 
-interface StepResult {
-  readonly passed: number
-  readonly failed: number
-  readonly skipped: number
-  /** What failed, in the words of who found it, so that nobody has to look for it in thousands of lines. */
-  readonly failures?: readonly string[]
+/** Steps that mostly wait for processes run beside steps that only compute. Each list runs in its order. */
+interface Stage {
+  readonly waiting: readonly Step[]
+  readonly computing?: readonly Step[]
 }
 
-interface Step {
-  readonly name: string
-  run(): StepResult | Promise<StepResult>
-}
-
-const root = new URL('..', import.meta.url).pathname
-const bin = (name: string): string => join(root, 'node_modules/.bin', name)
-
-function command(name: string, ...invocations: string[][]): Step {
-  return {
-    name,
-    async run() {
-      for (const [program, ...args] of invocations) {
-        const { code, lastLines } = await runAloud(bin(program!), args)
-        if (code !== 0) return { passed: 0, failed: 1, skipped: 0, failures: lastLines }
-      }
-      return { passed: 1, failed: 0, skipped: 0 }
-    },
-  }
-}
-
-const KEPT_LINES = 30
-
-/** Prints what the program prints. @returns its last lines, too */
-async function runAloud(program: string, args: readonly string[]) {
-  const child = spawn(program, args, { cwd: root, stdio: ['ignore', 'pipe', 'pipe'] })
-  let text = ''
-  for (const stream of [child.stdout, child.stderr])
-    stream.setEncoding('utf8').on('data', (chunk: string) => {
-      process.stdout.write(chunk)
-      text += chunk
-    })
-  const [code] = (await once(child, 'close')) as [number | null]
-  return { code, lastLines: text.trimEnd().split('\n').slice(-KEPT_LINES) }
-}
-
-/** A Vitest project; a run that ends without a report (a crash, no files) counts as one failure. */
-function vitest(project: string): Step {
-  return {
-    name: project,
-    run() {
-      const folder = mkdtempSync(join(tmpdir(), 'millrace-check-'))
-      const report = join(folder, 'report.json')
-      try {
-        const { status } = spawnSync(
-          bin('vitest'),
-          [
-            'run',
-            '--project',
-            project,
-            '--reporter=default',
-            '--reporter=json',
-            `--outputFile.json=${report}`,
-          ],
-          { cwd: root, stdio: 'inherit' },
-        )
-        const counts = readReport(report)
-        const crashed = status !== 0 && counts.failed === 0
-        return { ...counts, failed: counts.failed + (crashed ? 1 : 0) }
-      } finally {
-        rmSync(folder, { recursive: true, force: true })
-      }
-    },
-  }
-}
-
-interface VitestReport {
-  readonly numPassedTests: number
-  readonly numFailedTests: number
-  readonly numPendingTests: number
-  readonly testResults: readonly {
-    /** Path of the file. */
-    readonly name: string
-    readonly status: string
-    /** Of a file that failed as a whole. */
-    readonly message: string
-    readonly assertionResults: readonly {
-      readonly fullName: string
-      readonly status: string
-      readonly failureMessages: readonly string[]
-    }[]
-  }[]
-}
-
-function readReport(path: string): StepResult {
-  let text: string
-  try {
-    text = readFileSync(path, 'utf8')
-  } catch {
-    // no report: Vitest did not get as far as writing one, and the caller counts that as a failure
-    return { passed: 0, failed: 1, skipped: 0 }
-  }
-  const json = JSON.parse(text) as VitestReport
-  return {
-    passed: json.numPassedTests,
-    failed: json.numFailedTests,
-    skipped: json.numPendingTests,
-    failures: failuresOf(json),
-  }
-}
-
-function failuresOf({ testResults }: VitestReport): string[] {
-  return testResults
-    .filter(({ status }) => status === 'failed')
-    .flatMap(({ name, message, assertionResults }) => [
-      `${relative(root, name)}${message === '' ? '' : `: ${message}`}`,
-      ...assertionResults
-        .filter(({ status }) => status === 'failed')
-        .map(({ fullName, failureMessages }) => `${fullName}: ${failureMessages.join('\n')}`),
-    ])
-}
-
-/** A cluster in containers is broken for two minutes by a known seed; fresh ones: `scripts/chaos run --target compose`. */
-const CHAOS = ['run', '--target', 'compose', '--minutes', '2', '--seed', '7']
-/** Exit code of scripts/chaos where there is no engine. */
+/** Seeds are fixed, so that a failure is the change's doing. `pnpm sim --minutes 60` tries fresh ones. */
+const simulator = (...args: string[]): string[] => ['node', '--conditions=source', 'scripts/sim.ts', ...args]
+const CHAOS = ['scripts/chaos', 'run', '--target', 'compose', '--minutes', '2', '--seed', '7']
+/** The exit code of scripts/chaos without a Docker engine. */
 const CHAOS_NOT_TESTED = 3
 
-function chaos(): Step {
-  return {
-    name: 'chaos',
-    run() {
-      const { status } = spawnSync(join(root, 'scripts/chaos'), CHAOS, { cwd: root, stdio: 'inherit' })
-      if (status === CHAOS_NOT_TESTED) return { passed: 0, failed: 0, skipped: 1 }
-      return status === 0 ? { passed: 1, failed: 0, skipped: 0 } : { passed: 0, failed: 1, skipped: 0 }
-    },
+/** It also compiles what the tests with processes run. */
+const types = command('types', ['tsc', '-b'])
+
+const QUICK: readonly Stage[] = [
+  { waiting: [types] },
+  {
+    waiting: [vitest('integration')],
+    computing: [
+      command('lint', ['oxlint', '--type-aware', '--deny-warnings']),
+      command('format', ['oxfmt', '--check', '.']),
+      vitest('tidy'),
+      vitest('unit', 'isolated'),
+      command('simulation', simulator('--known')),
+    ],
+  },
+]
+
+const LONG: readonly Stage[] = [
+  {
+    waiting: [vitest('systems'), vitest('compose'), command('chaos', CHAOS, CHAOS_NOT_TESTED)],
+    computing: [vitest('slow'), command('hunt', simulator('--check', '--seeds', '9000..9199'))],
+  },
+]
+
+const { values, positionals } = scriptArguments(import.meta.filename, {
+  allowPositionals: true,
+  options: {
+    only: { type: 'string' },
+    long: { type: 'boolean', default: false },
+    changed: { type: 'boolean', default: false },
+    verbose: { type: 'boolean', default: false },
+  },
+})
+
+requireNode()
+await main()
+
+async function main(): Promise<void> {
+  const affected = changes()
+  const isChosen = ({ name }: Step): boolean =>
+    (values.only ?? name) === name && (affected?.has(name) ?? true)
+  const startedMs = performance.now()
+  const results: StepResult[] = []
+  const runAll = async (steps: readonly Step[], isBackground: () => boolean): Promise<void> => {
+    for (const step of steps) results.push(await run(step, isBackground(), affected?.get(step.name) ?? []))
   }
+  for (const stage of stages()) {
+    const waiting = stage.waiting.filter(isChosen)
+    const computing = stage.computing?.filter(isChosen) ?? []
+    let isWaiting = waiting.length > 0
+    const first = runAll(waiting, () => false).then(() => (isWaiting = false))
+    if (values.verbose) await first
+    await Promise.all([first, runAll(computing, () => isWaiting)])
+  }
+  const [passed, failed, skipped] = (['passed', 'failed', 'skipped'] as const).map((count) =>
+    results.reduce((sum, result) => sum + result[count], 0),
+  )
+  console.log(`\n${secondsSince(startedMs)} s in all`)
+  console.log(`${passed} passed, ${failed} failed${skipped === 0 ? '' : `, ${skipped} skipped`}`)
+  process.exitCode = failed === 0 ? 0 : 1
 }
 
-/**
- * Known seeds, about as many as there is time for on two cores: what fails is the change's doing. Fresh ones, which look for what
- * nobody knows yet: `pnpm sim --minutes 60`.
- */
-const SIMULATION = ['--check', '--seconds', '60', '--seeds', '6000..6300']
-const HUNT = ['--check', '--seconds', '200', '--seeds', '9000..9700']
+function stages(): readonly Stage[] {
+  const all = [...QUICK, ...LONG]
+  if (values.changed) return all
+  if (values.only === undefined) return values.long ? LONG : QUICK
+  const names = all
+    .flatMap(({ waiting, computing = [] }) => [...waiting, ...computing])
+    .map(({ name }) => name)
+  if (!names.includes(values.only)) refuse(`there is no step '${values.only}'; there are ${names.join(', ')}`)
+  return all
+}
 
-const simulator = (...args: string[]): string[] => ['node', '--conditions=source', 'scripts/sim.ts', ...args]
+/** @returns null without `--changed` */
+function changes(): Affected | null {
+  const [commit = 'HEAD', other] = positionals
+  const unknown = values.changed ? other : positionals[0]
+  if (unknown !== undefined) refuse(`what is '${unknown}'?`)
+  if (!values.changed) return null
+  if (values.long || values.only !== undefined)
+    refuse('--changed chooses the steps, so it goes without --long and --only')
+  let changed: string[]
+  try {
+    changed = changedSince(root, commit)
+  } catch (error) {
+    const { stderr, message } = error as Error & { stderr?: string }
+    return refuse(`git can't compare with '${commit}': ${(stderr ?? message).trim()}`)
+  }
+  const affected = affectedBy(changed, importsOf(root))
+  console.log(`files changed since ${commit}: ${changed.length}; steps: ${[...affected.keys()].join(', ')}`)
+  return affected
+}
 
-/** A newcomer's second command: minutes, not a coffee. */
-const steps: readonly Step[] = [
-  command('types', ['tsc', '-b'], ['tsc', '-p', 'tsconfig.test.json']),
-  command('lint', ['oxlint', '--type-aware', '--deny-warnings']),
-  command('format', ['oxfmt', '--check', '.']),
-  vitest('unit'),
-  vitest('tidy'),
-  command('simulation', simulator(...SIMULATION)),
-  vitest('integration'),
-]
-
-/** Whole clusters of processes and containers, other people's servers, and more seeds. */
-const longSteps: readonly Step[] = [
-  vitest('systems'),
-  command('hunt', simulator(...HUNT)),
-  vitest('compose'),
-  chaos(),
-]
-
-function summaryLine(name: string, { passed, failed, skipped }: StepResult, seconds: string): string {
-  const isUntested = passed + failed === 0
+async function run(step: Step, isBackground: boolean, paths: readonly string[]): Promise<StepResult> {
+  const startedMs = performance.now()
+  const result = await step.run({ isBackground, isVerbose: values.verbose, paths })
+  const { passed, failed, skipped, details } = result
   const mark =
-    failed > 0 ? styleText('red', '✗') : isUntested ? styleText('yellow', '–') : styleText('green', '✓')
-  const untested = isUntested ? `  NOT TESTED (${skipped} skipped), see above` : ''
-  return `${mark} ${name.padEnd(12)} ${String(passed).padStart(5)} passed ${failed} failed  ${seconds} s${untested}`
+    failed > 0 ? styleText('red', '✗') : passed === 0 ? styleText('yellow', '–') : styleText('green', '✓')
+  const counts = `${String(passed).padStart(5)} passed ${failed} failed${skipped > 0 ? ` ${skipped} skipped` : ''}`
+  console.log(`${mark} ${step.name.padEnd(12)} ${counts}  ${secondsSince(startedMs)} s`)
+  const whole = failed > 0 ? [`The whole output: ${relative(root, logOf(step.name))}`] : []
+  for (const detail of [...details, ...whole]) console.log(detail.replaceAll(/^/gm, '    '))
+  return result
+}
+
+function secondsSince(startedMs: number): string {
+  return ((performance.now() - startedMs) / 1000).toFixed(1)
+}
+
+function refuse(problem: string): never {
+  return refuseArguments(import.meta.filename, problem)
 }
 
 function requireNode(): void {
@@ -195,37 +150,3 @@ function requireNode(): void {
   console.error(`Node ≥ 24.11 is needed, found ${process.versions.node}. Run it as: npx -y pnpm@12.21.0 test`)
   process.exit(1)
 }
-
-async function main(): Promise<void> {
-  requireNode()
-  const { values } = scriptArguments(import.meta.filename, {
-    options: { only: { type: 'string' }, long: { type: 'boolean', default: false } },
-  })
-  const all = [...steps, ...longSteps]
-  const named = all.filter((step) => step.name === values.only)
-  if (values.only !== undefined && named.length === 0) {
-    console.error(`no step '${values.only}'; there are: ${all.map((step) => step.name).join(', ')}`)
-    process.exit(2)
-  }
-  const chosen = values.only !== undefined ? named : values.long ? longSteps : steps
-  let [passed, failed, skipped] = [0, 0, 0]
-  const summary: string[] = []
-  const failures: string[] = []
-  for (const step of chosen) {
-    const startedMs = performance.now()
-    console.log(styleText('bold', `\n▸ ${step.name}`))
-    const result = await step.run()
-    passed += result.passed
-    failed += result.failed
-    skipped += result.skipped
-    const seconds = ((performance.now() - startedMs) / 1000).toFixed(1)
-    summary.push(summaryLine(step.name, result, seconds))
-    if (result.failed > 0) failures.push(`▸ ${step.name}`, ...(result.failures ?? []))
-  }
-  if (failures.length > 0) console.log(`\n${styleText('bold', 'what failed')}\n${failures.join('\n')}`)
-  console.log(`\n${summary.join('\n')}\n`)
-  console.log(`${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`)
-  process.exitCode = failed === 0 ? 0 : 1
-}
-
-await main()

@@ -6,8 +6,8 @@
  *   pnpm sim --minutes 10              fresh seeds until the time is up, or Ctrl-C
  *   pnpm sim --replay FILE [--chart]   a saved scenario
  *   pnpm sim --scripted [ID…]          scenarios written by hand
- *   pnpm sim --check --seconds 200     for CI: saved and scripted scenarios, known rude seeds, 50 seeds twice, some planted bugs, then
- *                                      more seeds until the time is up: fresh ones, or those of --seeds 1..500
+ *   pnpm sim --known                   for the check: saved and scripted scenarios, known rude seeds, and the first seeds
+ *   pnpm sim --check --seeds 1..500    for the long check: 50 seeds twice, some planted bugs, and then these seeds
  *   with --rude                        runs misbehaving applications against the consumer (with --seed, --seeds or --minutes)
  *   with --workers N (2)               worker processes for many seeds
  *   with --keep DIR, --no-shrink       where to save the first violation's shrunken scenario; skip shrinking
@@ -28,8 +28,7 @@ import { keepShrunk, printViolation, readScenario, REGRESSIONS } from './sim/rep
 import { huntRude, KNOWN_RUDE_SEEDS, seedsOf } from './sim/rude.ts'
 
 const SEED_LIMIT = 2 ** 31
-/** Least time for seeds in `--check`. On a busy machine the earlier parts may have used up all of its time. */
-const SEEDS_SECONDS_MIN = 60
+const KNOWN_SEEDS: SeedRange = { from: 6000, to: 6029 }
 const monoMs = performance.now.bind(performance)
 
 const { values, positionals } = scriptArguments(import.meta.filename, {
@@ -38,9 +37,9 @@ const { values, positionals } = scriptArguments(import.meta.filename, {
     seed: { type: 'string' },
     seeds: { type: 'string' },
     minutes: { type: 'string' },
-    seconds: { type: 'string', default: '200' },
     workers: { type: 'string', default: '2' },
     replay: { type: 'string' },
+    known: { type: 'boolean', default: false },
     check: { type: 'boolean', default: false },
     chart: { type: 'boolean', default: false },
     scripted: { type: 'boolean', default: false },
@@ -54,14 +53,15 @@ const workers = countOf('--workers', values.workers)
 process.exitCode = (await main()) ? 0 : 1
 
 async function main(): Promise<boolean> {
-  const modes = ['seed', values.check ? 'check' : 'seeds', 'minutes', 'replay', 'scripted'] as const
+  const modes = ['seed', 'seeds', 'known', 'minutes', 'replay', 'scripted'] as const
   const asked = modes.filter((mode) => values[mode] !== undefined && values[mode] !== false)
   if (asked.length > 1)
     usageError(`only one of ${asked.map((mode) => `--${mode}`).join(' and ')} can be done`)
   if (positionals.length > 0 && !values.scripted) usageError(`what is ${positionals.join(' ')}?`)
   const range = values.seeds === undefined ? null : seedRangeOf('--seeds', values.seeds)
   if (values.rude) return await rude(range)
-  if (values.check) return await check(durationOf('--seconds', values.seconds), range)
+  if (values.check) return await check(range ?? usageError('--check needs --seeds'))
+  if (values.known) return await checkAllKnown()
   if (values.scripted) return await runWritten(positionals)
   if (values.replay !== undefined) return await runOne(readScenario(values.replay), false)
   if (range !== null) return await batch(range)
@@ -72,7 +72,7 @@ async function main(): Promise<boolean> {
 }
 
 function rude(range: SeedRange | null): Promise<boolean> {
-  if (values.check || values.scripted || values.replay !== undefined)
+  if (values.check || values.known || values.scripted || values.replay !== undefined)
     usageError('--rude goes with --seed, --seeds or --minutes')
   if (range !== null) return huntRude(seedsOf(range))
   if (values.minutes !== undefined)
@@ -159,19 +159,16 @@ async function runWritten(ids: readonly string[]): Promise<boolean> {
   return failed === 0
 }
 
-/** @param range of the seeds that come last; null: fresh ones */
-async function check(seconds: number, range: SeedRange | null): Promise<boolean> {
-  const endMs = monoMs() + seconds * 1000
+async function checkAllKnown(): Promise<boolean> {
   const known = await Promise.all([
     checkKnown('regressions', 'regressions'),
     checkKnown('scripted', 'scripted'),
   ])
-  known.push(await huntRude(KNOWN_RUDE_SEEDS))
-  const repeatable = await checkRepeatable()
-  const isSharp = await huntSample(workers)
-  const left = Math.max(SEEDS_SECONDS_MIN, (endMs - monoMs()) / 1000)
-  const isClean = await batch({ ...(range ?? { from: freshSeed() }), seconds: left })
-  return known.every(Boolean) && repeatable && isSharp && isClean
+  return [...known, await huntRude(KNOWN_RUDE_SEEDS), await batch(KNOWN_SEEDS)].every(Boolean)
+}
+
+async function check(range: SeedRange): Promise<boolean> {
+  return [await checkRepeatable(), await huntSample(workers), await batch(range)].every(Boolean)
 }
 
 function freshSeed(): number {

@@ -41,7 +41,7 @@ describe('arguments that make no sense', () => {
     [['--replay', '/nowhere.json'], '/nowhere.json: ENOENT'],
     [['--replay', new URL('../../../package.json', import.meta.url).pathname], 'no scenario'],
     [['--scripted', 'unheard-of'], 'there is no scenario unheard-of'],
-    [['--seed', '1', '--check'], 'only one of --seed and --check'],
+    [['--seed', '1', '--check'], '--check needs --seeds'],
     [['--sed', '1'], "Unknown option '--sed'"],
   ])(
     '%j end the process with code 2 and say why',

@@ -1,0 +1,127 @@
+/** One step of the check: a program that runs in silence, and the result that is read from its output. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { createWriteStream, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { join, relative } from 'node:path'
+import { finished } from 'node:stream/promises'
+
+export const root: string = join(import.meta.dirname, '../..')
+
+export interface StepResult {
+  readonly passed: number
+  readonly failed: number
+  readonly skipped: number
+  /** What failed, and what could not be tested. */
+  readonly details: readonly string[]
+}
+
+export interface Conditions {
+  /** The step gets only the CPU time that other steps leave. */
+  readonly isBackground: boolean
+  /** Its output is printed as it comes. */
+  readonly isVerbose: boolean
+  /** Test files or folders; empty: all. */
+  readonly paths: readonly string[]
+}
+
+export interface Step {
+  readonly name: string
+  run(conditions: Conditions): Promise<StepResult>
+}
+
+interface Outcome {
+  readonly code: number | null
+  readonly lines: readonly string[]
+}
+
+interface VitestReport {
+  readonly numPassedTests: number
+  readonly numFailedTests: number
+  readonly numPendingTests: number
+  readonly testResults: readonly {
+    /** Path of the file. */
+    readonly name: string
+    readonly status: string
+    /** The error of a file that failed as a whole. */
+    readonly message: string
+    readonly assertionResults: readonly {
+      readonly fullName: string
+      readonly status: string
+      readonly failureMessages: readonly string[]
+    }[]
+  }[]
+}
+
+const OUTPUT = join(root, '.cache/check')
+const KEPT_LINES = 40
+
+export function logOf(name: string): string {
+  return join(OUTPUT, `${name}.log`)
+}
+
+/** @param notTestedCode the exit code by which the program says that it could not run */
+export function command(name: string, invocation: readonly string[], notTestedCode?: number): Step {
+  return {
+    name,
+    async run(conditions) {
+      const { code, lines } = await execute(name, invocation, conditions)
+      if (code === 0) return { passed: 1, failed: 0, skipped: 0, details: [] }
+      const skipped = Number(code === notTestedCode)
+      return { passed: 0, failed: 1 - skipped, skipped, details: lines.slice(-KEPT_LINES) }
+    },
+  }
+}
+
+/** A step that runs the Vitest project of the same name, and perhaps others. */
+export function vitest(name: string, ...others: readonly string[]): Step {
+  return {
+    name,
+    async run(conditions) {
+      const report = join(OUTPUT, `${name}.json`)
+      rmSync(report, { force: true })
+      const flags = [name, ...others].map((project) => `--project=${project}`)
+      flags.push('--reporter=default', '--reporter=json', `--outputFile.json=${report}`)
+      if (conditions.paths.length > 0) flags.push('--passWithNoTests', ...conditions.paths)
+      const outcome = await execute(name, ['vitest', 'run', ...flags], conditions)
+      const json = existsSync(report) ? (JSON.parse(readFileSync(report, 'utf8')) as VitestReport) : null
+      return resultOf(json, outcome)
+    },
+  }
+}
+
+function resultOf(json: VitestReport | null, { code, lines }: Outcome): StepResult {
+  const files = json?.testResults ?? []
+  const skipped = json?.numPendingTests ?? 0
+  const details = [...new Set(lines.filter((line) => line.includes('NOT TESTED')))]
+  for (const { name, message, assertionResults } of files.filter(({ status }) => status === 'failed')) {
+    details.push(`${relative(root, name)}${message === '' ? '' : `: ${message}`}`)
+    for (const { fullName, status, failureMessages } of assertionResults)
+      if (status === 'failed') details.push(`${fullName}: ${failureMessages.join('\n')}`)
+  }
+  const failed = json?.numFailedTests ?? 0
+  // A crash, a failed hook or an unhandled error fails the run without failing a test.
+  const isBroken = code !== 0 && failed === 0
+  if (isBroken) details.push(...lines.slice(-KEPT_LINES))
+  return { passed: json?.numPassedTests ?? 0, failed: failed + Number(isBroken), skipped, details }
+}
+
+async function execute(
+  name: string,
+  [program, ...args]: readonly string[],
+  { isBackground, isVerbose }: Conditions,
+): Promise<Outcome> {
+  mkdirSync(OUTPUT, { recursive: true })
+  const log = createWriteStream(logOf(name))
+  const path = join(root, program!.includes('/') ? '' : 'node_modules/.bin', program!)
+  const [file, ...rest] = [...(isBackground ? ['nice', '-n', '19'] : []), path, ...args]
+  // Steps that run side by side must not look for free ports in the same range.
+  const env = { ...(isBackground && { TEST_PORTS: '20000-29999' }), ...process.env }
+  const child = spawn(file, rest, { cwd: root, env, stdio: ['ignore', 'pipe', 'pipe'] })
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.pipe(log, { end: false })
+    if (isVerbose) stream.pipe(process.stdout, { end: false })
+  }
+  const [code] = (await once(child, 'close')) as [number | null]
+  await finished(log.end())
+  return { code, lines: readFileSync(logOf(name), 'utf8').trimEnd().split('\n') }
+}
