@@ -32,7 +32,7 @@ export function claimDataFolder(path: string, isServed = false): DataFolderLock 
     return lockWithReserve(path, isServed)
   } catch (error) {
     if (error instanceof StartupError) throw error
-    if ((error as NodeJS.ErrnoException).code === 'ENOSPC') throw fullDisk(path)
+    if ((error as NodeJS.ErrnoException).code === 'ENOSPC') throw fullDisk(path, error as Error)
     throw unwritable(path, reasonOf(error))
   }
 }
@@ -51,7 +51,7 @@ function lockWithReserve(path: string, isServed: boolean): DataFolderLock {
         removeStaleLock(path, isServed)
         if (existsSync(join(path, 'meta.properties'))) secureStartReserve(disk, path)
       }
-      if (!drawOnReserve(disk, path) && !isFirstTry) throw fullDisk(path)
+      if (!drawOnReserve(disk, path) && !isFirstTry) throw fullDisk(path, error as Error)
     }
   }
 }

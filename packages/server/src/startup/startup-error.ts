@@ -47,7 +47,7 @@ export function whatToFree(folder: string): string {
   )
 }
 
-export function fullDisk(folder: string): StartupError {
-  const message = `data folder ${folder} cannot be used: the disk is full`
+export function fullDisk(folder: string, cause: Error): StartupError {
+  const message = `data folder ${folder} cannot be used: the disk is full (${cause.message})`
   return new StartupError('DATA_FOLDER_UNWRITABLE', message, whatToFree(folder))
 }

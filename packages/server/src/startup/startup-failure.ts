@@ -16,7 +16,7 @@ export function asStartupError(error: unknown, dataDirectory: string, listener: 
       'Start the broker with a higher limit: `ulimit -n`, `LimitNOFILE=` of systemd, `--ulimit nofile=` of docker.',
     )
   }
-  if (error instanceof DiskError && isDiskFull(error)) return fullDisk(dataDirectory)
+  if (error instanceof DiskError && isDiskFull(error)) return fullDisk(dataDirectory, error)
   if (error instanceof DiskError) {
     return new StartupError(
       'DATA_FOLDER_UNWRITABLE',
