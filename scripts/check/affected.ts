@@ -27,7 +27,8 @@ export function affectedBy(changed: readonly string[], imports: Imports): Affect
     else if (/\.(md|svg|png)$|\.test-d\.ts$|^test\/tidy\//.test(path)) continue
     else if (path.endsWith('.slow.test.ts')) add('slow', [path])
     else if (path.endsWith('.test.ts'))
-      add(/^test\/(integration|oracle)\//.test(path) ? 'integration' : 'unit', [path])
+      for (const step of /^(packages|test\/sim)\//.test(path) ? ['unit'] : ['integration', 'systems'])
+        add(step, [path])
     else if (name === undefined) for (const step of ALL) steps.set(step, 'all')
     else {
       const users = [...dependents(name, imports)].map((user) => `packages/${user}/test/`)

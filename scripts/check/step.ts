@@ -15,7 +15,7 @@ export interface StepResult {
   readonly details: readonly string[]
 }
 
-export interface Conditions {
+interface Conditions {
   /** The step gets only the CPU time that other steps leave. */
   readonly isBackground: boolean
   /** Its output is printed as it comes. */
@@ -116,7 +116,7 @@ async function execute(
   const [file, ...rest] = [...(isBackground ? ['nice', '-n', '19'] : []), path, ...args]
   // Steps that run side by side must not look for free ports in the same range.
   const env = { ...(isBackground && { TEST_PORTS: '20000-29999' }), ...process.env }
-  const child = spawn(file, rest, { cwd: root, env, stdio: ['ignore', 'pipe', 'pipe'] })
+  const child = spawn(file!, rest, { cwd: root, env, stdio: ['ignore', 'pipe', 'pipe'] })
   for (const stream of [child.stdout, child.stderr]) {
     stream.pipe(log, { end: false })
     if (isVerbose) stream.pipe(process.stdout, { end: false })

@@ -2,9 +2,11 @@
  * kafkajs 2.2.4 of npm: creates topics, produces keyed records with gzip and headers, asks for offsets, alters, deletes.
  */
 import { randomBytes } from 'node:crypto'
-import { CompressionTypes, ConfigResourceTypes, Kafka, logLevel } from 'kafkajs'
+import kafkajs from 'kafkajs'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { BrokerProcess } from '../rig/broker-process.ts'
+
+const { CompressionTypes, ConfigResourceTypes, Kafka, logLevel } = kafkajs
 
 let broker: BrokerProcess
 let kafka: Kafka

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import { messageOf, seededRng } from '@millrace/base'
-import { type ApiName, apiNames, apiOf, NATIVE_PREAMBLE } from '@millrace/protocol'
+import { type ApiName, apiNames, isServedOn, NATIVE_PREAMBLE } from '@millrace/protocol'
 import { type Aim, extremeRequest } from './extreme-request.ts'
 import { createRealThings, type RealThings } from './real-things.ts'
 import { type Cost, Target, TargetDeath } from './target.ts'
@@ -44,7 +44,7 @@ const OF_NODES = /Raft|Vote|QuorumEpoch|Broker|^AlterPartition$/
 const AIMS: readonly Aim[] = apiNames
   .toSorted((a, b) => Number(OF_NODES.test(a)) - Number(OF_NODES.test(b)))
   .flatMap((api) => {
-    const { listeners } = apiOf(api)
+    const listeners = (['broker', 'controller'] as const).filter((listener) => isServedOn(listener, api))
     return (listeners.length === 0 ? (['broker'] as const) : listeners).flatMap((listener) =>
       (['kafka', 'native'] as const).map((wire) => ({ api, listener, wire })),
     )

@@ -1,5 +1,5 @@
 /**
- * Batch operations whose items succeed or fail one by one: items that failed retriably are sent again, without those
+ * Batch operations with items that succeed or fail one by one: items that failed retriably are sent again, without those
  * that are done. Very many items go out in several requests, one after another.
  */
 import { KIND } from '@millrace/base'
