@@ -11,7 +11,7 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   process.stderr.write(`error: the output can't be written: ${error.message}\n`)
   process.exit(1)
 })
-// Neither is a closed standard error.
+// A closed standard error is not a failure either.
 process.stderr.on('error', () => {})
 
 if (isNodeTooOld(process.versions.node)) {

@@ -65,8 +65,8 @@ export const groupCoordinatorArea = configArea(
     offsetsRetentionMs: values['offsets.retention.minutes'] * MINUTE_MS,
     offsetsRetentionCheckIntervalMs: values['offsets.retention.check.interval.ms'],
     /**
-     * Beyond it, new groups get GROUP_MAX_SIZE_REACHED and commits of new offsets get INVALID_COMMIT_OFFSET_SIZE. Members
-     * may take as much again.
+     * Limit on the stored state. Past it, new groups get GROUP_MAX_SIZE_REACHED and commits of new offsets
+     * get INVALID_COMMIT_OFFSET_SIZE. Members have a separate limit of the same size.
      */
     stateBytesMax: values['group.state.max.bytes'],
   }),

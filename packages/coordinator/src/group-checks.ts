@@ -1,6 +1,7 @@
 /**
- * Schedules when each group is checked. A check comes no later than the group's earliest deadline, but may come
- * earlier: a heartbeat extends a deadline without updating this queue, and the early check then schedules the next one.
+ * Schedules when each group's deadlines are checked. A check is never later than the group's earliest
+ * deadline, but may be earlier, because a heartbeat extends a deadline without updating this queue. An early
+ * check just schedules the next one.
  */
 import { type DueEntry, DueHeap } from '@millrace/base'
 

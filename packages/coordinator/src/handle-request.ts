@@ -48,7 +48,10 @@ export function handleRequest(live: LiveGroups, topics: TopicsView, turn: Turn, 
   }
 }
 
-/** Heartbeats succeed, as in Kafka: members need not do anything about it. */
+/**
+ * Refuses a request while the log is loading. Heartbeats succeed, as in Kafka, because members need not react
+ * to the load.
+ */
 export function refuseWhileLoading(turn: Turn, { requestId, request }: RequestEvent): void {
   const isHeartbeat = request.api === 'Heartbeat'
   const errorCode = isHeartbeat ? ErrorCode.NONE : ErrorCode.COORDINATOR_LOAD_IN_PROGRESS

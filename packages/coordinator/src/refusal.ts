@@ -13,7 +13,7 @@ export function refusal({ api, body }: GroupRequest, errorCode: ErrorCode): Grou
   return refuse(api, body as never, { errorCode }) as GroupResponse
 }
 
-/** A JoinGroup error for a parked request, of which only the version is kept. */
+/** The error response to a parked JoinGroup. It takes a version, because the request itself is not kept. */
 export function refusedJoin(
   version: number,
   memberId: string,

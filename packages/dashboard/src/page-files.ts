@@ -1,4 +1,6 @@
-/** The page's own files: modules as they were compiled, or one file where the package was bundled. */
+/**
+ * The page's static files. Its scripts are the compiled modules, or a single file if the package was bundled.
+ */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { stripTypeScriptTypes } from 'node:module'
 import { StaticFile } from './http/answer.ts'

@@ -72,7 +72,8 @@ export class EffectRunner {
   run(effects: readonly RaftEffect[]): void {
     if (this.#isStopped) return
     for (const effect of effects) {
-      // A timer that the core has disarmed must not go off because the disk is slow.
+      // Timer effects skip the queue. Otherwise a timer that the core has disarmed could still fire while the
+      // queue waits for a slow disk.
       if (effect.kind === 'arm') this.#arm(effect)
       else if (effect.kind === 'disarm') this.#disarm(effect.timer)
       else this.#queue.push(effect)
@@ -212,8 +213,8 @@ export class EffectRunner {
   }
 
   /**
-   * Always writes the latest state. It also satisfies an earlier `persist`, and a retry must not overwrite it with an
-   * older one.
+   * Always writes the latest state, so that a retry can't overwrite a newer state with an older one. The
+   * latest state also satisfies any earlier `persist`.
    */
   #writeState(op: number): void {
     this.#options.stateFile.write(this.#latestState!, (error) => {
@@ -339,7 +340,8 @@ export class EffectRunner {
         dispatch({ kind: 'snapshot-rejected', snapshotId })
         this.#drain()
       }
-      // Some file systems report a full disk only at the sync. The download has replaced nothing yet.
+      // Some file systems report a full disk only at the sync. The download has not replaced anything yet, so
+      // it is safe to fetch it again.
       if (outcome instanceof DiskError && isOutOfSpace(outcome) && outcome.path.endsWith(UNFINISHED_SUFFIX)) {
         logger.error({ error: outcome }, 'no space for a fetched snapshot: it is fetched again')
         return this.#afterPause(fetchAgain)

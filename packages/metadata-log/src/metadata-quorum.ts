@@ -192,7 +192,7 @@ export class MetadataQuorum {
     return this.#publisher.image
   }
 
-  /** The image, and the log's offset after it. */
+  /** The committed image, and the offset after its last record. */
   current(): { readonly image: MetadataImage; readonly endOffset: Offset } {
     return { image: this.#publisher.image, endOffset: this.#publisher.endOffset }
   }
@@ -423,7 +423,8 @@ export class MetadataQuorum {
   }
 
   /**
-   * The response of a replica that is not running: no leader, and its epoch, so that the others need not wait for it.
+   * The response while this replica is not running. It names the replica's epoch and no leader, so that the
+   * sender need not wait for a timeout.
    */
   #refusalOf(request: RaftRequest): RaftResponse {
     const { nodeId: id, directoryId } = this.#options

@@ -68,7 +68,7 @@ export const quorumArea = configArea(
     /** Jitter makes it up to twice as long. */
     electionTimeoutMs: values['controller.quorum.election.timeout.ms'],
     electionBackoffMaxMs: values['controller.quorum.election.backoff.max.ms'],
-    /** Fetches may take `fetchMaxWaitMs` longer. */
+    /** For fetches, `fetchMaxWaitMs` is added to this timeout. */
     requestTimeoutMs: values['controller.quorum.request.timeout.ms'],
     autoJoin: values['controller.quorum.auto.join.enable'],
     snapshotBytes: values['metadata.log.max.record.bytes.between.snapshots'],

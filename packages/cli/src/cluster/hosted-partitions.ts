@@ -1,4 +1,4 @@
-/** Which broker has how many partitions. */
+/** Counts the partitions on each broker. */
 import type { Admin, CallOptions, TopicDescription } from '@millrace/client'
 
 export interface PartitionCounts {

@@ -54,7 +54,7 @@ export function quorumTable(quorum: QuorumDescription): string {
   )
 }
 
-/** A quorum of one inside a broker listens nowhere. */
+/** A single controller that runs inside a broker has no listener, and so no address to show. */
 function endpointText(endpoint: Endpoint): string {
   return endpoint.port === 0 ? 'none' : formatEndpoint(endpoint)
 }

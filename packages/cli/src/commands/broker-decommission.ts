@@ -57,7 +57,8 @@ export default defineCommand<Options>({
         const hasMoved = await drain(admin, id, { concurrency, output, signal })
         const address = await runningAt(admin, id)
         if (address !== null) {
-          // For a running broker, a call can only move replicas. If there were none to move, the call fails.
+          // A running broker can't be unregistered, only drained. If it had no replicas to move, the command
+          // did nothing and fails.
           if (!hasMoved) throw stillRunning(id, address)
           output.result(
             { nodeId: id, decommissioned: false, drained: true },
@@ -80,8 +81,9 @@ interface DrainOptions {
 }
 
 /**
- * Repeats until the broker is empty: while replicas move, it may get new topics, and others may be deleted.
- * @returns whether it had replicas
+ * Moves replicas away until the broker is empty. That can take several rounds, because topics may be created
+ * on the broker, or deleted, during a move.
+ * @returns whether the broker had any replicas
  */
 async function drain(admin: Admin, id: number, options: DrainOptions): Promise<boolean> {
   const { output } = options
@@ -110,7 +112,8 @@ function isTopicGone(error: unknown): boolean {
  * @throws CliError if there are too few brokers for its replicas, or a partition has no leader to copy from
  */
 async function drainMoves(admin: Admin, id: number): Promise<readonly Reassignment[]> {
-  // Ask for this first. Otherwise a replica that leaves meanwhile would be replaced a second time.
+  // List the ongoing reassignments before the topics. Otherwise a replica that leaves the broker between the
+  // two requests would be replaced a second time.
   const ongoing = await admin.listPartitionReassignments()
   const [brokers, topics, { replicas }] = await Promise.all([
     admin.listBrokers(),

@@ -15,7 +15,8 @@ import { table } from '../terminal/table.ts'
 import { plural } from '../terminal/units.ts'
 
 /**
- * Brokers answer without controllers, so a leaderless quorum is reported after this time and is not an error.
+ * How long to wait for the quorum's leader. Brokers answer even without one, so after this time the command
+ * reports that there is no leader instead of failing.
  */
 const QUORUM_TIMEOUT_MS = 3000
 

@@ -154,7 +154,7 @@ async function* print(
   }
 }
 
-/** Prints as a member of a group, and commits only what was printed. */
+/** Consumes as a member of a group and prints the records. Commits only what was printed. */
 async function* printShare(
   reader: GroupReader<Buffer | null, Buffer | null>,
   max: number,

@@ -86,11 +86,13 @@ export default defineCommand<Options>({
         if (screen?.isReady !== true) failed.abort(failedStart(nodeName(node), exit.lastLines))
         else if (isFolderThere()) screen.nodeExit(node, exit)
       },
-      // Check again: the folder may still have been in the middle of being removed when the node exited.
+      // Check the folder again before a restart: its removal may still have been under way when the node
+      // exited.
       mayRestart: isFolderThere,
     })
     try {
-      // Loaded while the nodes start: the clients' code would delay them.
+      // Import these while the nodes start. They load the client library, which would otherwise delay the
+      // start.
       const [{ DevScreen: Screen }, { whenReady }, { watchCluster }] = await Promise.all([
         import('../dev/dev-screen.ts'),
         import('../dev/readiness.ts'),

@@ -18,7 +18,10 @@ interface Options {
   readonly records?: true
 }
 
-/** Files without records, which would look damaged from the first byte on. */
+/**
+ * The files beside the segments that hold no records. Read as segments, they would look damaged from the
+ * first byte.
+ */
 const BESIDE_SEGMENTS = /\.(?:index|timeindex|txnindex|snapshot)$/
 /** Values are cut to this length in text output. JSON output is complete. */
 const VALUE_CHARACTERS_MAX = 200

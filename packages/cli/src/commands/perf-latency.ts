@@ -77,7 +77,10 @@ export default defineCommand<Options>({
   },
 })
 
-/** Looked up beforehand, so that no record is sent before the consumer knows where to start. */
+/**
+ * The topic's end offsets. They are looked up first, so that no record is sent before the consumer knows
+ * where to start.
+ */
 async function endsOf(topic: string, options: Options): Promise<Assignment[]> {
   return await withAdmin(options, async (admin) => {
     const [description] = await admin.describeTopics([topic])

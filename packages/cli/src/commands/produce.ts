@@ -8,7 +8,7 @@ import { formatBytes, formatCount, plural } from '../terminal/units.ts'
 
 interface Options extends ProducerCommandOptions, InputOptions {}
 
-/** No rate is shown for fewer records: it would measure connecting, not producing. */
+/** Below this number of records no rate is shown, because it would mostly measure the time to connect. */
 const RATE_RECORDS_MIN = 1000
 
 export default defineCommand<Options>({

@@ -17,7 +17,8 @@ export default defineCommand<Options>({
   ],
 
   configure(command) {
-    // `--config FILE` means here what it means for the other commands.
+    // If the value of `--config` is a file instead of KEY=VALUE, it holds connection settings, as in the
+    // other commands.
     const keyValueOrFile: typeof keyValue = (text, before) => {
       if (text.includes('=') || !existsSync(text)) return keyValue(text, before)
       command.setOptionValueWithSource('commandConfig', text, 'cli')

@@ -4,7 +4,7 @@ import { clientOptions, withClientErrors, withClusterErrors } from './client-ses
 import { interruptSignalIfAny } from '../program/interrupt.ts'
 import type { ConnectionOptions } from '../options/options.ts'
 
-/** Reaches the cluster first, so that a wrong address is an error at once. @throws CliError */
+/** Connects to the cluster first, so that a wrong address fails at once. @throws CliError */
 export async function withConsumer<Result>(
   options: ConnectionOptions,
   work: (consumer: Consumer) => Promise<Result>,

@@ -15,7 +15,7 @@ export interface ProducerCommandOptions extends ConnectionOptions {
 const INTERRUPTED_CLOSE_MS = 2000
 /** The default request size. It is raised if a record plus the request's overhead needs more. */
 const REQUEST_BYTES = 2 ** 20
-/** How long to retry an unknown topic. Apache Kafka reports that while it auto-creates the topic. */
+/** How long to retry an unknown topic. Apache Kafka reports a topic as unknown while it auto-creates it. */
 const NEW_TOPIC_MS = 5000
 const BUFFER_BYTES = 2 ** 26
 const REQUEST_OVERHEAD_BYTES = 1024
@@ -39,7 +39,7 @@ export function addProducerOptions(command: Command): Command {
 }
 
 /**
- * Reaches the cluster first, so that a wrong address is an error at once.
+ * Connects to the cluster first, so that a wrong address fails at once.
  * @param recordBytesMax size of the largest record to send; the topic's max.message.bytes still applies
  * @throws CliError
  */

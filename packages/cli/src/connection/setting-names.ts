@@ -1,4 +1,7 @@
-/** The clients' messages name their options, such as `tls.ca`. The command line has Kafka's keys for them. */
+/**
+ * Client errors mention client options, such as `tls.ca`. This module replaces them with Kafka's keys, which
+ * the command line uses.
+ */
 
 const KEYS: readonly (readonly [RegExp, string])[] = [
   [/add the option tls, such as `tls: true`/, 'set security.protocol to SSL or SASL_SSL'],
@@ -24,7 +27,10 @@ export function withSettingNames(message: string): string {
   return KEYS.reduce((text, [words, key]) => text.replace(words, key), message)
 }
 
-/** Doesn't match in paths: Kubernetes calls its files tls.key. */
+/**
+ * A pattern for the option's name. It doesn't match inside a path, because Kubernetes has files named
+ * tls.key.
+ */
 function option(name: string): RegExp {
   return new RegExp(String.raw`(?<=^|[^:] )tls\.${name}\b`, 'g')
 }

@@ -35,7 +35,7 @@ export interface NodeStatus extends RunningNode {
   readonly state: NodeState
   /** How many metadata records the node is behind; null if unknown. */
   readonly lag: number | null
-  /** Partitions that it leads; null for a controller, and while not known. */
+  /** Number of partitions that the node leads; null for a controller, or while unknown. */
   readonly leads: number | null
 }
 
@@ -71,8 +71,8 @@ function controllerState(id: number, { quorum }: ClusterReport): NodeState {
 }
 
 /**
- * One line with the quorum's leader and the nodes' states. It has no offsets, so it only changes when these
- * do.
+ * One line with the quorum's leader and the nodes' states. It has no offsets, so it changes only when the
+ * leader or a state changes.
  */
 export function reportSummary(nodes: readonly RunningNode[], report: ClusterReport): string {
   const states = nodes.map((node) => nodeStatus(node, report))

@@ -1,4 +1,4 @@
-/** Asks a cluster about itself about once a second. */
+/** Polls a cluster's state about once a second. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { Admin, MillraceError } from '@millrace/client'
 import { describeAllTopics, partitionCounts } from '../cluster/hosted-partitions.ts'

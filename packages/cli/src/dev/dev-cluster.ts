@@ -26,7 +26,7 @@ export interface DevCluster {
 export interface NodeEvents {
   /** Called when a node's process exits without being asked to. */
   onNodeExit(node: PlannedNode, exit: NodeExit): void
-  /** @returns whether it may be started again now */
+  /** @returns whether a node that exited may be restarted now */
   mayRestart(): boolean
 }
 

@@ -87,7 +87,7 @@ export class DevFolder implements Disposable {
     return join(this.path, nodeName(node))
   }
 
-  /** Makes the folder of logs when it is missing. */
+  /** The path of the node's log file. Creates the log folder if it is missing. */
   logOf(node: Pick<PlannedNode, 'role' | 'id'>): string {
     const folder = join(this.path, LOG_FOLDER)
     mkdirSync(folder, { recursive: true })

@@ -20,7 +20,7 @@ const NODE_ROLES = ['controller', 'broker'] as const
 
 export const DEV_HOST = '127.0.0.1'
 export const DEFAULT_BASE_PORT = 9092
-/** Leaves room for the ports of all nodes above it. */
+/** The highest base port. It leaves room above it for the ports of all nodes. */
 export const BASE_PORT_MAX = 65_000
 export const DEFAULT_NODES = 3
 
@@ -76,8 +76,8 @@ export function planCluster(known: DevState | null, wanted: WantedCluster, newCl
 }
 
 /**
- * Gives the cluster a new id if its ports change. It may be a copy of a cluster that still uses the old ports, and the
- * new id keeps the nodes of the two apart.
+ * Gives the cluster a new id if its ports change. The folder may be a copy of a cluster that still runs on
+ * the old ports, and the new id keeps the nodes of the two clusters apart.
  * @param known the state read from the folder
  * @param nodes the nodes with their final ports
  */
@@ -114,8 +114,8 @@ export interface ChosenPorts {
 }
 
 /**
- * @param isFree whether nothing listens there
- * @param choose a free port; may give the same one twice
+ * @param isFree checks that nothing listens on a port
+ * @param choose finds a free port; it may return the same port twice
  */
 export async function choosePorts(
   planned: readonly PlannedNode[],
@@ -194,7 +194,7 @@ function parseNode(id: number, address: unknown): PlannedNode | null {
   return { id, role: id < FIRST_NODE_ID.controller ? 'broker' : 'controller', port }
 }
 
-/** The nodes of one role, by id. A missing id gives null, and so does a role without nodes. */
+/** The nodes of one role in id order, with null for each missing id. A role without nodes yields `[null]`. */
 function consecutive(nodes: readonly (PlannedNode | null)[], role: NodeRole): (PlannedNode | null)[] {
   const ofRole = nodes.filter((node) => node?.role === role)
   return Array.from(

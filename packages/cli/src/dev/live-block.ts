@@ -1,6 +1,7 @@
 /**
- * A block of lines at the end of a terminal that is redrawn in place, with ordinary lines appearing above it. Plain ANSI
- * sequences: the cursor goes up by the lines drawn last, and what lies below is erased.
+ * A block of lines at the bottom of a terminal that is redrawn in place, with ordinary lines appearing above
+ * it. It uses plain ANSI sequences: move the cursor up to the block's first line, then erase everything
+ * below.
  */
 
 const ERASE_BELOW = '\u001b[J'
@@ -28,7 +29,7 @@ export class LiveBlock {
     this.#lines = shown
   }
 
-  /** Writes lines above the block that stay. */
+  /** Writes permanent lines above the block. */
   print(lines: readonly string[]): void {
     const block = this.#lines
     this.#terminal.write(CURSOR_UP(block.length) + ERASE_BELOW + text(lines) + text(block))

@@ -1,8 +1,11 @@
-/** How a node of a development cluster is called: the command line, and the settings that suit a laptop. Pure. */
+/** The command line that starts a node of a development cluster, with settings that suit a laptop. Pure. */
 import { listenersAtPlace, ONE_THREAD_SETTINGS } from '@millrace/base'
 import { DEV_HOST, type DevState, type PlannedNode, votersText } from './dev-plan.ts'
 
-/** Six processes share a laptop, so they get no worker threads and small pools. Durability stays that of a server. */
+/**
+ * Six processes share a laptop, so they get no worker threads and small pools. Durability is the same as on a
+ * server.
+ */
 const LAPTOP_SETTINGS: Readonly<Record<string, string | number>> = {
   ...ONE_THREAD_SETTINGS,
   'buffer.pool.max.bytes': 4_194_304,
@@ -52,7 +55,7 @@ export function nodeArguments({ node, state, data, settings }: NodePlace): strin
   const set = new Map<string, string | number>([...Object.entries(ours), ...settings])
   const wanted = settings.get('http.listeners')
   if (wanted !== undefined) {
-    // Brokers first, so that the dashboard is at the very port that was asked for.
+    // Brokers get the first HTTP ports, so that the dashboard is on exactly the port that the user asked for.
     const place = state.nodes
       .toSorted((one, other) => one.id - other.id)
       .findIndex(({ id }) => id === node.id)

@@ -74,7 +74,7 @@ export class NodeProcess {
     if (this.#timer !== null) clearTimeout(this.#timer)
   }
 
-  /** Sends SIGTERM, and SIGKILL after `graceMs`. @returns whether it ended as it was asked to */
+  /** Sends SIGTERM, and SIGKILL after `graceMs`. @returns whether the process stopped cleanly */
   async stop(graceMs: number): Promise<boolean> {
     this.leaveDown()
     const child = this.#child

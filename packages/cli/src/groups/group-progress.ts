@@ -6,7 +6,7 @@ import { partitionRanges, type PlacedPartition } from '../partitions/partition-r
 interface PartitionProgress extends TopicPartition {
   /** Null: the group has committed nothing here. */
   readonly offset: number | null
-  /** Null: the partition doesn't exist any more, has no leader, or its leader can't tell yet. */
+  /** Null if the partition no longer exists, has no leader, or its leader doesn't know the end offset yet. */
   readonly endOffset: number | null
   /** Records that the group has not read and that are not deleted; null where that is not known. */
   readonly lag: number | null

@@ -73,7 +73,9 @@ function problemOfHeader(batch: RecordBatchView, left: number): string | null {
   return null
 }
 
-/** Segment files are named after their first offset; others may start anywhere. */
+/**
+ * The first offset, taken from the name of a segment file. A file with another name may start at any offset.
+ */
 function baseOffsetOf(path: string): number {
   const name = /^(\d{20})\.log/.exec(basename(path))?.[1]
   return name === undefined ? 0 : Number(name)

@@ -28,7 +28,7 @@ export interface FlagSetting {
 /** Key, flag, and the flag's value where it was given. */
 export type NamedSetting = readonly [key: string, flag: string, value: string | number | boolean | undefined]
 
-/** @param peers the peers that connect to the node, for the help text */
+/** @param peers what the help text calls the processes that connect to this node */
 export function addNodeOptions(command: Command, peers: string): Command {
   return command
     .option('--listen <host:port>', `address to accept ${peers} on; port 0 chooses one (listeners)`)

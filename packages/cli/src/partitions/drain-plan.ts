@@ -89,7 +89,10 @@ function loadsOf(brokers: DrainInput['brokers'], leaving: number, all: readonly 
   return loads
 }
 
-/** Large partitions first, while there is still a choice. Then by name, so that the plan is repeatable. */
+/**
+ * Large partitions are placed first, so that small ones can even out the rest. Ties go by name, so that the
+ * plan is repeatable.
+ */
 function inOrder(hosted: readonly Hosted[]): Hosted[] {
   return hosted.toSorted((a, b) => b.bytes - a.bytes || byPlace(a, b))
 }

@@ -1,4 +1,4 @@
-/** Where partitions begin and end, as far as that can be known during an outage. */
+/** Finds the start and end offsets of partitions, as far as they are available during an outage. */
 import { type Admin, MillraceError, type TopicPartition, partitionName } from '@millrace/client'
 
 export interface PartitionRange {
@@ -12,7 +12,10 @@ export interface PlacedPartition extends TopicPartition {
   readonly isr: readonly number[]
 }
 
-/** Longer than a new leader with enough replicas needs to learn its high watermark. */
+/**
+ * Timeout for under-replicated partitions. A new leader with enough replicas learns its high watermark sooner
+ * than this.
+ */
 const PATIENCE_MS = 5000
 
 /**

@@ -127,7 +127,7 @@ export function stateCell(row: Omit<PartitionRow, 'topic'>): Cell {
   return row.isUnderReplicated ? { style: 'yellow', text: state } : state
 }
 
-/** `3:1,204`: followers that lack records; `0` when none does, `?` while not known. */
+/** The followers that lag, as `broker:records` (`3:1,204`); `0` if none lags, `?` while unknown. */
 export function lagText({
   leader,
   replicas,

@@ -79,7 +79,10 @@ async function lagOf(
   return lags.length === 0 ? null : lags.reduce((sum, lag) => sum + lag, 0)
 }
 
-/** Waits until a broker's metadata shows the new replicas. The controller knows of the end before the brokers do. */
+/**
+ * Waits until a broker's metadata shows the new replicas. Brokers learn later than the controller that a
+ * reassignment has finished.
+ */
 async function awaitArrival(
   admin: RunAdmin,
   moves: readonly Reassignment[],

@@ -25,7 +25,10 @@ export interface ClearedThrottles {
   readonly topics: readonly string[]
   /** Brokers that had their rates removed. */
   readonly brokers: readonly number[]
-  /** Partitions still moving in the whole cluster. The rates and their topics' lists stay. */
+  /**
+   * Number of partitions still moving in the whole cluster. While any moves, the brokers keep their rates,
+   * and the topics of those partitions keep their lists.
+   */
   readonly moving: number
 }
 
@@ -33,7 +36,7 @@ const LEADER_LIST = 'leader.replication.throttled.replicas'
 const FOLLOWER_LIST = 'follower.replication.throttled.replicas'
 const RATES = ['leader.replication.throttled.rate', 'follower.replication.throttled.rate']
 const ALL = '*'
-/** Longer values of a configuration are refused. */
+/** The cluster refuses config values that are longer than this. */
 const VALUE_LENGTH_MAX = 32_767
 
 interface TopicLists {

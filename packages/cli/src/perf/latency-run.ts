@@ -11,7 +11,7 @@ import { payloads } from './payload.ts'
 /** The due time, as a double. */
 export const STAMP_BYTES = 8
 const TICK_MS = 1
-/** How long after the last record was sent the last one may arrive. */
+/** How long to wait for the remaining records after the last one was sent. */
 const TAIL_TIMEOUT_MS = 10_000
 
 export interface LatencyRunOptions {
@@ -38,13 +38,13 @@ export class LatencyRun {
   }
 
   /**
-   * @param ends where each partition of the topic ends now
-   * @throws CliError when records do not arrive; what the clients throw
+   * @param ends the current end offset of each partition of the topic
+   * @throws CliError if records do not arrive, or the error of a client
    */
   async run(producer: Producer, consumer: Consumer, ends: readonly Assignment[]): Promise<void> {
     const stop = new AbortController()
     const signal = AbortSignal.any([this.#options.signal, stop.signal])
-    // Whichever side fails, the other must not go on without it.
+    // If either the producer or the consumer fails, stop the other too.
     const stopping = (error: unknown): never => {
       stop.abort(error)
       throw error

@@ -5,7 +5,10 @@ const VARIANTS = 64
 /** Total size of all variants. Generating letters is slow, and a large value has enough variety by itself. */
 const BYTES_MAX = 2 ** 22
 
-/** Different values of the same size, to be used in turn: fewer of large ones, one at least. */
+/**
+ * Different values of the same size, to be used in turn. The larger the size, the fewer values, but at least
+ * one.
+ */
 export function payloads(bytes: number): Buffer[] {
   let state = 0x2545f491
   const next = (): number => {

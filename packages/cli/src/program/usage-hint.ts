@@ -36,7 +36,7 @@ const OPTIONS: ReadonlyMap<string, string> = new Map([
   ]),
 ])
 
-/** Where a surplus argument belongs, by command. */
+/** For each command, the hint to show when it gets too many arguments. */
 const ARGUMENTS: ReadonlyMap<string, string> = new Map([
   ['millrace produce', 'Name a file with --file; without it, records come from standard input.'],
   ['millrace consume', 'Say where to start with --from, and how many records with --max.'],

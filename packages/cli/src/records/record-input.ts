@@ -70,7 +70,7 @@ export class RecordInput {
     try {
       if (await endsLinesWithReturns(file)) this.#newline = CARRIAGE_RETURN
       for await (const batch of this.#batches()) {
-        // Lines are parsed as their records are taken.
+        // Parsing is lazy, so iterate over the batch to check its lines.
         Array.from(batch)
         signal.throwIfAborted()
       }

@@ -29,8 +29,8 @@ export interface LineFormat {
 }
 
 /**
- * @returns null for a blank line, if the format has no blank records; throws `CliError` with the line's
- * number
+ * @returns null for a blank line, unless the format treats blank lines as records
+ * @throws CliError with the line's number
  */
 export type LineParser = (line: Buffer, lineNumber: number) => LineRecord | null
 
@@ -148,7 +148,7 @@ function bytesOf(
   return compactJson(written)
 }
 
-/** Either alphabet, with its padding or without. */
+/** Accepts both the standard and the URL-safe alphabet, with or without padding. */
 function isBase64(text: string): boolean {
   const digits = text.replace(/=+$/, '')
   return /^[\w+/-]*$/.test(digits) && digits.length % 4 !== 1

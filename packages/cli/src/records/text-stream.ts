@@ -26,8 +26,8 @@ const HEAD_BYTES = 4
 export const NO_CHARACTER = '\ufffd'
 
 /**
- * @param encoding `auto`: UTF-16 by its first bytes, else left as it is
- * @param onConverted called with the encoding before the first chunk when it is not UTF-8
+ * @param encoding with `auto`, UTF-16 is detected by its first bytes, and any other input is left unchanged
+ * @param onConverted called with the encoding before the first chunk, unless it is UTF-8
  */
 export async function* utf8Stream(
   stream: AsyncIterable<Buffer>,

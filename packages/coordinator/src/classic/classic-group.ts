@@ -43,7 +43,10 @@ export class ClassicGroup {
 
   /** In PreparingRebalance: members that have not joined by this time are removed. */
   joinDeadlineMonoMs = Infinity
-  /** Latest end of an empty group's first rebalance, which waits briefly for more members; otherwise null. */
+  /**
+   * During an empty group's first rebalance, which waits briefly for more members: the time at which that
+   * wait ends at the latest. Otherwise null.
+   */
   initialRebalanceEndMonoMs: number | null = null
   /** Set in CompletingRebalance: members that have not sent SyncGroup by this time are removed. */
   syncDeadlineMonoMs = Infinity

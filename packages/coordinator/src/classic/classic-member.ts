@@ -38,7 +38,10 @@ export interface ClassicMember {
   parkedSync: ParkedRequest | null
   /** It has sent SyncGroup in this generation. */
   hasSynced: boolean
-  /** Without its id, the member can't return if its connection closes before its first JoinGroup is answered. */
+  /**
+   * Whether the client already has its member id, or can rejoin with its group.instance.id. If not, it can't
+   * come back as this member when its connection closes before its first JoinGroup is answered.
+   */
   readonly knowsItsId: boolean
   /** No JoinGroup has been answered yet, so the member sends no heartbeats while it waits. */
   isNew: boolean

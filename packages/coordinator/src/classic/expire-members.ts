@@ -9,7 +9,7 @@ import type { ClassicMember } from './classic-member.ts'
 import type { LiveGroups } from './live-groups.ts'
 import { maybeCompleteJoin, onMembersChanged, prepareRebalance, writeEmpty } from './rebalance.ts'
 
-/** The least time that a member or an unused id is kept after its connection has closed. */
+/** Minimum time that a member or a pending member id is kept after its connection has closed. */
 const RETURN_MS_MIN = 3000
 /** The default heartbeat interval of most clients. */
 const USUAL_HEARTBEAT_MS = 3000
@@ -29,7 +29,8 @@ export function expireMembers(live: LiveGroups, turn: Turn): void {
 function expireIn(live: LiveGroups, group: ClassicGroup, turn: Turn): void {
   const { monoMs } = turn.now
   if (monoMs >= group.retryWriteMonoMs) return writeEmpty(live, group, turn)
-  // An unused id has no partitions, so its end starts no rebalance. It only lets a running one complete.
+  // A pending member id has no partitions, so its expiry starts no rebalance. It can only let a running
+  // rebalance complete.
   for (const { memberId, sessionDeadlineMonoMs } of [...group.pendingMembers.values()]) {
     if (monoMs >= sessionDeadlineMonoMs) live.removePending(group, memberId)
   }
@@ -80,7 +81,7 @@ export function onConnectionClosed(live: LiveGroups, turn: Turn, connectionId: n
   for (const contact of live.takeContacts(connectionId)) {
     const group = live.get(contact.groupId)
     const member = group?.members.get(contact.memberId)
-    // Handling an earlier contact may have completed a rebalance that removed this one.
+    // The member may be gone: an earlier iteration may have completed a rebalance that removed it.
     if (member === contact) loseConnection(live, group!, turn, member, connectionId)
     else if (group?.pendingMembers.get(contact.memberId) === contact) {
       live.shortenSession(contact, turn.now.monoMs + RETURN_MS_MIN)
@@ -117,11 +118,12 @@ function loseConnection(
 }
 
 /**
- * Estimated, because clients don't report it. A single gap can be too short: the first after SyncGroup, or one between
- * two threads.
+ * Estimates the member's heartbeat interval, which clients don't report. One measured gap is not enough,
+ * because it can be too short: the first gap after SyncGroup, or a gap between heartbeats from two threads.
  */
 function heartbeatIntervalMs({ heartbeatGapsMs, sessionTimeoutMs }: ClassicMember): number {
-  // Kafka's documentation allows a third of the session.
+  // No gap was measured yet. Assume the longest interval that Kafka's documentation allows: a third of the
+  // session timeout.
   if (heartbeatGapsMs.length === 0) return Math.ceil(sessionTimeoutMs / 3)
   return Math.max(...heartbeatGapsMs, heartbeatGapsMs.length === 1 ? USUAL_HEARTBEAT_MS : 0)
 }

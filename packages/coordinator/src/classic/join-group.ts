@@ -20,16 +20,22 @@ import type { LiveGroups } from './live-groups.ts'
 import { awaitNewMembers, joinResponse, membersForLeader, onMembersChanged } from './rebalance.ts'
 import { memberOf } from './validate-member.ts'
 
-/** Most unused member ids per connection. Past this limit only that connection is told to retry. */
+/** Limit on pending member ids per connection. Past it, only that connection is told to retry. */
 const CONNECTION_PENDING_MAX = 1000
 
-/** Clients offer a handful. Each takes far more memory here than in the request. */
+/**
+ * Limit on the protocols in one JoinGroup. Clients offer only a handful, and each takes far more memory here
+ * than in the request.
+ */
 const PROTOCOLS_MAX = 100
 
-/** A known member's protocols may always grow to this size, because they list the partitions that it owns. */
+/**
+ * A known member's protocols may grow to this size even when memory is short. They grow in normal use,
+ * because they list the partitions that the member owns.
+ */
 const SMALL_MEMBER_BYTES = 4096
 
-/** Longer names are left out of member ids, which have to fit a string of the protocol. */
+/** Longer names are left out of member ids, because an id has to fit into a protocol string. */
 const NAME_CHARS_MAX = 1000
 
 /** A JoinGroup request and its context. */
@@ -206,7 +212,8 @@ function park(
   member: ClassicMember,
   committedOffset: Offset = AT_ONCE,
 ): void {
-  // The client has given up its earlier request, but responses on a connection must stay in order.
+  // If the member has a parked request, the client has given up on it. Answer it anyway, because responses on
+  // a connection must stay in order.
   live.refuseParked(turn, member, ErrorCode.REBALANCE_IN_PROGRESS)
   member.parkedJoin = { requestId, version, connectionId: requester.connectionId, committedOffset }
   live.heardOver(member, requester)
@@ -217,7 +224,7 @@ function park(
 function joinAgain(join: Join, group: ClassicGroup): void {
   const { live, turn, requestId, request, requester } = join
   if (live.removePending(group, request.memberId)) {
-    // Ids of static members are never pending, whatever this request says.
+    // Only dynamic members get pending ids, so ignore any group.instance.id in this request.
     const dynamic = { ...request, groupInstanceId: null }
     return addMember(join, group, newMember(request.memberId, dynamic, requester, true))
   }

@@ -28,7 +28,7 @@ export function handleLeaveGroup(
     errorCode: leave(live, group, turn, { memberId, groupInstanceId }),
   }))
   if (group !== undefined && members.some(({ errorCode }) => errorCode === ErrorCode.NONE)) {
-    // An unused id that is given back starts no rebalance.
+    // A pending member id that leaves starts no rebalance, but it may let a running one complete.
     if (group.members.size !== sizeBefore || group.state === 'PreparingRebalance')
       onMembersChanged(live, group, turn)
     live.maybeForget(group)

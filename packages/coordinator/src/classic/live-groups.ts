@@ -23,9 +23,15 @@ const NEW_MEMBER_JOIN_TIMEOUT_MS = 5 * 60_000
 /** Connections that are remembered for one member. Clients use three at most. */
 const MEMBER_CONNECTIONS_MAX = 8
 
-/** Unused member ids in all groups of the partition. Beyond it the oldest is forgotten, and its client asks for another. */
+/**
+ * Limit on pending member ids in all groups of the partition. Past it, the oldest id is dropped, and its
+ * client asks for a new one.
+ */
 const PENDING_MEMBERS_MAX = 10_000
-/** Members may go this far beyond the shard's budget, so that the consumers of known groups can restart when it is used up. */
+/**
+ * Members may fill the shard's memory budget up to this factor, so that the consumers of known groups can
+ * still restart when the budget is used up.
+ */
 const MEMBERS_FILL_MAX = 1.25
 
 type Contact = ClassicMember | PendingMember
@@ -196,7 +202,7 @@ export class LiveGroups {
     )
   }
 
-  /** Moves the session deadline of a member or pending id forward; never extends it. */
+  /** Moves the session deadline of a member or pending id to an earlier time, never to a later one. */
   shortenSession(contact: Contact, deadlineMonoMs: number): void {
     if (deadlineMonoMs < contact.sessionDeadlineMonoMs) this.#setDeadline(contact, deadlineMonoMs)
   }

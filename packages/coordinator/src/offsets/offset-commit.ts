@@ -64,7 +64,7 @@ export function handleOffsetCommit(commit: Commit): void {
     return { name: topic.name, topicId: topic.topicId, partitions }
   })
   const answer = (to: Turn, committedOffset: Offset) => {
-    // Only stored groups are remembered: refused commits must leave nothing behind.
+    // Track activity only for stored groups, so that a refused commit leaves nothing in memory.
     if (!hasMembers(live, request.groupId) && live.store.get(request.groupId) !== undefined)
       live.quiet.disturb(request.groupId, to.now.monoMs)
     to.respond(requestId, { topics }, committedOffset)
@@ -97,7 +97,8 @@ function validate(live: LiveGroups, turn: Turn, version: number, request: Reques
   const member = memberOf(group, memberId, groupInstanceId)
   if (typeof member === 'number') return member
   if (generationId !== group!.generationId) return ErrorCode.ILLEGAL_GENERATION
-  // The member has joined this generation and waits for its assignment: it can't have consumed anything in it.
+  // The member has joined this generation but has no assignment yet, so it can't have consumed anything in
+  // this generation.
   if (group!.state === 'CompletingRebalance') return ErrorCode.REBALANCE_IN_PROGRESS
   live.renewSession(member, turn.now.monoMs)
   return ErrorCode.NONE
@@ -151,7 +152,8 @@ function valueOf(
     topicId,
   }
   if (retentionTimeMs < 0) return value
-  // The record version with an expiry time has no epoch or topic id, so a new leader would not know them.
+  // Drop the leader epoch and topic id: the record version with an expiry time can't store them, so the state
+  // would differ after a reload.
   const expireTimestamp = Math.min(nowMs + retentionTimeMs, Number.MAX_SAFE_INTEGER) as TimestampMs
   return { ...value, expireTimestamp, leaderEpoch: NO_LEADER_EPOCH, topicId: ZERO_UUID }
 }

@@ -48,7 +48,8 @@ export function handleOffsetDelete(
     }
   }
   const { records } = tombstones
-  // The client's retry deletes the next part.
+  // If not all tombstones fit into this turn, return a retriable error. The client's retry deletes the next
+  // part.
   const response: ResponseInputOf<'OffsetDelete'> = isUnfinished
     ? { errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, topics: [] }
     : { errorCode: ErrorCode.NONE, topics }

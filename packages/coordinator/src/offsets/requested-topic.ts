@@ -2,7 +2,10 @@
 import { type Uuid, ZERO_UUID } from '@millrace/base'
 import type { TopicsView, TopicView } from '../message.ts'
 
-/** From version 10 on the id decides. The native wire also carries the name, which counts if the client knows no id. */
+/**
+ * From version 10 on, the topic is looked up by id. The native wire also carries the name, which is used if
+ * the client knows no id.
+ */
 export function requestedTopic(
   topics: TopicsView,
   { name, topicId }: { readonly name: string; readonly topicId: Uuid },

@@ -2,7 +2,10 @@
 import { coordinatorRecord, type CoordinatorRecord } from '@millrace/protocol'
 import type { StoredGroup } from '../stored-group.ts'
 
-/** Each tombstone repeats its group id, so many offsets with a long id would be gigabytes of records. */
+/**
+ * Limit on the tombstone bytes of one turn. Each tombstone repeats its group id, so a group with a long id
+ * and many offsets could otherwise produce gigabytes at once.
+ */
 const TURN_BYTES_MAX = 4 * 1024 * 1024
 /** Memory that a tombstone needs besides its names, while it is encoded and replayed. */
 const RECORD_BYTES = 100

@@ -19,7 +19,7 @@ export interface Recipe {
   readonly text: string
 }
 
-/** How each client gets its first record into the cluster and out of it. */
+/** For each client, a snippet that produces and consumes a first record. */
 export function recipes(addresses: readonly string[]): readonly Recipe[] {
   const list = addresses.join(',')
   const quoted = addresses.map((address) => `"${address}"`).join(', ')

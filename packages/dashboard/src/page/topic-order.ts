@@ -12,9 +12,10 @@ export interface ListedTopic {
 }
 
 /**
- * Topics in trouble, then busy ones, then those with records, then empty ones; by name within each kind, so that rows
- * stay in place. A search finds topics by their name or by that of a group, ignoring case.
- * @param max if more are found, the least busy are left out
+ * Orders the topics: those with problems, then busy ones, then those with records, then empty ones. Within
+ * each kind they are sorted by name, so that rows stay in place. A search matches a topic's name or the name
+ * of one of its groups, ignoring case.
+ * @param max if more topics match, the least busy are left out
  */
 export function listTopics(
   topics: Iterable<TopicView>,

@@ -1,8 +1,9 @@
 /**
- * Keeps the newest of many records from several partitions, which arrive in offset order. Pure.
+ * Keeps the newest of many records from several partitions. Each partition's records arrive in offset order.
+ * Pure.
  *
- * Invariant: a partition's kept records have no gap: all matches after the first kept one are kept too. So a later
- * search can continue below that one.
+ * Invariant: a partition's kept records have no gap: all matches after the first kept record are kept too. So
+ * a later search can continue below that record's offset.
  */
 import type { RecordPreview } from '../shared/record-view.ts'
 
@@ -30,7 +31,10 @@ export class NewestMatches {
     return this.#drop()
   }
 
-  /** The end offset of a partition's part that is still to be searched; null if nothing was dropped. */
+  /**
+   * The offset (exclusive) below which the partition must be searched again; null if none of its matches were
+   * dropped.
+   */
   endOf(partition: number): number | null {
     return this.#cut.get(partition) ?? null
   }

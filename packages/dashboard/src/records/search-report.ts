@@ -32,7 +32,7 @@ export class SearchReport {
     return this.#records.length >= SHOWN_AT_ONCE
   }
 
-  /** Resolves when it isn't crowded any more, or the page is gone. */
+  /** Resolves when the next update has room again, or the page is gone. */
   async room(): Promise<void> {
     while (this.isCrowded && !this.#stream.closed.aborted)
       await delay(EVERY_MS / 2, undefined, { ref: false })

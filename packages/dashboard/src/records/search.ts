@@ -118,7 +118,8 @@ class Search {
   }
 
   /**
-   * @returns the end offsets of the unsearched parts once there are enough matches; null if everything was searched
+   * Searches backwards until there are enough matches.
+   * @returns for each partition, the end offset of the part not searched yet; null if everything was searched
    */
   async #backwards(ranges: readonly Range[]): Promise<[number, number][] | null> {
     this.#report.expect(lengthOf(ranges))

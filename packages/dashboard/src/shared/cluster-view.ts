@@ -46,7 +46,7 @@ export interface ProblemView {
   /** A command to paste into a terminal. */
   readonly command: string | null
   readonly topic: string | null
-  /** The record of `topic` at which a group stands still. */
+  /** The record of `topic` at which a group is stuck. */
   readonly record: { readonly partition: number; readonly offset: number } | null
 }
 
@@ -108,7 +108,8 @@ export interface ReadingView {
 }
 
 /**
- * Records wait, and the committed offset does not move. If several partitions are stuck, this describes the oldest.
+ * A group is stuck: records are waiting, but its committed offset does not move. If several partitions are
+ * stuck, this describes the one that has been stuck longest.
  */
 export interface StandstillView {
   readonly partition: number
@@ -134,7 +135,7 @@ interface ReadPartitionView {
 export type EventKind = 'broker' | 'election' | 'isr' | 'rebalance' | 'topic' | 'watch'
 
 export interface EventView {
-  /** Counts up. */
+  /** Increases with each event. */
   readonly id: number
   readonly at: number
   readonly kind: EventKind

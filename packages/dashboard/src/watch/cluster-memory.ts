@@ -20,7 +20,10 @@ import { verdictOf } from './verdict.ts'
 const EVENTS_MAX = 500
 /** After a pause in watching of this length, rates start afresh. */
 const GAP_MS = 10_000
-/** A group that keeps up still lags by what came since its last commit, usually up to five seconds of records. */
+/**
+ * Lag worth this many seconds of records is normal. Even a group that keeps up lags by the records written
+ * since its last commit, usually up to five seconds' worth.
+ */
 const NORMAL_LAG_SECONDS = 10
 
 export interface MemoryOptions {
@@ -39,14 +42,20 @@ export class ClusterMemory {
   #minimums: ReadonlyMap<string, number> = new Map()
   #starts: Offsets = new Map()
   #ends: Offsets | null = null
-  /** The ends are from before a pause, so their growth says nothing about when records came. */
+  /**
+   * True if `#ends` was read before a pause in watching. Growth since then doesn't show when the records were
+   * written.
+   */
   #areEndsOld = false
   readonly #written = new Map<string, Series>()
   readonly #lastTimes = new Map<string, number>()
   #groups: readonly GroupSeen[] | null = null
   /** Groups that gave no answer at the last poll. They stay listed, but their old commits would show a false lag. */
   #silentGroups: ReadonlySet<GroupSeen> = new Set()
-  /** The end offsets at the time of the last group poll. Later ones would show lag for a group that keeps up. */
+  /**
+   * The end offsets at the time of the last group poll. Comparing its commits with newer end offsets would
+   * show lag for a group that keeps up.
+   */
   #endsAtGroups: Offsets = new Map()
   readonly #lags = new Map<string, Series>()
   readonly #standstills = new Standstills()
@@ -117,7 +126,7 @@ export class ClusterMemory {
     this.#minimums = minimums
   }
 
-  /** Partitions that are left out keep the start that was seen before. */
+  /** Partitions missing from `starts` keep their previous start offset. */
   seeStarts(starts: Offsets): void {
     const keys = [...(this.#topics?.values() ?? [])].flatMap(({ name, partitions }) =>
       partitions.map(({ partition }) => placeKey(name, partition)),
@@ -126,14 +135,15 @@ export class ClusterMemory {
     this.#starts = new Map([...[...this.#starts].filter(([key]) => existing.has(key)), ...starts])
   }
 
-  /** Partitions that are left out keep the end that was seen before. */
+  /** Partitions missing from `ends` keep their previous end offset. */
   seeEnds(now: number, ends: Offsets): void {
     const before = this.#ends
     this.#ends = before === null ? ends : new Map([...before, ...ends])
     for (const { name, partitions } of this.#topics?.values() ?? []) {
       const sum = partitions.reduce((total, { partition }) => total + (this.#end(name, partition) ?? 0), 0)
       const series = seriesIn(this.#written, name)
-      // The records of a partition that answers for the first time were not written just now.
+      // When a partition reports its end offset for the first time, its existing records would look like a
+      // burst of writes. Restart the series instead.
       const keys = partitions.map(({ partition }) => placeKey(name, partition))
       if (keys.some((key) => (ends.get(key) ?? 0) > 0 && before?.has(key) !== true)) series.clear()
       series.add(now, sum)

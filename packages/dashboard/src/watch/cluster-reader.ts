@@ -13,7 +13,10 @@ import type {
 
 /** A broker that does not answer must not delay the page. */
 const TIMEOUT_MS = 3000
-/** Longer than the client waits for one broker's sizes, so that those of the others arrive. */
+/**
+ * Longer than the client's timeout for one broker's sizes, so that the other brokers' sizes still arrive if
+ * one broker is silent.
+ */
 const SIZES_TIMEOUT_MS = 8000
 const GROUPS_AT_ONCE = 16
 const MINIMUM_KEY = 'min.insync.replicas'
@@ -145,7 +148,7 @@ export class ClusterReader {
     const options = { timeoutMs: TIMEOUT_MS, signal }
     try {
       const [[described], offsets] = await Promise.all([
-        // The listing says all there is to say about a group without members.
+        // A group without members needs no describe request: the listing has all its information.
         state === 'Empty'
           ? [{ ...listing, assignor: '', members: [], waitingFor: null }]
           : this.#admin().describeGroups([group], options),
@@ -181,8 +184,9 @@ async function answered<T>(
 }
 
 /**
- * A call fails as a whole, so each leader gets its own. Partitions that lack replicas are queried separately, grouped
- * by ISR size, because a new leader reports no end offset until `min.insync.replicas` are in sync.
+ * Splits the offset queries into one call per leader, because a call fails as a whole. Under-replicated
+ * partitions are queried separately, grouped by ISR size, because a new leader reports no end offset until
+ * `min.insync.replicas` are in sync.
  */
 function queriesByLeader(topics: Iterable<TopicDescription>, at: OffsetQuery['at']): OffsetQuery[][] {
   const led = [...topics].flatMap(({ name: topic, partitions }) =>

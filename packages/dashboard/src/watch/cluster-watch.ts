@@ -17,7 +17,9 @@ export type Viewer = (update: ClusterUpdate) => void
 const TELL_AFTER_MS = 100
 /** An update is sent at least this often, so that viewers know that the stream is alive. */
 const TELL_EVERY_MS = 2500
-/** This many partitions in one answer cost about as much as another request. */
+/**
+ * For estimating a poll's cost: this many partitions in a response cost about as much as one more request.
+ */
 const PARTITIONS_PER_ANSWER = 30
 
 interface Told {

@@ -1,4 +1,7 @@
-/** Dates each problem: by the cluster's own information, or else by when it was first seen. Pure. */
+/**
+ * Gives each problem a start time: the time that the cluster reports, or else when the problem was first
+ * seen. Pure.
+ */
 import type { ProblemView } from '../shared/cluster-view.ts'
 import type { Problem } from './problems.ts'
 

@@ -33,7 +33,7 @@ export interface Problem extends Omit<ProblemView, 'since' | 'isSinceExact'> {
 
 /** A controller that has not fetched from the leader for this long counts as gone. */
 const CONTROLLER_SILENCE_MS = 5000
-/** Smaller growth and lag than these come and go with every batch. */
+/** Growth and lag below these limits are ignored, because every batch causes that much. */
 const GROWTH_MIN_PER_SECOND = 0.2
 const LAG_MIN = 10
 /** A single poll may fail because a topic was deleted or a coordinator moved. */
@@ -120,7 +120,10 @@ function partitionProblems(
   ]
 }
 
-/** A full broker that still leads has found no successor, so writes to those partitions fail. */
+/**
+ * If a broker with a full disk still leads partitions, no other replica could take over, so writes to them
+ * fail.
+ */
 function fullDisks(
   full: readonly BrokerDescription[],
   topics: Facts['topics'],
@@ -278,7 +281,7 @@ function fallingBehind(reading: ReadingView, { topics }: Facts): Problem[] {
   return [
     {
       ...problem(`reading ${topic} ${group}`, 'warning', what),
-      // A trend shows only some time after it began.
+      // The start time is inexact, because a trend becomes visible only some time after it began.
       isSinceExact: false,
       help: isIdle ? 'Start its consumers.' : helpForSlow(working, partitions),
       command: `millrace group describe ${shellWord(group)} --watch`,

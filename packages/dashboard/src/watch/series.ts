@@ -7,7 +7,10 @@
 const SPAN_MS = 60_000
 /** A rate over a shorter time would jump with each batch. */
 const RATE_MS = 5000
-/** Groups commit every few seconds: between two commits their lag grows whatever they do. */
+/**
+ * Shortest span for a trend. Groups commit only every few seconds, and between two commits even a fast
+ * group's lag grows.
+ */
 const TREND_MIN_MS = 12_000
 
 interface Sample {
@@ -43,8 +46,8 @@ export class Series {
   }
 
   /**
-   * Change per second between the minimums of the earlier and the later half, which ignores short spikes. Null until
-   * there are enough samples.
+   * The change per second, measured from the minimum of the earlier half of the samples to the minimum of the
+   * later half. Using minimums ignores short spikes. Null until there are enough samples.
    */
   trendPerSecond(): number | null {
     const [first, last] = [this.#samples[0], this.#samples.at(-1)]

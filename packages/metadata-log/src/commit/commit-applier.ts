@@ -45,7 +45,10 @@ export class CommitApplier {
   #voters: VoterSet | null
   /** In the order of their offsets. */
   #pending: PendingAppend[] = []
-  /** A listener may cause the next commit. That one waits until all listeners have seen this one. */
+  /**
+   * Guards against reentry. A listener may cause the next commit, which must wait until all listeners have
+   * seen the current one.
+   */
   #isAdvancing = false
   #isPaused = false
   #isClosed = false

@@ -56,7 +56,10 @@ export class ImagePublisher {
     return () => this.#listeners.delete(listener)
   }
 
-  /** Publishes no update: each new leader's first record causes one soon. */
+  /**
+   * Changes the image without publishing an update, because the new leader's first record will soon cause
+   * one.
+   */
   setController(controllerId: NodeId): void {
     this.#image = this.#image.with({ controllerId })
   }

@@ -38,7 +38,10 @@ export interface FetchRead {
 
 /** Pause before retrying on a full disk. */
 export const SPACE_RETRY_MS = 1000
-/** If a crash and disk damage coincide, a voter can lose what it flushed in this time, plus the time of the write. */
+/**
+ * Delay before a voter writes its recovery point. If a crash and disk damage coincide, the voter can lose the
+ * records that it flushed during this delay and during the write itself.
+ */
 const VOTER_RECOVERY_POINT_PAUSE_MS = 100
 /** An observer refetches damaged records, so its recovery point only limits how much a start has to scan. */
 const OBSERVER_RECOVERY_POINT_PAUSE_MS = 10_000

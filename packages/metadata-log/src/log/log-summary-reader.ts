@@ -15,7 +15,7 @@ const POOLED_BYTES_MAX = 1024 * 1024
  */
 export function readLogSummary(log: Log, snapshot: SnapshotContent | null): LogSummary {
   const voterSets = [...voterSetsInLog(log)]
-  // If the log still has a voter set below the snapshot's end, the snapshot adds nothing.
+  // Add the snapshot's voter set only if the log has no voter set below the snapshot's end.
   if (snapshot !== null && snapshot.voters !== null) {
     const { endOffset } = snapshot.snapshotId
     const isInLog = voterSets.some(({ offset }) => offset < endOffset)

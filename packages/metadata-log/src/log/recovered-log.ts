@@ -92,7 +92,8 @@ export async function recoverMetadataLog(options: RecoveryOptions): Promise<Reco
     const snapshot = reconcile(options, log)
     await completion((done) => log.flush(done))
     await completion((done) => recoveryPoint.persistRecoveryPoint(log, done))
-    // Write the vote again: others rely on it, and an earlier sync may have failed without leaving its mark.
+    // Write the vote again: other replicas rely on it, and an earlier sync may have failed without that
+    // failure being recorded.
     if (quorumState !== null) await completion((done) => stateFile.write(quorumState, done))
     const summary = readLogSummary(log, snapshot)
     return { log, recoveryPoint, stateFile, quorumState, snapshot, summary }

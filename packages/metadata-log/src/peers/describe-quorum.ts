@@ -20,7 +20,10 @@ import { METADATA_PARTITION, METADATA_TOPIC } from '../metadata-topic.ts'
 
 interface FetchTimes {
   readonly lastFetchMs: number
-  /** The leader's log end at that fetch. A replica that reaches this offset was caught up at that time. */
+  /**
+   * The leader's log end offset at the last fetch. Once the replica reaches this offset, it counts as caught
+   * up as of that fetch.
+   */
   readonly leaderEndOffset: Offset
   readonly lastCaughtUpMs: number
 }

@@ -47,9 +47,9 @@ const BACKOFF_MS_MAX = 250
 const REFUSALS_NEEDED = 2
 const PROBE_PAUSE_MS = 30
 /**
- * A killed process closes its sockets one by one. While its port still accepts, new connections are reset too, which
- * proves nothing. On a busy machine that takes a while. A peer that keeps resetting for longer is something else, such
- * as a proxy.
+ * Limit on the probes of one peer. A killed process closes its sockets one by one, which takes a while on a
+ * busy machine. Until its listening port is closed, new connections are reset instead of refused, which
+ * doesn't prove that it is gone. If the resets outlast this limit, they have another cause, such as a proxy.
  */
 const PROBES_MAX = 30
 /** Unanswered requests in a row after which the connection is given up. */

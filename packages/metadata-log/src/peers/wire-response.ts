@@ -244,7 +244,7 @@ function snapshotChunk(
   }
 }
 
-/** The answers of these two say nothing about the leader. */
+/** Converts a response to AddRaftVoter or RemoveRaftVoter. Neither says anything about the leader. */
 function votersChanged(
   kind: 'add-voter' | 'remove-voter',
   errorCode: number,

@@ -101,7 +101,7 @@ export class SnapshotStore {
       this.#writer = null
       const { snapshotId } = writer
       if (error !== null) {
-        // The log is not pruned. The next attempt comes when the next snapshot is due.
+        // Without the snapshot the log is not pruned. The write is tried again when the next snapshot is due.
         logger.error({ error, ...snapshotId }, 'a snapshot of the metadata could not be written')
         return
       }
@@ -124,7 +124,7 @@ export class SnapshotStore {
       removeSnapshotsBelow(disk, directory, endOffset)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      // They only take space, and are removed with the next ones.
+      // The old snapshots only take up space, and the next removal deletes them too.
       logger.warn({ error }, 'old snapshots of the metadata were not removed')
     }
   }

@@ -158,7 +158,7 @@ export class SnapshotWriter {
       this.#closeFile()
       if (disk.exists(this.#path + UNFINISHED_SUFFIX)) disk.unlink(this.#path + UNFINISHED_SUFFIX)
     } catch (error) {
-      // It stays until the next start removes it.
+      // If the unfinished file can't be removed now, the next start removes it.
       if (!(error instanceof DiskError)) throw error
     }
   }

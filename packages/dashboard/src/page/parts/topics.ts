@@ -7,7 +7,7 @@ import { ago, count, perSecond, plural, shortCount, size } from '../../shared/qu
 import { listTopics, STEADY_PER_SECOND } from '../topic-order.ts'
 import { sparkline } from './sparkline.ts'
 
-/** More topics would be slow to redraw every second. The search field finds the others. */
+/** Most topics to list; more would be slow to redraw every second. The search field finds the rest. */
 const TOPICS_MAX = 100
 const MANY_ROWS = 8
 

@@ -5,7 +5,10 @@ import { copyButton, link, type PageContext } from '../page-context.ts'
 import { clockTime, duration, perSecond, plural } from '../../shared/quantities.ts'
 
 const MARKS = { good: '✓', warning: '!', bad: '×', unknown: '…' } as const
-/** More would push the topics off the screen. The worst come first, and groups last. */
+/**
+ * Most problems to list; more would push the topics off the screen. The worst come first, and those of groups
+ * last.
+ */
 const PROBLEMS_MAX = 5
 
 let announced = { subject: '', sentence: '' }
