@@ -30,7 +30,7 @@ export const DEFAULT_MODE: Mode = {
 }
 
 export interface CheckerOptions {
-  /** Applies unless the history's `mode` line overrides it. Default: `DEFAULT_MODE` */
+  /** The mode to check against, unless the history's `mode` line overrides it. Default: `DEFAULT_MODE` */
   readonly mode?: Partial<Mode>
   /** How many examples to keep of each kind of anomaly. Default: 8 */
   readonly examplesMax?: number
@@ -54,7 +54,7 @@ export class HistoryChecker {
     this.#mode = { ...DEFAULT_MODE, ...options.mode }
   }
 
-  /** @throws HistoryError when the line does not fit the ones before it */
+  /** @throws HistoryError when the line contradicts earlier lines */
   add(line: HistoryLine): void {
     assert(!this.#finished, 'a history that was judged takes no more lines')
     if (line.i <= this.#lastLine)

@@ -24,7 +24,7 @@ export interface RecordCounts {
   readonly readOutOfOrder: number
   /** Deleted before any reader saw them. That is no anomaly. */
   readonly expired: number
-  /** Committed and unread, with no final read that could decide. */
+  /** Committed but never read, with no complete final read to show whether they are lost. */
   readonly undecided: number
 }
 

@@ -25,7 +25,7 @@ export class AnomalyList {
     this.#examplesMax = examplesMax
   }
 
-  /** @param example is only called for the few that are kept */
+  /** @param example builds the example; called only while the group has room for more */
   add(kind: AnomalyKind, at: Circumstances, example: () => Example): void {
     const legal = isLegal(kind, this.#mode, at)
     const name = `${kind} ${legal}`

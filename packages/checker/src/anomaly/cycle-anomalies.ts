@@ -1,4 +1,7 @@
-/** Cycles of operations (Adya's G0 and G1c). Each component is one anomaly, shown by its shortest cycle. */
+/**
+ * Cycles of operations (Adya's G0 and G1c). Each strongly connected component is one anomaly, shown by its shortest
+ * cycle.
+ */
 import { componentsOf } from '../order/components.ts'
 import { type DependencyGraph, EdgeKind } from '../order/dependency-graph.ts'
 import { shortestCycle } from '../order/shortest-cycle.ts'
@@ -11,14 +14,15 @@ const CYCLES: readonly { readonly kind: AnomalyKind; readonly edges: number }[] 
   { kind: 'G1c-loose', edges: EdgeKind.ww | EdgeKind.wr },
 ]
 
-/** Limits the search per kind, because there can be very many legal cycles. */
+/** How many components of each kind are searched for their shortest cycle. There can be very many legal cycles. */
 const COMPONENTS_SEARCHED_MAX = 20
 
 export function findCycleAnomalies(graph: DependencyGraph, anomalies: AnomalyList): void {
   for (const { kind, edges } of CYCLES) {
     componentsOf(graph, edges).forEach((component, index) => {
       const cycle = index < COMPONENTS_SEARCHED_MAX ? shortestCycle(graph, component, edges) : null
-      // With both kinds of edges, the component may be connected by ww alone, or by wr alone.
+      // `G1c-loose` needs a cycle with both kinds of edges, but this component may be connected by ww alone, or by wr
+      // alone.
       if (cycle === null && edges === (EdgeKind.ww | EdgeKind.wr)) return
       anomalies.add(kind, {}, () => ({
         key: null,

@@ -12,7 +12,7 @@ import { evidenceOf, shown } from './anomaly.ts'
 
 export interface MissingCounts {
   lost: number
-  /** Acknowledged, and neither read nor refuted by a final read. */
+  /** Records that were acknowledged and never read, but that no final read proves to be missing. */
   undecided: number
   /** Deleted before any reader saw them. That is no anomaly. */
   expired: number

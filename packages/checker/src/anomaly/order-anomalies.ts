@@ -2,8 +2,9 @@
  * Checks the order of a client's reads and writes, within one operation and from one operation to the next.
  *
  * Consecutive records of a key should be adjacent in its version order. For polls, only versions that some client read
- * count, so that a lost record is reported once, and not also as a skip by every reader. Records that may be gone may
- * be skipped. A rebalance suspends the check for its keys, in that operation and in the step to the next.
+ * count, so that a lost record is reported once, and not also as a skip by every reader. A reader may skip records that
+ * may have expired or been deleted. A rebalance suspends the check for its keys, in that operation and in the step to
+ * the next.
  */
 import { NO_OFFSET } from '@millrace/base'
 import type { Mode } from '../history/history-line.ts'
@@ -35,7 +36,7 @@ const POLLS: Names = {
   inside: { skip: 'int-poll-skip', back: 'int-nonmonotonic-poll' },
   across: { skip: 'poll-skip', back: 'nonmonotonic-poll' },
 }
-/** Other writers may write between two operations of a writer. */
+/** A skip between two operations of a writer is no anomaly, because other writers may have written in between. */
 const SENDS: Names = {
   inside: { skip: 'int-send-skip', back: 'int-nonmonotonic-send' },
   across: { skip: null, back: 'nonmonotonic-send' },
@@ -93,7 +94,7 @@ export class OrderAnomalies {
     for (const record of operation.sends) {
       if (!this.#commitment.isCommitted(record) || record.version < 0) continue
       const order = this.#orders.get(record.key.name)!
-      // The acknowledged offset counts. A second copy of the record is a duplicate, not a reordering.
+      // Compare by the acknowledged offset: a second copy of the record is a duplicate, not a reordering.
       const version =
         record.ackedOffset === NO_OFFSET ? record.version : order.versionOf(record, record.ackedOffset)
       const position = { record, version, operation }
@@ -158,7 +159,10 @@ export class OrderAnomalies {
   }
 }
 
-/** Only an `assign` that keeps the key keeps its position, as in Kafka's consumer. */
+/**
+ * Resets a client's positions. As in Kafka's consumer, a read position survives only an `assign` that still includes
+ * its key.
+ */
 function forget(operation: Operation, cursor: Cursor): void {
   if (operation.f === 'assign') {
     for (const key of cursor.polls.keys()) if (!operation.keys.has(key)) cursor.polls.delete(key)

@@ -2,18 +2,18 @@
  * The format of a history: one JSON line for each action of a client, the nemesis or the harness. A `proc` is one
  * client. It does one thing at a time, except that a producer may have several sends in flight.
  *
- * An operation has two lines: `invoke` before it, and `ok`, `fail` or `info` after it. The first may be left out, but
- * sends should have both. The order of a writer's records is the order of the `invoke` lines, and a send without a
- * second line counts as `info`. The two lines are matched by the values that they send.
+ * An operation has two lines: `invoke` before it, and `ok`, `fail` or `info` after it. The `invoke` line may be left
+ * out, but sends should have both. The order of a writer's records is the order of the `invoke` lines, and a send
+ * without a second line counts as `info`. The two lines are matched by the values that they send.
  *
  * Use `fail` only if the operation was certainly not applied: fenced, refused before the append, or aborted. Use `info`
- * if it may have been applied, and for every send with fewer acknowledgements than `all`.
+ * if it may have been applied, and for every send with an `acks` setting other than `all`.
  */
 
 /** `invoke` begins an operation; the others end it. */
 export type LineType = 'invoke' | 'ok' | 'fail' | 'info'
 
-/** Unique per key. A reader that finds a wrong CRC writes a string that was never sent. */
+/** A record's value, unique within its key. A reader reports a wrong CRC by recording a string that was never sent. */
 export type Value = number | string
 
 /**
@@ -90,7 +90,7 @@ export interface Mode {
 }
 
 export interface HistoryLine {
-  /** Rises from line to line. */
+  /** The line's number. It rises from line to line. */
   readonly i: number
   readonly proc: number | string
   readonly f: Operator

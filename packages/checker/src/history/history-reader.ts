@@ -32,7 +32,7 @@ export class HistoryReader {
     this.#rest = ''
   }
 
-  /** Empty lines are counted, not read. */
+  /** Empty lines are skipped, but count towards line numbers. */
   #take(text: string): void {
     this.#lineNumber += 1
     if (text.trim() !== '') this.#onLine(parseHistoryLine(text, this.#lineNumber))

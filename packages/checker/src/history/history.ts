@@ -29,7 +29,9 @@ export interface TrackedRecord {
   reader: Operation | null
   /** Further offsets at which polls returned it, if it was stored more than once. */
   otherOffsets: Sighting[] | null
-  /** Index of its lowest offset in the key's version order; −1 before that is known, or when it has no offset. */
+  /**
+   * Index of the record's lowest offset in the key's version order; −1 until that order is built, or without an offset.
+   */
   version: number
 }
 
@@ -42,8 +44,8 @@ export interface KeyLog {
   readonly name: string
   readonly records: Map<Value, TrackedRecord>
   /**
-   * The first record seen at each offset. The next reader nearly always sees the same, and this lookup is cheaper than
-   * hashing the value.
+   * The first record seen at each offset. The next reader nearly always sees the same record, and this lookup is
+   * cheaper than hashing the value.
    */
   readonly byOffset: (TrackedRecord | undefined)[]
   /** The highest log start that any client saw. Records below it may be gone. */
@@ -52,12 +54,12 @@ export interface KeyLog {
 }
 
 interface FinalRead {
-  /** The `i` of its first line. It must find every record that was acknowledged before. */
+  /** The `i` of the read's first line. The read must find every record that was acknowledged before that line. */
   readonly begunAt: number
-  /** Null if it did not reach the end; `reason` says why. */
+  /** The log's end offset; null if the read did not reach it, and then `reason` says why. */
   readonly endOffset: number | null
   readonly reason: string
-  /** Its second line has not come. */
+  /** True while the read has begun and no line has ended it. */
   readonly open: boolean
   readonly proc: HistoryLine['proc']
   /** The key's log start when the read began. */
@@ -80,7 +82,7 @@ export interface Operation {
   /** The records that its polls returned, in order. `readOffsets` has their offsets. */
   reads: readonly TrackedRecord[]
   readOffsets: readonly number[]
-  /** Keys that a rebalance touched meanwhile; for `assign`, the keys that stay assigned. */
+  /** Keys that a rebalance assigned or revoked during the operation; for `assign`, the keys that stay assigned. */
   keys: ReadonlySet<string>
   /** Its node in the dependency graph; −1 if it has none. */
   node: number
@@ -180,7 +182,7 @@ export class History {
       record.key.byOffset[mop[2]] ??= record
     }
     if (isAsBegun && count === begun.length) return
-    // A client that was cut off in the middle may not know what it has sent.
+    // A `fail` or `info` line may list no sends: an interrupted client may not know what it has sent.
     if (count === 0 && line.type !== 'ok') return
     const sends = sendsOf(line).map((mop) => this.#record(this.key(mop[1]), mop[3]))
     if (!begun.every((record) => sends.includes(record)))

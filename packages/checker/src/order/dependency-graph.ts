@@ -2,8 +2,8 @@
  * The order between operations. `ww`: the target wrote a later version of a key. `wr`: the target read what the source
  * wrote. Nodes are numbers and edges are flat arrays sorted by source, so a million operations take only megabytes.
  *
- * Owns: `node` of the operations. Only ok reads make edges. Operations that no cycle needs are left out: those that
- * send nothing, and single sends that no other node reads.
+ * Owns: the operations' `node` field. Only ok reads make edges. Operations that no cycle depends on get no node: those
+ * that send nothing, and single sends that no other node reads.
  */
 import type { History, Operation, TrackedRecord } from '../history/history.ts'
 import { mayBeApplied } from './commitment.ts'
@@ -75,7 +75,7 @@ function addReads(operation: Operation, edges: EdgeList): void {
   let before = -1
   for (const record of operation.reads) {
     const node = record.writer?.node ?? -1
-    // Reading its own records is a precommitted read, not a cycle.
+    // An operation that reads its own records makes a precommitted read, not a cycle.
     if (node < 0 || node === operation.node || node === before) continue
     edges.add(node, operation.node, EdgeKind.wr, record)
     before = node

@@ -6,7 +6,7 @@ import type { DependencyGraph } from './dependency-graph.ts'
 
 /** The budget of edges for all searches in one component. When it runs out, the best cycle so far is kept. */
 const EDGES_MAX = 2_000_000
-/** Kinds are two bits. */
+/** There are two edge kinds, and so four sets of them. */
 const KIND_SETS = 4
 
 /** @returns the cycle's edges in order; null if there is none, or none was found within the budget */

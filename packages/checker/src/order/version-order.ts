@@ -2,7 +2,7 @@
  * The known records of one key in offset order, from all polls and from the acknowledgements of committed sends.
  * Offsets that no client saw (markers, aborted records) get no version, so neighbours are one index apart.
  *
- * Owns: `version` of the key's records, which it sets when it is made.
+ * Owns: the `version` field of the key's records, which the constructor sets.
  * Invariants: `offsets` rises strictly; `readRanks` never falls.
  */
 import { NO_OFFSET } from '@millrace/base'
@@ -28,9 +28,9 @@ export class VersionOrder {
   /** The record of each version. If two claim an offset, one that was read wins, then the first in the history. */
   readonly records: readonly TrackedRecord[]
   readonly conflicts: readonly OffsetConflict[]
-  /** Highest version that an ok poll read; −1 for none. Whatever is committed below must have been read too. */
+  /** Highest version that an ok poll read; −1 for none. Every committed record below it must have been read too. */
   readonly lastRead: number
-  /** For each version, how many lower versions were ever read. Skips in polls are measured by this. */
+  /** For each version, how many lower versions were ever read. Polls are checked for skips by this rank. */
   readonly #readRanks: Int32Array
   readonly #excuses: Excuses
 

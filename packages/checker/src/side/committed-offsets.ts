@@ -1,6 +1,7 @@
 /**
- * Checks a group's committed offsets, which the workload only ever raises. A lookup must never return less than a
- * commit, of the same or an older generation, that was acknowledged before the lookup began.
+ * Checks a group's committed offsets, which the workload only ever raises. A lookup must return at least the offset of
+ * every commit that was acknowledged before the lookup began. Only commits of the lookup's generation or an older one
+ * count.
  *
  * A lookup without an `invoke` line is compared only with its own client's commits, because its order relative to the
  * others is unknown.
@@ -27,7 +28,7 @@ export class CommittedOffsetsCheck {
   readonly #commits = new Map<string, Generations>()
   /** The same for each client's own commits. */
   readonly #ownCommits = new Map<string, Generations>()
-  /** Client, group and key → the commit that its open lookup must reach; null if nothing was committed. */
+  /** Client, group and key → the lowest commit that the client's pending lookup may return; null if there was none. */
   readonly #questions = new Map<string, Commit | null>()
 
   constructor(anomalies: AnomalyList) {

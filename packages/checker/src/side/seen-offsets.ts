@@ -21,7 +21,7 @@ const FALLS: readonly {
   { field: 'logStart', kind: 'log-start-fell', perEpoch: false },
 ]
 
-/** An answer that does not name its epoch is compared with others that do not. */
+/** Answers without a leader epoch get this one, so they are compared only with each other. */
 const UNKNOWN_EPOCH = -1
 
 export class SeenOffsetsCheck {

@@ -20,7 +20,7 @@ export interface DiskFault {
   readonly operation: DiskOperation
   /** Which paths fail; every path when left out. */
   readonly path?: RegExp
-  /** errno name */
+  /** The errno name that the call fails with, such as `EIO`. */
   readonly code: string
   /** How many matching calls succeed before the first failure. Default 0. */
   readonly after?: number
@@ -28,7 +28,7 @@ export interface DiskFault {
   readonly times?: number
 }
 
-/** The faults still to come. */
+/** The injected faults that have not been used up yet. */
 export class DiskFaults {
   #pending: { readonly fault: DiskFault; after: number; times: number }[] = []
 

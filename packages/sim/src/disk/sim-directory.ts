@@ -9,7 +9,7 @@ import type { SimFile } from './sim-file.ts'
 
 export type TreeNode = SimFile | SimDirectory
 
-/** One atomic change of names: null removes. */
+/** One atomic change to a directory's names. A null value removes the name. */
 type NameChange = ReadonlyMap<string, TreeNode | null>
 
 export class SimDirectory {
@@ -56,7 +56,9 @@ export class SimDirectory {
     this.#takeUntil(mark)
   }
 
-  /** Crashes the names first, then every file and directory that still has a name. */
+  /**
+   * Applies a power cut: first to this directory's names, then to every file and subdirectory that still has a name.
+   */
   crash(crashMode: CrashMode, rng: Rng): void {
     const kept = survivors(settleMode(crashMode, rng), this.#unsynced.length, rng)
     this.#unsynced.forEach((change, index) => {

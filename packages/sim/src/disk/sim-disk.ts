@@ -1,5 +1,6 @@
 /**
- * A disk that loses, tears, fails and corrupts writes by seed. It behaves as badly as the `Disk` contract allows.
+ * A disk that loses, tears, fails and corrupts writes, as the seed decides. It behaves as badly as the `Disk` contract
+ * allows.
  *
  * Owns: the tree of files, open files, pending faults and pending syncs. A change is visible at once. Content becomes
  * durable when its `sync` completes, and a name when its `syncDir` does; `crash` discards the rest. The same seed and
@@ -26,12 +27,12 @@ export interface SimDiskOptions {
   readonly schedule?: (delayMs: number, run: () => void) => void
   /** Syncs take up to this long. Default 0. */
   readonly latencyMsMax?: number
-  /** One sync in so many takes up to `stallMsMax` instead. Default 0: none. */
+  /** One in this many syncs stalls, for up to `stallMsMax`. Default 0: none. */
   readonly stallOneIn?: number
   readonly stallMsMax?: number
   /** Called when `stopAfter` takes effect, before the call throws. */
   readonly onStop?: () => void
-  /** Bytes of file content that fit. Default: no limit. */
+  /** How many bytes of file content the disk can hold. Default: no limit. */
   readonly capacityBytes?: number
   /** One in this many reads and writes is short. Default 0: none. `setShort` changes it. */
   readonly shortOneIn?: number
@@ -51,14 +52,14 @@ export class SimDisk implements Disk {
   readonly #open = new Map<FileId, OpenFile>()
   #nextId = 1
   #completions: (() => void)[] = []
-  /** Rises with every crash; completions carry the one they were started in. */
+  /** Rises with every crash. Each completion remembers the value at its start, so that stale ones are dropped. */
   #incarnation = 0
   #capacityBytes: number
   #shortOneIn: number
   /** Extra latency while a fault slows the disk. */
   #slowMsMax = 0
   #callsUntilStop = Infinity
-  /** Cached, because counting the tree for each write would be slow; null if it must be counted again. */
+  /** Total size of all files, cached because summing it for each write would be slow; null if it is out of date. */
   #usedBytes: number | null = null
   /** How many calls have changed something so far. `stopAfter` counts the same calls. */
   changes = 0
@@ -81,17 +82,17 @@ export class SimDisk implements Disk {
     this.#faults.clear()
   }
 
-  /** @param bytes null: as the options say */
+  /** @param bytes the new capacity; null restores the one from the options */
   setCapacity(bytes: number | null): void {
     this.#capacityBytes = bytes ?? this.#options.capacityBytes ?? Infinity
   }
 
-  /** @param oneIn one in so many reads and writes is short; 0: none; null: as the options say */
+  /** @param oneIn one in this many reads and writes is short; 0: none; null restores the value from the options */
   setShort(oneIn: number | null): void {
     this.#shortOneIn = oneIn ?? this.#options.shortOneIn ?? 0
   }
 
-  /** Syncs take up to so much longer. */
+  /** Adds up to `latencyMsMax` to the time of each sync. */
   setSlow(latencyMsMax: number): void {
     this.#slowMsMax = latencyMsMax
   }
@@ -157,7 +158,7 @@ export class SimDisk implements Disk {
     while (this.completeNext());
   }
 
-  /** Bit rot at rest. */
+  /** Flips one bit of a stored file, to simulate bit rot. */
   flipBit(path: string, byte: number, bit: number): void {
     this.hasFlippedBits = true
     this.#file(path, 'open').corrupt((bytes) => {
@@ -179,7 +180,7 @@ export class SimDisk implements Disk {
     parent.makeDurable(parent.mark())
   }
 
-  /** A copy of what readers see. */
+  /** A copy of the file's current content, including unsynced writes. */
   contentOf(path: string): Buffer {
     return this.#file(path, 'open').bytes()
   }
@@ -424,7 +425,7 @@ export class SimDisk implements Disk {
     return [parent, name]
   }
 
-  /** Cached, because the same paths are used again and again. */
+  /** Splits a path into its names. The result is cached, because the same paths are used again and again. */
   #segments(path: string): readonly string[] {
     const known = this.#paths.get(path)
     if (known !== undefined) return known
@@ -435,7 +436,7 @@ export class SimDisk implements Disk {
   }
 }
 
-/** The limit of common file systems. Names are ASCII here. */
+/** The longest file name on common file systems. Names are ASCII here. */
 const NAME_BYTES_MAX = 255
 
 function segments(path: string): string[] {

@@ -48,7 +48,7 @@ export class SimFile {
     return this.#settledChanges + this.#unsynced.length
   }
 
-  /** The changes before `mark` are on the platter. */
+  /** Makes the changes before `mark` durable. */
   makeDurable(mark: number): void {
     for (const change of this.#takeUntil(mark)) this.#durable.apply(change)
   }
@@ -72,7 +72,7 @@ export class SimFile {
     this.#current.copyFrom(this.#durable)
   }
 
-  /** Changes what is stored, as bit rot does: seen by readers and still there after a power cut. */
+  /** Changes the stored bytes, as bit rot does. Readers see the change, and it survives a power cut. */
   corrupt(change: (bytes: Buffer) => Buffer): void {
     for (const content of [this.#current, this.#durable]) content.replace(change(content.bytes()))
   }

@@ -43,7 +43,7 @@ export class EventHeap {
     return event
   }
 
-  /** No effect on an event that ran. */
+  /** Does nothing if the event has already run. */
   cancel(event: SimEvent): void {
     if (event.run === null) return
     event.run = null

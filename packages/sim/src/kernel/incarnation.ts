@@ -11,9 +11,9 @@ export interface SimEvent {
   readonly kind: EventKind
   /** The process that the event runs in; null for the world's own events. */
   readonly owner: Incarnation | null
-  /** null once it ran or was cancelled */
+  /** The event's callback; null once the event has run or was cancelled. */
   run: (() => void) | null
-  /** In the heap, as opposed to held by a paused process. */
+  /** Whether the event is in the heap. It is not while a paused process holds it. */
   queued: boolean
 }
 
@@ -23,7 +23,7 @@ export class Incarnation {
   readonly id: number
   /** 1 for the first process of a node. */
   readonly number: number
-  /** Stopped by the scheduler: events wait in `held`. */
+  /** While the process is paused, its events wait in `held`. */
   paused = false
   held: SimEvent[] = []
   /** Simulates a slow processor: each event keeps the process busy for this long. */

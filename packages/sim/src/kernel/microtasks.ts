@@ -11,7 +11,7 @@ type Drain = () => void
 
 /**
  * Runs all pending ticks and promise continuations, and then makes Node emit `unhandledRejection`, so that a rejection is
- * reported within the event that caused it. Only from a macrotask.
+ * reported within the event that caused it. Call it only from a macrotask.
  */
 export function microtaskDrain(): Drain {
   const { _tickCallback: flush } = mainRealm.process as unknown as { readonly _tickCallback?: Drain }

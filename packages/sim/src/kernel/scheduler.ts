@@ -39,7 +39,7 @@ export class Scheduler {
   #sequence = 0
   #owner: Incarnation | null = null
   #turnEnds: TurnEnd[] = []
-  /** `steps` when the time last moved. */
+  /** The value of `steps` when the time last advanced. */
   #stepsBefore = 0
   #violation: Violation | null = null
   readonly #drain = microtaskDrain()
@@ -57,7 +57,7 @@ export class Scheduler {
     return this.#violation
   }
 
-  /** Events still to come. */
+  /** The number of scheduled events. */
   get pending(): number {
     return this.#heap.size
   }
@@ -74,7 +74,7 @@ export class Scheduler {
     this.#heap.cancel(event)
   }
 
-  /** Runs `callback` after the current event and its continuations, or in an event of its own. */
+  /** Runs `callback` after the current event and its continuations if `owner` is running, else in a new event. */
   endOfTurn(owner: Incarnation, callback: () => void): void {
     if (this.#owner === owner) this.#turnEnds.push({ owner, callback })
     else this.schedule(0, EventKind.turn, owner, callback)
@@ -87,7 +87,7 @@ export class Scheduler {
     this.trace.note(-1, owner.id)
   }
 
-  /** False while `owner` is dead, paused or busy: its events must be scheduled then. */
+  /** False while `owner` is dead, paused or busy: its code must then be scheduled instead of run at once. */
   canEnter(owner: Incarnation): boolean {
     return owner.alive && !owner.paused && owner.busyUntilMs <= this.nowMs
   }
@@ -111,7 +111,7 @@ export class Scheduler {
     for (const event of held) this.#reschedule(event, this.nowMs)
   }
 
-  /** Ends the run: the first violation is the one that counts. */
+  /** Records a violation, which ends the run. Only the first violation is reported. */
   violate(kind: ViolationKind, message: string, cause?: unknown): Violation {
     const violation = new Violation(kind, this.nowMs, this.#owner?.node ?? null, message, cause)
     this.#violation ??= violation
@@ -125,7 +125,7 @@ export class Scheduler {
 
   /**
    * Runs the next event.
-   * @returns false when nothing is left, or nothing before `untilMs`
+   * @returns false when no event is left, or none is due by `untilMs`
    * @throws Violation
    */
   step(untilMs = Infinity): boolean {
@@ -182,7 +182,7 @@ export class Scheduler {
   }
 
   #reschedule(event: SimEvent, timeMs: number): void {
-    // Cancelled while it was held.
+    // The event was cancelled while it was held.
     if (event.run === null) return
     event.timeMs = timeMs
     event.sequence = this.#sequence += 1

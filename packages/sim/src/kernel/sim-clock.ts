@@ -38,7 +38,7 @@ export class SimClock implements Clock {
     this.#wallOffsetMs += deltaMs
   }
 
-  /** @param rate milliseconds of this clock in one true millisecond, 1 ± 0.05. Timers that run keep their due time. */
+  /** @param rate milliseconds of this clock in one true millisecond, 1 ± 0.05. Pending timers keep their due time. */
   setRate(rate: number): void {
     this.#countedMs = this.#elapsedMs()
     this.#sinceMs = this.#scheduler.nowMs

@@ -118,7 +118,7 @@ export class Flow {
 
   /** The oldest segment was lost. Waits until the link and the receiver are up again. */
   #lose(): void {
-    // Resets are not sent twice.
+    // TCP does not retransmit a reset.
     this.#inFlight = this.#inFlight.filter(({ segment }) => segment.kind !== 'rst')
     if (this.#inFlight.length === 0) return this.clear()
     if (this.#lostSinceMs === null) {

@@ -6,7 +6,10 @@ import type { SimEvent } from '../kernel/incarnation.ts'
 import type { Scheduler } from '../kernel/scheduler.ts'
 import { EventKind } from '../kernel/trace.ts'
 
-/** `retransmitting`: bytes are unacknowledged. Linux sends no probe then; the limit of retransmissions decides. */
+/**
+ * `retransmitting`: bytes are unacknowledged. Linux sends no probe then, and the retransmission limit ends a dead
+ * connection instead.
+ */
 export type ProbeOutcome = 'answered' | 'reset' | 'lost' | 'retransmitting'
 
 export interface KeepAliveEnds {

@@ -13,7 +13,7 @@ export interface Listener {
   readonly reusePort: boolean
   /** This listener refuses to share a port that is in use, but later ones may share its port. */
   readonly isFirst: boolean
-  /** Only for dials from this machine. */
+  /** Whether it accepts connections only from this machine. */
   readonly loopbackOnly: boolean
   closed: boolean
 }

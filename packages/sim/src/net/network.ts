@@ -70,7 +70,7 @@ export class Network {
     this.link(from, to).clog(this.#scheduler.nowMs + durationMs)
   }
 
-  /** @param delay null: the usual one */
+  /** @param delay null restores the link's default delay */
   setDelay(from: string, to: string, delay: LinkDelay | null): void {
     this.link(from, to).setDelay(delay)
   }

@@ -47,7 +47,7 @@ export class SimConn implements Conn {
   #keepAlive: KeepAlive | null = null
   readonly #outbox = new Outbox()
   readonly #inbox = new Inbox()
-  /** Taken by this kernel and not yet consumed by the reader at the other end. */
+  /** Bytes that this end's kernel has accepted, and that the other end has not read yet. */
   #inPipeBytes = 0
   #open = false
   #paused = false
@@ -156,7 +156,7 @@ export class SimConn implements Conn {
     this.#onDialEnd = tell
   }
 
-  /** An accepted connection may be written from the start. */
+  /** Marks an accepted connection as open, so the process can write to it at once. */
   markOpen(): void {
     this.#open = true
   }
@@ -203,7 +203,7 @@ export class SimConn implements Conn {
     this.#options.onClosed(this)
   }
 
-  /** Breaks the connection, as a firewall does that has forgotten it. */
+  /** Breaks the connection, like a firewall that has dropped its state. */
   breakOff(): void {
     this.#out?.clear()
     this.#reset()
@@ -249,7 +249,7 @@ export class SimConn implements Conn {
   }
 
   #deliverNow(): void {
-    // `#read` draws the split, so the bytes that a paused process gets later are split like any others.
+    // The random split happens in `#read`, not here, so bytes that waited for a paused process are split too.
     if (this.#deliverDue || this.#paused || this.#events === null) return
     if (this.#scheduler.canEnter(this.owner)) {
       this.#scheduler.enter(this.owner)

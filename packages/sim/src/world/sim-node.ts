@@ -34,7 +34,7 @@ export interface SimNodeOptions {
   /** This node's own random stream. */
   readonly rng: Rng
   readonly log: SimLog
-  /** A number for a new life. */
+  /** Returns a unique id for a new incarnation. */
   readonly nextIncarnationId: () => number
 }
 
@@ -158,7 +158,7 @@ export class SimNode {
     this.disk.stopAfter(changes)
   }
 
-  /** Runs `task` as this node's code in an event of its own. Lost when the process dies first. */
+  /** Runs `task` as this node's code in an event of its own. The task is dropped if the process dies first. */
   run(task: (env: Env) => void): void {
     const { env } = this
     this.#scheduler.schedule(0, EventKind.task, this.#life, () => task(env))

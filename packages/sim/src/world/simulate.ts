@@ -12,8 +12,9 @@ export interface SimulateOptions extends WorldOptions {
   /** Whether errors capture stack traces, which costs about 5% of a run's time. Default true. */
   readonly stackTraces?: boolean
   /**
-   * The program runs applications that know nothing of `Env`. No call is banned, because the program makes the globals
-   * virtual. A `SimulatedStop` is never a violation, because a promise that two applications share can wake a dead one.
+   * Set this if the program runs applications that don't use `Env`. No call is banned, because the program makes the
+   * globals virtual. A `SimulatedStop` is never a violation, because a promise that two applications share can wake a
+   * dead one.
    */
   readonly hasApplications?: boolean
 }

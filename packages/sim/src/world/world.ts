@@ -76,7 +76,7 @@ export class World {
     return node
   }
 
-  /** @throws Error when there is none of that name */
+  /** @throws Error when no node has that name */
   node(name: string): SimNode {
     const node = this.#nodes.get(name)
     if (node === undefined) throw new Error(`there is no node ${name}`)
@@ -88,7 +88,10 @@ export class World {
     this.scheduler.runUntil(this.nowMs + durationMs)
   }
 
-  /** Runs until `holds`, checked after each event. @throws Violation of kind `stuck` after `limitMs` */
+  /**
+   * Runs until `holds` returns true; it is checked after each event.
+   * @throws Violation of kind `stuck` after `limitMs`
+   */
   runUntil(holds: () => boolean, limitMs: number, what = 'the awaited condition'): void {
     const endMs = this.nowMs + limitMs
     while (!holds()) {

@@ -58,7 +58,7 @@ export interface Pace {
 
 const COUNT_MAX = 2 ** 31 - 1
 const VALUE_CHARACTERS_MAX = 200
-/** For the calls that collect details for a timeout's message. */
+/** A short timeout, for the calls that collect details for a timeout's message. */
 const BRIEFLY: CallOptions = { timeoutMs: 1000 }
 
 export class ClusterView {
@@ -223,7 +223,10 @@ export class ClusterView {
   }
 }
 
-/** A group that rebalances incrementally is also stable between the steps, while some partitions have no owner. */
+/**
+ * Looks for partitions without an owner. A group is also reported as stable between the steps of an incremental
+ * rebalance, so its state alone is not enough.
+ */
 function unowned(
   topics: readonly TopicDescription[],
   members: readonly GroupMemberDescription[],
@@ -265,7 +268,7 @@ function asText(fields: object): string {
   try {
     return JSON.stringify(fields)
   } catch {
-    // A serde may decode to a bigint or a cycle.
+    // Not JSON, because a serde may decode to a bigint or a circular object.
     return inspect(fields, { breakLength: Infinity })
   }
 }

@@ -77,7 +77,7 @@ class Cluster implements TestCluster {
   readonly brokers: readonly number[]
   readonly controllers: readonly number[]
   readonly #nodes: readonly TestNode[]
-  /** Held until the end, so that no other process takes the port of a node that is down. */
+  /** The nodes' ports stay claimed until `close`, so that no other process takes the port of a node that is down. */
   readonly #claims: readonly ClaimedPort[]
   readonly #folder: string
   readonly #reading: ReadingMembers

@@ -11,9 +11,9 @@ import { Machine } from '../machine/machine.ts'
 import { loadNodeConfig, type NodeConfig } from './node-configs.ts'
 
 interface Life {
-  /** Null until it serves. */
+  /** The running node; null until it has finished starting. */
   running: RunningNode | null
-  /** Rejects when it is killed. */
+  /** Rejects when the process is killed. */
   readonly killed: Promise<never>
   onKilled(error: Error): void
 }

@@ -1,6 +1,9 @@
 import type { ClientEnv, Clock, Rng } from '@millrace/base'
 
-/** The simulated process that calls a global function. Only `env` throws after the process has died. */
+/**
+ * The simulated process that calls a global function. Once it has died, calls on `env` throw; the other members still
+ * work.
+ */
 export interface Caller {
   /** The environment for its clients. */
   readonly env: ClientEnv

@@ -69,7 +69,7 @@ export function watchRealWorld(onUse: (error: Error) => void): RealWorldWatch {
 }
 
 function isOpen({ resource, stack }: PoolWork): boolean {
-  // `crypto.subtle` has no callbacks, and no synchronous calls.
+  // `crypto.subtle` is always asynchronous but sets no callback, so it is recognized by its stack.
   return (
     stack.includes('node:internal/crypto/webcrypto') || typeof (resource.ondone ?? resource.cb) === 'function'
   )

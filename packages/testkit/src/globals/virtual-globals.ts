@@ -1,8 +1,8 @@
 /**
  * Puts unchanged application code into a simulation: its clocks, timers, randomness and Millrace clients.
  *
- * A simulation runs in one synchronous piece, so no other test sees these globals. A module that loads meanwhile may keep one
- * of the functions; afterwards that function behaves as the original does.
+ * A simulation runs synchronously from start to end, so no other test sees these globals. A module that loads meanwhile
+ * may keep one of the functions; afterwards that function behaves as the original does.
  */
 import { syncBuiltinESMExports } from 'node:module'
 import { performance } from 'node:perf_hooks'
@@ -31,7 +31,8 @@ export function installVirtualGlobals(caller: () => Caller): () => void {
       Reflect.apply(isVirtual ? virtual : original, self, args)
     return [stub(owner, name, new Proxy(original, { apply }))]
   }
-  // Jest sorts a source map with `Math.random` when it first needs it. A replay would get other numbers than the run before.
+  // Jest calls `Math.random` to sort a source map when it first formats a stack trace. That call must not use the
+  // seeded generator, or a replay would get different numbers than the first run.
   const prepare = Reflect.get(Error, 'prepareStackTrace') as (...args: unknown[]) => unknown
   const prepareOutside = (...args: unknown[]): unknown => {
     isVirtual = false
@@ -88,8 +89,8 @@ function dateFromNow(): DateConstructor {
 }
 
 /**
- * These run under fake timers, too. What a callback throws becomes a rejection, which fails the run: an exception would leave
- * Node's queue of ticks half processed.
+ * Versions of `nextTick` and `queueMicrotask` that also work under fake timers. An error in a callback becomes a
+ * rejection, which fails the run. As an exception it would leave Node's tick queue half processed.
  */
 function ticks(): Replacement[] {
   const tick = (callback: (...args: unknown[]) => void, ...args: unknown[]): void =>

@@ -3,7 +3,7 @@
  * kernel buffers of two hosts that can't reach each other. If one side closes, the other notices only after the
  * release.
  *
- * Owns: what waits. Must not know: why it is held.
+ * Owns: the waiting bytes and events. Must not know: why the connection is held.
  * Invariants: bytes and events keep their order; `onClose` comes once and last; nothing comes after `kill`.
  */
 import type { CloseReason, Conn, ConnEvents, Endpoint, Timers } from '@millrace/base'
@@ -29,7 +29,7 @@ export class MachineConn implements Conn {
   readonly remote: Endpoint
   readonly #timers: Timers
   readonly #onClosed: () => void
-  /** Null if the dial was made while held, and has not gone out yet. */
+  /** The real connection; null while a dial is being held back. */
   #real: Conn | null = null
   #events: ConnEvents | null = null
   #dial: (() => Conn) | null = null
@@ -42,7 +42,7 @@ export class MachineConn implements Conn {
   readonly #writes: Write[] = []
   readonly #arrived: (() => void)[] = []
   #waitingBytes = 0
-  /** The process was told to stop writing. */
+  /** `write` has returned false, so the process is waiting for a drain event. */
   #owesDrain = false
   /** The process's own receive buffer, if it supplied one. */
   #lent: Buffer | undefined

@@ -15,9 +15,9 @@ interface ChaosParts {
   readonly sleep: (ms: number) => Promise<void>
 }
 
-/** Two clocks stay less than an hour apart: brokers refuse records from further in the future. */
+/** Keeps any two clocks less than an hour apart, because brokers refuse records that are further in the future. */
 const JUMP_MS_MAX = 25 * 60_000
-/** A node can't get ready while the test keeps its controllers down. */
+/** Limits the final wait for restarted nodes, which never get ready if the test keeps the controllers down. */
 const READY_MS_MAX = 30_000
 /** A fault lasts up to one of these times: most are short, and some outlast a session. */
 const LENGTHS_MS = [500, 500, 2000, 2000, 5000, 5000, 15_000, 90_000]

@@ -138,7 +138,7 @@ export class RunningSimulation implements Simulation {
     this.#live.get(target).jumpClock(deltaMs)
   }
 
-  /** @throws Error after the run */
+  /** @throws Error if the simulation has ended */
   get #live(): SimMachines {
     if (this.#machines.test.isAlive) return this.#machines
     throw new Error('the simulation has ended: use sim only inside the function that simulate calls')

@@ -2,7 +2,7 @@
  * The machine of one node or application, and the faults that can hit it.
  *
  * Owns: the process that runs now. Must not know: what the process does.
- * Invariant: faults of one kind add up, so the end of one does not repair another.
+ * Invariant: faults of one kind add up, so ending one fault leaves the others in force.
  */
 import type { Env } from '@millrace/base'
 import type { SimNode, World } from '@millrace/sim'

@@ -31,7 +31,7 @@ const PORT = 9092
 const LAST_MOMENT_MS = 0.001
 
 const DEFAULTS = {
-  // The simulated hosts are not loopback.
+  // Needed because the simulated hosts are not loopback addresses.
   'allow.insecure': true,
   // A broker that starts during a fault waits for the repair.
   'initial.broker.registration.timeout.ms': 2 ** 31 - 1,
