@@ -1,6 +1,6 @@
 /**
- * IncrementalAlterConfigs: single keys of topics and brokers (KIP-339). A resource is changed as a whole or not at all;
- * what it would have afterwards must be valid together.
+ * IncrementalAlterConfigs: changes single keys of topics and brokers (KIP-339). Each resource is changed completely or
+ * not at all, and its resulting configuration must be valid as a whole.
  */
 import {
   ALL_BROKERS,
@@ -29,7 +29,7 @@ type Change = Resource['configs'][number]
 type Response = ResponseInputOf<'IncrementalAlterConfigs'>
 type Result = Response['responses'][number]
 
-/** Numbers of the protocol. */
+/** The numbers are those of Kafka's protocol. */
 export const Operation = { SET: 0, DELETE: 1, APPEND: 2, SUBTRACT: 3 } as const
 
 /** A resource's current configuration, and the keys that it may have. */
@@ -45,7 +45,8 @@ interface Target {
 /**
  * Errors per resource: INVALID_REQUEST (named twice, of an unknown type, an unknown operation, a key that needs a
  * restart, too long a value), UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION, BROKER_ID_NOT_REGISTERED,
- * INVALID_CONFIG, POLICY_VIOLATION (it would ruin an internal topic); for all POLICY_VIOLATION when the request sets too much at once.
+ * INVALID_CONFIG, POLICY_VIOLATION (the change would damage an internal topic). Every resource gets POLICY_VIOLATION if
+ * the request sets too much at once.
  */
 export function handleIncrementalAlterConfigs(
   request: Request,

@@ -26,15 +26,18 @@ type PartitionRequest = Request['topics'][number]['partitions'][number]
 type Response = ResponseInputOf<'AlterPartition'>
 type PartitionResponse = NonNullable<Response['topics']>[number]['partitions'][number]
 
-/** A `leadershipRefusal` of a sound replica: the leader epoch was given to an earlier process of the broker. */
+/**
+ * `leadershipRefusal` code: the replica is intact, but the leader epoch was given to an earlier process of its broker.
+ */
 const EPOCH_OF_ANOTHER_PROCESS = 3
-/** A `leadershipRefusal` of a sound replica that can store nothing more. */
+/** `leadershipRefusal` code: the replica is intact, but its disk is full. */
 const DISK_FULL = 5
 
 /**
- * Errors: STALE_BROKER_EPOCH; by partition UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION, FENCED_LEADER_EPOCH (another
- * leads by now), NOT_CONTROLLER (the leader knows more than this controller), INVALID_UPDATE_VERSION, INVALID_REQUEST,
- * INELIGIBLE_REPLICA, NEW_LEADER_ELECTED (the change was made, and ended the leader epoch that it was asked for in).
+ * Errors: STALE_BROKER_EPOCH; per partition UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION, FENCED_LEADER_EPOCH (there is
+ * a newer leader), NOT_CONTROLLER (the leader has newer metadata than this controller), INVALID_UPDATE_VERSION,
+ * INVALID_REQUEST, INELIGIBLE_REPLICA, NEW_LEADER_ELECTED (the change was made, and it ended the request's leader
+ * epoch).
  */
 export function handleAlterPartition(request: Request, context: DecisionContext): Decision<Response> {
   const { image } = context
@@ -129,7 +132,7 @@ function changed(
 
 /**
  * A replica that must not lead also leaves the ISR, unless it is the last one that may have every record. It is elected
- * again only if it merely needs a new epoch and no other replica can lead.
+ * again only if its reason was `EPOCH_OF_ANOTHER_PROCESS`, which a new epoch fixes, and no other replica can lead.
  */
 function refused(
   brokerId: NodeId,
@@ -145,7 +148,10 @@ function refused(
   return failed(asked, ErrorCode.NEW_LEADER_ELECTED)
 }
 
-/** As in a controlled shutdown: the leader goes only if an in-sync replica can follow it, and it stays trusted. */
+/**
+ * As in a controlled shutdown, the leader steps down only if another in-sync replica can take over. It is not marked as
+ * `distrusted`.
+ */
 function handedOver(
   located: LocatedPartition,
   asked: PartitionRequest,

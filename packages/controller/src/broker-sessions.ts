@@ -20,7 +20,7 @@ export interface BrokerSessionsConfig {
   readonly sessionTimeoutMs: number
   /** Delay before a guess takes effect, after the first wrong guess. */
   readonly wrongGuessDelayMs: number
-  /** After how much time without a wrong guess the earlier ones are forgotten. */
+  /** Earlier wrong guesses are forgotten after this long without a new one. */
   readonly wrongGuessForgottenMs: number
 }
 
@@ -133,7 +133,7 @@ export class BrokerSessions {
     return next === TOLD ? null : next
   }
 
-  /** Null when the controller has not heard from it since it became active. */
+  /** Null if this controller has not heard from the broker since becoming active. */
   lastHeardMs(brokerId: NodeId): number | null {
     return this.#sessions.get(brokerId)?.lastHeardMs ?? null
   }

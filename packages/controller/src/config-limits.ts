@@ -1,4 +1,7 @@
-/** How much configuration a request may set: all of it is kept in memory by every node, and goes to disk as one append. */
+/**
+ * Limits how much configuration one request may set, because every node keeps it in memory and it is written in one
+ * append.
+ */
 import { ErrorCode } from '@millrace/protocol'
 import { type Refusal, refusal } from './decision.ts'
 
@@ -12,7 +15,7 @@ const REQUEST_LENGTH_MAX = 2 ** 20
 /** Limit on one value, as in Kafka. */
 const VALUE_LENGTH_MAX = 32_767
 
-/** @returns why the request as a whole is refused: POLICY_VIOLATION; null when it is not */
+/** @returns POLICY_VIOLATION for the whole request if it sets too much; otherwise null */
 export function tooMuchConfig(
   resources: readonly { readonly configs: readonly ConfigSetting[] }[],
 ): Refusal | null {

@@ -1,4 +1,4 @@
-/** The handlers of all requests that the controller decides, from clients and brokers: one file each, and this list. */
+/** Lists the handlers of all requests that the controller decides, from clients and brokers. Each has its own file. */
 import type { ApiNameOn, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { handleAllocateProducerIds } from './allocate-producer-ids.ts'
 import { handleIncrementalAlterConfigs } from './alter-configs.ts'

@@ -1,4 +1,4 @@
-/** CreatePartitions: more partitions for topics that exist. There is no way to have fewer. */
+/** CreatePartitions: adds partitions to existing topics. Partitions can't be removed. */
 import type { MetadataImage, MetadataRecord, TopicImage } from '@millrace/metadata'
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { type Decision, type DecisionContext, isRefusal, type Refusal, refusal } from './decision.ts'

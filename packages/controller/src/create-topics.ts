@@ -44,9 +44,10 @@ export function topicIdsNeeded(request: Request, config: ControllerConfig): numb
 }
 
 /**
- * Errors per topic: INVALID_TOPIC_EXCEPTION, TOPIC_ALREADY_EXISTS, INVALID_REQUEST (named twice, both numbers and an
- * assignment, too long a value), INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR, INVALID_REPLICA_ASSIGNMENT,
- * INVALID_CONFIG, POLICY_VIOLATION (configs that would ruin an internal topic); for all topics POLICY_VIOLATION when the request asks for too much at once.
+ * Errors per topic: INVALID_TOPIC_EXCEPTION, TOPIC_ALREADY_EXISTS, INVALID_REQUEST (named twice, counts given together
+ * with an assignment, too long a value), INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR, INVALID_REPLICA_ASSIGNMENT,
+ * INVALID_CONFIG, POLICY_VIOLATION (configs that would damage an internal topic). Every topic gets POLICY_VIOLATION if
+ * the request asks for too much at once.
  */
 export function handleCreateTopics(request: Request, context: DecisionContext): Decision<Response> {
   const tooMuch = oversized(request, context.config)
@@ -84,7 +85,10 @@ export function handleCreateTopics(request: Request, context: DecisionContext): 
   return { records, response: { topics } }
 }
 
-/** Only the first topic gets the message: repeated for tens of thousands, it would be twenty times the request's size. */
+/**
+ * Only the first topic gets the error message. Repeating it for tens of thousands of topics would make the response
+ * twenty times the size of the request.
+ */
 function refusedAll({ topics }: Request, { errorCode, errorMessage }: Refusal): Result[] {
   return [...new Set(topics.map(({ name }) => name))].map((name, at) => ({
     name,

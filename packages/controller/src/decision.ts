@@ -1,6 +1,6 @@
 /**
- * What every decision of the controller has in common: what it may look at, and what comes out. A decision looks at
- * nothing else, so the same input gives the same records on any machine, at any time.
+ * The input and output types of the controller's decisions. A decision reads nothing but its input, so the same input
+ * gives the same records on any machine, at any time.
  */
 import type { ConfigOf, LeaderEpoch, NodeId, Offset, Uuid } from '@millrace/base'
 import type { ConfigEntries, ConfigTable, MetadataImage, MetadataRecord } from '@millrace/metadata'
@@ -18,7 +18,7 @@ export interface UncleanElection {
 /** Records to append, all or none. */
 export interface DecidedChanges {
   readonly records: readonly MetadataRecord[]
-  /** Elections among the records that may lose acknowledged records: to be logged and counted. Left out: none. */
+  /** The unclean elections among `records`, to be logged and counted. Omitted if there are none. */
   readonly uncleanElections?: readonly UncleanElection[]
 }
 
@@ -42,7 +42,10 @@ export interface DecisionContext {
 export interface LiveSessions {
   /** Whether the process was heard from within its session. */
   isAlive(brokerId: NodeId, brokerEpoch: number): boolean
-  /** Whether this controller has heard from it. A newly active controller assumes that all brokers are alive. */
+  /**
+   * Whether this controller itself has heard from the process. `isAlive` can be true without that, because a newly
+   * active controller assumes that all brokers are alive.
+   */
   isHeard(brokerId: NodeId, brokerEpoch: number): boolean
   /** The metadata offset that the process reported in its last heartbeat; null if it is not alive. */
   appliedOffset(brokerId: NodeId, brokerEpoch: number): Offset | null

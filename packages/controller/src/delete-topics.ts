@@ -14,7 +14,7 @@ type Request = RequestOf<'DeleteTopics'>
 type Response = ResponseInputOf<'DeleteTopics'>
 type Result = Response['responses'][number]
 
-/** What one item of the request says; the newer form may name a topic either way. */
+/** One topic in the request. The newer request form can identify it by name or by id. */
 interface Target {
   readonly name: string | null
   readonly topicId: Uuid
@@ -24,8 +24,8 @@ interface Target {
 type TopicKey = TopicImage | string
 
 /**
- * Errors per topic: UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, INVALID_REQUEST (twice, both ways, or neither),
- * POLICY_VIOLATION (an internal topic).
+ * Errors per topic: UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, INVALID_REQUEST (listed twice, given by both name and
+ * id, or by neither), POLICY_VIOLATION (an internal topic).
  */
 export function handleDeleteTopics(request: Request, { image }: DecisionContext): Decision<Response> {
   const records: MetadataRecord[] = []
@@ -62,7 +62,7 @@ export function handleDeleteTopics(request: Request, { image }: DecisionContext)
 }
 
 const NAMED_TWICE = refusal(ErrorCode.INVALID_REQUEST, 'The topic is named more than once in this request.')
-// The answer has the name or id beside the message, so all topics share one text.
+// These messages omit the topic's name and id, which the response already has, so all topics can share them.
 const UNKNOWN_NAME = refusal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'The topic does not exist.')
 const UNKNOWN_ID = refusal(ErrorCode.UNKNOWN_TOPIC_ID, 'There is no topic with this id.')
 

@@ -13,18 +13,21 @@ type Response = ResponseInputOf<'ElectLeaders'>
 type Result = Response['replicaElectionResults'][number]
 type PartitionResult = Result['partitionResult'][number]
 
-/** Numbers of the protocol. */
+/** The numbers are those of Kafka's protocol. */
 const ElectionType = { PREFERRED: 0, UNCLEAN: 1 } as const
 
-/** Later results have only their error code. A message is ten times the size of the entry that asked for it. */
+/**
+ * After this many error messages, results carry only an error code: a message is ten times the size of its entry in the
+ * request.
+ */
 const MESSAGES_MAX = 1000
 
 const ELECTED = { errorCode: ErrorCode.NONE, errorMessage: null }
 
 /**
  * Errors: INVALID_REQUEST (no such type of election); by partition UNKNOWN_TOPIC_OR_PARTITION, ELECTION_NOT_NEEDED,
- * PREFERRED_LEADER_NOT_AVAILABLE, ELIGIBLE_LEADERS_NOT_AVAILABLE. Asked for all partitions, those that need no election
- * are left out of the answer.
+ * PREFERRED_LEADER_NOT_AVAILABLE, ELIGIBLE_LEADERS_NOT_AVAILABLE. If the request is for all partitions, those that need
+ * no election are left out of the answer.
  */
 export function handleElectLeaders(request: Request, context: DecisionContext): Decision<Response> {
   const { electionType, topicPartitions } = request

@@ -1,6 +1,6 @@
 /**
- * A broker is fenced: its session has ended, its process is gone, or it asked for it (KIP-631). From then on it leads
- * nothing and no client is sent to it. Fencing a broker that lives is safe: it asks to be unfenced with its next heartbeat.
+ * Fences a broker, because its session expired, its process is gone, or it asked to be fenced (KIP-631). From then on
+ * it leads nothing and no client is sent to it. Fencing a live broker is safe: its next heartbeat asks to be unfenced.
  */
 import type { NodeId } from '@millrace/base'
 import type { BrokerImage } from '@millrace/metadata'
@@ -31,7 +31,7 @@ export function fenceBroker(
   return { ...fencing(broker, context), response: { fenced: true } }
 }
 
-/** @param broker not fenced */
+/** @param broker must not be fenced yet */
 export function fencing(
   { id: brokerId, epoch: brokerEpoch }: BrokerImage,
   context: Pick<DecisionContext, 'image' | 'config'>,

@@ -9,9 +9,9 @@ const METADATA_VERSION = 25
 const MIN_INSYNC_REPLICAS = 'min.insync.replicas'
 
 /**
- * For an empty log, before anything else: a reader must know at once whether it can read the rest. The minimum of in-sync
- * replicas that this controller was started with becomes the cluster's, because controllers and brokers must agree on it:
- * it decides which replicas out of sync may lead (KIP-966).
+ * The first records of an empty log. They come first so that a reader knows at once whether it can read the rest. They
+ * also make this controller's `min.insync.replicas` the cluster-wide value. Controllers and brokers must agree on that
+ * value, because it decides which out-of-sync replicas may lead (KIP-966).
  */
 export function firstRecords({ staticEntries }: Pick<ControllerConfig, 'staticEntries'>): MetadataRecord[] {
   const records: MetadataRecord[] = [

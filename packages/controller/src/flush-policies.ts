@@ -2,8 +2,8 @@
  * Whether a broker's crash may have lost acknowledged records, judged by the current flush policies and by those in
  * force while the process ran.
  *
- * Invariant: a change to a safer policy is recorded with the offset before it, until the topic is deleted. Processes
- * that registered up to that offset have acknowledged records under the earlier policy.
+ * Invariant: when a policy becomes safer, the last offset before the change is recorded, and kept until the topic is
+ * deleted. A process that registered at or before that offset has acknowledged records under the earlier policy.
  */
 import { NO_NODE, type NodeId } from '@millrace/base'
 import {
@@ -30,7 +30,7 @@ const OF_BROKER = 'log.flush.policy'
 /** Key in a config history: the last offset at which the policy was less safe. */
 const UNFLUSHED_UNTIL = 'unflushed.until'
 
-/** Stands for any broker that is not registered. It may have crashed too. */
+/** Placeholder for any broker that is not registered, because such a broker may have crashed too. */
 const UNREGISTERED: CrashedProcess = { brokerId: NO_NODE, epoch: -1, acknowledgesUnflushed: false }
 
 /** @param topic null stands for any topic that uses its brokers' policy */

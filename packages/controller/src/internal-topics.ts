@@ -17,7 +17,10 @@ export interface InternalTopicsGrowth {
   readonly partitions: number
 }
 
-/** Nothing happens to partitions that have as many replicas as they should, or as there are brokers. */
+/**
+ * Skips partitions that already have the configured replication factor, or as many replicas as there are available
+ * brokers.
+ */
 export function growInternalTopics(context: Known): Decision<InternalTopicsGrowth> {
   const topics = [...internalTopics(context.image)].flatMap((topic) => grown(topic, context) ?? [])
   if (topics.length === 0) return { records: [], response: { partitions: 0 } }
@@ -37,7 +40,7 @@ function* internalTopics({ topics }: MetadataImage): Generator<TopicImage> {
   }
 }
 
-/** Present replicas stay. The new order spreads the preferred leaders over all brokers. */
+/** Existing replicas are kept. The new order spreads the preferred leaders over all brokers. */
 function grown({ name, partitions }: TopicImage, { image, config }: Known): ReassignedTopic | null {
   const available = availableBrokers(image.brokers)
   const replicationFactor = Math.min(config.internalReplicationFactor, available.length)

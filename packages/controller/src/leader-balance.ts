@@ -10,11 +10,11 @@ import { PartitionChanges } from './partition-changes.ts'
 export interface LeaderBalance {
   /** How many partitions got their preferred leader. */
   readonly elections: number
-  /** There are more to elect: decide again soon. */
+  /** More partitions need an election, so another round should follow soon. */
   readonly isCutShort: boolean
 }
 
-/** Bounds the size of one append, and how many partitions stand still at once. */
+/** Bounds the size of one append, and the number of partitions that pause for a leader change at once. */
 const ELECTIONS_MAX = 1000
 
 /**
@@ -40,7 +40,7 @@ export function balanceLeaders(
 }
 
 interface Preference {
-  /** How many partitions it should lead. */
+  /** The number of partitions for which this broker is the preferred leader. */
   preferred: number
   /** The preferred partitions that it does not lead. */
   readonly strayed: LocatedPartition[]

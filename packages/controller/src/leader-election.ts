@@ -32,8 +32,9 @@ export function changesForNewProcess(
 }
 
 /**
- * For a broker that is about to be unregistered. Its replicas' directories are recorded first. Otherwise they would be
- * unknown when the leaders fail, and records that it has fetched onto a new disk would not count.
+ * For a broker that is about to be unregistered. The current log directories of its replicas are recorded first,
+ * because they are unknown once the registration is gone. Otherwise a replica that has caught up on a new disk would
+ * count as empty if the leader failed later.
  */
 export function changesForUnregistered(context: Context, brokerId: NodeId): PartitionChanges {
   const changes = changesForGone(context, brokerId)

@@ -39,7 +39,7 @@ export function placedAssignment(brokers: BrokersImage, placement: Placement): A
 
 /**
  * Checks an assignment that the client made.
- * @param replicationFactor that of the existing partitions; null: that of the first new one
+ * @param replicationFactor the existing partitions' replication factor; null: take it from the first new partition
  * @param firstPartition index of the first new partition, for messages
  */
 export function manualAssignment(
@@ -90,7 +90,7 @@ export function partitionRecords(
   firstPartition: number,
 ): MetadataRecord[] {
   return assignment.replicas.map((replicas, index) => {
-    // A full broker can't create the log. In the ISR it would hold up the first writes.
+    // A broker with a full disk can't create the log, so having it in the ISR would hold up the first writes.
     const isr = availableAmong(replicas.map((id) => brokers.get(id)!)).map(({ id }) => id)
     return metadataRecord('PartitionRecord', {
       partitionId: firstPartition + index,

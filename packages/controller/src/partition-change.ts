@@ -25,9 +25,9 @@ export interface PartitionRules extends DirectoryRules {
   readonly minInsyncReplicas: number
   /** `unclean.leader.election.enable` */
   readonly allowsUncleanElection: boolean
-  /** May be made leader. */
+  /** Whether the broker may be elected leader. */
   mayLead(id: NodeId): boolean
-  /** May go on leading: also a broker that is about to stop. */
+  /** Whether the broker may remain leader. Unlike `mayLead`, this is also true for a broker that is shutting down. */
   mayStayLeader(id: NodeId): boolean
 }
 
@@ -60,7 +60,7 @@ export interface WantedPartition {
 export interface PartitionChange {
   /** Null: nothing changes. */
   readonly record: MetadataRecordOf<'PartitionChangeRecord'> | null
-  /** As it is after the change. */
+  /** The partition after the change. */
   readonly partition: PartitionImage
   readonly isUncleanElection: boolean
 }
@@ -138,8 +138,8 @@ export function isrWithout(isr: readonly NodeId[], id: NodeId): readonly NodeId[
 type Members = Pick<Draft, 'replicas' | 'isr' | 'addingReplicas' | 'removingReplicas'>
 
 /**
- * A reassignment is complete when every replica of its target is in sync, those that were there before included (KIP-455).
- * Until then nothing is taken away: a copy that is up to date never makes room for one that is not.
+ * A reassignment is complete when every target replica is in sync, including those that were replicas before (KIP-455).
+ * Until then no replica is removed, so an up-to-date copy is never replaced by one that lags.
  */
 function completed(partition: PartitionImage, wanted: WantedPartition): Members {
   const { replicas = partition.replicas } = wanted
@@ -240,7 +240,7 @@ function elect(
   const lost = members.replicas.filter((id) => isLost(partition, id, rules))
   const isAllLost = lost.length === members.replicas.length
   const mayLead = (id: NodeId): boolean => (isAllLost || !lost.includes(id)) && rules.mayLead(id)
-  // Skip the clean election: any clean candidate was elected earlier and has refused.
+  // A requested unclean election skips the clean one: any clean candidate was elected earlier and has refused to lead.
   const clean = isWanted ? null : electClean(partition, members, wanted, { ...rules, mayLead })
   if (clean !== null) return clean
   if (isWanted || rules.allowsUncleanElection) {
@@ -270,8 +270,9 @@ function electClean(
 }
 
 /**
- * Ranks the candidates of an unclean election. Formerly eligible replicas probably still have most records. New
- * replicas may have only begun to fetch. Replicas that are still in sync or eligible were elected earlier and refused.
+ * Ranks the candidates of an unclean election, best first. Formerly eligible replicas come first, because they probably
+ * still have most records. Then come the ordinary replicas; those being added, which may have only begun to fetch;
+ * those still in sync or eligible, which were elected earlier and refused to lead; and the lost ones.
  */
 function uncleanCandidates(
   { lastKnownElr, eligibleLeaderReplicas }: PartitionImage,

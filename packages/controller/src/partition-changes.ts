@@ -60,7 +60,7 @@ export class PartitionChanges {
     return partition === undefined ? undefined : { topic, partitionId, partition }
   }
 
-  /** @returns the partition after the change; the very same if there was nothing to change */
+  /** @returns the partition after the change; the same object if there was nothing to change */
   change(located: LocatedPartition, wanted: WantedPartition): PartitionImage {
     const { topic, partitionId } = located
     const { record, partition, isUncleanElection } = changePartition(located, wanted, this.rules(topic))

@@ -18,7 +18,8 @@ export interface LevelRise {
 }
 
 /**
- * A fenced broker counts, because it may come back without an update. Unregistering it ends the wait.
+ * A fenced broker counts, because it may come back without an update. Once it is unregistered, it no longer holds the
+ * level back.
  * @param voters the level that each voter can read; 0 if it has not reported one
  */
 export function raiseFeatureLevel(

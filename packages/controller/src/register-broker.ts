@@ -22,10 +22,10 @@ type Request = RequestOf<'BrokerRegistration'>
 type Response = ResponseInputOf<'BrokerRegistration'>
 
 /**
- * The same process registering again gets the epoch that it has, and changes nothing.
+ * If the same process registers again, it gets its existing epoch and nothing changes.
  * Errors: INCONSISTENT_CLUSTER_ID, DUPLICATE_BROKER_REGISTRATION (another process of this id is running),
- * INVALID_REGISTRATION (no listener, doubled names or directories, no incarnation), UNSUPPORTED_VERSION (the broker's
- * software can't read what the cluster's feature levels allow).
+ * INVALID_REGISTRATION (no listener, duplicate listener names or directories, no incarnation id), UNSUPPORTED_VERSION
+ * (the broker's software can't read what the cluster's feature levels allow).
  */
 export function handleBrokerRegistration(request: Request, context: DecisionContext): Decision<Response> {
   const { image, sessions } = context
@@ -115,9 +115,10 @@ function isMalformed({ brokerId, incarnationId, listeners, logDirs }: Request): 
 }
 
 /**
- * Whether the registered process is still running. It is not if it is fenced or shutting down, or if the new process
- * found a clean mark of exactly this epoch (KIP-966). Nor is it if the new process has its disk and address, which only
- * one process can hold, and this controller has never heard from it: then all nodes crashed at once.
+ * Whether the registered process is still running. It counts as ended if it is fenced or shutting down, or if the new
+ * process found a clean mark with its epoch (KIP-966). It also counts as ended if this controller has never heard from
+ * it and the new process has the same disk and address, which only one process can hold. That happens when all nodes
+ * crash at once.
  */
 function isDuplicate(request: Request, registered: BrokerImage, sessions: LiveSessions): boolean {
   return (

@@ -1,11 +1,11 @@
-/** AlterConfigs: all configs of topics and brokers at once. What the request does not name goes back to its default. */
+/** AlterConfigs: replaces all configs of a topic or broker. Keys that the request omits go back to their defaults. */
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { handleIncrementalAlterConfigs, Operation } from './alter-configs.ts'
 import type { Decision, DecisionContext } from './decision.ts'
 
 type Request = RequestOf<'AlterConfigs'>
 
-/** The same as setting what is named and deleting the rest, errors included. */
+/** Behaves like an IncrementalAlterConfigs that sets the named keys and deletes the rest, with the same errors. */
 export function handleAlterConfigs(
   { resources, validateOnly }: Request,
   context: DecisionContext,

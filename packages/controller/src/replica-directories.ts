@@ -14,7 +14,7 @@ import { LOST_DIRECTORY, type PartitionImage } from '@millrace/metadata'
 export interface DirectoryRules {
   /** Log directory that the broker keeps its replicas in now; null: it is not registered. */
   directoryOf(id: NodeId): Uuid | null
-  /** Whether the broker still has this one. */
+  /** Whether the broker still has this log directory. */
   hasDirectory(id: NodeId, directory: Uuid): boolean
 }
 
@@ -34,7 +34,7 @@ export function isDirectoryOutdated(partition: PartitionImage, id: NodeId, rules
   return recordedDirectory(partition, id) !== rules.directoryOf(id)
 }
 
-/** What to record with a change of the partition. */
+/** The log directory of each replica, to be recorded with a change of the partition. */
 export function directoriesAfter(
   partition: PartitionImage,
   { replicas, leader }: Pick<PartitionImage, 'replicas' | 'leader'>,

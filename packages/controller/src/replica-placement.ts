@@ -1,6 +1,7 @@
 /**
- * Which brokers get the replicas of new partitions. Leaders go round the circle of brokers; the followers of one broker's
- * partitions are spread over all others, and those of one partition evenly over the racks (KIP-36).
+ * Chooses the brokers for the replicas of new partitions. Leaders are assigned round-robin. The followers of one
+ * broker's partitions are spread over all other brokers, and each partition's replicas are spread evenly over the racks
+ * (KIP-36).
  */
 import { assert, type NodeId } from '@millrace/base'
 import { type BrokerImage, type BrokersImage, isAvailable } from '@millrace/metadata'
@@ -25,15 +26,17 @@ export function availableAmong(brokers: readonly BrokerImage[]): BrokerImage[] {
   return withRoom.length > 0 ? withRoom : live
 }
 
-/** Brokers that get replicas only if there are too few others, in the hope that they come back or get room. */
+/**
+ * Brokers that get replicas only if there are too few others, in the hope that they come back or free some disk space.
+ */
 export function unavailableBrokers(brokers: BrokersImage): BrokerImage[] {
   const available = new Set(availableBrokers(brokers))
   return [...brokers.values()].filter((broker) => !available.has(broker))
 }
 
 /**
- * @param available at least one
- * @param unavailable get the last replicas, when the available ones do not suffice
+ * @param available must not be empty
+ * @param unavailable used for the last replicas if there are too few available brokers
  * @returns for each new partition its replicas, on distinct brokers, the preferred leader first
  */
 export function placeReplicas(

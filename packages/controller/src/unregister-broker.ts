@@ -1,6 +1,7 @@
 /**
  * UnregisterBroker: a broker that will not come back is forgotten (KIP-631). Its replicas stay assigned to it, until
- * partitions are reassigned or a broker of this id registers again. A broker that runs finds out by its next heartbeat.
+ * partitions are reassigned or a broker of this id registers again. If the broker is still running, it finds out from
+ * its next heartbeat.
  */
 import { ErrorCode, metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { type Decision, type DecisionContext, refusal } from './decision.ts'

@@ -8,11 +8,13 @@ type Features = Pick<
   'supportedFeatures' | 'finalizedFeaturesEpoch' | 'finalizedFeatures'
 >
 
-/** Kafka's own features are left out: without them clients keep to the older transaction protocol (KIP-890). */
+/**
+ * Kafka's own features are left out on purpose, so that clients keep using the older transaction protocol (KIP-890).
+ */
 export function describeFeatures(image: MetadataImage): Features {
   const level = featureLevel(image)
   return {
-    // Java clients before 3.9 throw at a minimum of 0.
+    // Java clients before 3.9 throw if `minVersion` is 0.
     supportedFeatures: [{ name: FEATURE_NAME, minVersion: 1, maxVersion: FEATURE_LEVEL_MAX }],
     finalizedFeaturesEpoch: image.position.lastOffset,
     finalizedFeatures:

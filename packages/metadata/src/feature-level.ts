@@ -2,11 +2,13 @@
  * The cluster's feature level (KIP-584): what may be written because every node can read it. The active controller raises it
  * when the last node is updated, and it never falls.
  *
- * Level 0: releases that know no levels. Level 1: nodes say what they can read, and registrations say whether a disk is full.
+ * Level 0: releases from before feature levels. Level 1: nodes report the highest level that they can read, and broker
+ * registrations record whether the disk is full.
  *
- * To add a record type, or a version of one: raise `FEATURE_LEVEL_MAX` (once in a release), enter the type in `RECORD_LEVELS`, and
- * let the decision that writes it ask `mayWrite` first. The metadata log refuses a record that comes too early. Anything else
- * that old nodes can't read, such as a new record of a coordinator, compares `featureLevel(image)` with its level.
+ * To add a record type, or a version of one: raise `FEATURE_LEVEL_MAX` (once in a release), enter the type in
+ * `RECORD_LEVELS`, and let the decision that writes it ask `mayWrite` first. The metadata log refuses a record that
+ * needs a higher level than the cluster has. Before writing anything else that old nodes can't read, such as a new
+ * coordinator record, check `featureLevel(image)`.
  */
 import type { MetadataRecord } from '@millrace/protocol'
 import type { BrokerFeature } from './image/brokers-image.ts'
@@ -58,7 +60,7 @@ export function unreadableLevel(record: MetadataRecord): string | null {
     : null
 }
 
-/** The message about a node that can read less than the cluster writes. */
+/** The error message for a node that can't read the cluster's feature level. */
 export function tooOld(readable: number, level: number): string {
   return `the node is too old for this cluster: it reads ${FEATURE_NAME} up to ${readable}, and the cluster is at ${level}. Update the node`
 }

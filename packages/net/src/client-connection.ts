@@ -35,8 +35,8 @@ export interface RequestOptions {
   /** Counted from now, or from the end of the throttling if the broker throttles this connection. */
   readonly timeoutMs: number
   /**
-   * If set, the request does not time out as long as bytes keep arriving on the connection. Instead the timeout restarts
-   * and this is called.
+   * If set, the request does not time out while bytes keep arriving on the connection: the timeout restarts, and this
+   * callback is called.
    */
   readonly onProgress?: (() => void) | undefined
   readonly signal?: AbortSignal | undefined
@@ -72,7 +72,7 @@ interface Pending {
 }
 
 interface Waiter {
-  /** Gets the body, and the pooled buffer under it if it has one. */
+  /** Receives the body, and the pooled buffer that backs it, if any. */
   resolve(body: ResponseOf<ApiName>, buffer: Buffer | null): void
   reject(error: unknown): void
 }
@@ -122,7 +122,7 @@ export class ClientConnection implements ConnEvents {
     return this.#mute.untilMs
   }
 
-  /** The address that this side has. */
+  /** The local address of the connection. */
   get local(): Endpoint {
     return this.#conn.local
   }

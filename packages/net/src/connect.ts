@@ -133,8 +133,8 @@ class Attempt {
   }
 
   #explained(error: unknown, wire: Wire): unknown {
-    // The request's timer and the connection's are due together, so report both alike. This happens with a suspended
-    // server, which accepts connections but never answers.
+    // The request timeout and the connect timeout expire together, so report both as a connection timeout. This happens
+    // with a suspended server, which accepts connections but never answers.
     if (error instanceof RequestTimeoutError) return new ConnectionError('timeout', error.endpoint)
     if (!(error instanceof ConnectionError) || (error.reason !== 'eof' && error.reason !== 'reset'))
       return error

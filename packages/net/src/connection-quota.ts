@@ -2,8 +2,8 @@
  * Limits the connections of a server. Clients and other nodes of the cluster have separate limits, so that a flood of
  * clients can't keep followers out.
  *
- * Only the first request shows whether a peer is a client or a node. If the client limit is reached, a new connection is a
- * guest until then.
+ * Only the first request shows whether a peer is a client or a node. Once the client limit is reached, a new connection
+ * is admitted provisionally, as a "guest", until its first request.
  *
  * Owns: the counts. Must not know: sockets, what a request is.
  * Invariants: at most `connectionsMax` clients, `connectionsPerIpMax` of them from one address, `NODES_MAX` nodes and
@@ -11,7 +11,7 @@
  */
 import type { ServerLimits } from './server-limits.ts'
 
-/** More than the shards of a large cluster need. Beyond it a node counts as a client. */
+/** Limit on connections from other nodes; more than a large cluster's shards need. Further ones count as clients. */
 const NODES_MAX = 1000
 const GUESTS_MAX = 64
 

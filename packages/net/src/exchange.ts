@@ -1,8 +1,8 @@
 /**
  * One request from its arrival to its response. It is a node in its connection's linked list of requests in flight.
  *
- * Invariants: each callback runs at most once. `onClosed` runs only before there is a response; `afterWritten` only once
- * the response was given or is known never to come.
+ * Invariants: each callback runs at most once. `onClosed` runs only before there is a response; `afterWritten` runs
+ * only once there is a response, or it is certain that there will be none.
  */
 import type { ApiName } from '@millrace/protocol'
 import type { ConnectedContext, Connection, Requester } from './request-context.ts'
@@ -23,7 +23,7 @@ export class Exchange implements ConnectedContext {
   /** When the handler returned, and when the response was ready. Set only with `metrics`. */
   handledAtMs = 0
   answeredAtMs = 0
-  /** Its bytes in the connection's `ProduceWindow`. */
+  /** The bytes that this request occupies in the connection's `ProduceWindow`. */
   produceBytes = 0
   next: Exchange | null = null
   previous: Exchange | null = null

@@ -59,12 +59,15 @@ export class FrameReader {
     this.frameBytesMax = options.frameBytesMax
   }
 
-  /** The length field that ended the stream: negative or above the cap. Nothing can be read after it. */
+  /**
+   * The invalid length field (negative or above the limit) that stopped the reader, or null. Nothing can be read after
+   * it.
+   */
   get badLength(): number | null {
     return this.#badLength
   }
 
-  /** Whether it holds bytes of an incomplete frame, or of one that `next` has not returned yet. */
+  /** Whether the reader holds bytes of an incomplete frame, or of one that `next` has not returned yet. */
   get holdsBytes(): boolean {
     return this.#held !== null
   }
@@ -212,7 +215,7 @@ export class FrameReader {
     this.#position += bytes
   }
 
-  /** Caps a declared size at twice the current buffer, or at this peer's largest frame so far. */
+  /** Caps a declared size at twice the current buffer or at this peer's largest frame so far, whichever is larger. */
   #roomFor(frameBytes: number): number {
     const have = this.#held === null ? 0 : this.#held.length
     return Math.min(frameBytes, Math.max(2 * have, this.#trustedBytes))

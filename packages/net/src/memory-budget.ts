@@ -58,7 +58,9 @@ export class RequestMemory {
     }
   }
 
-  /** Whether this account may receive more; one account becomes the one that may exceed the budget. */
+  /**
+   * Whether this account may receive more. Once the budget is used up, only the first account that asks may exceed it.
+   */
   admits(account: MemoryAccount): boolean {
     if (this.#usedBytes < this.#maxBytes) return true
     this.#exceeding ??= account
@@ -84,7 +86,7 @@ export class RequestMemory {
     return this.#usedBytes + bytes <= this.#maxBytes || this.#exceeding === account
   }
 
-  /** Grants or ends an account's right to a large read, until it asks again. */
+  /** Whether the account may make a large read. A grant lasts until the account's next call. */
   receivesAhead(account: MemoryAccount, isWanted: boolean): boolean {
     if (this.#ahead.size > 0) this.#ahead.delete(account)
     if (!isWanted || this.#ahead.size >= AHEAD_ACCOUNTS_MAX) return false
@@ -123,7 +125,7 @@ export class MemoryAccount implements MemoryBudget {
     return this.#memory.receivesAhead(this, isWanted)
   }
 
-  /** @returns false: stop reading, `resume` will be called */
+  /** @returns false if the connection must stop reading until `resume` is called */
   admits(): boolean {
     if (this.#memory.admits(this)) return true
     this.#memory.wait(this)

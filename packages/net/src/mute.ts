@@ -23,7 +23,7 @@ export class Mute {
     return this.#untilMs
   }
 
-  /** Resolves when the mute is over; null: there is none. */
+  /** Resolves when the mute is over; null if the connection is not muted. */
   get over(): Promise<void> | null {
     return this.#over?.promise ?? null
   }

@@ -1,6 +1,6 @@
 /**
  * A request that exceeds the server's size limit. It is read to its end and discarded, so that the client can finish
- * sending and read the error. After a hang-up the client would only send the same request again.
+ * sending and read the error. If we closed the connection instead, the client would only send the same request again.
  *
  * Owns: the head of the request, from which the response is built.
  */

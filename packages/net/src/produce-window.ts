@@ -8,10 +8,13 @@
 
 /** This many connections can use their whole window at once. */
 const FULL_WINDOWS = 4
-/** Beyond that, each connection keeps this share of its window. */
+/**
+ * Once the server has `FULL_WINDOWS` windows of unanswered bytes, each connection may use only this share of its
+ * window.
+ */
 const CROWDED_SHARE = 1 / 16
 
-/** The sum over all connections of one server. */
+/** Unanswered Produce bytes, summed over all connections of one server. */
 export interface UnansweredProduce {
   bytes: number
 }

@@ -4,9 +4,9 @@ import type { ApiName, DecodedRequest, LateAnswer, NoResponse, ResponseInputOf }
 import type { WireName } from './wire.ts'
 
 /**
- * Answers a request; returning a promise or a `LateAnswer` parks it. The request's bytes are views of receive memory. They
- * are valid until the server's `beforeReuse` has run, which is after this call and before any promise continues.
- * A throw or a rejection is a bug: it is logged, and the connection closed without an answer.
+ * Answers a request; returning a promise or a `LateAnswer` parks it. The request's bytes are views of receive memory.
+ * They are valid until the server's `beforeReuse` has run, which happens after this call returns and before any promise
+ * callback runs. A throw or a rejection is a bug: it is logged, and the connection closed without an answer.
  */
 export type Dispatch = (
   request: DecodedRequest,

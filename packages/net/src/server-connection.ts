@@ -87,11 +87,11 @@ export class ServerConnection implements Connection, ConnEvents {
   #closing = false
   #turnEndDue = false
   #requestSeen = false
-  /** The server has room for this peer. */
+  /** Whether the connection quota has admitted this peer. */
   #hasPlace = false
   /** When the arriving frame began; null between frames and while reading is paused. */
   #frameStartedAtMs: number | null = null
-  /** Deadline for more of that frame: at most `frameTimeoutMs` after its last chunk. */
+  /** Deadline for the next bytes of the arriving frame: at most `frameTimeoutMs` after its last chunk. */
   #frameDueMs = 0
   #lastActivityMs: number
   /** When the last handler returned. Set only with metrics. */
@@ -271,13 +271,15 @@ export class ServerConnection implements Connection, ConnEvents {
     this.#output.flush()
     this.#processing = false
     if (!this.#closing) this.#steer(nowMs, frames > 0)
-    // This round's own responses made room. No other event would come to process the remaining frames.
+    // Sending this round's responses made room for more requests. No other event would trigger the remaining frames, so
+    // schedule them now.
     if (wasFull && this.#mayDispatch()) this.#processAtTurnEnd()
   }
 
   /** @returns whether more frames may follow */
   #onBadLength(length: number): boolean {
-    // After a valid request, a large length is an oversized request. Before one, it is probably another protocol.
+    // A large length after a valid request means an oversized request. On a new connection it probably means another
+    // protocol.
     if (!this.#requestSeen || length < 0) {
       this.close(badLengthText(length))
       return false
@@ -406,7 +408,7 @@ export class ServerConnection implements Connection, ConnEvents {
 
   #onHandled(exchange: Exchange, { local }: ApiMetrics): void {
     const nowMs = this.#host.clock.monoMs()
-    // Requests of one read are handled one after another.
+    // Requests of one read are handled one after another, so don't count the time spent in the earlier ones' handlers.
     local.add(nowMs - Math.max(exchange.receivedAtMs, this.#lastHandledAtMs))
     this.#lastHandledAtMs = nowMs
     exchange.handledAtMs = nowMs
@@ -465,7 +467,7 @@ export class ServerConnection implements Connection, ConnEvents {
     this.#settle(exchange, chunks)
   }
 
-  /** The answer is there: sends it, or parks it behind earlier ones. */
+  /** Sends a finished response, or parks it until the earlier ones are sent. */
   #settle(exchange: Exchange, chunks: readonly Uint8Array[]): void {
     exchange.chunks = chunks
     if (!this.#wire!.ordered) this.#send(exchange, byteLength(chunks))

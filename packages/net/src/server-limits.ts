@@ -87,7 +87,7 @@ export const serverLimitsArea = configArea(
 export type ServerLimits = ConfigOf<typeof serverLimitsArea>
 
 /**
- * Each this many bytes of a request extend its deadline by a millisecond. So large requests get through slow uplinks, but a
- * peer can hold memory only by continuing to send.
+ * A request's deadline is extended by one millisecond for every this many bytes. So large requests get through slow
+ * uplinks, but a peer can hold memory only by continuing to send.
  */
 export const FRAME_BYTES_PER_MS_LEAST = 64

@@ -192,7 +192,7 @@ export class Server {
   #mayStay(connection: ServerConnection, clientId: string | null): boolean {
     const isNode = connection.wire === 'native' && isNodeClientId(clientId)
     if (this.#quota.mayStay(this.#connections.get(connection)!, isNode)) return true
-    // One line per sweep: a flood of connections must not become a flood of lines.
+    // Only count the refusal. The sweep logs one line for all of them, so a flood of connections can't flood the log.
     this.#refused += 1
     return false
   }

@@ -74,7 +74,7 @@ export function routeOf<N extends ApiName>(name: N): Route<RequestOf<N>, Respons
   return apiOf(name).route
 }
 
-/** What the request does to which resources. */
+/** The resources that the request touches, and its operation on each. */
 export function resourcesOf<N extends ApiName>(
   name: N,
   request: RequestOf<N>,
@@ -97,7 +97,7 @@ export function timeoutOf<N extends ApiName>(request: RequestOf<N>): number | nu
   return (request as { readonly timeoutMs?: number }).timeoutMs ?? null
 }
 
-/** What ApiVersions answers: nothing that is not served, except the old Produce versions that clients look for. */
+/** The versions that ApiVersions lists: those that are served, plus the old Produce versions that clients look for. */
 export function advertisedVersions(listener: ListenerType): ResponseInputOf<'ApiVersions'>['apiKeys'] {
   return apiNames
     .filter((name) => isServedOn(listener, name))

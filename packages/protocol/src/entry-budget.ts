@@ -1,8 +1,8 @@
 /**
  * Limits the total number of list entries in one request. A one-byte entry becomes objects of several hundred bytes in
  * the decoder, the handler and the answer, and all other clients of the thread wait meanwhile. So beyond a free
- * allowance, a request gets entries only in proportion to its size, as real names and partitions do. There is also a
- * maximum. An API's declaration can change both limits.
+ * allowance, the number of entries is limited in proportion to the request's size, which requests with real names and
+ * partitions satisfy. There is also an absolute maximum. An API's declaration can change both limits.
  */
 import { type ApiName, apiOf } from './apis.ts'
 import { DecodeError } from './decode-error.ts'
@@ -11,12 +11,12 @@ import type { TypeSpec } from './schema/field.ts'
 const FREE_ENTRIES = 20_000
 const BYTES_PER_ENTRY = 16
 const ENTRIES_MAX = 50_000
-/** Lists of replicas get no answer for each entry. */
+/** Entries of replica lists count for less, because the response has no entry for each of them. */
 const REPLICA_LISTS = /^(brokerIds|replicas|newIsr|newIsrWithEpochs)$/
-/** A topic's settings, and the names of requested settings, get no answer for each entry either. */
+/** Entries of config lists count for less too, for the same reason. */
 const CONFIG_LISTS = /^(configs|configurationKeys)$/
 
-/** @returns what one entry of this list counts for */
+/** @returns how much of the budget one entry of this list uses */
 export function entryWeight(name: string, element: TypeSpec): number {
   if (REPLICA_LISTS.test(name)) return element.kind === 'struct' ? 1 / 8 : 1 / 16
   if (CONFIG_LISTS.test(name)) return 1 / 4
@@ -24,7 +24,7 @@ export function entryWeight(name: string, element: TypeSpec): number {
 }
 
 export class EntryBudget {
-  /** For answers and records. */
+  /** Responses and log records have no limit. */
   static readonly UNLIMITED: EntryBudget = new EntryBudget(Infinity)
   readonly #max: number
   #left: number

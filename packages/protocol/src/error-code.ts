@@ -116,7 +116,7 @@ export const ErrorCode = {
 } as const
 
 export type ErrorName = keyof typeof ErrorCode
-/** A code of the table. A peer may send others, so decoded fields are plain numbers. */
+/** An error code from the table. A peer may send others, so decoded fields are plain numbers. */
 export type ErrorCode = (typeof ErrorCode)[ErrorName]
 
 export interface ErrorInfo {

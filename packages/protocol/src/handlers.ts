@@ -1,4 +1,4 @@
-/** What a node must have: one handler for each API of its listener. A missing one does not compile. */
+/** The handler types. A node needs one handler for each API of its listener; a missing handler is a compile error. */
 import type { ApiName, ApiNameOn, RequestOf, ResponseInputOf } from './apis.ts'
 import type { LateAnswer } from './late-answer.ts'
 import type { ListenerType } from './schema/route.ts'

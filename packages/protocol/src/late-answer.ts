@@ -2,7 +2,7 @@
  * A deferred answer without a promise: the waiting callback runs inside `give`. With a promise, a produce request that
  * is answered at the end of the same read callback would need a microtask turn and a write of its own.
  *
- * Invariant: it is given once, and passed on once.
+ * Invariant: `give` is called once, and the callback runs once.
  */
 import { assert } from '@millrace/base'
 

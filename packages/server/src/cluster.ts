@@ -2,7 +2,8 @@
  * A whole cluster in this process, for tests and for trying things out: controllers and brokers as they run in
  * production, with ports and data folders of their own, on one thread.
  *
- * Owns: the nodes, and their folder unless it was given. Invariant: a node keeps its address and its data over restarts.
+ * Owns: the nodes, and their folder unless the caller supplied it. Invariant: a node keeps its address and its data
+ * over restarts.
  */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -26,13 +27,13 @@ import type { RunningNode } from './node/node.ts'
 import { startConfigured } from './server.ts'
 
 export interface ClusterOptions {
-  /** How many; 3 when left out. Their ids are 101, 102, … */
+  /** Number of controllers; 3 by default. Their ids are 101, 102, … */
   readonly controllers?: number
-  /** How many; 3 when left out. Their ids are 1, 2, … */
+  /** Number of brokers; 3 by default. Their ids are 1, 2, … */
   readonly brokers?: number
   /** Parent of the nodes' data folders; it is kept after closing. Default: a temporary folder. */
   readonly data?: string
-  /** For every node: key and value, as in docs/config.md. */
+  /** Settings for every node, with the keys of docs/config.md. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>
   /** Silent when left out. */
   readonly log?: Logger
@@ -45,7 +46,7 @@ export interface ClusterNode {
   readonly listen: string
   /** Data folder. */
   readonly data: string
-  /** Null while it does not run. */
+  /** Null while the node is stopped. */
   readonly server: RunningNode | null
 }
 
@@ -95,7 +96,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
       ...TEST_SETTINGS,
       ...settings,
       ...(typeof http === 'string' && { 'http.listeners': listenersAtPlace(http, place, taken) }),
-      // Without controllers the node must refuse to start, not run alone.
+      // If the cluster has no controllers, a node must refuse to start instead of running standalone.
       'process.roles': role,
       ...nodeSettings(plan, id),
       'cluster.id': clusterId,

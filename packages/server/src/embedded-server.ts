@@ -1,4 +1,4 @@
-/** Servers inside another program: for tests, and for applications that bring their broker along. */
+/** Servers inside another program: for tests, and for applications that embed a broker. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -15,15 +15,15 @@ export interface ServerOptions {
   /** Keys of docs/config.md with their values: these win over file and environment. */
   readonly settings?: Settings
   readonly configFile?: string
-  /** Variables MILLRACE_…; none when left out. */
+  /** Environment variables named MILLRACE_…; none when left out. */
   readonly environment?: Readonly<Record<string, string | undefined>>
   /** Silent when left out. */
   readonly log?: Logger
 }
 
 /**
- * Starts a server in this process, with a broker's defaults: alone it is a whole cluster, with `process.roles` and
- * `controller.quorum.voters` it is part of one.
+ * Starts a server in this process, with a broker's defaults. By default it is a single-node cluster; with
+ * `process.roles` and `controller.quorum.voters` it joins a larger one.
  * @throws StartupError when it cannot start: configuration, data folder, address
  */
 export async function startServer(options: ServerOptions): Promise<RunningServer> {
@@ -70,8 +70,8 @@ export const TEST_SETTINGS = {
 const EMBEDDED_SETTINGS = { ...TEST_SETTINGS, listeners: '127.0.0.1:0' } as const
 
 /**
- * Starts a server for a test: in milliseconds, on this thread, in a temporary folder that goes away with it unless
- * `log.dirs` names one.
+ * Starts a server for a test, on this thread and within milliseconds. Unless `log.dirs` is set, its data is in a
+ * temporary folder that is removed when the server closes.
  *
  * @example
  * ```ts

@@ -1,6 +1,7 @@
 /**
- * A node as a process: configuration, log, signals, exit. A signal stops it cleanly: leaderships are handed over, requests
- * under way answered, logs flushed, the clean mark written. A second one ends it at once, as a crash would.
+ * A node as a process: configuration, log, signals, exit. A signal stops it cleanly: it hands over its leaderships,
+ * answers the requests in flight, flushes its logs and writes the clean mark. A second signal ends it at once, as a
+ * crash would.
  */
 import { DiskError, type Logger } from '@millrace/base'
 import { nodeHost, openFilesMax, tidyUpWhenCalm } from '@millrace/base/node'
@@ -51,7 +52,7 @@ export async function runNode(
   log.info({ uptimeMs: Math.round(performance.now()) }, `${nameOf(node)} has stopped cleanly`)
 }
 
-/** A broker may wait for a controller for a long time: a signal ends that, too. */
+/** Starts the node. A signal aborts the start, because a broker may wait a long time for a controller. */
 async function startUnlessStopped(
   loaded: LoadedConfig,
   log: Logger,

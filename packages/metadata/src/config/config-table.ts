@@ -1,6 +1,6 @@
 /**
- * A set of declared keys: which names exist, what an unknown one probably meant, and the typed values of a whole
- * configuration. Names keep the order of their declaration, which is the order of generated pages.
+ * A set of declared config keys. It knows which names exist, suggests a correction for an unknown name, and resolves a
+ * whole configuration to typed values. Names stay in declaration order, which the generated pages follow.
  */
 import {
   assert,
@@ -47,7 +47,7 @@ export class ConfigTable<Keys extends ConfigKeys = ConfigKeys> {
   }
 
   /**
-   * The typed values of a configuration: from each source in turn, else the default.
+   * Resolves each key to its typed value, from the first source that sets it, or else from its default.
    * @param sources text by name, most specific first; every entry of a known name has passed `invalidEntry`
    */
   resolve(...sources: readonly ReadonlyMap<string, string>[]): ConfigValues<Keys> {

@@ -29,7 +29,7 @@ type Request = RequestOf<'DescribeConfigs'>
 type Resource = Request['resources'][number]
 type Result = ResponseInputOf<'DescribeConfigs'>['results'][number]
 
-/** Type numbers of DescribeConfigs. Kafka knows enums as strings. */
+/** Type numbers of DescribeConfigs. Kafka has no enum type, so enums are reported as strings. */
 const TYPE_NUMBER: Readonly<Record<ConfigType, number>> = {
   boolean: 1,
   string: 2,

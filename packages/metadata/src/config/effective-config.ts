@@ -80,7 +80,7 @@ export function effectiveTopicConfig(
   const defaultValue = formatConfigValue(key, key.default)
   const synonyms: ConfigSynonym[] = inherited.map(({ name, value, source }) => ({ name, value, source }))
   if (own !== undefined) synonyms.unshift({ name, value: own, source: ConfigSource.TOPIC })
-  // As in Kafka, the default is listed as a synonym only if a broker key with the same unit carries it.
+  // As in Kafka, the default is listed as a synonym only if it comes from a broker key with the topic key's unit.
   const [primary, ...others] = topicConfigSynonyms(name)
   if (primary !== undefined && others.length === 0) {
     synonyms.push({ name: primary.name, value: defaultValue, source: ConfigSource.DEFAULT })
@@ -138,7 +138,7 @@ function isLeftOpen(brokerKey: string, value: string): boolean {
   return value.trim() === '' && topicDefaultKeys[brokerKey]?.nullable === true
 }
 
-/** "No limit", be it −1 or the largest number, is the same in every unit. */
+/** Converts a broker key's value to the topic key's unit. "No limit" (−1 or the largest number) stays unchanged. */
 function inTopicUnit(value: string, { factor }: TopicConfigSynonym): string {
   const count = Number(value)
   if (factor === 1 || count === -1) return value

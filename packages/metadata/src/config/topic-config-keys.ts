@@ -1,6 +1,6 @@
 /**
  * Every configuration key that a topic may have, with Kafka's names, meanings and defaults (Kafka 4.2), and one of our
- * own, `flush.policy`. A text says so where a key is accepted for compatibility and has no effect.
+ * own, `flush.policy`. If a key is accepted only for compatibility and has no effect, its description says so.
  */
 import {
   booleanKey,

@@ -16,7 +16,7 @@ export interface TopicConfigSynonym {
 interface SynonymDeclaration {
   readonly name: string
   readonly in?: 'minutes' | 'hours'
-  /** The broker key's default, if this key carries the default of the whole chain. */
+  /** The broker key's default. Set only on the key that supplies the default when no key of the chain is configured. */
   readonly default?: number
   /** Appended to the topic key's description. */
   readonly note?: string
@@ -81,7 +81,7 @@ const synonymsByTopicKey: ReadonlyMap<string, readonly TopicConfigSynonym[]> = n
   ]),
 )
 
-/** Broker keys behind a topic key, the one that wins first; empty for a key that brokers have no default for. */
+/** The broker keys that a topic key falls back on, highest priority first; empty if it has no broker-wide default. */
 export function topicConfigSynonyms(topicKey: string): readonly TopicConfigSynonym[] {
   return synonymsByTopicKey.get(topicKey) ?? NO_SYNONYMS
 }

@@ -2,8 +2,8 @@
  * The difference between two images, made by replaying records: the only way in which metadata ever changes. Controllers
  * replay what they decided, brokers what was committed, and both get the same image from the same records.
  *
- * Invariant: the base image stays as it is. A record that contradicts the base asserts: the log or our own code is
- * broken, and going on would let nodes drift apart.
+ * Invariant: the base image stays as it is. A record that contradicts the base fails an assertion: the log or our own
+ * code is broken, and going on would let nodes drift apart.
  */
 import { assert } from '@millrace/base'
 import type { MetadataRecord } from '@millrace/protocol'

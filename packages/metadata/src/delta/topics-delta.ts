@@ -13,7 +13,7 @@ import type { PersistentMapEditor } from '../image/persistent-map.ts'
 import { changedPartition } from './changed-partition.ts'
 import { collisionKey } from '../topic-name.ts'
 
-/** What became of one topic that exists after the delta. */
+/** The changes to one topic that exists after the delta. */
 export interface TopicDelta {
   readonly name: string
   readonly id: Uuid
@@ -48,7 +48,7 @@ export class TopicsDelta {
     return this.#changed
   }
 
-  /** Topics of the base that are gone, as they were. */
+  /** The deleted topics, as they were in the base image. */
   get deleted(): ReadonlyMap<Uuid, TopicImage> {
     return this.#deleted
   }

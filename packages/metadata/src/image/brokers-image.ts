@@ -49,7 +49,7 @@ export function hasDirectory(broker: BrokerImage | undefined, directory: Uuid): 
   return logDirs.length === 0 || directory === UNASSIGNED_DIRECTORY || logDirs.includes(directory)
 }
 
-/** May get replicas and leaderships. */
+/** Whether the broker may get new replicas and leaderships. */
 export function isAvailable(broker: BrokerImage): boolean {
   return !broker.fenced && !broker.inControlledShutdown
 }

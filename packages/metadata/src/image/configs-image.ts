@@ -7,8 +7,8 @@ export const ConfigResourceType = { TOPIC: 2, BROKER: 4 } as const
 export type ConfigResourceType = (typeof ConfigResourceType)[keyof typeof ConfigResourceType]
 
 /**
- * What the controller remembers of how a topic, or a broker, was configured. Kafka knows no such types, and no client can ask
- * for them.
+ * Resource types under which the controller stores facts about the earlier configuration of a topic or broker. Kafka
+ * has no such types, and clients can't query them.
  */
 export const ConfigHistoryType = { TOPIC: 102, BROKER: 104 } as const
 
@@ -51,7 +51,7 @@ export class ConfigsImage {
     }
   }
 
-  /** For the delta, which replays into it. */
+  /** The underlying map, from which a delta builds the next image. */
   map(): PersistentMap<ConfigEntries> {
     return this.#byResource
   }

@@ -19,7 +19,7 @@ export function imageDifferenceRecords(from: MetadataImage, to: MetadataImage): 
   return [
     ...featureDifference(from, to),
     ...brokersDifference(from, to),
-    // Names must be free before they are taken again.
+    // Removals come first, because a new topic may reuse a removed topic's name.
     ...removedTopics(from, to),
     ...topicsDifference(from, to),
     ...configsDifference(from, to),

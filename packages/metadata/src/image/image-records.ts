@@ -23,7 +23,7 @@ export function* imageRecords(image: MetadataImage): IterableIterator<MetadataRe
   if (image.nextProducerId > 0) yield producerIdsRecord(image.nextProducerId)
 }
 
-/** The broker that got the last block no longer matters. */
+/** The record names no broker, because it no longer matters which one got the last block of ids. */
 export function producerIdsRecord(nextProducerId: number): MetadataRecord {
   return metadataRecord('ProducerIdsRecord', { brokerId: NO_NODE, brokerEpoch: -1, nextProducerId })
 }

@@ -9,7 +9,7 @@ import { assert } from '@millrace/base'
 type Bucket<V> = ReadonlyMap<string, V>
 
 const BUCKETS_MIN = 16
-/** Mean entries of a bucket above which their number is doubled. */
+/** The number of buckets is doubled when they hold more than this many entries on average. */
 const BUCKET_ENTRIES_MAX = 16
 
 export class PersistentMap<V> {
@@ -104,7 +104,7 @@ export class PersistentMapEditor<V> {
   #draft(key: string): Map<string, V> {
     assert(!this.#done, 'an editor that is done changes nothing')
     if (this.#drafts === null) {
-      // The cast is what ownership allows: only indexes in #owned are ever written through it.
+      // The cast is safe: only indexes in #owned are ever written through it.
       this.#drafts = this.#buckets.slice() as Map<string, V>[]
       this.#buckets = this.#drafts
     }

@@ -86,7 +86,7 @@ export class TopicsImage {
     }
   }
 
-  /** For the delta, which replays into them. */
+  /** The underlying maps, from which a delta builds the next image. */
   maps(): {
     readonly byName: PersistentMap<TopicImage>
     readonly byId: PersistentMap<TopicImage>

@@ -1,5 +1,5 @@
 /**
- * AlterPartitionReassignments: partitions move to other brokers, or a move that is going on is called off (KIP-455).
+ * AlterPartitionReassignments: moves partitions to other brokers, or cancels a move in progress (KIP-455).
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bool, int16, int32, nodeId, string, struct } from '../schema/field.ts'

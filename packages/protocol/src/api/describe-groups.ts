@@ -1,6 +1,6 @@
 /**
- * DescribeGroups: state and members of classic groups. Up to version 5 a group that doesn't exist is one in state Dead;
- * later it is GROUP_ID_NOT_FOUND (KIP-1043).
+ * DescribeGroups: state and members of classic groups. Up to version 5 an unknown group is reported in state Dead;
+ * later versions return GROUP_ID_NOT_FOUND (KIP-1043).
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bool, bytes, int16, int32, string, struct } from '../schema/field.ts'

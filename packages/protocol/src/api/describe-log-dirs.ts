@@ -38,7 +38,7 @@ export const describeLogDirs = defineApi({
                 partitionSize: int64(),
                 /** Records between the end of this replica and the high watermark, or −1 when not known. */
                 offsetLag: int64(),
-                /** Whether it is moved to this directory from another of the same broker. */
+                /** Whether the replica is being moved to this directory from another directory of the same broker. */
                 isFutureKey: bool({ default: false }),
                 /** The followers, if this broker leads the partition. Not part of Kafka's schema. */
                 followers: array(

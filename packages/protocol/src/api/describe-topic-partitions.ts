@@ -39,7 +39,7 @@ export const describeTopicPartitions = defineApi({
             leaderEpoch: leaderEpoch({ default: NO_LEADER_EPOCH }),
             replicaNodes: array(nodeId()),
             isrNodes: array(nodeId()),
-            /** Null: the cluster does not keep track of them. */
+            /** Null if the cluster does not track eligible leader replicas. */
             eligibleLeaderReplicas: array(nodeId(), { nullable: '0+', default: null }),
             /** Replicas that were eligible until they stopped uncleanly. */
             lastKnownElr: array(nodeId(), { nullable: '0+', default: null }),

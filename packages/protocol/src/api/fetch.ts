@@ -91,7 +91,7 @@ export const fetch = defineApi({
   response: {
     throttleTimeMs: int32({ versions: '1+', default: 0, ignorable: true }),
     errorCode: int16({ versions: '7+', default: 0, ignorable: true }),
-    /** 0: no session; the next request has to be complete again. */
+    /** 0: no fetch session, so the next request must list all partitions again. */
     sessionId: int32({ versions: '7+', default: 0 }),
     responses: array(
       struct({
@@ -104,7 +104,10 @@ export const fetch = defineApi({
             highWatermark: offset(),
             lastStableOffset: offset({ versions: '4+', default: NO_OFFSET, ignorable: true }),
             logStartOffset: offset({ versions: '5+', default: NO_OFFSET, ignorable: true }),
-            /** Largest epoch and its end offset below which the follower agrees (KIP-595). */
+            /**
+             * Set if the follower's log has diverged: the last epoch that both logs may share, and its end offset on
+             * the leader (KIP-595).
+             */
             divergingEpoch: struct(
               {
                 epoch: leaderEpoch({ default: NO_LEADER_EPOCH }),
@@ -135,7 +138,9 @@ export const fetch = defineApi({
             }),
             preferredReadReplica: nodeId({ versions: '11+', default: NO_NODE, ignorable: true }),
             records: records({ nullable: '0+' }),
-            /** Which fetch of a follower this answers; −1: a consumer's. Not part of Kafka's schema. */
+            /**
+             * The `fetchId` of the follower's fetch that this answers; −1 for a consumer. Not part of Kafka's schema.
+             */
             fetchId: int64({ versions: '17+', tag: 10_000, default: -1, ignorable: true }),
             /**
              * Port of the shard that owns the partition, if another shard was asked; 0: none. Not part of Kafka's
@@ -169,7 +174,8 @@ export const fetch = defineApi({
     slice: (slice, sliceCount) => ({
       ...slice,
       maxBytes: Math.ceil(slice.maxBytes / sliceCount),
-      // If all slices together have `minBytes`, at least one has its part. So a response may be early, but never late.
+      // If all slices together have `minBytes`, at least one slice has its share. So a response may be early, but never
+      // late.
       minBytes: Math.ceil(slice.minBytes / sliceCount),
     }),
     merge: (answers) => ({

@@ -1,7 +1,8 @@
 /**
- * JoinGroup: a member of a classic group joins, or comes back for the next generation. The answer waits until the generation
- * is complete; its leader then gets all members with their metadata. A first join without a member id gets one to join again
- * with from version 4 on (KIP-394); static members have a group.instance.id (KIP-345).
+ * JoinGroup: a member joins a classic group, or rejoins it for the next generation. The response waits until the
+ * generation is complete; the group's leader then gets all members with their metadata. From version 4 on, a first join
+ * without a member id is answered with an id, and the member must join again with it (KIP-394). Static members have a
+ * group.instance.id (KIP-345).
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bool, bytes, int16, int32, string, struct } from '../schema/field.ts'
@@ -40,7 +41,7 @@ export const joinGroup = defineApi({
     /** The leader keeps the group's assignment and must not compute another (KIP-814). */
     skipAssignment: bool({ versions: '9+', default: false }),
     memberId: string(),
-    /** For the leader; empty for others. */
+    /** All members, in the response to the group's leader; empty for other members. */
     members: array(
       struct({
         memberId: string(),

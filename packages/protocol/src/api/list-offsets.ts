@@ -1,6 +1,6 @@
 /**
- * ListOffsets: the offset of a point in time, or of an end of the log, of each partition.
- * Special timestamps: −1 the end, −2 the start, −3 the record with the largest timestamp (version 7+).
+ * ListOffsets: finds each partition's offset for a timestamp, or the start or end of its log. Special timestamps: −1
+ * the end, −2 the start, −3 the record with the largest timestamp (version 7+).
  */
 import { NO_LEADER_EPOCH, NO_NODE, NO_OFFSET, NO_TIMESTAMP } from '@millrace/base'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'

@@ -1,6 +1,6 @@
 /**
- * Metadata: brokers with their addresses, topics with their partitions, leaders and replicas.
- * In version 0 an empty list of topics asks for all of them; from version 1 on null does, and an empty list for none.
+ * Metadata: brokers with their addresses, topics with their partitions, leaders and replicas. In version 0 an empty
+ * topic list asks for all topics. From version 1 on, null asks for all and an empty list for none.
  */
 import { NO_LEADER_EPOCH, NO_NODE, ZERO_UUID } from '@millrace/base'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'

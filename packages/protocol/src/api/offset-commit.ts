@@ -1,6 +1,6 @@
 /**
- * OffsetCommit: a consumer group's position in partitions. Without member and generation, for groups that have no members.
- * Topics have ids instead of names from version 10 on (KIP-848).
+ * OffsetCommit: stores a consumer group's position in partitions. A commit without member id and generation is for a
+ * group that has no members. From version 10 on, topics are given by id instead of by name (KIP-848).
  */
 import { NO_LEADER_EPOCH, NO_TIMESTAMP, ZERO_UUID } from '@millrace/base'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'

@@ -8,7 +8,7 @@ export const offsetDelete = defineApi({
   name: 'OffsetDelete',
   servedBy: { broker: 'group-coordinator' },
   versions: '0',
-  // Kafka 4.4 makes version 1 the first one (KIP-1313).
+  // Kafka 4.4 adds version 1, the first flexible version (KIP-1313).
   flexible: '1+',
   served: '0',
   request: {

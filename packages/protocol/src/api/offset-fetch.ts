@@ -16,7 +16,7 @@ export const offsetFetch = defineApi({
   flexible: '6+',
   served: '1-10',
   clientThrottlesFrom: 4,
-  // A topic with a short name and one partition has too few bytes to pay for its entries.
+  // The default entry budget per byte is too low for many topics with short names and one partition each.
   entries: { max: 150_000, share: 5 / 4 },
   request: {
     groupId: string({ versions: '0-7', default: '', ignorable: true }),

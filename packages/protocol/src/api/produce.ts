@@ -1,7 +1,6 @@
 /**
- * Produce: appends record batches, one for each partition.
- * Versions 0–2 carry message formats older than v2 (KIP-98). Old clients look for them before they compress, so they
- * are advertised, but requests in them are refused.
+ * Produce: appends record batches, one for each partition. Versions 0–2 carry message formats older than v2 (KIP-98).
+ * Old clients compress only if these versions are advertised, so we advertise them but refuse requests that use them.
  */
 import { NO_LEADER_EPOCH, NO_NODE, NO_OFFSET, NO_TIMESTAMP, ZERO_UUID } from '@millrace/base'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'

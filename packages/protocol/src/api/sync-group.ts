@@ -21,7 +21,7 @@ export const syncGroup = defineApi({
     groupInstanceId: string({ versions: '3+', nullable: '3+', default: null }),
     protocolType: string({ versions: '5+', nullable: '5+', default: null, ignorable: true }),
     protocolName: string({ versions: '5+', nullable: '5+', default: null, ignorable: true }),
-    /** From the leader; empty from others. */
+    /** Every member's assignment, sent by the group's leader; empty in other members' requests. */
     assignments: array(struct({ memberId: string(), assignment: bytes() })),
   },
   response: {

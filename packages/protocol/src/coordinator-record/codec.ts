@@ -22,7 +22,7 @@ export interface EncodedCoordinatorRecord {
   readonly value: Uint8Array | null
 }
 
-/** A type that this software doesn't know, as a newer version or Kafka's share groups write them. Loading skips it. */
+/** A record of an unknown type, written by a newer version or by Kafka's share groups. Loading skips it. */
 export interface UnknownCoordinatorRecord {
   readonly kind: 'unknown-record'
   readonly recordType: number

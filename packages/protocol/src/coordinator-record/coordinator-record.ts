@@ -1,6 +1,6 @@
 /**
- * The records of `__consumer_offsets` that this software knows, as one union told apart by `type`: Kafka's name of the record.
- * The log is compacted, so the last record of a key holds its state; one without a value deletes it.
+ * The records of `__consumer_offsets` that this software knows, as one union told apart by `type`: Kafka's name of the
+ * record. The log is compacted, so the last record of a key holds its state; a record without a value deletes the key.
  */
 import { defaultsFor, type RecordInput, type RecordKey, type RecordValue } from '../schema/define-record.ts'
 import type { RecordSchema } from '../schema/define-record.ts'

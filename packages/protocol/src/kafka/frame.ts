@@ -32,7 +32,8 @@ const writer = new KafkaWriter()
 
 /**
  * Refuses versions that are declared but not served.
- * @param isCut the frame's end is missing: records come out empty, and it is corrupt unless only they were cut off
+ * @param isCut whether the frame's end is missing. Cut-off records decode as empty; if anything else was cut off, the
+ * frame is corrupt.
  */
 export function decodeKafkaRequest(frame: Buffer, isCut = false): DecodedRequest | BadRequest {
   return orCorrupt(() => {
@@ -74,8 +75,8 @@ export function encodeKafkaResponse<N extends ApiName>(
 }
 
 /**
- * The answer to an ApiVersions request of a version that is not served: in version 0, which every client reads, and
- * with the versions of ApiVersions itself, so that the client can ask again (KIP-511).
+ * The response to an ApiVersions request in an unsupported version. It is encoded in version 0, which every client
+ * reads, and lists the supported versions of ApiVersions, so that the client can ask again (KIP-511).
  */
 export function encodeUnsupportedApiVersions(correlationId: number): Uint8Array[] {
   const { key, advertised } = apiOf('ApiVersions')
@@ -97,7 +98,7 @@ export function encodeKafkaRequest<N extends ApiName>(
   writer.int16(apiOf(api).key)
   writer.int16(version)
   writer.int32(header.correlationId)
-  // Never compact, so that a broker can read it whatever the version.
+  // The client id never uses the compact encoding, so that a broker can read it whatever the version.
   if (header.clientId === null) writer.int16(-1)
   else writer.string(header.clientId, false)
   if (codec.flexible) writer.uvarint(0)

@@ -1,6 +1,6 @@
 /**
  * Reads the primitive types of Kafka's protocol from a frame, in order. Every read checks what is left of the frame;
- * every length is checked before anything is made of it. Failures throw a `DecodeError`.
+ * every length is checked before it is used. Failures throw a `DecodeError`.
  *
  * Lengths come in two encodings: int16 or int32, or in flexible versions an unsigned varint of length + 1
  * ("compact", KIP-482). Both yield −1 for null.
@@ -11,7 +11,10 @@ import { EntryBudget } from '../entry-budget.ts'
 import { CACHED_TEXT_BYTES, cachedAscii, cachedUuid } from './text-cache.ts'
 
 const TWO_32 = 2 ** 32
-/** Three empty tag sections, for a partition, its topic and the request. Too short for one more partition. */
+/**
+ * Appended to a cut-off frame: three empty tag sections, which end the partition, its topic and the request. They are
+ * too short to be misread as another partition.
+ */
 const ENDS_AFTER_RECORDS = Buffer.alloc(3)
 
 export class KafkaReader {
@@ -19,7 +22,7 @@ export class KafkaReader {
   position: number
   /** Exclusive. Narrowed while a tagged field is read. */
   end: number
-  /** For all arrays together. */
+  /** The entry budget that all arrays of the frame share. */
   entries: EntryBudget = EntryBudget.UNLIMITED
   /** The frame was cut off somewhere inside records. */
   private isCut = false

@@ -22,7 +22,7 @@ function compile({ fields, flexible }: RecordSchema, version: number): MessageCo
 
 const keyCodecs = new Map<RecordSchema, MessageCodec>()
 
-/** The key's fields behind the type. Kafka has one version of each, in the plain encoding. */
+/** The codec for the key's fields, which follow the type. In Kafka each key has a single, non-flexible version. */
 export function recordKeyCodec(schema: RecordSchema): MessageCodec {
   let codec = keyCodecs.get(schema)
   if (codec === undefined) {

@@ -50,7 +50,7 @@ function isPlain(field: FieldSpec, { version }: WireFormat): boolean {
 type TagDecoder = (tag: number, reader: KafkaReader, value: Struct) => boolean
 
 function readTags(reader: KafkaReader, value: Struct, readTag: TagDecoder): void {
-  // Nearly always there are none: one byte.
+  // There are nearly always no tagged fields, which is encoded as a single zero byte.
   if (reader.remaining > 0 && reader.bytes[reader.position] === 0) reader.position++
   else reader.taggedFields((tag, tagged) => readTag(tag, tagged, value))
 }

@@ -31,7 +31,7 @@ export function structEncoder(fields: readonly FieldSpec[], format: WireFormat):
   }
 }
 
-/** Refuses values that the version has no place for; null when there can be none. */
+/** Makes a check that throws if a struct sets a field that this version lacks; null if no field needs the check. */
 function lossCheck(fields: readonly FieldSpec[], { version }: WireFormat): ((struct: Struct) => void) | null {
   const absent = fields
     .filter((field) => !field.ignorable && !includesVersion(field.versions, version))

@@ -10,7 +10,7 @@ export const CACHED_TEXT_BYTES = 64
 
 const texts: (string | undefined)[] = Array.from({ length: SLOTS }, () => undefined)
 
-/** @returns the text, or null when the bytes are not ASCII; at most `CACHED_TEXT_BYTES` of them */
+/** Takes at most `CACHED_TEXT_BYTES` bytes. @returns the text, or null if the bytes are not ASCII */
 export function cachedAscii(bytes: Buffer, start: number, end: number): string | null {
   let hash = 0
   let bits = 0

@@ -1,7 +1,7 @@
 /**
- * Writes the primitive types of Kafka's protocol. Messages are written one behind the other into slabs; what `finish`
- * returns are views of a slab that is never written there again, so they may wait in a socket's queue for as long as
- * it takes, without having been copied. Large `records` become chunks of their own and are never copied.
+ * Writes the primitive types of Kafka's protocol. Messages are written one after another into slabs. `finish` returns
+ * views of a slab, and those bytes are never overwritten, so they can wait in a socket's queue for any time without
+ * being copied. Large `records` become chunks of their own and are never copied.
  */
 import type { Uuid } from '@millrace/base'
 import { EncodeError } from '../message.ts'
@@ -22,7 +22,10 @@ export class KafkaWriter {
   private start = 0
   private chunks: Uint8Array[] = []
   private chunkBytes = 0
-  /** The message's four length bytes: in `first` once a chunk was cut off, else at `start`. */
+  /**
+   * The message's first chunk, which holds its four length bytes. Null until a chunk is cut off; until then they are at
+   * `start`.
+   */
   private first: Buffer | null = null
 
   /** Starts a message with room for its length. What an abandoned message left behind is overwritten. */
@@ -124,7 +127,7 @@ export class KafkaWriter {
     this.bytes[this.position++] = rest
   }
 
-  /** With its length, compact or int16. */
+  /** Writes a string with its length prefix, compact or int16. */
   string(value: string, compact: boolean): void {
     if (typeof value !== 'string') throw notA('string', value)
     const length = value.length
@@ -177,7 +180,10 @@ export class KafkaWriter {
     this.position = position
   }
 
-  /** With its length, compact or int32. Large ones are referenced: they must not change until they are sent. */
+  /**
+   * Writes bytes with their length prefix, compact or int32. Large values are not copied, so they must not change until
+   * they are sent.
+   */
   blob(value: Uint8Array, compact: boolean): void {
     const size = value.length
     if (compact) this.uvarint(size + 1)

@@ -29,7 +29,7 @@ export function encodeMetadataRecord(record: MetadataRecord): Uint8Array {
   writer.uvarint(schema.key)
   writer.uvarint(schema.versions.max)
   recordCodec(schema, schema.versions.max)!.encode(writer, record)
-  // No field is large enough to become a chunk of its own; the length in front is for requests.
+  // No field is large enough to become a chunk of its own; the length prefix is dropped because only requests need it.
   return writer.finish()[0]!.subarray(LENGTH_BYTES)
 }
 

@@ -5,7 +5,7 @@ import { defineRecord } from '../schema/define-record.ts'
 /** `leader` of a change that leaves the leader and its epoch as they are. */
 export const NO_LEADER_CHANGE = -2 as NodeId
 
-/** Some fields of a partition changed; null stands for those that did not. Naming a leader raises the leader epoch. */
+/** Some fields of a partition changed; the unchanged ones are null. Naming a leader raises the leader epoch. */
 export const partitionChangeRecord = defineRecord({
   key: 5,
   name: 'PartitionChangeRecord',

@@ -4,9 +4,9 @@
  *     u32 length · u16 header length · msgpack header · attachments
  *
  * A header length of 0xffff says that the true one follows as u32. The header is one array: API key, version,
- * correlation id, in requests the client id, and then the fields of the message. Versions mean what they mean on
- * Kafka's wire, but every field travels in all of them. Decoders take a frame without its four length bytes, encoders
- * return chunks that start with them.
+ * correlation id, in requests the client id, and then the fields of the message. Versions mean the same as on Kafka's
+ * wire, but every field is sent in every version. Decoders take a frame without its four length bytes, encoders return
+ * chunks that start with them.
  */
 import {
   apiNameOf,
@@ -48,7 +48,7 @@ export function encodeNativeRequest<N extends ApiName>(
   return packFrame(header, attachments)
 }
 
-/** Brokers name all their partitions at once, each with its replicas. */
+/** High, because a broker may list all its partitions in one request, each with an array of replicas. */
 const REQUEST_ARRAYS_MAX = 1_000_000
 /**
  * The header is unpacked before `EntryBudget` can count. So beyond a free allowance, the frame's size limits its
@@ -151,7 +151,9 @@ interface UnpackedFrame {
   readonly apiKey: number
   readonly version: number
   readonly correlationId: number
-  /** The header array: the three above, in requests the client id, then the fields. */
+  /**
+   * The header array: API key, version, correlation id, the client id (in requests only), then the message's fields.
+   */
   readonly values: readonly unknown[]
   readonly attachments: AttachmentReader
 }

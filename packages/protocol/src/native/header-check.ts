@@ -1,8 +1,8 @@
 /**
  * Walks a msgpack header before it is unpacked and admits only what our own encoders write: nil, booleans, integers,
- * doubles, UTF-8 strings and arrays. Maps, extensions, binaries and the reserved byte 0xc1 are refused, array lengths
- * are held against the bytes that are left, nesting against a limit; so unpacking can neither run foreign record
- * definitions nor allocate by a length that was only claimed.
+ * doubles, UTF-8 strings and arrays. Maps, extensions, binaries and the reserved byte 0xc1 are refused. Array lengths
+ * are checked against the remaining bytes, and nesting against a limit. So a peer can't make the unpacker run msgpackr
+ * record definitions, or allocate memory for a length that it merely claims.
  */
 import { isUtf8 } from 'node:buffer'
 import { DecodeError } from '../decode-error.ts'
@@ -28,7 +28,9 @@ const FIXED_BYTES = new Map<number, number>([
 let arraysLeft = 0
 let valuesLeft = 0
 
-/** Limits the long arrays of numbers or strings that a header may have instead of many arrays. */
+/**
+ * Values allowed for each allowed array. Otherwise a header could evade the array limit with a few very long arrays.
+ */
 const VALUES_PER_ARRAY = 3
 
 /**

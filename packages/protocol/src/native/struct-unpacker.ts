@@ -1,7 +1,7 @@
 /**
- * The inverse of the packer: compiles the fields of a message into closures that check unpacked arrays, arity and
- * types of every value included, and make the message of them. Fields behind the end of an array get their defaults;
- * values behind the last known field come from a newer peer and are ignored.
+ * The inverse of the packer: compiles the fields of a message into closures that check the length and value types of
+ * unpacked arrays, and build the message from them. Fields beyond the end of an array get their defaults; values after
+ * the last known field come from a newer peer and are ignored.
  */
 import { ZERO_UUID } from '@millrace/base'
 import { DecodeError } from '../decode-error.ts'
@@ -11,9 +11,9 @@ import { isNullable, type FieldSpec, type TypeSpec } from '../schema/field.ts'
 import { byPosition, leastArity } from './struct-packer.ts'
 import { isUuid, valueCheck } from './value-check.ts'
 
-/** The part of a frame behind the header, taken in order, and what else the unpackers of one frame share. */
+/** Reads the attachments after a frame's header, in order. Also holds the state that the frame's unpackers share. */
 export class AttachmentReader {
-  /** For all arrays together. */
+  /** The entry budget that all arrays of the frame share. */
   entries: EntryBudget = EntryBudget.UNLIMITED
   private readonly frame: Buffer
   private position: number

@@ -14,7 +14,7 @@ const checks: { readonly [K in InlineKind]: (value: unknown) => boolean } = {
   string: (value) => typeof value === 'string' && fitsString(value),
 }
 
-/** As on Kafka's wire, at most 32767 bytes in UTF-8. A character has at most three for each unit of its length. */
+/** As on Kafka's wire, at most 32767 bytes in UTF-8. Each UTF-16 unit takes at most three bytes. */
 function fitsString(text: string): boolean {
   return text.length <= 0x2aaa || (text.length <= 0x7fff && Buffer.byteLength(text) <= 0x7fff)
 }

@@ -4,7 +4,10 @@
  * connections with the preamble.
  */
 
-/** First bytes of a native connection. As Kafka's frame length it would be negative, so no Kafka frame starts so. */
+/**
+ * First bytes of a native connection. Read as a Kafka frame length they are negative, so no Kafka frame starts with
+ * them.
+ */
 export const NATIVE_PREAMBLE: Buffer = Buffer.from([0xff, 0x4d, 0x52, 0x01])
 
 /** `clientSoftwareName` of Millrace's own clients and brokers. */

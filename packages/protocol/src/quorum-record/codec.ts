@@ -40,7 +40,7 @@ export function encodeQuorumRecord(record: QuorumRecord): EncodedQuorumRecord {
   key.writeInt16BE(schema.key, 2)
   writer.begin()
   codec.encode(writer, record)
-  // No field is large enough to become a chunk of its own; the length in front is for requests.
+  // No field is large enough to become a chunk of its own; the length prefix is dropped because only requests need it.
   return { key, value: writer.finish()[0]!.subarray(LENGTH_BYTES) }
 }
 
@@ -61,11 +61,11 @@ function readerOf(bytes: Uint8Array | null, part: string): KafkaReader {
   return new KafkaReader(asBuffer(bytes))
 }
 
-/** @param ahead a second reader of the value, for the version in front of it */
+/** @param ahead a second reader of the value, used to peek at its leading version field */
 function decode(key: KafkaReader, ahead: KafkaReader, value: KafkaReader): QuorumRecord {
   const keyVersion = key.int16()
   if (keyVersion < 0) throw new DecodeError(`version ${keyVersion} of a control record's key`)
-  // As in Kafka, a later version of the key may have more behind the type.
+  // As in Kafka, a later version of the key may have more fields after the type.
   const type = key.int16()
   const schema = quorumRecordSchemaByKey(type)
   if (schema === undefined) throw new DecodeError(`control record type ${type} is unknown`)

@@ -1,6 +1,6 @@
 /**
- * The control records by which the quorum runs itself, beside the metadata records in the log and in snapshots: one
- * union told apart by `type`, which is Kafka's name of the record. Their `version` is a field of their own.
+ * The quorum's own control records, stored beside the metadata records in the log and in snapshots. They form one
+ * union, discriminated by `type`, which is Kafka's name for the record. Each record has its own `version` field.
  */
 import {
   makeRecord,
@@ -55,7 +55,9 @@ export function quorumRecordSchema(type: QuorumRecordType): RecordSchema<QuorumR
   return byType.get(type)!
 }
 
-/** Makes a record; fields left out get their defaults, `version` 0: the only one that Kafka (4.2) reads. */
+/**
+ * Makes a record. Omitted fields get their defaults; `version` defaults to 0, the only version that Kafka 4.2 reads.
+ */
 export function quorumRecord<Type extends QuorumRecordType>(
   type: Type,
   fields: InputOfType<Type>,

@@ -1,4 +1,4 @@
-/** Default values of fields: making them, and telling whether a value to be encoded is one. */
+/** Creates the default values of fields, and checks whether a value to be encoded equals its default. */
 import { isNullable, type FieldSpec } from './field.ts'
 
 /** @returns a maker of the field's default; arrays are fresh each time, structs shared and frozen */

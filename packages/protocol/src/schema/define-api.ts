@@ -17,7 +17,7 @@ import { parseVersions, type VersionRange, type VersionsText } from './version-r
 
 export interface Refusal {
   readonly errorCode: number
-  /** For people. Many responses have no place for it. */
+  /** Human-readable text. Many responses have no field for it. */
   readonly errorMessage: string | null
 }
 
@@ -58,9 +58,11 @@ interface ApiDeclaration<
   readonly request: Request
   readonly response: Response
   readonly route?: NoInfer<Route<ValueOf<Request>, InputOf<Response>, PartitionFieldsOf<ValueOf<Request>>>>
-  /** What the request does to which resources, as Kafka authorizes it. */
+  /** The resources that the request touches and its operation on each, as Kafka authorizes them. */
   readonly resources: NoInfer<(request: ValueOf<Request>, arrival: Arrival) => ResourceUse[]>
-  /** The answer that refuses the whole request. The error must be in every place that some version has for it. */
+  /**
+   * The answer that refuses the whole request. It must set every error field, in whichever version that field exists.
+   */
   readonly refuse: NoInfer<(request: ValueOf<Request>, refusal: Refusal) => InputOf<Response>>
 }
 

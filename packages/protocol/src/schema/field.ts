@@ -164,10 +164,10 @@ export const leaderEpoch = <const O extends Options<LeaderEpoch>>(options?: O) =
   scalar<LeaderEpoch, LeaderEpoch, O>('int32', options)
 export const nodeId = <const O extends Options<NodeId>>(options?: O) =>
   scalar<NodeId, NodeId, O>('int32', options)
-/** Decoded as a brand. Requests take any number, because applications build them too. */
+/** Decoded as a branded type. Requests take any number, because applications build them too. */
 export const producerId = <const O extends Options<number>>(options?: O) =>
   scalar<ProducerId, number, O>('int64', options)
-/** Decoded as a brand, like `producerId`. */
+/** Decoded as a branded type, like `producerId`. */
 export const producerEpoch = <const O extends Options<number>>(options?: O) =>
   scalar<ProducerEpoch, number, O>('int16', options)
 
@@ -208,7 +208,9 @@ export function lazyFieldSpecs(
   }
 }
 
-/** Other versions have no place for a tagged field, and its value would be lost silently. */
+/**
+ * Tagged fields may exist only in flexible versions. Other versions can't carry them and would silently lose the value.
+ */
 export function assertTagsAreFlexible(fields: readonly FieldSpec[], flexible: VersionRange): void {
   for (const { name, tag, versions, type } of fields) {
     assert(

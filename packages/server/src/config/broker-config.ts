@@ -1,4 +1,4 @@
-/** Completes the settings of the broker's keys with what depends on this machine and on the node's own keys. */
+/** Builds a broker's config from its own keys, the node's keys, and values that depend on this machine. */
 import { availableParallelism } from 'node:os'
 import { resolve } from 'node:path'
 import { getHeapStatistics } from 'node:v8'

@@ -3,11 +3,11 @@ import type { Setting } from './setting.ts'
 
 const PREFIX = 'MILLRACE_'
 
-/** Variables of the command line, not of a broker. */
+/** Variables that configure the CLI, not a broker. */
 const NOT_SETTINGS: ReadonlySet<string> = new Set(['MILLRACE_BOOTSTRAP', 'MILLRACE_WIRE', 'MILLRACE_DEBUG'])
 /**
- * The command line's TLS and login settings. Keys that would secure a Kafka broker are still refused, or this broker
- * would seem secured.
+ * The CLI's TLS and login settings, which a broker ignores. Kafka's broker-side security keys are not listed here: they
+ * are refused, because ignoring them would make this broker look secured when it is not.
  */
 const CLIENT_SECURITY =
   /^MILLRACE_(?:COMMAND_CONFIG|SECURITY_PROTOCOL|SASL_(?:MECHANISMS?|USERNAME|PASSWORD|OAUTHBEARER_\w+)|SSL_(?:SERVERNAME|(?:CA|CERTIFICATE|KEY|ENDPOINT)_\w+)|ENABLE_SSL_CERTIFICATE_VERIFICATION)$/

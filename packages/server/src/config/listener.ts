@@ -11,7 +11,7 @@ export interface ParsedListener extends Endpoint {
   readonly name: string | null
 }
 
-/** @returns the parts, or what is wrong with it */
+/** @returns the parsed listener, or what is wrong with the text */
 export function parseListener(text: string): ParsedListener | { readonly problem: string } {
   const match = /^(?:(?<name>[^\s:/,]+):\/\/)?(?<address>.*)$/.exec(text)
   const { name, address = '' } = match?.groups ?? {}
@@ -21,7 +21,10 @@ export function parseListener(text: string): ParsedListener | { readonly problem
   return { name: name?.toUpperCase() ?? null, ...endpoint }
 }
 
-/** `host:port`, where an IPv6 address stands in brackets and no host means all addresses. The port is not checked. */
+/**
+ * Parses `host:port`. An IPv6 address is written in brackets; an empty host means all addresses. The port is not
+ * checked.
+ */
 export function parseEndpoint(text: string): Endpoint | null {
   const match = /^(?:\[(?<v6>[0-9a-fA-F:.%]+)\]|(?<host>[^:/[\]]*)):(?<port>\d{1,5})$/.exec(text)
   if (match?.groups === undefined) return null
@@ -29,7 +32,7 @@ export function parseEndpoint(text: string): Endpoint | null {
   return { host: v6 ?? (host === '' ? '0.0.0.0' : host), port: Number(port) }
 }
 
-/** Whether only this machine can reach it. */
+/** Whether the host can be reached only from this machine. */
 export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || /^127(\.\d{1,3}){3}$/.test(host)
 }

@@ -1,4 +1,6 @@
-/** From keys as people write them to the typed configuration of a node: the whole of it is checked here, before anything starts. */
+/**
+ * Turns the configured keys into a node's typed configuration. Everything is validated here, before anything starts.
+ */
 import { type ConfigOf, type NodeId, nodeId } from '@millrace/base'
 import type { BrokerConfig, ListenerConfig } from '@millrace/broker'
 import { controllerArea, type ControllerConfig } from '@millrace/controller'
@@ -21,9 +23,9 @@ export interface NodeConfig {
   readonly reserveBytes: number
   readonly roles: NodeRoles
   readonly quorum: QuorumConfig
-  /** Null if the node is no controller, or if no other node has to reach it. */
+  /** Null if the node is not a controller, or if no other node has to reach it. */
   readonly controllerListener: ListenerConfig | null
-  /** Null if the node is no broker. The cluster id is filled in once the data folder is open. */
+  /** Null if the node is not a broker. The cluster id is filled in once the data folder is open. */
   readonly broker: BrokerConfig | null
   readonly decisions: ControllerConfig
   /** Connection limits of the controller listener. A broker's limits go to its shards. */
@@ -61,7 +63,7 @@ export function nodeConfig(loaded: LoadedConfig): NodeConfig {
   }
 }
 
-/** Otherwise every broker would keep being fenced between two heartbeats. */
+/** A session must last at least two heartbeat intervals, or brokers would be fenced between heartbeats. */
 function requireHeartbeatsInSession({ values, origins }: LoadedConfig): void {
   const [session, interval] = ['broker.session.timeout.ms', 'broker.heartbeat.interval.ms'] as const
   if (values[session] >= 2 * values[interval]) return

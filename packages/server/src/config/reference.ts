@@ -5,7 +5,7 @@ import { aliasesOf, configSections, configTable } from './server-config.ts'
 
 const NO_LIMIT_TEXT = formatConfigValue({ type: 'long' } as ConfigKey, NO_LIMIT)
 
-/** One key for programs, as `millrace config docs --output json` prints it. */
+/** A machine-readable description of one key, as `millrace config docs --output json` prints it. */
 export interface ConfigKeyDescription {
   readonly name: string
   readonly section: string

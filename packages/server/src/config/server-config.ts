@@ -1,4 +1,4 @@
-/** All keys of the process in one table, by section, with the other names under which some may be written. */
+/** All keys of the process in one table, by section, and their aliases. */
 import { brokerArea, brokerKeys } from '@millrace/broker'
 import { controllerArea } from '@millrace/controller'
 import { ConfigTable, replicationThrottleKeys, topicDefaultKeys } from '@millrace/metadata'

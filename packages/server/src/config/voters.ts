@@ -6,7 +6,7 @@ import { isWildcard, parseEndpoint } from './listener.ts'
 
 const NODE_ID_MAX = 0x7fffffff
 
-/** @returns the voters by id, ascending, or what is wrong with them */
+/** @returns the voters by id, ascending, or what is wrong with the list */
 export function parseVoters(
   texts: readonly string[],
 ): readonly BootstrapVoter[] | { readonly problem: string } {

@@ -20,13 +20,13 @@ const QUOTED =
   /^(?:(["'`]).*\1|[\u201c-\u201f\u2018-\u201b\xab\xbb].*|.*[\u201c-\u201f\u2018-\u201b\xab\xbb])$/su
 const COMMENT = /(?:^|\s)#/
 
-/** `a no-break space (U+00A0)` */
+/** Names a character for a message, such as `a no-break space (U+00A0)`. */
 export function characterName(character: string): string {
   const code = `U+${character.codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0')}`
   return `${ODD_CHARACTERS.get(character) ?? 'an invisible character'} (${code})`
 }
 
-/** @returns the problem, worded to follow the value's origin; null if there is none */
+/** @returns the problem, as text to append to the setting's origin; null if there is none */
 export function writtenTextProblem({ key, value, origin }: Setting): string | null {
   const text = value.trim()
   if (QUOTED.test(text))

@@ -9,12 +9,12 @@ import { StartupError } from '../startup/startup-error.ts'
 import type { Setting } from './setting.ts'
 import { characterName } from './written-text.ts'
 
-/** @throws StartupError CONFIG_UNREADABLE, CONFIG_INVALID when it is no YAML mapping of keys to values */
+/** @throws StartupError CONFIG_UNREADABLE, CONFIG_INVALID if the file is not a YAML mapping of keys to values */
 export async function yamlSettings(path: string): Promise<Setting[]> {
   // CR, LF and CRLF all end a line in YAML, but the parser reads a text with bare CRs as a single line.
   const source = textOf(read(path), path).replace(/\r\n?/g, '\n')
   refuseOddSpaces(source, path)
-  // Only here: most brokers run without a file, and the parser costs 20 ms to load.
+  // Imported lazily: most brokers run without a file, and the parser costs 20 ms to load.
   const yaml = await import('yaml')
   const lines = new yaml.LineCounter()
   const document = yaml.parseDocument(source, { lineCounter: lines, uniqueKeys: true })

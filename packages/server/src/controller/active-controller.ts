@@ -171,12 +171,14 @@ export class ActiveController implements ControllerChannel {
     this.#applies.releaseAll()
   }
 
-  /** These come first in a new log, so that a reader knows at once whether it can read the rest. */
+  /**
+   * Writes the feature levels at the start of a new log, so that a reader knows at once whether it can read the rest.
+   */
   #writeFirstRecords(): void {
     const { quorum, env, decisions } = this.#options
     if (quorum.latestImage.features.size > 0) return
     quorum.append(firstRecords(decisions)).catch((error: unknown) => {
-      // The next active controller finds the log empty, and writes them.
+      // No retry is needed: the next active controller finds the log empty and writes the first records.
       if (!isForeseen(error)) throw error
       env.log.warn({ reason: error.message }, 'the first records of the metadata log were not committed')
     })
@@ -217,7 +219,7 @@ export class ActiveController implements ControllerChannel {
 
   /**
    * A client's change is answered once every live broker has applied it, or at the timeout; it is committed either way.
-   * A broker's own request does not wait for the others, because they read the metadata log.
+   * A request from a broker does not wait for the other brokers, which learn of the change from the metadata log.
    */
   #decide<N extends DecidedApi>(api: N, request: RequestOf<N>, topicIds: TopicIds = []): Answer<N> {
     if (!this.#mayDecide) return refuse(api, request, NOT_ACTIVE)
@@ -256,7 +258,7 @@ export class ActiveController implements ControllerChannel {
     if (!this.#mayDecide) return refuse('BrokerHeartbeat', request, NOT_ACTIVE)
     const decision = controllerHandlers.BrokerHeartbeat(request, this.#context())
     const { records, response } = decision
-    // A session must not end because other changes are slow to commit.
+    // A heartbeat without records is answered at once, so that slow commits of other changes can't end the session.
     const { lastOffset } = this.#options.quorum.latestImage.position
     const decidedOffset = records.length === 0 ? null : ((lastOffset + records.length) as Offset)
     const answer = records.length === 0 ? response : this.#commit('BrokerHeartbeat', request, decision, null)
@@ -301,7 +303,7 @@ export class ActiveController implements ControllerChannel {
     }
   }
 
-  /** @returns whether there is more to do, soon */
+  /** @returns whether more partitions need an election, so that another round should follow soon */
   async #balance(imbalancePercentage: number): Promise<boolean> {
     const { quorum, env, decisions: config } = this.#options
     if (!this.#mayDecide) return false
@@ -331,7 +333,7 @@ export class ActiveController implements ControllerChannel {
       log.info(decision.response, 'internal topics get more replicas')
     } catch (error) {
       if (!isForeseen(error)) throw error
-      // The next change retries.
+      // This is retried after the next metadata change.
       log.warn({ reason: error.message }, 'internal topics could not get more replicas')
     }
   }

@@ -58,8 +58,8 @@ export class BrokerWatch {
   /**
    * Called when this node becomes the active controller. Brokers that died with the previous controller have no
    * connection here that could close, so brokers that stay silent for half a session are dialled. Dialling sooner is
-   * unsafe: from here, the advertised address may lead elsewhere, and then a refusal says nothing about a healthy
-   * broker.
+   * unsafe: from this node, a broker's advertised address may lead to a different host, which refuses the connection
+   * although the broker is healthy.
    */
   start(): void {
     const { env, image, sessionTimeoutMs } = this.#options
@@ -72,7 +72,7 @@ export class BrokerWatch {
     this.#silenceTimer = env.timers.after(sessionTimeoutMs / 2, () => this.#suspectSilent(nowMs))
   }
 
-  /** Another node decides from here on. */
+  /** Called when this node stops being the active controller. */
   stop(): void {
     this.#isActive = false
     for (const timer of [this.#timer, this.#silenceTimer]) {
@@ -164,7 +164,10 @@ export class BrokerWatch {
     this.#armFor(nowMs + this.#options.sessionTimeoutMs)
   }
 
-  /** Heartbeats only postpone deadlines. The armed timer then finds nothing expired and is armed again. */
+  /**
+   * Only ever moves the timer earlier. If heartbeats have postponed the deadline, the timer fires, finds nothing
+   * expired, and is armed again.
+   */
   #armFor(dueMs: number): void {
     if (!this.#isActive || dueMs >= this.#timerDueMs) return
     const { clock, timers } = this.#options.env

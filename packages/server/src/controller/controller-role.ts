@@ -80,7 +80,7 @@ export class ControllerRole {
   #watchLevel(): void {
     const { quorum } = this.#options
     const check = (): void => void this.#levels.maybeRaise()
-    // Not from inside the quorum's own step.
+    // Deferred, because the check may append records and must not run inside the quorum's own step.
     const checkSoon = (): void => {
       if (quorum.isActive && featureLevel(quorum.image) < FEATURE_LEVEL_MAX)
         this.#options.env.timers.endOfTurn(check)

@@ -3,7 +3,8 @@
  *
  * Owns: the listener, and which connection carries each broker's heartbeats.
  * Must not know: what is decided.
- * Invariant: a broker's connection is reported once if the broker closes it, and never if this side closes it.
+ * Invariant: `onBrokerDisconnected` is called once if the broker closes its connection, and never if this side closes
+ * it.
  */
 import {
   type Closer,
@@ -31,7 +32,7 @@ export type ControllerListenerHandlers = Omit<ControllerHandlers<RequestContext>
 export interface ControllerServerOptions {
   readonly env: Pick<Env, 'net' | 'clock' | 'timers' | 'log'>
   readonly handlers: ControllerListenerHandlers
-  /** For ApiVersions. Default: none are announced. */
+  /** The features that ApiVersions announces. Default: none. */
   readonly features?: () => ReturnType<typeof describeFeatures>
   readonly limits: Partial<ServerLimits>
   /** Called when a broker closes its heartbeat connection. */

@@ -1,6 +1,6 @@
 /**
- * DescribeCluster v1–2 on a controller listener (KIP-919): cluster id, active controller, and the controllers that vote.
- * Brokers are described by brokers alone, so there are no fenced ones to list.
+ * DescribeCluster v1–2 on a controller listener (KIP-919): cluster id, active controller, and the controllers that
+ * vote. Only brokers answer questions about brokers, so this response never lists fenced ones.
  */
 import { NO_NODE } from '@millrace/base'
 import type { MetadataQuorum } from '@millrace/metadata-log'

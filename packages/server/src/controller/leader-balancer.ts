@@ -21,7 +21,7 @@ export class LeaderBalancer {
   /** Incremented by each start and stop, so that a round from an earlier term does not rearm the timer. */
   #term = 0
 
-  /** @param balance decides and commits; resolves to whether there is more to do soon */
+  /** @param balance runs one round of elections; resolves to whether another round should follow soon */
   constructor(
     env: Pick<Env, 'timers'>,
     config: LeaderBalanceConfig,

@@ -4,7 +4,8 @@
  *
  * Owns: the last level that each replica reported.
  * Must not know: what a level allows.
- * Invariant: a voter counts as level 0 until it has fetched in this quorum epoch, because it may have been replaced.
+ * Invariant: a voter counts as level 0 until it has fetched in this quorum epoch, because it may now run other
+ * software.
  */
 import { DiskError, type Logger, type NodeId } from '@millrace/base'
 import { raiseFeatureLevel } from '@millrace/controller'
@@ -53,7 +54,7 @@ export class LevelKeeper {
     if (this.#isActive()) this.#refusal(brokerId, readableLevel(features))
   }
 
-  /** Why this controller can't become a voter; null if no reason is known. */
+  /** Why controller `id` can't become a voter; null if no reason is known. */
   voterProblem(id: NodeId): string | null {
     const readable = this.#isActive() ? this.#readable.get(id) : undefined
     return readable === undefined ? null : this.#refusal(id, readable)
@@ -64,7 +65,7 @@ export class LevelKeeper {
     const { quorum, nodeId, log } = this.#options
     if (!this.#isActive()) return
     const image = quorum.latestImage
-    // In a new log, wait for the first records.
+    // In a new log, don't raise the level before `firstRecords` has been written.
     if (image.features.size === 0 || featureLevel(image) === FEATURE_LEVEL_MAX) return
     const voters = new Map(quorum.voters.voters.map(({ id }) => [id, this.#readable.get(id) ?? 0]))
     const { records, response } = raiseFeatureLevel(image, voters.set(nodeId, FEATURE_LEVEL_MAX))

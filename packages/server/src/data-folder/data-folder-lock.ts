@@ -50,8 +50,8 @@ export interface DataFolderLock {
 
 /**
  * Locks the folder for this process. A lock left by a dead process is replaced.
- * @param isServed a process listens on the folder's socket. If the lock's holder can't be found, it runs in another
- * container; if there is no lock, it was removed.
+ * @param isServed whether a process listens on the folder's socket. If one does, the folder is in use even if the
+ * lock's holder can't be found (it runs in another container) or there is no lock (it was removed).
  * @throws StartupError DATA_FOLDER_IN_USE while the holder lives
  */
 export function lockDataFolder(dataDir: string, isServed = false): DataFolderLock {
@@ -105,7 +105,7 @@ function fileIdOf({ dev, ino }: Stats): string {
   return `${dev}:${ino}`
 }
 
-/** Removes the lock of a process that is gone; throws when it lives. */
+/** Removes the lock if its holder is gone; throws if the holder is still running. */
 function clearIfStale(path: string, dataDir: string, isServed: boolean): void {
   const text = readIfPresent(path)
   if (text === null) return
@@ -144,8 +144,8 @@ function refuseIfAlive(text: string, path: string, dataDir: string): void {
 }
 
 /**
- * Whether the lock was copied from another folder. Some file systems renumber their inodes now and then, so the path
- * has to differ, too.
+ * Whether the lock was copied from another folder. A different inode is not enough, because some file systems renumber
+ * their inodes: the path must differ too.
  */
 function isCopied({ folder, file }: Partial<LockPlace>, path: string, dataDir: string): boolean {
   if (file === undefined || folder === undefined || folder === realpathSync(dataDir)) return false

@@ -11,7 +11,7 @@ import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 
 const SOCKET_FILE = '.lock.socket'
-/** Longest path of a socket that every system takes. */
+/** Longest socket path that every operating system accepts. */
 const PATH_BYTES_MAX = 103
 
 /** Whether a process serves the folder, in whatever container of this machine. */
@@ -35,7 +35,7 @@ export function isServed(dataDir: string): Promise<boolean> {
 export async function showServing(dataDir: string): Promise<() => Promise<void>> {
   const path = pathIn(dataDir)
   if (path === null) return async () => {}
-  // Left by a process that was killed.
+  // Remove any socket file left by a killed process.
   await unlink(path).catch(() => {})
   const server = createServer((socket) => socket.destroy())
   // The socket must not keep the process alive.

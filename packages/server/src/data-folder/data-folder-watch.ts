@@ -9,7 +9,7 @@ import { join } from 'node:path'
 const IDENTITY_FILE = 'meta.properties'
 const INTERVAL_MS = 1000
 
-/** Calls `onGone` once. Keeps no process alive. */
+/** Calls `onGone` once. Does not keep the process alive. */
 export function watchDataFolder(path: string, onGone: () => void): void {
   const look = async (): Promise<void> => {
     if (await isGone(join(path, IDENTITY_FILE))) onGone()
@@ -18,7 +18,7 @@ export function watchDataFolder(path: string, onGone: () => void): void {
   void look()
 }
 
-/** Other errors are disk faults, which the next write will report. */
+/** Only a missing file counts. Other errors are disk faults, which the next write will report. */
 async function isGone(file: string): Promise<boolean> {
   try {
     await stat(file)

@@ -21,7 +21,7 @@ const FILE_IN_THE_WAY = 'it, or a part of its path, is a file'
 
 /**
  * Makes the folder when it is missing, and locks it.
- * @param isServed as `lockDataFolder`
+ * @param isServed see `lockDataFolder`
  * @throws StartupError DATA_FOLDER_UNWRITABLE, DATA_FOLDER_IN_USE
  */
 export function claimDataFolder(path: string, isServed = false): DataFolderLock {

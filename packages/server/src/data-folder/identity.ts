@@ -19,7 +19,8 @@ export function newIdentity({ clusterId, nodeId, roles }: NodeConfig, entropy: E
 }
 
 /**
- * A cluster id that would be derived from the voters is not compared: voters change, the id stays.
+ * The cluster id is compared only if `cluster.id` is set. An id derived from the voters would change with the voter
+ * list, but the cluster keeps its original id.
  * @throws StartupError DATA_FOLDER_FOREIGN when the folder belongs to another node or cluster
  */
 export function requireIdentity(

@@ -15,7 +15,7 @@ import { whatToFree } from '../startup/startup-error.ts'
 export interface NodeFolder {
   readonly directory: LogDirectory
   readonly identity: MetaProperties
-  /** From the clean mark; −1 when there was none. */
+  /** The broker epoch stored in the clean mark; −1 if there was no mark. */
   readonly previousBrokerEpoch: number
   /** The folder is new or was shut down cleanly. */
   readonly isClean: boolean

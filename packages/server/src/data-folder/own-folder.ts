@@ -5,8 +5,9 @@ import { IDENTITY_FILES, isPartitionFile, parsePartitionFolderName } from '@mill
 import { StartupError } from '../startup/startup-error.ts'
 
 /**
- * A node treats sub-folders named like partitions as its own, and sets aside those it does not need. Before its first
- * start in a folder, they could be anything: projects, or the brokers of `millrace dev`.
+ * A node treats sub-folders named like partitions as its own, and sets aside those it does not need. In a folder that
+ * the node has never used, such sub-folders could be anything: a user's projects, or the brokers' folders of `millrace
+ * dev`.
  * @throws StartupError DATA_FOLDER_FOREIGN
  */
 export function requireOwnFolder(path: string): void {

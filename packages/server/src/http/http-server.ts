@@ -3,7 +3,7 @@
  *
  * Owns: sockets, admission of requests (`admit`).
  * Must not know: what the routes return.
- * Invariants: every request is admitted before any route runs; it never keeps the process alive.
+ * Invariants: every request is admitted before any route runs; the listeners never keep the process alive.
  */
 import { once } from 'node:events'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
@@ -22,7 +22,8 @@ import type { HttpListenerConfig } from '../config/http-listeners.ts'
 import { StartupError } from '../startup/startup-error.ts'
 import { crossSiteRefusalOf, refusalOf } from './request-guard.ts'
 
-// An import reads every export, and `WebSocket` loads Node's whole HTTP client: 14 MB, and 50 ms of each start.
+// Not an `import`: that would evaluate every export, and `WebSocket` loads Node's whole HTTP client, which costs 14 MB
+// and 50 ms at each start.
 const { createServer } = process.getBuiltinModule('node:http')
 
 export interface HttpAnswer {

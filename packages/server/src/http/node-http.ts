@@ -52,7 +52,7 @@ export class NodeHttp {
     this.#state.metrics = new NodeMetrics(node, this.#env.log)
   }
 
-  /** @param bootstrap where clients connect; null if this node is no broker */
+  /** @param bootstrap where clients connect; null if this node is not a broker */
   started(bootstrap: string | null): void {
     this.#state.bootstrap = bootstrap
   }

@@ -3,13 +3,13 @@ import { isIP } from 'node:net'
 
 export interface RequestHead {
   readonly method?: string | undefined
-  /** Names in lower case. */
+  /** Header names are in lower case. */
   readonly headers: Readonly<Record<string, string | string[] | undefined>>
 }
 
 /**
- * For the dashboard, which reads and writes records.
- * @param names by which this node may be called, in lower case
+ * Checks a request for the dashboard, which reads and writes records.
+ * @param names the host names that a request may use for this node, in lower case
  * @returns why the request is refused, in one line; null when it is not
  */
 export function refusalOf(request: RequestHead, names: ReadonlySet<string>): string | null {
@@ -23,7 +23,8 @@ export function refusalOf(request: RequestHead, names: ReadonlySet<string>): str
 }
 
 /**
- * For health checks and metrics. Probes and scrapers use names that the node can't know, or send none, so any name is fine.
+ * Checks a request for a health check or for metrics. Probes and scrapers use names that the node can't know, or send
+ * none, so any name is fine.
  * @returns why the request is refused, in one line; null when it is not
  */
 export function crossSiteRefusalOf(request: RequestHead): string | null {

@@ -1,6 +1,6 @@
 /**
- * A log that writes each complaint about a full disk once a minute. Every partition meets a full disk with every retry, and the
- * log may well be on that disk.
+ * A logger that writes each message about a full disk at most once a minute. Every retry of every partition would
+ * otherwise log the error, and the log may well be on the full disk.
  */
 import type { Clock, Logger } from '@millrace/base'
 

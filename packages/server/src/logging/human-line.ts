@@ -1,5 +1,5 @@
 /**
- * One line of log for people: time, level, message, then the fields. Input is a line of pino's JSON, so that both
+ * Formats a log line for people: time, level, message, then the fields. Input is a line of pino's JSON, so that both
  * formats show the same events.
  */
 import { styleText } from 'node:util'

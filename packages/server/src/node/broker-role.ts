@@ -107,7 +107,8 @@ export class BrokerRole {
   #armTimeout(): void {
     const { env, quorum, registrationTimeoutMs } = this.#options
     this.#timer = env.timers.after(registrationTimeoutMs, () => {
-      // If there is a controller, keep waiting: either recovery is slow, or the broker will report its refusal itself.
+      // If there is a controller, keep waiting: either recovery is slow, or the controller refuses the broker, which
+      // then fails with its own error.
       if (quorum.leader.id === NO_NODE) this.giveUp(controllerUnavailable(registrationTimeoutMs))
       else this.#armTimeout()
     })

@@ -19,14 +19,14 @@ import { QuorumWatch } from './quorum-watch.ts'
 import { StartupError } from '../startup/startup-error.ts'
 import { asStartupError } from '../startup/startup-failure.ts'
 
-/** A node that serves. */
+/** A node that has started. */
 export interface RunningNode extends AsyncDisposable {
   readonly nodeId: NodeId
   readonly clusterId: string
   readonly roles: readonly ProcessRole[]
   /** Absolute path. */
   readonly dataDirectory: string
-  /** Where clients connect, as `host:port` with the port that was bound; null without the broker's role. */
+  /** Where clients connect, as `host:port` with the port that was bound; null if the node is not a broker. */
   readonly bootstrap: string | null
   /** Where this controller listens, as `host:port`; null when others need not reach it. */
   readonly controllerListener: string | null
@@ -71,7 +71,8 @@ export interface NodeView {
 }
 
 /**
- * Resolves for a controller once it listens, whether or not it has found the others, and for a broker once it serves.
+ * Starts a node. A controller is ready once it listens, even if it has not found the other controllers; a broker is
+ * ready once it serves clients.
  * @throws StartupError if the configuration, data folder, address or cluster prevents the start; the signal's reason
  */
 export async function startNode(
@@ -202,8 +203,9 @@ async function closeAll(env: Env, opened: AsyncDisposableStack): Promise<void> {
 }
 
 /**
- * Two controllers with the same id would take the vote from each other, each acting as the replacement for a lost disk.
- * The check runs before this node listens, so the answer can't come from itself.
+ * Refuses to start if another controller answers at this node's address in the voter list. Two controllers with the
+ * same id would keep taking the voter's seat from each other, each as if it replaced a lost disk. The check runs before
+ * this node listens, so it can't get an answer from itself.
  */
 async function refuseTwin(dialNode: DialNode, { controllerListener, roles }: NodeConfig): Promise<void> {
   const { ownVoter } = roles

@@ -1,8 +1,8 @@
 /**
- * Says why there is no active controller: which voters do not answer, which belong to another cluster, and what to do.
+ * Logs why there is no active controller: which voters do not answer, which belong to another cluster, and what to do.
  *
  * Owns: one timer. Must not know: how a leader is elected.
- * Invariant: silent while a leader is known; at most one round of questions at a time.
+ * Invariant: nothing is logged while a leader is known; at most one round of queries to the voters runs at a time.
  */
 import { type Endpoint, type Env, formatEndpoint, NO_NODE, type NodeId, type TimerId } from '@millrace/base'
 import type { MetadataQuorum } from '@millrace/metadata-log'
@@ -28,7 +28,7 @@ interface Voter {
 
 interface Finding {
   readonly voter: Voter
-  /** null: it did not answer. */
+  /** Null if the voter did not answer. */
   readonly clusterId: string | null
 }
 

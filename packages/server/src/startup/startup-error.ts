@@ -39,7 +39,7 @@ export class StartupError extends Error {
   }
 }
 
-/** What to do when a full disk leaves a node too little to start. */
+/** The hint for a node that can't start because its disk is full. */
 export function whatToFree(folder: string): string {
   return (
     `Free 1 MiB on the disk of ${folder}: remove files outside this folder, or enlarge the disk. ` +

@@ -1,6 +1,6 @@
 /**
- * Every metric, declared once: `/metrics` and docs/metrics.md come from here. Where Kafka has one, the name is the one that the
- * usual configuration of Prometheus' JMX exporter gives it, so that dashboards and alerts for Kafka go on working.
+ * Every metric, declared once: `/metrics` and docs/metrics.md come from here. If Kafka has the same metric, we use the
+ * name that Prometheus' JMX exporter usually gives it, so that Kafka dashboards and alerts keep working.
  */
 
 export interface Metric {

@@ -25,7 +25,7 @@ export interface ReadableRange {
   readonly endOffset: number
 }
 
-/** The partitions of a slower leader are left out of the metrics. */
+/** If a leader takes longer than this, its partitions are left out of the metrics. */
 const TIMEOUT_MS = 500
 const LATEST = -1
 const EARLIEST = -2
@@ -83,7 +83,7 @@ export class ReadableRanges {
         }
       }
     } catch (error) {
-      // It may be down: then its partitions have another leader by the next scrape.
+      // The leader may be down. If so, its partitions will have a new leader by the next scrape.
       this.#options.log.debug({ broker: leader, error }, 'no end offsets for the lag of groups')
     }
   }

@@ -12,7 +12,7 @@ interface State {
 }
 
 export class RecentDurations {
-  /** The start of the current window and the start of the next one. */
+  /** For each key, the histogram as it was at the start of the current window and at the start of the next one. */
   readonly #states = new Map<string, readonly [State, State]>()
 
   /** @returns the durations added since the window began; all of them on the first call */
