@@ -16,10 +16,11 @@ export interface Broker {
    * Registers with the controller, recovers the partitions, listens, and starts leading. Waits for a controller without a
    * time limit.
    * @returns the address that it listens on
-   * @throws NetError if it can't listen, DiskError, BrokerRegistrationError, BrokerStoppedError if `stop` comes first
+   * @throws NetError if it can't listen, DiskError, BrokerRegistrationError, BrokerStoppedError if `stop` is called
+   *   meanwhile
    */
   start(): Promise<Endpoint>
-  /** Hands leaderships over, drains connections, flushes, and leaves the data folder with its clean mark. */
+  /** Hands leaderships over, drains connections, flushes, and marks the data folder as cleanly shut down. */
   stop(): Promise<void>
 }
 
@@ -56,7 +57,10 @@ function inlineModule(): Promise<InlineModule> {
   return (loadingInline ??= import('./supervisor/inline-launcher.ts'))
 }
 
-/** After this a broker with `shards: 0` starts without `import()`, which may never finish in virtual time. */
+/**
+ * Loads the shard's code in advance, so that a broker with `shards: 0` starts without `import()`. In virtual time an import
+ * may never finish.
+ */
 export async function preloadInlineShard(): Promise<void> {
   await inlineModule()
 }

@@ -24,7 +24,7 @@ export interface ShardConfig extends ConfigOf<typeof brokerArea> {
   readonly rack: string | null
   /** Absolute path; holds the partitions' folders and the checkpoints. */
   readonly dataDirectory: string
-  /** For other nodes, and for clients. */
+  /** The main listener, which both other nodes and clients use. */
   readonly listener: ListenerConfig
   /** Extra listeners, for clients that need other addresses. */
   readonly clientListeners: readonly ListenerConfig[]

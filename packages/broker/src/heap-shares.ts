@@ -3,7 +3,7 @@
  * The rest is for partitions, requests and garbage.
  */
 const BOTH_SHARE = 0.5
-/** Each of the two always gets this much, so that a flood of one doesn't lock the other out. */
+/** Groups and producers each get at least this share of the heap, so that neither can lock the other out. */
 const SHARE_MIN = 0.1
 const SHARE_MAX = BOTH_SHARE - SHARE_MIN
 

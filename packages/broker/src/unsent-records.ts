@@ -1,7 +1,7 @@
 /**
  * Bounds the records that this shard has read but clients have not taken yet, including clients of other shards. A client
- * may leave a whole response unread for minutes. So the budget is four full responses, and each new response gets a quarter
- * of what is left.
+ * may leave a whole response unread for minutes, so no response may take the whole budget. The budget is four full
+ * responses, and each new response gets a quarter of what is left.
  *
  * A response must include its first batch, however large, or the client would never get past it. Once the budget is used
  * up, small first batches still go out, and large ones queue until memory is freed. While a fetch is queued, clients that

@@ -24,7 +24,7 @@ export class Append {
 
   /** Set when the batch is staged; stays −1 when it is refused. */
   baseOffset: Offset = NO_OFFSET
-  /** One past the batch's last record: what the high watermark must reach. */
+  /** The offset after the batch's last record. The high watermark must reach it. */
   endOffset: Offset = NO_OFFSET
   /** −1 unless the topic stamps append times. */
   logAppendTimeMs: TimestampMs = NO_TIMESTAMP

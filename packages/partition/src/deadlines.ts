@@ -2,7 +2,8 @@
  * The deadlines of everything that waits on a shard, behind one timer.
  *
  * Owns: a binary heap by due time, and at most one armed timer. A cancelled deadline leaves the heap at once, but the
- * timer stays: with a long poll per consumer and turn, re-arming would cost more than one idle wake-up.
+ * timer stays: each consumer may cancel a long poll in every turn, and re-arming the timer each time would cost more than
+ * one needless wake-up.
  * Must not know: what waits.
  */
 import { type Clock, DueHeap, type TimerId, type Timers } from '@millrace/base'

@@ -4,8 +4,8 @@
  * election's result.
  *
  * Owns: copies of the waiting batches, and one deadline. Must not know: the log, the leader.
- * Invariants: appends leave all at once, in order of arrival. After one timeout none wait until `reset`, so clients with
- * stale metadata are delayed only once.
+ * Invariants: appends are released all at once, in order of arrival. After one timeout, no append is held again until
+ * `reset`, so clients with stale metadata are delayed only once.
  */
 import { ownedCopy } from '@millrace/base'
 import type { Deadline, Deadlines } from './deadlines.ts'
@@ -17,7 +17,9 @@ interface EarlyAppend {
   readonly batch: Buffer
 }
 
-/** Committed metadata reaches all brokers within milliseconds, unless a machine is overloaded. */
+/**
+ * How long an append is held. Committed metadata reaches all brokers within milliseconds, unless a machine is overloaded.
+ */
 const WAIT_MAX_MS = 250
 /** A producer usually has up to five requests of 1 MiB in flight. */
 const BYTES_MAX = 8 * 1024 * 1024

@@ -16,9 +16,9 @@ import { refuseProducer } from './producer-refusal.ts'
 /** Clients retry this error without refreshing their metadata. */
 export const RETRY_HERE = ErrorCode.NOT_ENOUGH_REPLICAS
 
-/** How long after a refusal batches may still arrive that their producer sent before it saw the refusal. */
+/** How long after a refusal we may still receive batches that the producer sent before it saw the refusal. */
 const PIPELINE_MS = 2000
-/** How long after the end of a leadership its clients may still come with old metadata. */
+/** How long after the end of a leadership clients with stale metadata may still send appends here. */
 const FORMER_LEADER_MS = 5000
 
 export class FailoverGrace {
@@ -34,7 +34,10 @@ export class FailoverGrace {
     this.#clock = clock
   }
 
-  /** Appends at a former leader come from old metadata, not from news of an election, so they should not wait. */
+  /**
+   * Whether this replica led a moment ago. If so, clients send appends here because their metadata is stale, not because
+   * they know of a new election, so the appends should not be held.
+   */
   get hasLedRecently(): boolean {
     return this.#clock.monoMs() - this.#ledUntilMs <= FORMER_LEADER_MS
   }
@@ -56,7 +59,8 @@ export class FailoverGrace {
     const { refusal, message } = verdict
     const nowMs = this.#clock.monoMs()
     if (refusal === 'no-room') this.#noRoomAtMs = nowMs
-    // The producer's first batch may have found no room. That does not excuse the gaps of known producers.
+    // The producer may be unknown because we refused its first batch for lack of memory. Such a refusal can't cause a gap
+    // for a known producer, so it is tracked separately.
     if (refusal === 'unknown-producer-id' && nowMs - this.#noRoomAtMs < PIPELINE_MS)
       append.fail(RETRY_HERE, message)
     else if (refusal !== 'invalid-producer-epoch' && nowMs - this.#refusedAtMs < PIPELINE_MS)

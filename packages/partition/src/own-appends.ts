@@ -71,7 +71,7 @@ export class OwnAppends {
     return null
   }
 
-  /** Notifies the waiter when everything now in the log is committed, or may never be. */
+  /** The waiter succeeds when everything now in the log is committed. It fails if that outcome becomes unknown. */
   whenCommitted(waiter: CommitWaiter): void {
     this.#partition.writeStaged()
     const { replica, isLed } = this.#partition

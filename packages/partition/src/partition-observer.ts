@@ -7,7 +7,7 @@ export interface PartitionObserver {
   /** The leader epoch has ended, or another is about to begin. May be called without an earlier `onLed`. */
   onLedNoMore?(): void
   /**
-   * The high watermark moved, on a leader or a follower. Never acknowledge a write by this: after a truncation the same
+   * The high watermark moved, on a leader or a follower. Never use this to acknowledge a write: after a truncation the same
    * offset may hold other records (KAFKA-20634). Use a `CommitWaiter`, which fails when the leadership ends.
    */
   onHighWatermark?(offset: Offset): void

@@ -80,7 +80,7 @@ export class Partition implements ReplicaEvents {
   readonly replica: ReplicaDriver
   readonly traffic: TopicTraffic
   readonly own: OwnAppends
-  /** Registered and removed by the waits themselves. */
+  /** The fetches that wait for records. Each wait adds and removes itself. */
   readonly fetchWaits = new Set<FetchWait>()
   readonly #dependencies: PartitionDependencies
   readonly #validationQueue: ValidationQueue
@@ -91,7 +91,7 @@ export class Partition implements ReplicaEvents {
   #settings: TopicSettings
   #staged: Append[] = []
   #stagedBytes = 0
-  /** Unreadable bytes, which are reported to waiting fetches when the high watermark passes them. */
+  /** Bytes written above the high watermark. They are reported to waiting fetches when the high watermark passes them. */
   readonly #unread = new WrittenBytes()
   readonly #admitProducer = (): boolean => this.#dependencies.admitProducer(this)
   #hasWarnedOfSeconds = false
@@ -135,7 +135,7 @@ export class Partition implements ReplicaEvents {
     this.#observers.push(observer)
   }
 
-  /** Takes the role that the metadata gives it. */
+  /** Starts the replica as leader or follower, as the metadata says. */
   start(): void {
     this.replica.start()
   }
@@ -174,7 +174,7 @@ export class Partition implements ReplicaEvents {
     return this.#settings.batchLimits.maxBatchBytes
   }
 
-  /** The high watermark waits for no follower. */
+  /** Whether this is the partition's only replica, so that the high watermark waits for no follower. */
   get isOnlyReplica(): boolean {
     return this.#image.replicas.length === 1
   }
@@ -194,7 +194,7 @@ export class Partition implements ReplicaEvents {
     return this.isAheadOfReaders ? this.#acknowledged.whenReadable() : null
   }
 
-  /** Takes one batch; `append` settles when it may be answered, at once when it is refused. */
+  /** Appends one batch. `append` settles when the producer may be answered, which is at once if the batch is refused. */
   append(batch: Buffer, append: Append): void {
     if (!this.isLed) {
       if (!this.#mayLeadSoon || !this.#early.add(batch, append))
@@ -220,7 +220,8 @@ export class Partition implements ReplicaEvents {
   }
 
   /**
-   * Reads whole batches below `endOffset`, the first one whatever its size when `atLeastOneBatch`.
+   * Reads whole batches below `endOffset`, up to `maxBytes`. With `atLeastOneBatch`, the first batch is read whatever its
+   * size.
    * @param offset within the log
    */
   read(
@@ -257,7 +258,7 @@ export class Partition implements ReplicaEvents {
       this.#onWriteFailed(staged, error)
       return
     }
-    // Damage, or a flush that failed, has ended the leadership since they were staged.
+    // Damage, or a flush that failed, has ended the leadership since these batches were staged.
     if (!this.replica.isLeader) {
       for (const append of staged) append.fail(ErrorCode.KAFKA_STORAGE_ERROR, null)
       return
@@ -388,7 +389,10 @@ export class Partition implements ReplicaEvents {
     return this.#dependencies.replicas.nodeId
   }
 
-  /** It can be elected or just was, and has not led so recently that clients still come with old metadata. */
+  /**
+   * Whether this replica can be elected or just was. False if it led so recently that clients may still be using stale
+   * metadata.
+   */
   get #mayLeadSoon(): boolean {
     if (this.#closed || this.log.failure !== null || !this.#image.isr.includes(this.#nodeId)) return false
     return !this.#grace.hasLedRecently
@@ -424,7 +428,7 @@ export class Partition implements ReplicaEvents {
     this.#stagedBytes += batch.length
   }
 
-  /** Warns only once, because such a producer does it in every batch. */
+  /** Warns only once, because a producer that sends timestamps in seconds does so in every batch. */
   #warnOfSeconds(timestamp: number): void {
     if (this.#hasWarnedOfSeconds) return
     this.#hasWarnedOfSeconds = true

@@ -25,7 +25,7 @@ export class StagedWrites {
     this.#partitions.push(partition)
   }
 
-  /** Must run before the memory that staged batches lie in is used again. */
+  /** Must run before the memory that holds the staged batches is reused. */
   writeAll(): void {
     if (this.#partitions.length === 0) return
     const partitions = this.#partitions

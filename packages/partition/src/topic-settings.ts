@@ -31,7 +31,7 @@ export interface TopicSettings {
 /** Limit on a decompressed batch, which is held in memory. A larger `max.message.bytes` raises it. */
 const DECOMPRESSED_BYTES_MAX = 64 * 1024 * 1024
 
-/** For `interval` when no interval is set. */
+/** The flush delay of the `interval` policy when `flush.ms` is not set. */
 const DEFAULT_FLUSH_MS = 1000
 
 /** @param brokerId the broker that uses the settings */

@@ -16,7 +16,7 @@ export type Verdict = BatchError | Error | null
 interface QueuedBatch {
   readonly append: Append
   readonly batch: Buffer
-  /** undefined while the pool still works on it. */
+  /** The result of the validation; undefined while the pool is still working on the batch. */
   verdict: Verdict | undefined
 }
 
@@ -51,7 +51,7 @@ export class ValidationQueue {
     return true
   }
 
-  /** Gives every queued append to `abandon`; verdicts that still come are ignored. */
+  /** Gives every queued append to `abandon`; verdicts that arrive later are ignored. */
   clear(abandon: (append: Append) => void): void {
     const queue = this.#queue
     this.#queue = []

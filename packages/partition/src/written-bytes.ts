@@ -1,9 +1,9 @@
 /**
- * Tracks written but unreadable bytes by end offset, so that a fetch that waits for `minBytes` learns how many bytes a new
- * high watermark brings.
+ * Tracks the bytes written above the high watermark, by end offset. From this, a fetch that waits for `minBytes` learns how
+ * many bytes a new high watermark makes readable.
  *
- * Invariant: at most `WRITES_MAX` writes are tracked; further ones are merged into the last. While the ISR is too small
- * nothing becomes readable, perhaps for hours, but acks=1 producers keep writing.
+ * Invariant: at most `WRITES_MAX` writes are tracked; further ones are merged into the last. The limit is needed because,
+ * while the ISR is too small, nothing becomes readable, perhaps for hours, but acks=1 producers keep writing.
  */
 import type { Offset } from '@millrace/base'
 
@@ -33,7 +33,10 @@ export class WrittenBytes {
     last.bytes += bytes
   }
 
-  /** Removes the writes that end at or below `offset`. @returns their bytes, but at least 1, because something is new */
+  /**
+   * Removes the writes that end at or below `offset`.
+   * @returns their bytes, but at least 1, because the high watermark has made something readable
+   */
   takeBelow(offset: Offset): number {
     const writes = this.#writes
     let bytes = 0

@@ -3,8 +3,8 @@
  * nothing.
  *
  * If something must be durable first, its effect has a generation, and the core waits for the event with that generation.
- * This puts an epoch's start before its first ack, fetched records before the fetch that acknowledges them, and a
- * truncation before the next fetch.
+ * So an epoch's start is on disk before its first ack, fetched records are on disk before the fetch that acknowledges them,
+ * and a truncation is on disk before the next fetch.
  */
 import type { LeaderEpoch, NodeId, Offset } from '@millrace/base'
 import type {
@@ -32,13 +32,14 @@ export type TruncationReason = 'divergence' | 'empty-epoch' | 'damage' | 'unclea
 /**
  * - `records-deleted`: the leader's log starts after the end of this one.
  * - `deletions-missed`: this log may have keys that the leader has deleted, and their tombstones are compacted away.
- * - `unclean`: as for truncations.
+ * - `unclean`: committed records are removed, as in `TruncationReason`.
  */
 export type RestartReason = 'records-deleted' | 'deletions-missed' | 'unclean'
 
 /**
- * `damaged`, `incomplete` (committed records are known to be missing here), `epoch-of-another-process` (see `resumesEpochs`),
- * `log-failed`. `disk-full` is only a request: the replica is sound, and leads until the metadata names another.
+ * Why a replica must not lead: `damaged`, `incomplete` (committed records are known to be missing here),
+ * `epoch-of-another-process` (see `resumesEpochs`), `log-failed`. `disk-full` is only a request: the replica is sound, and
+ * leads until the metadata names another.
  */
 export type LeadershipRefusal =
   | 'damaged'
@@ -111,7 +112,7 @@ export type ReplicationEffect =
   /** Move the log start to the leader's. Make that durable, then report `log-start-flushed`. */
   | { readonly kind: 'advance-log-start'; readonly offset: Offset }
 
-  // What others may see
+  // What clients see
 
   /** The log is readable up to here. This never falls within a leader epoch, unless committed records are removed. */
   | { readonly kind: 'high-watermark'; readonly offset: Offset }

@@ -2,7 +2,7 @@
  * The times at which the leader's log reached its end offsets, for the part that one follower still lacks. This gives the
  * age of the follower's copy, however many fetches it is behind.
  *
- * Invariants: the marks rise in offset and in time. Thinning them can make a copy look older, never newer.
+ * Invariants: the marks rise in offset and in time. Dropping marks to save memory can make a copy look older, never newer.
  */
 import type { Offset } from '@millrace/base'
 
@@ -20,8 +20,8 @@ export class EndHistory {
   }
 
   /**
-   * Forgets the marks that a copy up to `offset` has passed.
-   * @returns the time of the last of them; −Infinity when there is none
+   * Removes the marks at or below `offset`, which the follower has reached.
+   * @returns the time of the last removed mark; −Infinity if none was removed
    */
   takeReached(offset: Offset): number {
     let atMs = -Infinity

@@ -10,7 +10,8 @@ export type ReplicationEvent =
       readonly kind: 'metadata'
       readonly partition: PartitionState
       /**
-       * Set if the config changed in the same update. An ISR must be judged by the `min.insync.replicas` it was made under.
+       * Set if the config changed in the same update. Both must apply together, so that the new ISR is never compared with
+       * an outdated `min.insync.replicas`.
        */
       readonly config?: ReplicationConfig
     }
@@ -43,7 +44,9 @@ export type ReplicationEvent =
   | {
       readonly kind: 'log-start-advanced'
       readonly logStartOffset: Offset
-      /** Released when the log of every in-sync replica begins there. Their end offset is the new start. */
+      /**
+       * These waits are released when every in-sync replica's log begins at the new start, which is also their `endOffset`.
+       */
       readonly waits?: readonly AckWait[]
     }
   /** The start from `log-start-advanced` or `advance-log-start`, or a later one, is on disk. */
@@ -55,7 +58,10 @@ export type ReplicationEvent =
 
   // Followers' fetches, at the leader
 
-  /** Gets at most one `respond-fetch` with its ids, now or when there is news. The follower's next fetch replaces it. */
+  /**
+   * A follower's fetch. It gets at most one `respond-fetch` with its ids, now or when there is something to send. The
+   * follower's next fetch replaces it.
+   */
   | { readonly kind: 'fetch'; readonly fetch: FollowerFetch }
   /** The follower is gone, so its waiting fetch needs no answer. */
   | { readonly kind: 'fetch-dropped'; readonly replicaId: NodeId; readonly fetchId: number }
@@ -67,7 +73,10 @@ export type ReplicationEvent =
 
   // Answers
 
-  /** The answer to a `fetch` effect; null when none came. Each is answered at most once; late ones are ignored. */
+  /**
+   * The answer to a `fetch` effect; null if the leader did not answer. Each fetch is answered at most once; late answers
+   * are ignored.
+   */
   | { readonly kind: 'fetch-answer'; readonly fetchId: number; readonly answer: FetchAnswer | null }
   /** The answer to an `alter-partition`. Null if none came: the proposal may have been applied, or may still be. */
   | {

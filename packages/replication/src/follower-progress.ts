@@ -12,25 +12,27 @@ const NO_EPOCH = -1
 
 export class FollowerProgress {
   readonly id: NodeId
-  /** The offset that it acknowledged; NO_OFFSET before its first fetch in this epoch. It can fall after damage. */
+  /**
+   * The offset that the follower acknowledged; NO_OFFSET before its first fetch in this epoch. It can fall after damage.
+   */
   endOffset: Offset = NO_OFFSET
   /** Broker epoch of the process that fetched; −1 before the first fetch. */
   brokerEpoch = NO_EPOCH
   logStartOffset: Offset = NO_OFFSET
-  /** The high watermark that it reported, or was sent since. */
+  /** The high watermark that the follower knows: the one from its last fetch, or the one that we have sent it since. */
   highWatermark: Offset = NO_OFFSET
   /** Its parked fetch. */
   waiting: FollowerFetch | null = null
-  /** From its last fetch. */
+  /** Whether the follower's last fetch reported a full disk. */
   isDiskFull = false
   #fetchId = -1
-  /** The follower has every record that the leader had at this time. It is the latest such time. */
+  /** When the follower was last caught up: it has every record that the leader had at that time. */
   #caughtUpAtMs: number
   readonly #leaderEnds = new EndHistory()
   #fetchedAtMs = -Infinity
   #leaderEndAtFetch: Offset = NO_OFFSET
 
-  /** @param caughtUpAtMs members of the ISR get the benefit of the doubt */
+  /** @param caughtUpAtMs the current time for members of the ISR, which are assumed to be caught up at first */
   constructor(id: NodeId, caughtUpAtMs: number) {
     this.id = id
     this.#caughtUpAtMs = caughtUpAtMs
@@ -51,11 +53,13 @@ export class FollowerProgress {
     this.#fetchId = fetchId
   }
 
-  /** The fetch shows that the follower's log is a prefix of the leader's. */
+  /**
+   * Records the fetch's offset as acknowledged. Call it once the follower's log is known to be a prefix of the leader's.
+   */
   acknowledged(fetch: FollowerFetch, leaderEndOffset: Offset, nowMs: number): void {
     this.endOffset = fetch.fetchOffset
     this.logStartOffset = fetch.logStartOffset
-    // A log that can't grow has no use for a high watermark beyond its end.
+    // A follower with a full disk can't use a high watermark beyond its log's end, so don't send it newer ones.
     const knowsEnough = this.isDiskFull && fetch.highWatermark >= fetch.fetchOffset
     this.highWatermark = knowsEnough ? (Number.MAX_SAFE_INTEGER as Offset) : fetch.highWatermark
     // Under steady appends a follower is never at the end. It keeps up if it has all that existed at its previous fetch.
@@ -75,7 +79,7 @@ export class FollowerProgress {
     if (this.endOffset === leaderEndOffset) this.#caughtUpAtMs = nowMs
   }
 
-  /** `replica.lag.time.max.ms`: the follower has everything that the leader had that long ago. */
+  /** Whether the follower has every record that the leader had `replica.lag.time.max.ms` ago. */
   keepsUp(leaderEndOffset: Offset, nowMs: number, lagTimeMaxMs: number): boolean {
     if (this.endOffset === leaderEndOffset) return true
     return !this.isDiskFull && nowMs - this.#caughtUpAtMs <= lagTimeMaxMs

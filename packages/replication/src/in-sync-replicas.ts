@@ -5,7 +5,7 @@
  *
  * Owns: the one proposal in flight. Must not know: why anything is proposed.
  * Invariant: a proposal can be applied only in its own partition epoch. It counts until a later partition epoch is
- * confirmed, whatever the answer was, because a delayed request may still arrive after its retry was refused.
+ * confirmed, whatever the controller answered, because a delayed request may still arrive after its retry was refused.
  */
 import type { NodeId } from '@millrace/base'
 import type { PartitionState } from './partition-state.ts'
@@ -72,7 +72,10 @@ export class InSyncReplicas {
     return true
   }
 
-  /** A proposal led to this partition epoch, so no earlier proposal can lead to a later one. */
+  /**
+   * The controller applied our proposal, which gave this partition epoch. From that epoch on, no proposal from before the
+   * restart can be applied.
+   */
   carriedOut(partitionEpoch: number): void {
     this.#isCertainFrom = Math.min(this.#isCertainFrom, partitionEpoch)
   }

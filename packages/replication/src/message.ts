@@ -9,7 +9,7 @@ export interface EpochStart {
 
 /** The log's greatest epoch at or below a requested one, and the first offset after that epoch. */
 export interface EpochEnd {
-  /** −1: the log knows none. */
+  /** −1 if the log has no such epoch. */
   readonly epoch: LeaderEpoch
   readonly endOffset: Offset
 }
@@ -29,7 +29,7 @@ export interface FollowerFetch {
   readonly logStartOffset: Offset
   /** The follower's high watermark (KIP-1166). */
   readonly highWatermark: Offset
-  /** The follower can store no records. It still follows the log start, which makes room. */
+  /** The follower can store no records. It still follows the leader's log start, because deleting records frees space. */
   readonly isDiskFull?: boolean
 }
 
@@ -105,12 +105,12 @@ export type AlterPartitionAnswer =
  * `fail`, even if its client has gone or timed out.
  */
 export interface AckWait {
-  /** Released when the high watermark is here. */
+  /** The wait is released when the high watermark reaches this offset. */
   readonly endOffset: Offset
 }
 
 /** Errors after the append. With each of them, even NOT_LEADER_OR_FOLLOWER, the records may or may not be committed. */
 export type AckError = 'NOT_LEADER_OR_FOLLOWER' | 'NOT_ENOUGH_REPLICAS_AFTER_APPEND' | 'KAFKA_STORAGE_ERROR'
 
-/** Before the append: nothing was written. */
+/** Errors before the append: nothing was written. */
 export type AppendRefusal = 'NOT_LEADER_OR_FOLLOWER' | 'NOT_ENOUGH_REPLICAS'

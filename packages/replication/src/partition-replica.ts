@@ -21,14 +21,14 @@ import { Leader } from './roles/leader.ts'
 /** A follower as its leader sees it. */
 export interface FollowerDescription {
   readonly id: NodeId
-  /** −1: it has not fetched in this epoch. */
+  /** The offset that the follower has acknowledged; −1 if it has not fetched in this epoch. */
   readonly endOffset: Offset
 }
 
 export class PartitionReplica {
   readonly #replica: Replica
   #partition: PartitionState | null = null
-  /** Null: offline or stopped. */
+  /** Null while the replica is offline or stopped. */
   #role: Leader | Follower | null = null
   #isStopped = false
   #hasLogFailed = false
@@ -78,12 +78,15 @@ export class PartitionReplica {
     return this.#replica.owedEndOffset
   }
 
-  /** True on a leader once no former leader can have reported a higher one. Until then ListOffsets fails (KIP-207). */
+  /**
+   * True on a leader once no former leader can have reported a higher high watermark. Until then ListOffsets fails
+   * (KIP-207).
+   */
   get isHighWatermarkCurrent(): boolean {
     return this.#leader?.isHighWatermarkCurrent ?? false
   }
 
-  /** It is the leader but has most likely been replaced: see `Leader`. */
+  /** Whether this replica leads but has most likely been replaced: see `Leader`. */
   get isDoubted(): boolean {
     return this.#leader?.isDoubted ?? false
   }

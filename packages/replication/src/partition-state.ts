@@ -2,12 +2,12 @@
 import type { LeaderEpoch, NodeId } from '@millrace/base'
 
 export interface PartitionState {
-  /** All that are assigned, those being added or removed by a reassignment included. */
+  /** All assigned replicas, including those that a reassignment is adding or removing. */
   readonly replicas: readonly NodeId[]
   readonly isr: readonly NodeId[]
-  /** NO_NODE: none. */
+  /** NO_NODE if the partition has no leader. */
   readonly leader: NodeId
-  /** Rises with every election, and when a replica is taken away, so that its late fetches are refused. */
+  /** Rises with every election, and when a replica is removed, so that this replica's late fetches are refused. */
   readonly leaderEpoch: LeaderEpoch
   /** Rises with every change of the partition. */
   readonly partitionEpoch: number

@@ -20,9 +20,9 @@ export class ReplicaLog {
   #highWatermark: Offset
   #damagedFrom: Offset | null
   /**
-   * The highest high watermark that this replica has known. After damage it is the log's end, because all of that may have
-   * been acknowledged and committed without this replica's knowledge. A log that ends below it lacks records that others
-   * rely on.
+   * The log must reach this offset, or it lacks records that may be committed. After a loss it is the highest high
+   * watermark that this replica has known. After damage it is the log's end, because every record may have been
+   * acknowledged and committed without this replica's knowledge.
    */
   #owedEndOffset: Offset
   #generation = 0
@@ -89,7 +89,7 @@ export class ReplicaLog {
     return this.#damagedFrom
   }
 
-  /** Until it can acknowledge this offset, the replica lacks records that were or may have been committed. */
+  /** Until the replica can acknowledge this offset, it lacks records that were or may have been committed. */
   get owedEndOffset(): Offset {
     return this.#owedEndOffset
   }
@@ -117,7 +117,7 @@ export class ReplicaLog {
     return NO_LEADER_EPOCH
   }
 
-  /** KIP-101, KIP-279. An epoch older than all known ones ends at the log's start. */
+  /** Where `epoch` ends in this log (KIP-101, KIP-279). An epoch older than all known ones ends at the log's start. */
   endOffsetForEpoch(epoch: LeaderEpoch): EpochEnd {
     if (epoch === this.latestEpoch) return { epoch, endOffset: this.#logEndOffset }
     if (epoch < 0 || epoch > this.latestEpoch) return { epoch: NO_LEADER_EPOCH, endOffset: NO_OFFSET }
@@ -163,7 +163,7 @@ export class ReplicaLog {
     this.#logEndOffset = endOffset
   }
 
-  /** @returns the generation of the flush that makes it durable */
+  /** @returns the generation of the flush that makes the epoch's start durable */
   beginEpoch(epoch: LeaderEpoch): number {
     assert(epoch > this.latestEpoch, 'an epoch begins once')
     this.#assign(epoch, this.#logEndOffset)
@@ -201,7 +201,7 @@ export class ReplicaLog {
     return this.#beginCut(offset, offset)
   }
 
-  /** @returns whether it was the truncation under way */
+  /** @returns whether the event is for the truncation in progress */
   endTruncation(generation: number, logStartOffset: Offset, logEndOffset: Offset): boolean {
     if (generation !== this.#generation || !this.#isCutting) return false
     assert(logEndOffset <= this.#logEndOffset, 'a truncation left more than was to be left')
@@ -213,7 +213,10 @@ export class ReplicaLog {
     return true
   }
 
-  /** Stops owing records from `endOffset` on: they were never committed, or an operator has accepted their loss. */
+  /**
+   * Lowers `owedEndOffset`, so that the records from `endOffset` on need not be fetched again: they were never committed,
+   * or an operator has accepted their loss.
+   */
   forgiveLoss(endOffset: Offset): void {
     if (this.#owedEndOffset > endOffset) this.#owedEndOffset = later(endOffset, this.#highWatermark)
   }
@@ -224,7 +227,7 @@ export class ReplicaLog {
     this.#owedEndOffset = later(this.#owedEndOffset, this.#logEndOffset)
   }
 
-  /** @returns whether it rose */
+  /** @returns whether the high watermark rose */
   advanceHighWatermark(offset: Offset): boolean {
     if (offset <= this.#highWatermark) return false
     assert(offset <= this.#logEndOffset, 'the high watermark passed the end of the log')
@@ -232,7 +235,7 @@ export class ReplicaLog {
     return true
   }
 
-  /** @param offset known to be committed. @returns whether it rose */
+  /** @param offset must be known to be committed. @returns whether the log start rose */
   advanceLogStart(offset: Offset): boolean {
     if (offset <= this.#logStartOffset) return false
     assert(offset <= this.#logEndOffset, 'the log start passed the end of the log')

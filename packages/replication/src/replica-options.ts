@@ -22,11 +22,11 @@ export interface LogSummary {
 }
 
 export interface ReplicationConfig extends ReplicationSettings {
-  /** This broker can store no records for now: as a follower it asks for none, as a leader it hands over. */
+  /** This broker can store no records for now: as a follower it fetches none, as a leader it hands over the leadership. */
   readonly isDiskFull?: boolean
   /** Under `commit` an acknowledgement means flushed; under the others it means written. */
   readonly flushPolicy: 'commit' | 'interval' | 'os'
-  /** A topic with fewer replicas needs all that it has. */
+  /** `min.insync.replicas`. If a partition has fewer replicas than this, all of them must be in sync. */
   readonly minInsyncReplicas: number
   /** Pause after a failed proposal to the controller. */
   readonly proposalBackoffMs: number

@@ -44,7 +44,7 @@ export class Replica {
     return this.isFlushedToAck ? this.log.flushedEndOffset : this.log.logEndOffset
   }
 
-  /** Null: the log lacks nothing that others count on. */
+  /** The offset up to which possibly committed records must be fetched again; null if none are missing. */
   get owedEndOffset(): Offset | null {
     const { owedEndOffset } = this.log
     return this.acknowledgedEndOffset < owedEndOffset ? owedEndOffset : null
@@ -55,7 +55,10 @@ export class Replica {
     return this.#nextFetchId
   }
 
-  /** The next proposal id. Ids never repeat, even with a new core, so a later leadership can't mistake an old answer. */
+  /**
+   * The next proposal id. Ids never repeat, even with a new core, so a later leadership can't mistake an old answer for its
+   * own.
+   */
   nextRequestId(): number {
     this.#requests += 1
     return this.#requests
@@ -83,7 +86,7 @@ export class Replica {
   }
 }
 
-/** A topic with fewer replicas than `min.insync.replicas` asks for needs all that it has. */
+/** The smallest ISR that may commit: `min.insync.replicas`, capped at the partition's number of replicas. */
 export function leastIsrSize(config: ReplicationConfig, { replicas }: PartitionState): number {
   return Math.min(config.minInsyncReplicas, replicas.length)
 }

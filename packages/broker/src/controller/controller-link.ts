@@ -1,6 +1,6 @@
 /**
  * Forwards client requests to the active controller, across elections and lost connections. It always answers within the
- * request's timeout, and sooner if there is no controller, so that the client can report the problem.
+ * request's timeout. If there is no controller it gives up sooner, so that the client can report the problem.
  *
  * A request is sent again only if it certainly had no effect: it was not sent, or the receiver was not the controller. If
  * the outcome is unknown, the client gets REQUEST_TIMED_OUT. Otherwise a repeated CreateTopics could fail with
@@ -30,7 +30,7 @@ export interface ControllerLinkOptions {
 
 /** The controller answers within the request's timeout. This is extra time for the response to get here. */
 const ANSWER_MARGIN_MS = 1000
-/** The broker's own requests are small, and their callers retry. */
+/** This timeout is short, because the broker's own requests are small and their callers retry. */
 const OWN_REQUEST_TIMEOUT_MS = 2000
 
 /** The request may or may not have been carried out. */

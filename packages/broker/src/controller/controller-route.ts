@@ -25,7 +25,7 @@ export interface ControllerRouteOptions {
 }
 
 export interface AskOptions {
-  /** The request is sent in the requester's API version at most. */
+  /** The request is sent in an API version no newer than the requester's. */
   readonly requester: Requester
   /** Counted from now. */
   readonly timeoutMs: number

@@ -9,7 +9,10 @@ import type { CoordinatorKind } from './runtime/coordinator-kind.ts'
 
 export const GROUPS_TOPIC = '__consumer_offsets'
 
-/** A group is one record, which can't be split. Kafka's 1 MiB is too little for 500 members with 60 topics each. */
+/**
+ * A group's metadata is one record, which must fit into one batch. Kafka's limit of 1 MiB is too small for 500 members with
+ * 60 topics each.
+ */
 const BATCH_BYTES_MAX = 4 * 1024 * 1024
 
 export interface Groups {

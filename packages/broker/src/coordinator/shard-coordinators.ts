@@ -1,6 +1,6 @@
 /**
- * All coordinators of one shard, of every kind. The shard and its peers talk only to this. To add a kind, write its
- * `CoordinatorKind` and pass it to `#serve`.
+ * All coordinators of one shard, of every kind. The shard and its peers reach the coordinators only through this class. To
+ * add a kind, write its `CoordinatorKind` and pass it to `#serve`.
  *
  * Owns: the ids by which coordinators know connections. Must not know: what the coordinators decide.
  * Invariant: coordinators on every shard are notified when a connection closes, after its last request.
@@ -37,7 +37,7 @@ export class ShardCoordinators {
   readonly groupBudget: StateBudget
   readonly #options: ShardCoordinatorsOptions
   readonly #shardCount: number
-  /** By the name of their topic. */
+  /** The runtime of each kind, by the name of its topic. */
   readonly #runtimes = new Map<string, CoordinatorRuntime<CoordinatorTypes>>()
   /** Connections that already have a close listener. */
   readonly #watched = new WeakSet<Connection>()
@@ -110,7 +110,7 @@ export class ShardCoordinators {
     })
   }
 
-  /** Unique over all shards of the broker. */
+  /** Returns an id for the connection that is unique across all shards of the broker. */
   #connectionId(connection: Connection): number {
     const { topics, peers } = this.#options
     const connectionId = connection.id * this.#shardCount + topics.ownShard

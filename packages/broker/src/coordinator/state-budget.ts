@@ -1,8 +1,9 @@
 /**
  * The memory that all coordinators of one shard may use together.
  *
- * A failover can make the shard the leader of all its replicas, and loading can't refuse anything. So the partitions that
- * it leads get only their part of the budget, and the rest stays free for the others.
+ * A failover can make the shard the leader of all its partitions, and it must then load all of their groups. So the
+ * partitions that it leads get only a proportional part of the budget. The rest is reserved for the partitions that it
+ * follows.
  */
 import type { Clock, Logger } from '@millrace/base'
 import { stateBytesMax } from '../heap-shares.ts'
@@ -10,7 +11,7 @@ import { stateBytesMax } from '../heap-shares.ts'
 const WARNING_PAUSE_MS = 60_000
 
 interface Replica {
-  /** Whether this shard leads it. */
+  /** Whether this shard leads the partition. */
   readonly isActive: boolean
   readonly stateBytes: number
 }
@@ -57,7 +58,8 @@ export class StateBudget {
         'new groups and offsets are refused: delete unused groups, or raise shard.heap.max.bytes',
       )
     }
-    // Members of known groups may go beyond the limit. Producers must not shrink that margin.
+    // Members of known groups may go beyond the limit. That margin is computed without the producers' memory, so that
+    // producers can't shrink it.
     return 1 + (use.usedBytes - use.maxBytes) / (stateBytesMax(heapBytes, 0) * this.#count().share)
   }
 

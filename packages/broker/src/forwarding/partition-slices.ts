@@ -1,4 +1,6 @@
-/** Splits a request that names partitions into one slice per shard. The API's route says where it lists them. */
+/**
+ * Splits a request that names partitions into one slice per shard. The API's route says which fields list the partitions.
+ */
 import { type Uuid, ZERO_UUID } from '@millrace/base'
 import { type ApiNameOn, type PartitionFields, type RequestOf, routeOf } from '@millrace/protocol'
 import type { TopicTable } from '../view/topic-table.ts'

@@ -52,7 +52,7 @@ interface PeerCalls {
 
 /** A slice that another shard is answering. */
 export interface RemoteSlice<N extends SlicedApi> {
-  /** null: that shard died. */
+  /** The slice's response; null if that shard died. */
   readonly answer: Promise<ResponseInputOf<N> | null>
   hurry(): void
 }
@@ -218,7 +218,7 @@ export class ShardPeers implements CoordinatorPeers {
   }
 }
 
-/** A slice always has a response, because splitting turns acks=0 into acks=1. */
+/** Turns a handler's answer into a promise. A slice always has a response, because splitting turns acks=0 into acks=1. */
 export function promised<N extends SlicedApi>(
   answer: ReturnType<Handler<N, RequestContext>>,
 ): Promise<ResponseInputOf<N>> {

@@ -99,7 +99,10 @@ function shardedFetch(
   }
 }
 
-/** Records from another thread are a plain `Uint8Array`. Those read here are a `Buffer`, and are released elsewhere. */
+/**
+ * Gives the memory of records from other threads to this shard's pool. Such records arrive as a plain `Uint8Array`. Records
+ * that this shard read are a `Buffer`, and the Fetch handler releases them.
+ */
 function adoptRecords(response: ResponseInputOf<'Fetch'>, pool: BufferPool): void {
   for (const { records } of fetchedPartitions(response)) {
     if (records === null || records.length === 0 || Buffer.isBuffer(records)) continue

@@ -31,7 +31,7 @@ export class SliceContext implements RequestContext {
     for (const release of this.#releases) release()
   }
 
-  /** Does nothing: the connection's shard watches it, and calls `hurry` when it closes. */
+  /** Does nothing: the shard that has the connection calls `hurry` when the connection closes. */
   onClosed(_callback: () => void): void {}
 
   /** Runs `callback` when another slice is ready or the client is gone. The handler should then answer at once. */

@@ -36,7 +36,7 @@ function mapBatches(request: ProduceRequest, map: (records: Buffer) => Buffer): 
   }))
 }
 
-/** Hands the pooled memory of the records over. */
+/** Wraps a response so that the pooled memory of its records is transferred to the shard that asked. */
 export function movedFetch(response: FetchResponse): Moved<FetchResponse> {
   const transfer: ArrayBuffer[] = []
   for (const { records } of fetchedPartitions(response)) {

@@ -6,8 +6,8 @@
  * - A topic that is only compacted keeps its records, and so does an internal topic, whatever its policy.
  * - Moving the start back, or to where it is, changes nothing.
  * - Answered once the new start is durable, here and in every in-sync replica's log.
- * - If a partition is named several times, the last offset wins, as in Kafka. Each deletion writes a checkpoint, and one
- *   request could hold hundreds of thousands.
+ * - If a partition is named several times, the last offset wins, as in Kafka. Only that deletion runs, because each one
+ *   writes a checkpoint and a request could hold hundreds of thousands.
  */
 import { NO_OFFSET } from '@millrace/base'
 import { isInternalTopic } from '@millrace/metadata'
@@ -95,7 +95,7 @@ async function deleteInPartition(
   if (isOnlyCompacted || isInternalTopic(partition.topic)) return failed(asked, ErrorCode.POLICY_VIOLATION)
   const target = asked.offset === HIGH_WATERMARK ? highWatermark : asked.offset
   if (target < 0 || target > highWatermark) return failed(asked, ErrorCode.OFFSET_OUT_OF_RANGE)
-  // Even if the start has already moved here, other replicas may not have followed yet.
+  // Wait even if our log start is already past the target: the other replicas may not have moved theirs yet.
   const lowWatermark = target > log.logStartOffset ? target : log.logStartOffset
   const errorCode = await partition.deleteRecords(lowWatermark, timeoutMs)
   if (errorCode !== ErrorCode.NONE) return failed(asked, errorCode)

@@ -1,6 +1,6 @@
 /**
- * DescribeConfigs v0–4: topics, from the metadata, and this broker. A request about another broker is refused, because only
- * that broker knows its own file.
+ * DescribeConfigs v0–4: the configs of topics, from the metadata, and of this broker. A request about another broker is
+ * refused, because only that broker knows its own config file.
  */
 import type { RequestContext } from '@millrace/net'
 import type { Handler, RequestOf, ResponseInputOf } from '@millrace/protocol'

@@ -20,7 +20,7 @@ type DirectoryPartition = DirectoryTopic['partitions'][number]
 interface Dependencies {
   readonly config: Pick<ShardConfig, 'dataDirectory'>
   readonly topics: TopicTable
-  /** Null: its topic is not compacted. */
+  /** Returns null if the partition's topic is not compacted. */
   compactionOf(partition: Partition): CompactionState | null
 }
 
@@ -44,7 +44,7 @@ function hostedTopics(dependencies: Dependencies, asked: Asked): DirectoryTopic[
   return described.filter(({ partitions }) => partitions.length > 0)
 }
 
-/** Each partition once, however often it is named. */
+/** Lists each partition once, however often the request names it. */
 function distinct(asked: NonNullable<Asked>): ReadonlyMap<string, ReadonlySet<number>> {
   const byTopic = new Map<string, Set<number>>()
   for (const { topic, partitions } of asked) {

@@ -1,11 +1,12 @@
 /**
  * What a consumer gets when only empty batches lie between its offset and the end of the log. The cleaner keeps a log's
- * last record, but a log that an earlier release cleaned may end in empty batches until the next append.
+ * last record, but a log that was compacted by an earlier release may end in empty batches until the next append.
  *
- * Clients of Fetch v12 and later get one empty batch, as Kafka also leaves after a cleaning. Older clients can't handle
- * that: kafka-go goes back to offset 1, kafkajs fetches without a pause, and kafka-python 2.0 throws. They get the log's
- * last record in a batch that is stretched to the end. They drop the record, because it is before their offset, and move on
- * to the end. If that can't be done, the response says that the log ends at their offset.
+ * Clients of Fetch v12 and later get one empty batch, like the one that Kafka leaves after compaction. Older clients can't
+ * handle that: kafka-go goes back to offset 1, kafkajs fetches without a pause, and kafka-python 2.0 throws. They get the
+ * log's last record in a batch that is stretched to cover the offsets up to the log's end. They drop the record, because it
+ * is before their offset, and move on to the end. If that can't be done, the response says that the log ends at their
+ * offset.
  */
 import type { BufferPool, Offset } from '@millrace/base'
 import type { Partition } from '@millrace/partition'
@@ -20,7 +21,7 @@ export interface EmptyTail {
 }
 
 const EMPTY_BATCHES_SINCE_VERSION = 12
-/** kafkajs speaks this version, and crosses the missing offsets of a batch with one fetch for each. */
+/** kafkajs speaks this version, and needs one fetch for each offset that is missing from a batch. */
 const STEPPING_VERSION = 11
 const STEPS_MAX = 100
 const PROBE_BYTES = 16 * 1024
@@ -47,7 +48,7 @@ export function batchAcross(tail: EmptyTail): Buffer | null {
     : stretched.bytes
 }
 
-/** Bisects, because a log can only be read forwards. @returns a copy */
+/** Uses a binary search, because a log can only be read forwards. @returns a copy of the batch */
 function lastBatchWithRecords({ partition, fetchOffset, endOffset, pool }: EmptyTail): Buffer | null {
   let found: Buffer | null = null
   let low: number = partition.log.logStartOffset

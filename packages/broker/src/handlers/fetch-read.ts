@@ -64,7 +64,7 @@ export class FetchRead {
   #isCutShort = false
 
   /**
-   * @param rotation where among the partitions reading starts, from 0 to below 1
+   * @param rotation which partition is read first, as a fraction of the list, from 0 to below 1
    * @param listener the listener that the client connected to
    */
   constructor(
@@ -103,7 +103,7 @@ export class FetchRead {
     for (const { traffic, bytes } of this.#reads) traffic.bytesOut += bytes
   }
 
-  /** Gives the memory of the records back. */
+  /** Returns the memory of the records to the pool. */
   release(): void {
     for (const { read } of this.#reads) read.release()
     this.#reads.length = 0

@@ -3,8 +3,8 @@
  *
  * - Waits until `minBytes` (1 MiB at most) can be read, `maxWaitMs` has passed, or a partition has an error. It does not
  *   wait if a partition has more records than fit, because no append would make the response larger.
- * - The response includes records that were acknowledged before the request arrived, if they only wait for the disk.
- *   Records that followers still lack (acks=1) delay only a response that would be empty.
+ * - If records were acknowledged before the request arrived and only need a flush, the response waits for them. For
+ *   acknowledged records that followers still lack (acks=1), it waits only if it would otherwise be empty.
  * - The limits are soft (KIP-74): the first batch of the first partition that has one is returned however large.
  * - Empty batches, which compaction leaves, are not sent to consumers; `empty-tail.ts` has the one exception.
  * - Sessions (KIP-227) are answered with session id 0, so that clients send complete requests; a request that relies on
@@ -43,7 +43,10 @@ const MIN_BYTES_MAX = 1024 * 1024
  */
 const ROTATION_STEP = (Math.sqrt(5) - 1) / 2
 
-/** Limit on the partitions that all parked requests name, which stay in memory. Beyond it requests are answered at once. */
+/**
+ * Limit on the total number of partitions in parked requests, because those requests stay in memory. Beyond the limit,
+ * requests are answered at once.
+ */
 const PARKED_PARTITIONS_MAX = 1_000_000
 
 export function fetchHandler(
@@ -56,7 +59,7 @@ export function fetchHandler(
 
   return (request, context) => {
     if (ReplicaServing.isReplicas(request, context)) return replicas.handle(request, context)
-    // Epochs 0 and −1 open or end a session. Such requests are complete, so they work without one.
+    // Epochs 0 and −1 open or end a session. Such requests are complete, so they work without a session.
     if (request.sessionEpoch > 0) return { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND, responses: [] }
     rotation = (rotation + ROTATION_STEP) % 1
     const { listener, apiVersion } = context.requester
@@ -74,7 +77,7 @@ export function fetchHandler(
       read.release()
       const late = new LateAnswer<FetchResponse | NoResponse>()
       const { deadlines, unsentRecords } = dependencies
-      /** What it waits for: records, or memory to read them. */
+      /** What the fetch waits for: records, or memory to read them into. */
       let wait: Wait
       const finish = (mayWaitForRoom: boolean): void => {
         const again = readNow()

@@ -3,7 +3,7 @@
  * topic.
  *
  * - COORDINATOR_NOT_AVAILABLE while the partition has no leader. Clients retry.
- * - Transactions are not supported yet, and get an error that clients don't retry. With COORDINATOR_NOT_AVAILABLE they
+ * - Transactions are not supported yet, and get an error that clients don't retry. With COORDINATOR_NOT_AVAILABLE, clients
  *   would wait for ever.
  */
 import { NO_NODE } from '@millrace/base'

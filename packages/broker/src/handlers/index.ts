@@ -75,7 +75,7 @@ interface Routes {
   readonly controller: ControllerChannel<ForwardedApi>
 }
 
-/** The handlers for requests from clients, wherever the answer is made. */
+/** The handlers for requests from clients, whether this shard, another shard or the controller answers them. */
 export function brokerHandlers(
   local: LocalHandlers,
   { shards, coordinators, controller }: Routes,

@@ -27,7 +27,9 @@ export class LeaderHints {
     return [...this.#endpoints.values()]
   }
 
-  /** @returns fields for the partition's response; none for other errors, or if no better leader is known */
+  /**
+   * @returns fields for the partition's response; none if the error is not about leadership, or no better leader is known
+   */
   of(
     errorCode: number,
     topicName: string,

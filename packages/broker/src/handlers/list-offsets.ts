@@ -4,8 +4,8 @@
  * - A lookup by time returns the exact offset of the first record at or after that time, not the offset of its batch. If
  *   there is none, offset and timestamp are −1, without an error.
  * - Consumers see nothing beyond the high watermark. The response waits until it covers all acknowledged records.
- * - A partition that is named twice gets one error, as in Kafka. A lookup by time reads the log, and one request could
- *   hold millions.
+ * - A partition that is named twice gets one error, as in Kafka. Otherwise one request could hold millions of lookups by
+ *   time, each of which reads the log.
  */
 import { DiskError, NO_LEADER_EPOCH, NO_OFFSET, NO_TIMESTAMP } from '@millrace/base'
 import type { LeaderEpoch, Offset, TimestampMs } from '@millrace/base'
@@ -27,11 +27,11 @@ const SpecialTimestamp = {
   latest: -1,
   earliest: -2,
   maxTimestamp: -3,
-  /** Nothing is tiered: the same as the earliest. */
+  /** There is no tiered storage, so this is the same as `earliest`. */
   earliestLocal: -4,
-  /** Nothing is tiered: there is none. */
+  /** There is no tiered storage, so this finds no offset. */
   latestTiered: -5,
-  /** Nothing is tiered: no record waits for an upload. */
+  /** There is no tiered storage, so no record waits for an upload. */
   earliestPendingUpload: -6,
 } as const
 
@@ -77,7 +77,7 @@ export function listOffsetsHandler({
   }
 }
 
-/** By topic and index; null: asked for more than once. */
+/** The requested partitions by topic and index; null for a partition that is named more than once. */
 type WantedPartitions = ReadonlyMap<string, ReadonlyMap<number, PartitionRequest | null>>
 
 function distinctPartitions({ topics }: Request): WantedPartitions {
@@ -91,7 +91,7 @@ function distinctPartitions({ topics }: Request): WantedPartitions {
   return distinct
 }
 
-/** Waits that ensure that a reported end offset covers the latest acknowledged record. */
+/** Returns promises to await before answering, so that each reported end offset covers all acknowledged records. */
 function readableEnds(topics: TopicTable, wanted: WantedPartitions): Promise<void>[] {
   const waits: Promise<void>[] = []
   for (const [name, partitions] of wanted) {

@@ -22,10 +22,14 @@ type MetadataResponse = ResponseInputOf<'Metadata'>
 type TopicRequest = NonNullable<MetadataRequest['topics']>[number]
 
 /**
- * Counted from the loss. An election usually takes a tenth of this. It ends the wait for a broker that is only unreachable.
+ * The longest wait for an election, counted from the loss of the leader. An election usually takes a tenth of this. The
+ * limit matters when the leader is alive and only unreachable from here, because then no election follows.
  */
 const ELECTION_MAX_MS = 300
-/** Covers the gap between two connections of a dying process closing, plus the time to notify other shards. */
+/**
+ * How much later than the client this shard may notice a lost leader: the dying process closes our connection after the
+ * client's, and then the other shards must be notified.
+ */
 const NOTICE_MS = 10
 
 export class MetadataHold {

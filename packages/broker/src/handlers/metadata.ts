@@ -1,7 +1,7 @@
 /**
  * Metadata v0–13: brokers, topics, leaders. Answered from the image that this shard has replayed.
  *
- * - v0: an empty list of topics asks for all; from v1 on null does. v12: topics may be asked for by id.
+ * - v0: an empty list of topics asks for all; from v1 on, null asks for all. v12: topics may be asked for by id.
  * - A missing topic is created if both broker and request allow it (a flag from v4 on, implied before). The response
  *   waits briefly for its leader, then gives LEADER_NOT_AVAILABLE, which every client retries.
  * - The reported controller is a broker that forwards to the real one: this broker, unless it is fenced.
@@ -136,7 +136,7 @@ class TopicAnswers {
     const { cluster, topics } = this.#dependencies
     const { leaderEpoch, replicas, isr } = partition
     const leader = cluster.shownLeader(partition)
-    // Give a shard port only if this broker leads. A follower also has a shard for the partition.
+    // Give a shard port only if this broker leads. `shardOf` would also find the shard of a follower.
     const shard = cluster.isSelf(leader) ? topics.shardOf(topics.byId(topic.id), partitionIndex) : -1
     return {
       errorCode: leader === NO_NODE ? ErrorCode.LEADER_NOT_AVAILABLE : ErrorCode.NONE,

@@ -3,7 +3,7 @@
  *
  * - acks 0: no response; an error closes the connection, as Kafka does. acks 1: answered after the write. acks −1:
  *   after every in-sync replica has it, which under the flush policy `commit` means flushed.
- * - Batches with a producer id are stored once and in order, however often they come (`Log.checkProducers`).
+ * - Batches with a producer id are stored once and in order, however often they are resent (`Log.checkProducers`).
  *   Transactional batches are refused, because no transaction can have been begun.
  * - Version 12 would add the partition to a transaction, but only if the cluster announces `transaction.version` 2
  *   (KIP-890), which we don't. From version 13 on topics are named by id; an unknown one is UNKNOWN_TOPIC_ID.
@@ -64,9 +64,9 @@ export function produceHandler({
   }
 }
 
-/** The error for all partitions of a topic; null if each is looked up. */
+/** The error for all partitions of a topic; null if each partition must be looked up separately. */
 function topicErrorOf(topic: TopicEntry | undefined, name: string, apiVersion: number): number | null {
-  // The native wire carries the name beside the id, and gets the error for an unknown name.
+  // Native clients send the name beside the id, so they get UNKNOWN_TOPIC_OR_PARTITION instead.
   if (topic === undefined) return apiVersion >= 13 && name === '' ? ErrorCode.UNKNOWN_TOPIC_ID : null
   // Only coordinators write to internal topics.
   return isInternalTopic(topic.name) ? ErrorCode.INVALID_TOPIC_EXCEPTION : null
@@ -214,18 +214,18 @@ interface Problem {
   readonly message: string
 }
 
-/** What the request's version demands of a batch, before the batch itself is validated. */
+/** Checks that `records` is one batch, of a kind that this request may carry. The batch's content is validated later. */
 function shapeProblem(view: RecordBatchView, records: Buffer | null, apiVersion: number): Problem | null {
   if (records === null || records.length < RECORD_BATCH_HEADER_BYTES) return NOT_ONE_BATCH
   const size = view.at(records, 0).sizeInBytes
-  // A size that no batch can have is left to the validation, which calls it corrupt.
+  // A size that is too small for a batch is left to the validation, which reports it as corrupt.
   if (size > records.length || (size >= RECORD_BATCH_HEADER_BYTES && hasBatchAt(records, size)))
     return NOT_ONE_BATCH
   if (apiVersion < 7 && view.compression === CompressionType.zstd) return ZSTD_TOO_EARLY
   return view.isTransactional ? NO_TRANSACTION : null
 }
 
-/** Whether another whole batch follows; a piece of one does not count, as with Kafka. */
+/** Whether another whole batch follows; as in Kafka, a partial batch does not count. */
 function hasBatchAt(records: Buffer, position: number): boolean {
   const size = batchSizeAt(records, position)
   return size !== null && size <= records.length - position

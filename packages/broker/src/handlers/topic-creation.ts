@@ -16,7 +16,7 @@ const UNDER_WAY_MAX = 100
 /** In CreateTopics, −1 means the controller's default. */
 const CONTROLLERS_DEFAULT = -1
 
-/** `autoCreateWaitMs`: how long a client's request is held up. */
+/** `autoCreateWaitMs`: how long a client's request waits for its topics. */
 type TopicCreationConfig = Pick<ShardConfig, 'autoCreateWaitMs' | 'staticEntries'>
 
 export class TopicCreation {
@@ -81,7 +81,7 @@ export class TopicCreation {
       const errorCode = topics[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR
       return PASSING.has(errorCode) ? ErrorCode.LEADER_NOT_AVAILABLE : errorCode
     } catch {
-      // No controller can be reached: clients retry this, and the topic appears when one can.
+      // No controller can be reached: clients retry this error, so the topic is created once a controller is back.
       return ErrorCode.LEADER_NOT_AVAILABLE
     }
   }

@@ -60,7 +60,8 @@ export interface BrokerLifecycleOptions {
   readonly controller: Pick<ControllerRoute, 'request' | 'close'>
   /**
    * Called with true when no controller has answered for a whole session timeout. The controller has then ended the session
-   * too, unless a new controller has restarted it. Called with false when a controller answers again.
+   * too, unless a newly elected controller has restarted the session's timeout. Called with false when a controller answers
+   * again.
    */
   readonly onSession: (isOver: boolean) => void
 }
@@ -71,13 +72,13 @@ export type RegisteredListener = RequestOf<'BrokerRegistration'>['listeners'][nu
 const HEARTBEATS_PER_ANSWER = 3
 /** The longest pause between heartbeats during a shutdown, so that the broker stops quickly. */
 const SHUTDOWN_HEARTBEAT_MS = 50
-/** A controlled shutdown ends after this long without a response: the controllers may be stopping, too. */
+/** A controlled shutdown gives up after this long without a response: the controllers may be stopping, too. */
 const SHUTDOWN_SILENCE_MS = 1000
 /** How many session timeouts to wait for a predecessor's session to end: one, plus one if the controller changes. */
 const DUPLICATE_SESSIONS = 2
 /**
- * In a copied cluster, the metadata log may still name a controller of the original. The copy's own controllers elect a
- * leader within this time, if there are any.
+ * In a copied cluster, the metadata log may still name a controller of the original. So INCONSISTENT_CLUSTER_ID is retried
+ * for this long, which is enough for the copy's own controllers, if it has any, to elect a leader.
  */
 const STRANGER_MS = 3000
 
@@ -104,7 +105,7 @@ export class BrokerLifecycle {
   #failures = 0
   /** When the controller first reported another process with this node id; null if there is none. */
   #duplicateSinceMs: number | null = null
-  /** When it last reported that. */
+  /** When the controller last reported such a process. */
   #duplicateSaidMs = 0
   /** Since when only controllers of another cluster have answered; otherwise null. */
   #strangersSinceMs: number | null = null
@@ -189,8 +190,8 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Another process has registered with this node id. It may be our predecessor, if its last request arrived after it died.
-   * In that case it is never unfenced, and does not register a second time.
+   * Another process has registered with this node id. It may be our dead predecessor, if that process's last request
+   * arrived late. We can tell it from a live process because it is never unfenced and never registers a second time.
    */
   #onReplaced(successor: BrokerImage): void {
     const known = this.#successor
@@ -249,7 +250,7 @@ export class BrokerLifecycle {
     this.#timer = null
   }
 
-  /** One request and its answer. @returns the pause before the next */
+  /** Sends one request and handles its answer. @returns the pause before the next request */
   async #exchange(): Promise<number> {
     const startedAtMs = this.#options.env.clock.monoMs()
     const problem = await (this.#isRegistered ? this.#sendHeartbeat() : this.#sendRegistration())
@@ -301,8 +302,8 @@ export class BrokerLifecycle {
     const reason = `the controller answers ${name}: ${text}`
     if (errorCode === ErrorCode.DUPLICATE_BROKER_REGISTRATION) {
       const nowMs = env.clock.monoMs()
-      // This process was paused. A controller in the same process has then restarted all sessions, so the wait starts
-      // again.
+      // A long gap between two refusals means that this process was paused. A controller in the same process has then
+      // restarted all sessions, so the wait starts again.
       if (nowMs - this.#duplicateSaidMs > config.sessionTimeoutMs / 2) this.#duplicateSinceMs = null
       this.#duplicateSaidMs = nowMs
       this.#duplicateSinceMs ??= nowMs
@@ -363,7 +364,7 @@ export class BrokerLifecycle {
     const { first, max } = config.controllerRetryBackoffMs
     const pauseMs = Math.min(max, first * 2 ** this.#failures)
     this.#failures++
-    // A predecessor's session may end at any moment.
+    // Retry at least once per heartbeat interval: our session must stay alive, or a predecessor's may end at any moment.
     const isPressing = this.#isRegistered || this.#duplicateSinceMs !== null
     return isPressing ? Math.min(pauseMs, this.#heartbeatPauseMs()) : pauseMs
   }

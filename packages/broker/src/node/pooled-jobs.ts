@@ -1,6 +1,6 @@
 /**
  * Jobs in Piscina's thread pools. A pool starts with its first job, and its threads end when they have been idle for a
- * while: a broker that has nothing to validate or recover pays for neither.
+ * while: a broker that has nothing to validate or recover runs no job threads.
  *
  * Owns: the pools. Must not know: what a job does.
  */

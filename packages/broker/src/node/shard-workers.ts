@@ -11,9 +11,9 @@ import { moduleBeside } from '@millrace/base'
 const HEAP_BYTES = 512 * 1024 * 1024
 
 /**
- * Small, because a shard's garbage dies young, so a large young generation only wastes memory. But V8 must be able to grow
- * it while thousands of partitions are opened. Without that room the start took a hundred collections, each scanning the
- * whole stack and half of the young generation.
+ * The young generation is small, because a shard's objects are short-lived and a large one only wastes memory. But V8 must
+ * be able to grow it while thousands of partitions are opened. Without that room the start took a hundred collections, each
+ * scanning the whole stack and half of the young generation.
  */
 const YOUNG_GENERATION_MB_MAX = 12
 
@@ -35,7 +35,7 @@ export function prepareShardWorkers(count: number, heapBytes = HEAP_BYTES): void
 
 function startWaiting(shard: number): void {
   const worker = newWorker(shard, waitingHeapBytes)
-  // If it fails, its shard starts another thread and reports what is wrong with that one.
+  // A waiting thread that fails is just forgotten. Its shard then starts a new thread, and reports that thread's errors.
   const forget = (): void => {
     if (waiting.get(shard) === worker) waiting.delete(shard)
   }

@@ -2,7 +2,7 @@
  * Removes the folders of partitions that this shard no longer has. Each folder is first renamed, because a new partition
  * may be waiting for the name, and is emptied later.
  *
- * Owns: each removal until its folder is renamed. Must not know: what waits for it, metadata.
+ * Owns: each removal until its folder is renamed. Must not know: what waits for a removal, metadata.
  * Invariant: on a full disk a removal is retried until it succeeds. After any other error the folder stays.
  */
 import type { DiskError, Env } from '@millrace/base'

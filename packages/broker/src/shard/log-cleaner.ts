@@ -24,12 +24,12 @@ export interface CompactionState {
   readonly dirtyBytes: number
   /** `NO_TIMESTAMP`: never. */
   readonly cleanedAt: TimestampMs
-  /** Why the log can't be compacted; null: it can. */
+  /** Why the log can't be compacted; null if nothing prevents it. */
   readonly fault: string | null
 }
 
 interface Failure {
-  /** Monotonic. */
+  /** When compaction may be tried again, on the monotonic clock. */
   readonly untilMs: number
   readonly pauseMs: number
   readonly error: unknown
@@ -47,8 +47,8 @@ interface Standing {
 }
 
 /**
- * A broker that lags this far behind the metadata has lost its session. So if all replicas were in sync this long ago and
- * still are, all of them have what was committed then.
+ * A broker that lags this far behind the metadata has lost its session. So if the ISR has contained all replicas for this
+ * long, each of them has the records that were committed at the start of that time.
  */
 const SETTLED_MS = 10_000
 /** Pause after a failure; doubles with each further one. */
@@ -56,7 +56,10 @@ const PAUSE_MS = 60_000
 const PAUSE_MS_MAX = 3_600_000
 const SEED_BYTES = 16
 const NOTHING = 0 as Offset
-/** A new leader must read a coordinator's whole log, so its segments roll early, from this size on, to be compacted. */
+/**
+ * Segments of `__consumer_offsets` may roll early, from this size on, so that they can be compacted. That keeps the log
+ * short, which matters because a new leader must read all of it.
+ */
 const GROUPS_BYTES = 8 * 2 ** 20
 const KEY_MAP_FULL = 'more new keys than log.cleaner.dedupe.buffer.size holds: compaction takes several runs'
 
@@ -69,7 +72,7 @@ export class LogCleaner {
     this.#options = options
   }
 
-  /** @returns null: no log of this shard is due */
+  /** @returns null if no log of this shard is due for compaction */
   dirtiest(): DirtyLog | null {
     let dirtiest: DirtyLog | null = null
     const nowMs = this.#options.env.clock.monoMs()
@@ -85,7 +88,7 @@ export class LogCleaner {
     return dirtiest
   }
 
-  /** @returns null: its topic is not compacted */
+  /** @returns null if the partition's topic is not compacted */
   stateOf(partition: Partition): CompactionState | null {
     const { log } = partition
     if (!log.config.cleanupPolicy.includes('compact')) return null
@@ -93,7 +96,7 @@ export class LogCleaner {
     return { dirtyBytes, cleanedAt, fault: this.#faultOf(partition) }
   }
 
-  /** A log that is damaged or has failed is not even tried. */
+  /** Also reports a damaged or failed log, for which compaction is never attempted. */
   #faultOf(partition: Partition): string | null {
     const { corruption, failure } = partition.log
     const { wasKeyMapFull } = partition.log.compaction
@@ -174,7 +177,10 @@ export class LogCleaner {
     return standing
   }
 
-  /** Runs in the maintenance pool, or without one here in short steps. Keeps to `log.cleaner.io.max.bytes.per.second`. */
+  /**
+   * Runs in the maintenance pool, or, if there is no pool, on this thread in short steps. Keeps to
+   * `log.cleaner.io.max.bytes.per.second`.
+   */
   async #work(task: CleaningTask): Promise<PassResult> {
     const { env, config } = this.#options
     const job = { task, bytesPerSecondMax: config.cleaner.bytesPerSecondMax }

@@ -148,8 +148,8 @@ export class LogOpener {
   }
 
   /**
-   * The supervisor owns the checkpoint files. During truncation each offset is saved separately, because their order
-   * matters.
+   * The supervisor owns the checkpoint files. During a truncation the recovery point and the log start offset are saved
+   * separately, because their order on disk matters.
    */
   #checkpointsFor(identity: LogIdentity): LogCheckpoints {
     const { topic, partition } = identity

@@ -5,7 +5,7 @@
 import { type Clock, DurationHistogram, type TimerId, type Timers } from '@millrace/base'
 
 const INTERVAL_MS = 20
-/** Scrapes come every minute or more often. */
+/** Measuring stops after this long without a query. Metrics are usually scraped at least once a minute. */
 const FORGOTTEN_MS = 300_000
 
 export class LoopWatch {

@@ -116,7 +116,10 @@ export class PartitionHost {
       }))
   }
 
-  /** Flushes and closes every log. Afterwards nothing here touches the folders, which another process may own by then. */
+  /**
+   * Flushes and closes every log. Afterwards this host never touches the folders, because another process may own them by
+   * then.
+   */
   async closeAll(): Promise<ShardStopped> {
     this.#isClosed = true
     const partitions = [...this.partitions()]
@@ -206,7 +209,7 @@ export class PartitionHost {
     })
   }
 
-  /** Retries, because a full or failing disk may have recovered. */
+  /** Tries to open the log again, because a full or failing disk may have recovered. */
   async #openAgain(again: Reopening): Promise<void> {
     const { entry, index, resumesEpochs, pauseMs } = again
     const { env, logs } = this.#options
@@ -271,7 +274,7 @@ export class PartitionHost {
     return openings
   }
 
-  /** Creates a few per turn of the event loop. Thousands at once would block the shard's clients for seconds. */
+  /** Creates a few partitions per turn of the event loop. Thousands at once would block the shard's clients for seconds. */
   async #createAll(places: readonly Place[]): Promise<void> {
     const { timers } = this.#options.env
     for (let first = 0; first < places.length; first += CREATIONS_PER_TURN) {
@@ -289,7 +292,8 @@ export class PartitionHost {
   }
 
   /**
-   * Creates a partition once the old folder is gone. Resolves early if that takes long, so as not to block the metadata.
+   * Creates a partition once the old folder is gone. Resolves early if that takes long, so that later metadata updates are
+   * not blocked.
    */
   async #createAfter(
     { tried, ended, mayTakeLong }: Removal,
@@ -368,7 +372,10 @@ export class PartitionHost {
     )
   }
 
-  /** Points to the other shard even if it only follows: it knows best how to answer, and may be about to lead. */
+  /**
+   * Points to the other shard even if its replica is a follower: that shard knows the right error, and may be about to
+   * lead.
+   */
   #slotElsewhere({ id }: TopicEntry, index: number, { replicas }: PartitionImage): Slot {
     const shard = this.#placements.get(id)?.[index]
     return shard !== undefined && replicas.includes(this.#options.config.nodeId) ? { shard } : NOT_HERE
@@ -396,7 +403,7 @@ interface Reopening extends Pick<Opening, 'resumesEpochs'> {
   readonly entry: TopicEntry
   readonly index: number
   readonly replica: UnopenedReplica
-  /** Before the next try. */
+  /** The pause before the next attempt. */
   readonly pauseMs: number
 }
 

@@ -1,20 +1,24 @@
 /**
- * The memory that idempotent producers may use in all logs of one shard. Beyond it new producers are refused. None is forgotten to make
- * room, because its next retry would be stored twice.
+ * The memory that idempotent producers may use in all logs of one shard. Beyond this budget new producers are refused. No
+ * producer is evicted to make room, because its next retry would be stored twice.
  *
- * Followers keep the same state as their leader and count it, so a failover adds nothing. But they can't refuse. A shard with three
- * replicas of each partition therefore admits only a third of its budget as a leader, and leaves the rest for the other leaders.
+ * Followers keep the same state as their leader and count it, so a failover adds nothing. But followers can't refuse a
+ * producer. So with a replication factor of three, a shard fills only a third of its budget with the partitions that it
+ * leads, and leaves the rest for those that it follows.
  */
 import type { Clock, Logger } from '@millrace/base'
 import type { PartitionImage } from '@millrace/metadata'
 import { stateBytesMax } from '../heap-shares.ts'
 
 /**
- * An entry with all five batches takes about 870 bytes. It counts in full from the start, because a known producer is never
- * refused.
+ * A producer's entry takes about 870 bytes once it remembers five batches. The full size is counted from the first batch
+ * on, because a known producer's later batches are never refused.
  */
 const PRODUCER_BYTES = 1000
-/** One request can bring a new producer to every partition, so the logs are not counted again for each. */
+/**
+ * One request can bring a new producer to every partition, so the logs are recounted only at this interval, not for each
+ * new producer.
+ */
 const RECOUNT_PAUSE_MS = 100
 const WARNING_PAUSE_MS = 60_000
 
@@ -38,7 +42,7 @@ export class ProducerBudget {
   readonly #options: ProducerBudgetOptions
   /** Entries in all logs of the shard. */
   #held = 0
-  /** Entries that the shard's own partitions put on all of their replicas. */
+  /** Entries in the partitions that this shard leads as preferred leader, times their number of replicas. */
   #spread = 0
   #countedAtMonoMs = -Infinity
   #warnedAtMonoMs = -Infinity

@@ -25,9 +25,9 @@ export interface StartingPoint extends TopicPartition {
   readonly isClaimed: boolean
   /** All records below this offset were durable. */
   readonly recoveryPoint: Offset
-  /** Null: the start of the log's first segment. */
+  /** Null if the log starts where its first segment does. */
   readonly logStartOffset: Offset | null
-  /** It was closed properly: nothing has to be scanned. */
+  /** The log was closed cleanly, so nothing has to be scanned. */
   readonly cleanShutdown: boolean
   readonly highWatermark: Offset
   /** After damage, the log lacks committed records up to this offset; null if it lacks none. */
@@ -119,7 +119,7 @@ export interface ShardControl {
   metrics(): Promise<ShardMetrics>
   /** Drops what retention allows, and rolls old segments. */
   applyRetention(): Promise<void>
-  /** The log that has most to gain from compaction; null: none is due. */
+  /** The log that has most to gain from compaction; null if none is due. */
   dirtiestLog(): Promise<DirtyLog | null>
   /** Resolves when the compaction is done, which may take minutes. */
   cleanLog(partition: TopicPartition): Promise<void>
@@ -140,7 +140,7 @@ export interface SupervisorCalls {
   ): Promise<ResponseInputOf<'AllocateProducerIds'>>
   /** The supervisor answers, because shards don't have the broker's keys and settings. */
   describeConfigs(request: RequestOf<'DescribeConfigs'>): Promise<ResponseInputOf<'DescribeConfigs'>>
-  /** The broker is out of session, and a partition that it leads has lost its followers. */
+  /** The broker's session has expired, and a partition that it leads has lost its followers. */
   lostFollowers(): Promise<void>
   /** This shard has lost its connections to a leader, which is most likely dead, or has reconnected. */
   leaderLost(loss: LeaderLoss): Promise<void>
@@ -157,7 +157,7 @@ export interface SupervisorCalls {
 }
 
 export interface RemovedFolder extends TopicPartition {
-  /** Its new name. */
+  /** The folder's path after the rename. */
   readonly path: string
   readonly delayMs: number
 }

@@ -7,7 +7,7 @@ import type { StoredGroup } from '@millrace/coordinator'
 import type { ApiMetrics } from '@millrace/net'
 import type { Partition, TopicTraffic } from '@millrace/partition'
 
-/** Cloneable. */
+/** One shard's metrics. They must be cloneable, because they are sent to the supervisor's thread. */
 export interface ShardMetrics {
   /** Open connections, from clients and from other nodes. */
   readonly connections: number
@@ -25,7 +25,7 @@ export interface ShardMetrics {
   readonly groupState?: MemoryUse
   /** The same for idempotent producers. */
   readonly producerState?: MemoryUse
-  /** Missing if the shard has no thread of its own. */
+  /** The thread's heap; missing if the shard has no thread of its own. */
   readonly heap?: MemoryUse
 }
 

@@ -252,7 +252,7 @@ export class Shard implements ShardControl {
 
   async applyRetention(): Promise<void> {
     for (const partition of this.#partitions.partitions()) partition.applyRetention()
-    // A shard that only follows is never asked to admit a producer.
+    // Warn here too: a shard that only follows never admits a producer, so it would never log the warning.
     this.#producerBudget.warnIfFull()
   }
 

@@ -5,7 +5,7 @@
  * It refuses only while another replica could lead. A replica that has refused is no longer trusted to have every record,
  * so without a successor the partition would stay leaderless even after the log opens.
  *
- * Must not know: why the log failed, and what becomes of it.
+ * Must not know: why the log failed, and whether it is opened later.
  */
 import { NO_LEADER_EPOCH } from '@millrace/base'
 import type { LeaderEpoch } from '@millrace/base'
@@ -58,6 +58,6 @@ export class UnopenedReplica implements Unavailable, ProposingReplica {
   }
 
   onAlterPartitionAnswer(): void {
-    // It proposes nothing.
+    // An unopened replica proposes no ISR changes, so there is no answer to handle.
   }
 }

@@ -76,7 +76,7 @@ export class CheckpointWriter implements Omit<
 
   async saveCheckpoint(checkpoint: PartitionCheckpoint): Promise<void> {
     this.#heardOf.add(keyOf(checkpoint))
-    // Known offsets may still be on their way to the disk.
+    // Even if nothing is new, wait for the latest write: it may not have put these offsets on disk yet.
     await (this.note([checkpoint]) ? this.write() : this.#writing)
   }
 
@@ -96,7 +96,7 @@ export class CheckpointWriter implements Omit<
     this.#directory.addDeletedFolder(path, delayMs)
   }
 
-  /** Empties folders of partitions that were deleted long enough ago, or all of them. */
+  /** Empties the folders of deleted partitions. With `due`, only those that have waited out their deletion delay. */
   purge(which: 'due' | 'all' = 'due'): void {
     try {
       this.#directory.purge(which)

@@ -3,7 +3,7 @@
  * whether it is up would pass most of the time. Pure.
  */
 
-/** Deaths that are further apart are separate accidents. */
+/** Deaths that are further apart than this count as unrelated. */
 const DEATHS_APART_MAX_MS = 5 * 60_000
 const PROBATION_MIN_MS = 60_000
 

@@ -49,7 +49,7 @@ export class Housekeeping {
     this.#timers.clear()
   }
 
-  /** Runs `work` again `intervalMs` after it is done, until `stop`. */
+  /** Runs `work` repeatedly, with a pause of `intervalMs` before each run, until `stop`. */
   #schedule(intervalMs: number, work: () => Promise<void>): void {
     const timer = this.#env.timers.after(intervalMs, () => {
       void work()

@@ -2,7 +2,7 @@
 import type { ShardControl, ShardStart, SupervisorCalls } from '../shard/shard-control.ts'
 
 export interface LaunchedShard extends ShardControl {
-  /** Ends it at once: its start failed, or it broke. */
+  /** Ends the shard at once, because it failed to start or to apply metadata. */
   kill(): Promise<void>
 }
 

@@ -23,8 +23,8 @@ export class ShardMap {
   readonly #counts: number[]
   readonly #topics = new Map<Uuid, PlacedTopic>()
   /**
-   * Shards of removed partitions, by folder name. A new partition of that name goes to the same shard, to wait for the
-   * folder.
+   * Shards of removed partitions, by folder name. A new partition of that name goes to the same shard, which waits until
+   * the old folder is removed.
    */
   readonly #leaving = new Map<string, number>()
 
@@ -33,7 +33,7 @@ export class ShardMap {
     this.#counts = Array.from({ length: shardCount }, () => 0)
   }
 
-  /** Every placement, for a shard that starts. */
+  /** Returns all placements, which a shard needs when it starts. */
   all(): Placement[] {
     return [...this.#topics].flatMap(([topicId, { shards }]) =>
       [...shards].map(([partition, shard]) => ({ topicId, partition, shard })),

@@ -11,12 +11,12 @@ import type { LaunchedShard } from './shard-launcher.ts'
 
 export class ShardSlot {
   readonly index: number
-  /** Reset when the shard has stayed up for a while. */
+  /** Sets the restart backoff. The count is reset when the shard has stayed up for a while. */
   deathsInARow = 0
   readonly crashLoop = new CrashLoop()
   startedAtMs = 0
   ownPort = 0
-  /** It has recovered its partitions and serves them. */
+  /** The shard has recovered its partitions and serves them. */
   isServing = false
   #shard: LaunchedShard | null = null
   #tail: Promise<unknown> = Promise.resolve()
@@ -36,7 +36,7 @@ export class ShardSlot {
     this.#tail = Promise.resolve()
   }
 
-  /** Pending calls return null. */
+  /** Forgets the shard. Its pending calls return null. */
   leave(): void {
     this.#shard = null
     this.isServing = false
@@ -70,7 +70,7 @@ export class ShardSlot {
 
   /**
    * Resolves when every update published so far is applied. It must not wait for later calls: `drain` waits for the shard's
-   * requests, and one of those may be waiting here.
+   * requests, and one of those requests may be waiting for this promise.
    */
   async applied(): Promise<void> {
     await this.#lastPublished

@@ -4,7 +4,7 @@
  *
  * Owns: shards, shard map. Must not know: what a shard does with a request.
  * Invariants: every shard gets every metadata update once, in commit order; a restarted shard first gets the whole image. A
- * change is answered only when every serving shard has applied it.
+ * request that changes the metadata is answered only when every serving shard has applied the change.
  */
 import { DiskError, NetError } from '@millrace/base'
 import type { Endpoint, Env, Uuid } from '@millrace/base'
@@ -403,7 +403,7 @@ export class Supervisor {
     slot.deathsInARow++
     slot.crashLoop.onDeath(env.clock.monoMs())
     env.log.error({ shard: slot.index, error: reason, restartInMs: delayMs }, 'a shard died')
-    // Clients are no longer sent to its own port.
+    // Announce the ports again, so that clients are no longer sent to the dead shard's port.
     void this.#announce()
     env.timers.after(delayMs, () => {
       if (this.#state === 'running') void this.#restart(slot)
@@ -466,7 +466,7 @@ export class Supervisor {
     }
   }
 
-  /** @param claimed names of folders that were read and belong to the topic that they are named after */
+  /** @param claimed names of folders with a topic id that was checked and matches the topic in their name */
   #startingPoints(claimed: ReadonlySet<string>): StartingPoint[] {
     const { directory } = this.#options
     return this.#map.all().map(({ topicId, partition }) => {

@@ -10,7 +10,7 @@ import { assert } from '@millrace/base'
 import type { Endpoint, NetError, Timers } from '@millrace/base'
 import type { Port, Transfer } from './port.ts'
 
-/** The other thread ended, or was told to, before it answered. */
+/** The other thread ended, or the port was closed, before it answered. */
 export class PortClosedError extends Error {
   override readonly name = 'PortClosedError'
 }

@@ -1,6 +1,6 @@
 /**
  * A pipe to another thread: messages arrive in order, each as a structured clone; memory that is transferred is gone
- * on this side. Worker threads have real ones (`node/`).
+ * on this side. The implementation for worker threads is in `node/`.
  */
 import type { MessagePort } from 'node:worker_threads'
 

@@ -32,7 +32,7 @@ export interface BrokerAddress {
   readonly rack: string | null
 }
 
-/** Where a client connected. It is given the other brokers' addresses for the same listener. */
+/** Where a client connected. The client is given the other brokers' addresses for the same listener. */
 export type CameIn = Pick<Requester, 'listener' | 'local'>
 
 type ViewConfig = Pick<ShardConfig, 'nodeId' | 'clusterId' | 'rack' | 'listener' | 'clientListeners'>
@@ -108,7 +108,7 @@ export class ClusterView {
 
   /**
    * Replicas that can't be reached. If the partition has no leader, this includes replicas on brokers that now run with
-   * another disk, because that is the likely cause.
+   * another disk, because the lost disk is the likely reason why there is no leader.
    */
   offlineReplicas({ replicas, directories, leader }: PartitionImage): NodeId[] {
     const isDiskGone = (id: NodeId, index: number): boolean =>
@@ -118,7 +118,7 @@ export class ClusterView {
 
   /**
    * The leader that clients are given; `NO_NODE` if it is most likely gone, even if it is this broker. Clients then ask
-   * again soon. After a refusal by a stale leader, many wait a second instead (librdkafka).
+   * again soon. If a stale leader refused them instead, many (librdkafka) would wait a second.
    */
   shownLeader({ leader, replicas }: PartitionImage): NodeId {
     const isReplaced = this.standing === 'replaced' && this.isSelf(leader) && replicas.length > 1

@@ -11,11 +11,14 @@ import type { MetadataImage } from '@millrace/metadata'
 /** The state of this shard's own connections. */
 export interface OwnLinks {
   isConnected(id: NodeId): boolean
-  /** Monotonic; null: it is not lost. */
+  /** When the broker was lost, on the monotonic clock; null if it is not lost. */
   lostAtMs(id: NodeId): number | null
 }
 
-/** The controller detects a dead broker sooner than this. After it, the broker is only unreachable from here. */
+/**
+ * The controller detects a dead broker sooner than this. So a broker that is still lost after this long must be alive, and
+ * only unreachable from here.
+ */
 const LOST_MAX_MS = 2000
 
 export class LostLeaders {
@@ -44,7 +47,7 @@ export class LostLeaders {
     else this.#told.delete(id)
   }
 
-  /** For how long it has been lost; null: it is not. */
+  /** How long the broker has been presumed dead; null if it is not. */
   lostForMs(id: NodeId): number | null {
     if (this.#links.isConnected(id)) return null
     const sinceMs = this.#links.lostAtMs(id) ?? this.#told.get(id)?.atMs

@@ -67,7 +67,7 @@ export class TopicTable {
     this.#byId.set(topic.id, topic)
   }
 
-  /** The name may already belong to a newer topic. */
+  /** Removes a topic. The entry for its name stays if that already belongs to a newer topic. */
   remove(topic: TopicEntry): void {
     this.#byId.delete(topic.id)
     if (this.#byName.get(topic.name) === topic) this.#byName.delete(topic.name)
@@ -113,7 +113,7 @@ export function ledPartition(
     return slot.isLed ? slot : ErrorCode.NOT_LEADER_OR_FOLLOWER
   }
   if (slot === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-  // On another shard: it moved between the request's split and its arrival here.
+  // If the partition is on another shard, it moved there after the request was split into slices.
   return 'errorCode' in slot ? slot.errorCode : ErrorCode.NOT_LEADER_OR_FOLLOWER
 }
 

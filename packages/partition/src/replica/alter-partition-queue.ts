@@ -48,7 +48,7 @@ const REFUSAL = {
 } as const
 /** A refusal that was not delivered is sent again after this pause, or the partition would stay without a leader. */
 const REFUSAL_RETRY_MS = 100
-/** Keeps a request within the entries that the controller always accepts. */
+/** Limit on the partitions in one request. The controller always accepts this many. */
 const REQUEST_PARTITIONS_MAX = 5000
 
 export class AlterPartitionQueue implements PartitionProposals {

@@ -3,8 +3,8 @@
  * operator.
  *
  * Must not know: why a log is cut.
- * Invariants: a damaged log's `owedEndOffset` is on disk before any record is removed. A cut of records is reported once it
- * is on disk. On a full disk a cut waits for space.
+ * Invariants: a damaged log's `owedEndOffset` is on disk before any record is removed. A cut that removes records is
+ * reported only once it is on disk. On a full disk a cut waits for space.
  */
 import { DiskError } from '@millrace/base'
 import type { Logger, Offset } from '@millrace/base'
@@ -138,7 +138,7 @@ export class LogCuts {
     })
   }
 
-  /** @param again the retry for a full disk, which does not count as a failure */
+  /** @param again retries the step if the disk is full. A full disk does not count as a failure of the log. */
   #onFailed(error: unknown, isWanted: () => boolean, again: () => void): void {
     const { log, deadlines, onLogFailed } = this.#options
     if (isOutOfSpace(error as DiskError) && log.failure === null) {

@@ -7,11 +7,14 @@
 import type { TimerId, Timers } from '@millrace/base'
 import type { ReplicaTicks, TickedReplica } from './replica-dependencies.ts'
 
-/** A failed fetch is retried within this time. Apart from detection, this is most of a failover's duration. */
+/**
+ * A failed fetch is retried within this time. Once the dead leader is detected, this wait is most of the time that a
+ * failover takes.
+ */
 const TICK_MS = 20
 /**
- * How many ticks a new high watermark may wait for records to carry it to the followers. Sending it at once would cost each
- * append to a quiet partition a second round trip.
+ * A new high watermark reaches the followers with the next records, or by itself after at most this many ticks. Sending it
+ * at once would cost each append to a quiet partition a second round trip.
  */
 const TELL_TICKS = 5
 

@@ -29,7 +29,7 @@ export interface ReplicaDependencies {
   readonly proposals: PartitionProposals
   readonly ticks: ReplicaTicks
   readonly config: ReplicationSettings
-  /** Default: never full. */
+  /** Whether the broker's disk is full. Default: never. */
   isDiskFull?(): boolean
   /** Called repeatedly while a leader suspects that it has been replaced. */
   onDoubted(): void
@@ -50,7 +50,7 @@ export interface ProposingReplica {
   readonly topicId: Uuid
   readonly index: number
   readonly leaderEpoch: LeaderEpoch
-  /** @param answer null: none came */
+  /** @param answer null if the controller did not answer */
   onAlterPartitionAnswer(requestId: number, answer: AlterPartitionAnswer | null): void
 }
 

@@ -82,13 +82,13 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   readonly #queue: ReplicationEvent[] = []
   #isStepping = false
   #isStopped = false
-  /** It was elected, and has not called `onServing` yet. */
+  /** This replica was elected, and has not called `onServing` yet. */
   #isToServe = false
   #reopening: Deadline | null = null
   #reopensAfterCut = false
   /** A flush has been requested since the first records were written. */
   #isClaimed = false
-  /** A log start offset that is not on disk yet. It outlives a replaced core. */
+  /** A log start offset that is not on disk yet. It is kept here so that it survives when the core is replaced. */
   #unflushedStartOffset: Offset | null = null
   readonly #waiting = new WaitingFetches()
 
@@ -109,7 +109,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     this.#core = this.#newCore(options.resumesEpochs)
   }
 
-  /** Takes the role that the metadata gives it. */
+  /** Becomes leader or follower, as the metadata says. */
   start(): void {
     // A replacement core does not know of an earlier log failure.
     if (this.log.failure !== null) this.logFailed()
@@ -124,12 +124,15 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     return this.#core.role === 'leader'
   }
 
-  /** It leads and its epoch has begun, or it is stranded and still serves the intact part of its log. */
+  /**
+   * Whether clients are served: this replica leads and its epoch has begun, or it `isStranded` and still serves the intact
+   * part of its log.
+   */
   get isServing(): boolean {
     return this.#core.leaderRefusal(NO_LEADER_EPOCH) === null || this.isStranded
   }
 
-  /** It is the only replica and its log has failed, so no other replica could lead. */
+  /** Whether the log has failed and this is the only replica, so that no other replica could lead. */
   get isStranded(): boolean {
     const { nodeId } = this.#dependencies
     return this.log.failure !== null && !this.#hasPeers && this.#image.leader === nodeId && !this.#isStopped
@@ -317,7 +320,10 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     return { topic: this.topic, partition: this.index }
   }
 
-  /** Whether other replicas may have what this log lacks. Those that are being added count only once they are in sync. */
+  /**
+   * Whether other replicas may have the records that this log lacks. Replicas that are being added count only once they are
+   * in sync.
+   */
   get #hasPeers(): boolean {
     const { replicas, isr, addingReplicas } = this.#image
     const { nodeId } = this.#dependencies
@@ -489,8 +495,9 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     const { flushPolicy, flushMs } = this.#settings
     if (flushPolicy === 'interval') this.#flusher.flushWithin(flushMs)
     if (flushPolicy !== 'os' || (this.#isClaimed && !this.log.hasUnflushedSegments)) return
-    // Even `os` flushes twice. First after the first write, because after a power cut records are not trusted without a
-    // durable topic id. Then after each full segment, because a killed broker must scan everything that was not flushed.
+    // Even `os` flushes in two cases. It flushes after the first write, because after a power cut records are not trusted
+    // without a durable topic id. And it flushes after each full segment, because a killed broker must scan everything that
+    // was not flushed.
     this.#isClaimed = true
     this.#flusher.flush()
   }

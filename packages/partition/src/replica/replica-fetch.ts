@@ -8,13 +8,13 @@ import type { ReadRange } from './shared-reads.ts'
 export interface FetchingReplica {
   readonly topicId: Uuid
   readonly index: number
-  /** Whether `follower.replication.throttled.replicas` names it. */
+  /** Whether `follower.replication.throttled.replicas` lists this replica. */
   readonly isThrottledAsFollower: boolean
   /** Whether it is in the ISR, according to the metadata. */
   readonly isInSync: boolean
   /**
    * Never throws. `answer.records.data` is a `Buffer` of checked batches that may be used only during the call.
-   * @param answer null: none came
+   * @param answer null if the leader did not answer
    */
   onFetchAnswer(fetchId: number, answer: FetchAnswer | null): void
 }
@@ -24,7 +24,7 @@ export interface ReplicaFetches {
   /** Replaces this replica's earlier fetch. */
   fetch(replica: FetchingReplica, leaderId: NodeId, fetch: FollowerFetch): void
   cancel(replica: FetchingReplica): void
-  /** Brokers may have come, gone or moved. */
+  /** Call when the metadata changes: brokers may have joined, left or changed their address. */
   onImage(image: MetadataImage): void
   close(): void
 }
@@ -33,7 +33,7 @@ export type ReplicaRead =
   | {
       readonly kind: 'ok'
       readonly records: Buffer
-      /** As `LogCompaction.droppedTombstonesEnd`, when the records were read. */
+      /** The value of `LogCompaction.droppedTombstonesEnd` when the records were read. */
       readonly droppedTombstonesEnd: Offset
       release(): void
     }
@@ -43,9 +43,11 @@ export type ReplicaRead =
 export interface ServingReplica {
   readonly topicId: Uuid
   readonly index: number
-  /** Whether `leader.replication.throttled.replicas` names it. */
+  /** Whether `leader.replication.throttled.replicas` lists this replica. */
   readonly isThrottledAsLeader: boolean
-  /** Answered by at most one `respond`, perhaps during the call. A later fetch of the same follower replaces it. */
+  /**
+   * The fetch gets at most one `waiter.respond`, perhaps during this call. A later fetch of the same follower replaces it.
+   */
   onReplicaFetch(fetch: FollowerFetch, waiter: ReplicaFetchWaiter): void
   onReplicaFetchDropped(replicaId: NodeId, fetchId: number): void
   /**

@@ -2,9 +2,9 @@
  * One side of a broker's replication throttle (KIP-73): the bytes per second that throttled replicas may send, or fetch. As
  * in Kafka, in-sync replicas count against it but are never held back, because producers wait for them.
  *
- * All shards share one budget. With a part for each, a reassignment on a single shard would move at a fraction of the
- * configured rate. The state is one number in shared memory: the time when the next bytes may go, on the clock that all
- * threads share.
+ * All shards share one budget. If each shard had a fixed part, a reassignment on a single shard would move at a fraction of
+ * the configured rate. The state is one number in shared memory: the time when the next bytes may be transferred, on the
+ * clock that all threads share.
  *
  * Owns: that time. Must not know: which replica gets the bytes.
  */
@@ -13,13 +13,16 @@ import type { Clock } from '@millrace/base'
 
 /** Unused time is credited up to this limit (`replication.quota.window.size.seconds`, Kafka's default). */
 const WINDOW_MS = 1000
-/** Traffic of in-sync replicas delays the others by at most this, so the effect of a burst ends soon after it. */
+/**
+ * Traffic of in-sync replicas delays the replicas that catch up by at most this, so the effect of a burst ends soon after
+ * it.
+ */
 const COUNTED_AHEAD_MS = 1000
 const US_PER_MS = 1000
 
 export class ReplicationQuota {
   readonly #clock: Clock
-  /** The time when the next bytes may go, in µs. Shared by all shards. */
+  /** The time when the next bytes may be transferred, in µs. Shared by all shards. */
   readonly #freeAtUs: BigInt64Array<SharedArrayBuffer>
   #bytesPerSecond = Infinity
 
@@ -37,7 +40,7 @@ export class ReplicationQuota {
     this.#change((freeAtUs, nowUs) => Math.min(freeAtUs, nowUs))
   }
 
-  /** Time until bytes may go: 0 for now, Infinity until the rate changes. */
+  /** How long to wait before the next transfer: 0 if it may start now, Infinity while the rate is 0. */
   get waitMs(): number {
     if (this.#bytesPerSecond === Infinity) return 0
     if (this.#bytesPerSecond === 0) return Infinity
@@ -45,13 +48,13 @@ export class ReplicationQuota {
     return Math.max(0, Math.ceil(leftUs / US_PER_MS))
   }
 
-  /** The most that may go at once: one window's worth. */
+  /** The most bytes in one transfer: what the rate allows in `WINDOW_MS`. */
   get bytesMax(): number {
     return Math.max(1, Math.floor((this.#bytesPerSecond * WINDOW_MS) / 1000))
   }
 
   /**
-   * Spends quota. A batch always goes whole, and any overdraft is waited out afterwards.
+   * Spends quota. A batch is always transferred whole. If that overdraws the quota, the next transfer waits longer.
    * @param bytes negative to refund bytes that were reserved but not used
    */
   spend(bytes: number): void {

@@ -27,7 +27,7 @@ export class Follower {
   /** The last fetch failed: the next tick tries again. */
   #isPausing = false
   #hasStopped = false
-  /** The leader's values. This replica's own follow them as far as its log reaches. */
+  /** The leader's high watermark and log start. This replica follows both, as far as its own log reaches. */
   #leaderHighWatermark: Offset = NO_OFFSET
   #leaderLogStartOffset: Offset = NO_OFFSET
   /** The offset to fetch from when this log is empty and the leader's log starts inside a batch. */
@@ -186,8 +186,9 @@ export class Follower {
   }
 
   /**
-   * Clears the debt of a damaged log once it has reached two points. At the leader's high watermark, reported after the
-   * cut, it has all that this leader relies on. Past the start of this epoch, it has all that earlier leaders relied on.
+   * Clears `owedEndOffset` once a damaged log has been refilled far enough. It must reach a high watermark that the leader
+   * reported after the cut, so that it has all that this leader committed. It must also pass the start of this epoch, so
+   * that it has all that earlier leaders committed.
    */
   #settle(highWatermark: Offset): void {
     const { log, acknowledgedEndOffset } = this.#replica
@@ -265,7 +266,7 @@ export class Follower {
     const mayCutCommitted = reason === 'damage' || reason === 'unclean'
     const { highWatermark } = log
     const generation = log.beginTruncation(offset, mayCutCommitted)
-    // The leader has all committed records and lacks these, so they are not owed.
+    // The leader has all committed records and lacks these, so they need not be fetched again.
     if (reason === 'unclean' || reason === 'divergence') log.forgiveLoss(offset)
     this.#replica.emit({ kind: 'truncate', generation, offset, reason })
     if (log.highWatermark !== highWatermark) {

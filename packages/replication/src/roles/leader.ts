@@ -54,10 +54,13 @@ export class Leader {
   /** Since when appends have waited without progress; Infinity if none wait. */
   #stalledSinceMs = Infinity
   #hasStalled = false
-  /** The partition epoch in which it last asked to hand over. */
+  /** The partition epoch in which this leader last asked to hand over its leadership. */
   #askedToLeaveIn: number | null = null
 
-  /** @param isResumed it may have led this epoch before, with proposals that may still be applied */
+  /**
+   * @param isResumed this replica may have led this epoch before a restart, and its proposals from then may still be
+   *   applied
+   */
   constructor(replica: Replica, partition: PartitionState, isResumed: boolean) {
     this.#replica = replica
     this.#partition = partition
@@ -67,12 +70,15 @@ export class Leader {
     this.#track()
   }
 
-  /** Null: it takes no appends yet. */
+  /** The log's end when this leadership began; null while the leader takes no appends yet. */
   get startOffset(): Offset | null {
     return this.#startOffset
   }
 
-  /** Until the high watermark reaches this leadership's start, it may be below one that was reported before (KIP-207). */
+  /**
+   * False until the high watermark reaches `startOffset`, because until then a former leader may have reported a higher one
+   * (KIP-207).
+   */
   get isHighWatermarkCurrent(): boolean {
     return this.#startOffset !== null && this.#replica.log.highWatermark >= this.#startOffset
   }
@@ -90,8 +96,8 @@ export class Leader {
   }
 
   /**
-   * Time alone may change something: a proposal that failed is due again, a follower falls behind, or one that waits at the
-   * log's end becomes eligible.
+   * Whether something may change without another event: a failed proposal is due for its retry, a follower falls behind, or
+   * a follower that waits at the log's end becomes eligible for the ISR.
    */
   get wantsTick(): boolean {
     const { log, config, nowMs } = this.#replica
@@ -226,7 +232,7 @@ export class Leader {
 
   /**
    * Every possible next leader must have deleted the records too, or they would reappear (KIP-107). While the ISR is
-   * smaller than `min.insync.replicas`, that may be a replica outside the ISR (KIP-966).
+   * smaller than `min.insync.replicas`, the next leader may be a replica outside the ISR (KIP-966).
    */
   #maybeReleaseDeletions(): void {
     if (this.#deletions.isEmpty || !this.#hasEnoughReplicas) return
@@ -293,7 +299,10 @@ export class Leader {
     this.#hasStalled = false
   }
 
-  /** The high watermark waits for such a follower. Otherwise a leader alone in its ISR would always stay ahead of it. */
+  /**
+   * The high watermark also waits for a follower that is about to join the ISR. Otherwise, with only the leader in the ISR,
+   * the follower could never catch up with the high watermark.
+   */
   #isAboutToJoin(follower: FollowerProgress): boolean {
     const { log, config, nowMs } = this.#replica
     return (
@@ -304,7 +313,8 @@ export class Leader {
   }
 
   /**
-   * A leader with a full disk hands over to a follower with space. Without one it keeps leading, for reads and deletions.
+   * A leader with a full disk hands over to a follower with space. If there is no such follower, it keeps leading, to serve
+   * reads and deletions.
    */
   #maybeHandOver(): void {
     const { partitionEpoch } = this.isr
@@ -333,9 +343,9 @@ export class Leader {
   // The ISR
 
   /**
-   * A smaller ISR counts only once it arrives in the metadata log, and the proposal stays in flight until then. The answer
-   * could overtake a raise of `min.insync.replicas`. The replicas that left would then be eligible leaders, and nothing may
-   * be committed without them (KIP-966).
+   * A smaller ISR counts only once it arrives in the metadata log, and the proposal stays in flight until then. The
+   * controller's answer could reach us before an earlier increase of `min.insync.replicas` does. The replicas that left
+   * would then be eligible leaders, and nothing may be committed without them (KIP-966).
    */
   onAlterPartitionAnswer(requestId: number, answer: AlterPartitionAnswer | null): void {
     if (answer?.error === 'NONE' && answer.leaderEpoch === this.leaderEpoch)
@@ -396,7 +406,7 @@ export class Leader {
 
   /**
    * An expansion that was refused or is no longer wanted may still be applied, and so holds the high watermark back.
-   * Proposing the unchanged ISR raises the partition epoch, which rules that out.
+   * Proposing the unchanged ISR raises the partition epoch, after which the expansion can't be applied.
    */
   #propose(wanted: readonly NodeId[]): void {
     const endsRecovery = this.#endsRecoveryWith(wanted)
@@ -447,12 +457,13 @@ export class Leader {
    *
    * - it has reached the high watermark and this epoch (KIP-101);
    * - its broker is alive (KIP-841) and is still the process that fetched (KIP-903);
-   * - it keeps up, or it would leave again at once;
-   * - it has deleted what the leader has, or it would bring that back as leader (KIP-107).
+   * - it keeps up, because otherwise it would leave the ISR again at once;
+   * - it has deleted the records that the leader deleted, because as leader it would bring them back (KIP-107).
    */
   #canJoin(follower: FollowerProgress): boolean {
     if (follower.logStartOffset < this.#replica.log.logStartOffset) return false
-    // A full follower would leave with the next record. But a full leader appends none, and its deletions need an ISR.
+    // A follower with a full disk would leave the ISR with the next record. But if the leader's disk is full too, there is
+    // no next record, and DeleteRecords needs enough in-sync replicas.
     if (follower.isDiskFull && this.#replica.config.isDiskFull !== true) return false
     return follower.endOffset >= this.#startOffset! && this.#isAboutToJoin(follower)
   }
@@ -474,7 +485,7 @@ export class Leader {
 
   #beginEpoch(): void {
     const { log } = this.#replica
-    // Also for a resumed epoch, because the checkpointed high watermark is behind what was committed.
+    // Use the log's end for a resumed epoch too, because the checkpointed high watermark is behind what was committed.
     this.#startOffset = log.logEndOffset
     if (log.latestEpoch !== this.leaderEpoch) {
       const generation = log.beginEpoch(this.leaderEpoch)
@@ -492,7 +503,8 @@ export class Leader {
   }
 
   /**
-   * Keeps the progress of replicas that stay assigned. One that is removed and added again comes with a new leader epoch.
+   * Keeps the progress of replicas that stay assigned. A removed replica can't come back with stale progress, because its
+   * removal raises the leader epoch.
    */
   #track(): void {
     const { id: self, nowMs } = this.#replica

@@ -40,7 +40,7 @@ export interface CoordinatorKind<T extends CoordinatorTypes> {
   /** How long a response waits for its records to be committed. */
   readonly commitTimeoutMs: number
   newCore(topics: TopicsView): Core<T>
-  /** Runs on the shard that has the client's connection. */
+  /** Builds the call for a request. It runs on the shard that has the client's connection. */
   callOf(request: T['call']['request'], context: RequestContext, connectionId: number): T['call']
   /** The response to a request that failed as a whole. */
   refusal(request: T['call']['request'], errorCode: ErrorCode): T['response']

@@ -27,10 +27,10 @@ export class UnreadableRecordError extends Error {
 }
 
 /**
- * Encodes records into as few batches as possible. It stops at the first record that doesn't fit, because each record
- * repeats its key, such as a group id: a small request can name gigabytes of them.
+ * Encodes records into as few batches as possible. It gives up at the first record that doesn't fit, without encoding the
+ * rest. Each record repeats its key, such as a group id, so a small request can expand to gigabytes of records.
  *
- * @param isAtomic all must be in one batch, so that a crash leaves none of them or all
+ * @param isAtomic all records must be in one batch, so that a crash keeps either all of them or none
  * @returns null if they don't fit
  */
 export function recordBatchesOf<Stored>(

@@ -22,9 +22,9 @@ export interface CoordinatorSlice {
 
 /** The other shards of this broker. */
 export interface CoordinatorPeers {
-  /** Null: that shard died. */
+  /** Sends a call to a coordinator on another shard. Resolves to null if that shard died. */
   askCoordinator(shard: number, slice: CoordinatorSlice): Promise<object | null>
-  /** The partitions of `topic` that have an active coordinator on any of them. */
+  /** The partitions of `topic` that have an active coordinator on any other shard. */
   coordinatorPartitions(topic: string): Promise<readonly number[]>
   connectionClosed(connectionId: number): void
 }

@@ -25,7 +25,7 @@ export interface CoordinatorTopicDependencies {
   image(): MetadataImage
 }
 
-/** The longest that a client is held up. It retries anyway. */
+/** How long a client waits at most for the topic to be created. After that the client retries. */
 const CREATION_TIMEOUT_MS = 5000
 
 export class CoordinatorTopic {
@@ -78,7 +78,10 @@ export class CoordinatorTopic {
   }
 }
 
-/** As Kafka's brokers and tools compute it: the absolute value of Java's `String.hashCode`, with 0 for the smallest int32. */
+/**
+ * A key's partition, hashed as Kafka's brokers and tools do: the absolute value of Java's `String.hashCode`, with 0 for the
+ * smallest int32.
+ */
 export function keyPartition(key: string, partitions: number): number {
   let hash = 0
   for (let i = 0; i < key.length; i++) hash = (Math.imul(31, hash) + key.charCodeAt(i)) | 0

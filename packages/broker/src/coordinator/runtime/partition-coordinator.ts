@@ -55,7 +55,7 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     return this.#core?.bytes ?? 0
   }
 
-  /** Null while it is not active. */
+  /** The core's readable state; null while this coordinator is not active. */
   get view(): T['view'] | null {
     return this.#core
   }
@@ -66,7 +66,7 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
   }
 
   onLedNoMore(): void {
-    // The core must first learn the outcome of its append.
+    // During an append, resign only afterwards: the core must first learn the append's outcome.
     if (this.#isAppending) this.#isToResign = true
     else this.#resign()
   }
@@ -97,7 +97,7 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     this.#resign()
   }
 
-  /* ------------------------------------------------ one core after another */
+  /* ------------------------------------------------ loading and replacing the core */
 
   #begin(): void {
     const { topics, deadlines, clock, pool, logger } = this.#dependencies

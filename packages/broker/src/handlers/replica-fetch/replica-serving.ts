@@ -1,6 +1,6 @@
 /**
  * Serves followers' Fetch requests (native wire, `replicaState` set). Passes each partition's fetch to its leader replica
- * on this shard, and parks the request until one of them replies.
+ * on this shard, and parks the request until one of those replicas replies.
  *
  * Owns: one session per connection. Must not know: replication.
  */
@@ -76,7 +76,8 @@ export class ReplicaServing {
   #sessionOf(connection: Connection): ReplicaSession {
     const existing = this.#sessions.get(connection)
     if (existing !== undefined) return existing
-    // An absent follower's fetches were dropped. Closing the connection makes it send them again, if it is still alive.
+    // When a follower stops sending requests, the session drops its fetches. Closing the connection makes the follower
+    // resend them, if it is still alive.
     const session = new ReplicaSession(this.#options, (waited) => {
       this.#sessions.delete(connection)
       if (waited) connection.close('a follower with pending fetches stopped sending requests')

@@ -68,12 +68,13 @@ const PARKED_MAX = 2
  */
 const ABSENCE_MAX_MS = 5000
 /**
- * The slowest network that we allow for. While much is unsent, requests are not read, so the absence timeout is extended.
+ * The speed of the slowest network that we support. A connection with many unsent bytes reads no requests, so the absence
+ * timeout is extended by the time that sending them takes at this speed.
  */
 const SENT_BYTES_PER_MS_LEAST = 64
 /**
- * Replicas that catch up get a quarter of each response, because producers wait for the others. A quarter of 8 MiB delays
- * the follower by less than a millisecond.
+ * Replicas that catch up get a quarter of each response, because producers wait for the in-sync replicas. A quarter of
+ * 8 MiB delays the follower by less than a millisecond.
  */
 const CATCH_UP_SHARE = 4
 const NO_RECORDS = Buffer.alloc(0)
@@ -84,7 +85,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
   /** Fetches by partition, until they are answered, dropped or replaced. */
   readonly #fetches = new Map<string, { readonly fetch: SessionFetch; isReplied: boolean }>()
   #ready: Ready[] = []
-  /** Replies for replicas that lack committed records. These are not in sync, whatever the ISR says. */
+  /** Replies for replicas that lack committed records. Such replicas are not in sync, whatever the ISR says. */
   #catchingUp: Ready[] = []
   readonly #parked: Parked[] = []
   #bytesMax: number
@@ -103,7 +104,10 @@ export class ReplicaSession implements ReplicaFetchWaiter {
     return this.#ready.length > 0 || this.#catchingUp.some((ready) => !this.#isHeldUp(ready))
   }
 
-  /** Call before the request's fetches. @param bytesMax the follower's limit for one response; 0 for a keep-alive */
+  /**
+   * Call before passing the request's fetches to `expect`.
+   * @param bytesMax the follower's limit for one response; 0 for a keep-alive
+   */
   onRequest(bytesMax: number): void {
     this.#bytesMax = Math.min(this.#dependencies.responseBytesMax, bytesMax)
     this.#cancelAbsence()
@@ -173,7 +177,7 @@ export class ReplicaSession implements ReplicaFetchWaiter {
     return answer.sentBy(context)
   }
 
-  /** @returns what did not fit */
+  /** @returns the replies that did not fit */
   #tellInSync(answer: SessionAnswer, bytesMax: number): Ready[] {
     const endBytes = answer.bytes + bytesMax
     let told = 0
@@ -346,7 +350,7 @@ function isCatchUp(reply: FetchReply): boolean {
   return reply.kind === 'records' && reply.offset < reply.endOffset && reply.offset < reply.highWatermark
 }
 
-/** Whether it counts for the quota, in sync or not. */
+/** Whether the reply counts against the quota, even if its follower is in sync. */
 function isThrottled(ready: Ready): boolean {
   return ready.kind === 'reply' && ready.fetch.replica.isThrottledAsLeader
 }

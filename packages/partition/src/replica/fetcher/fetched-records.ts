@@ -3,7 +3,7 @@ import type { LeaderEpoch, Offset } from '@millrace/base'
 import { checkBatch, RecordBatchView } from '@millrace/record'
 import type { FetchedRecords } from '@millrace/replication'
 
-/** Shared, because each call is done with it before it returns. */
+/** All calls can share this view, because none uses it after returning. */
 const view = new RecordBatchView(Buffer.alloc(0))
 
 /** @returns the records, a description of their fault, or null if there are no bytes */

@@ -3,7 +3,8 @@
  *
  * Owns: the queue of held fetches, and the quota bytes reserved for fetches in flight. Must not know: leaders, connections.
  * Invariants: a replica that is in sync or not throttled never waits. At most one fetch per replica waits. Each released
- * fetch reserves its largest possible response before the next is released, so that a thousand don't all go at once.
+ * fetch reserves its largest possible response before the next is released, so that a thousand fetches aren't all sent at
+ * once.
  */
 import type { TimerId, Timers } from '@millrace/base'
 import type { FetchAnswer, FollowerFetch } from '@millrace/replication'
@@ -44,7 +45,10 @@ export class HeldFetches {
     this.#giveBack(replica)
   }
 
-  /** The rate, the list of throttled replicas or the ISR may have changed, or time has passed. */
+  /**
+   * Sends the held fetches that may go now. Call it when the rate, the throttled replicas or the ISR may have changed, or
+   * time has passed.
+   */
   reconsider(): void {
     // An in-sync replica's fetch may wait at the leader for hours and is exempt from the quota, so free its reservation.
     for (const replica of this.#taken.keys()) if (!this.#keepsToQuota(replica)) this.#giveBack(replica)
@@ -59,7 +63,7 @@ export class HeldFetches {
     this.#arm()
   }
 
-  /** @param answer null: none came */
+  /** @param answer null if the leader did not answer */
   onAnswer(replica: FetchingReplica, fetch: FollowerFetch, answer: FetchAnswer | null): void {
     const taken = this.#taken.get(replica)
     if (taken === undefined && !replica.isThrottledAsFollower) return

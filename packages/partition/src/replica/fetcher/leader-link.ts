@@ -27,13 +27,16 @@ export interface LeaderLinkOptions {
   readonly env: Pick<Env, 'timers' | 'clock' | 'log'>
   readonly dialNode: DialNode
   readonly nodeId: NodeId
-  /** Lets a broker of another cluster, which may now have our leader's address, refuse the request. */
+  /**
+   * Sent with each request, so that a broker of another cluster refuses it. Such a broker may have taken over our leader's
+   * address.
+   */
   readonly clusterId: string
   readonly leaderId: NodeId
   readonly pool: BufferPool
   /** The leader's current address; null if it has none. */
   endpoint(): Endpoint | null
-  /** `response` is null if none arrived, and valid only during the call. */
+  /** `response` is valid only during the call. It is null if no response arrived. */
   onAnswer(sent: SentFetch, response: PartitionResponse | null): void
   /** Called when `lostAtMs` changes, including on a reconnect. */
   onLostChanged(): void
@@ -108,7 +111,7 @@ export class LeaderLink {
     this.#schedule()
   }
 
-  /** The leader's address may have changed. @param isNewProcess it has registered again, which ends the backoff */
+  /** The leader's address may have changed. @param isNewProcess the leader has registered again, which ends the backoff */
   onImage(isNewProcess: boolean): void {
     const endpoint = this.#options.endpoint()
     const current = this.#connection?.endpoint ?? this.#dialling?.endpoint

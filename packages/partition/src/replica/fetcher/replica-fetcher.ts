@@ -38,7 +38,10 @@ export class ReplicaFetcher implements ReplicaFetches {
   readonly #options: ReplicaFetcherOptions
   /** By leader and port. */
   readonly #links = new Map<string, LeaderLink>()
-  /** A weak map, because a replica that stops during a flush has no fetch to cancel, and so is never removed. */
+  /**
+   * Each replica's route. The map is weak because `cancel` never removes a replica that stops during a flush: it has no
+   * fetch to cancel.
+   */
   #routes = new WeakMap<FetchingReplica, Route>()
   readonly #held: HeldFetches
   #image = MetadataImage.empty('')
