@@ -35,7 +35,7 @@ export interface ListForm {
 export interface ConfigKey<Value = unknown> {
   readonly type: ConfigType
   readonly default: Value
-  /** One or two sentences for people; says so when a value is accepted without effect. */
+  /** A description of one or two sentences for users. If a value is accepted but has no effect, the text says so. */
   readonly text: string
   readonly update: ConfigUpdate
   readonly unit?: ConfigUnit
@@ -58,8 +58,8 @@ export type ConfigValues<Keys extends ConfigKeys> = {
 
 /**
  * The keys of one area, together with their mapping to the settings that the area's code reads. The type of the
- * settings is inferred from the mapping (`ConfigOf`), and the settings travel to that code as a whole. So a new key
- * needs only an entry in its area, and its use.
+ * settings is inferred from the mapping (`ConfigOf`), and the settings travel to that code as a whole. So adding a key
+ * takes only an entry in its area and the code that reads the setting.
  */
 export interface ConfigArea<Keys extends ConfigKeys, Config> {
   readonly keys: Keys

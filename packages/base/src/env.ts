@@ -23,7 +23,7 @@ export interface Env {
 
 /** Clients need no disk, no job pools and no process control. */
 export interface ClientEnv extends Pick<Env, 'clock' | 'timers' | 'rng' | 'entropy' | 'net' | 'log'> {
-  /** Undefined if nothing can run beside the event loop, as in the simulator. */
+  /** Creates a `Pulse`. Undefined if the environment has no other threads, as in the simulator. */
   readonly pulse?: (() => Pulse) | undefined
 }
 

@@ -1,7 +1,7 @@
 /**
- * Locates the entry modules of other threads, `*.job.ts` and `*.worker.ts`. Such a module can't use the
- * `import.meta.url` of its code, because in a bundle that points to a shared chunk. A bundle keeps each entry module
- * under its own name in the same folder as all chunks, so it is always next to the calling code.
+ * Locates the entry modules of other threads, `*.job.ts` and `*.worker.ts`. Such a module can't pass its own
+ * `import.meta.url`, because a bundler may move its code into a shared chunk. A bundle keeps each entry module under
+ * its own name in the same folder as all chunks, so it is always next to the calling code.
  */
 
 /**

@@ -23,7 +23,10 @@ export function loadNativeModule(name: string, from: string | undefined): unknow
   }
 }
 
-/** Turns those look-ups off permanently. Use it if other code loads the modules and the process is ours. */
+/**
+ * Turns off the host name look-ups of diagnostic reports permanently. Use it if third-party code loads the native
+ * modules, and only in our own process, not in a user's application.
+ */
 export function keepReportsOffNetwork(): void {
   ;(process.report as Report).excludeNetwork = true
 }

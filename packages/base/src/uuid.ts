@@ -25,7 +25,7 @@ export function parseUuid(text: string): Uuid | null {
   return bytes.length === 16 && bytes.toString('base64url') === text ? (text as Uuid) : null
 }
 
-/** Version 4 (random). Never starts with a dash, as Kafka's don't, so that it is safe on a command line. */
+/** Version 4 (random). Like Kafka's ids, it never starts with a dash, so that it is safe on a command line. */
 export function randomUuid(entropy: Entropy): Uuid {
   for (;;) {
     const bytes = entropy.bytes(16)

@@ -8,8 +8,8 @@ export interface Backoff {
 
 const FIRST_MS = 20
 /**
- * The first replica to notice a dead leader is refused by the others until they notice too, so it retries quickly at
- * first.
+ * Number of election attempts before the backoff starts to grow. The first replica to notice a dead leader has its
+ * pre-votes refused until the others notice too, so it should retry quickly.
  */
 const QUICK_ATTEMPTS = 8
 

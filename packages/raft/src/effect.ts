@@ -30,7 +30,10 @@ export type RaftEffect =
   /** Start a timer for `delayMs` plus a random part of `jitterMs`. It replaces the timer of the same name. */
   | { readonly kind: 'arm'; readonly timer: RaftTimer; readonly delayMs: number; readonly jitterMs: number }
   | { readonly kind: 'disarm'; readonly timer: RaftTimer }
-  /** Replace the quorum state on disk, in order of `op`, then report `persisted`. A later one covers earlier ones. */
+  /**
+   * Replace the quorum state on disk, in order of `op`, then report `persisted`. Reporting an `op` also confirms all
+   * earlier ones.
+   */
   | { readonly kind: 'persist'; readonly op: number; readonly state: QuorumState }
   | {
       readonly kind: 'send'
@@ -98,7 +101,7 @@ export type RaftEffect =
   | { readonly kind: 'high-watermark'; readonly offset: Offset }
   /**
    * Warn the operator, once: a live voter with another disk already has this node's id, so this replica can't replace
-   * it.
+   * that voter.
    */
   | { readonly kind: 'voter-is-alive'; readonly voter: ReplicaKey }
   /** Role, epoch, leader or voter set changed. */

@@ -13,8 +13,9 @@ import type { VoterSet } from './voter-set.ts'
  * - `begin-quorum-epoch`: announce the leader again to voters that have not fetched.
  * - `fetch-waits`: the oldest waiting fetch has timed out.
  * - `fetch-wait/ID`: a fetch with a shorter wait than the others has timed out.
- * - `voter-change`: on the leader, adding or removing a voter has timed out; on another controller, time to ask again.
- * - `apply-wait`: a follower fetches although it has not yet applied all committed records.
+ * - `voter-change`: on the leader, adding or removing a voter has timed out; on a follower, it is time to request the
+ * voter change again.
+ * - `apply-wait`: a follower stops waiting for committed records to be applied, and sends its next fetch.
  */
 export type RaftTimer =
   | 'election'

@@ -2,9 +2,10 @@
  * The leader's answers to fetches and snapshot fetches, sent at once or when there is something new (KIP-595, KIP-630).
  *
  * Owns: the waiting fetches and their timers. A fetch waits while its replica has all records, knows the high watermark
- * and has applied it. Records are sent before the leader has flushed them, because each replica counts only its own
- * flushes. When the oldest waiting fetch times out, all are answered. Idle replicas then fetch at about the same time,
- * and the leader wakes up once for all of them.
+ * and has applied everything below it. Records are sent before the leader has flushed them, which is safe because a
+ * replica, the leader included, counts toward a commit only with what it has flushed. When the oldest waiting fetch
+ * times out, all are answered. Idle replicas then fetch at about the same time, and the leader wakes up once for all of
+ * them.
  * Must not know: elections, what is committed.
  */
 import { NO_OFFSET } from '@millrace/base'

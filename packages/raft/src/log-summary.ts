@@ -9,7 +9,7 @@ export interface EpochStart {
   readonly startOffset: Offset
 }
 
-/** A snapshot holds everything below `endOffset`; `epoch` is that of the last record in it. */
+/** A snapshot covers all records below `endOffset`. `epoch` is the epoch of its last record. */
 export interface SnapshotId {
   readonly endOffset: Offset
   readonly epoch: number
@@ -39,7 +39,7 @@ export interface LogSummary {
 /** The durable vote (Kafka's `quorum-state` file). */
 export interface QuorumState {
   readonly epoch: number
-  /** NO_NODE: none known in this epoch. */
+  /** The leader of this epoch; NO_NODE if none is known. */
   readonly leaderId: NodeId
   /** The candidate that got this node's vote in this epoch. */
   readonly voted: ReplicaKey | null

@@ -45,7 +45,9 @@ export interface VoteResponse extends LeadershipClaim {
   readonly kind: 'vote'
   readonly error: RaftError
   readonly granted: boolean
-  /** The responder's directory id. The first leader of a new cluster learns its voters' disks from it. */
+  /**
+   * The responder's directory id. The first leader of a new cluster learns its voters' directory ids from this field.
+   */
   readonly voterDirectoryId: Uuid
 }
 
@@ -66,7 +68,7 @@ export interface EndQuorumEpochRequest {
   readonly kind: 'end-quorum-epoch'
   readonly epoch: number
   readonly leaderId: NodeId
-  /** Best first. */
+  /** The voters that should succeed the leader, the most caught-up first. */
   readonly preferredCandidates: readonly ReplicaKey[]
 }
 
@@ -82,7 +84,7 @@ export interface FetchRequest {
   /** End of the replica's log, all of it flushed. */
   readonly fetchOffset: Offset
   readonly lastFetchedEpoch: number
-  /** Up to where the replica has applied what is committed; NO_OFFSET: unknown. */
+  /** The replica has applied the committed records below this offset; NO_OFFSET if unknown. */
   readonly appliedOffset: Offset
   readonly maxWaitMs: number
   readonly maxBytes: number

@@ -30,8 +30,9 @@ import { Unattached } from './roles/unattached.ts'
 import type { VoteTally } from './vote-tally.ts'
 
 /**
- * Above this, a request may raise the epoch by one only. A jump to the largest int32 would leave no epoch for the next election,
- * for good. A replica that is further behind learns the epoch from the answers to its own requests.
+ * A request with an epoch above this limit may raise our epoch only by one. Otherwise a single request could jump to
+ * the largest int32, and no election could ever be held again. A replica that is further behind learns the epoch from
+ * the answers to its own requests.
  */
 const EPOCH_JUMP_MAX = 2 ** 30
 
@@ -111,7 +112,8 @@ export class Quorum implements RoleChanges {
     if (!isLedByOther) return false
     const isKnown = this.#replica.leaderId === leaderId
     this.#replica.learnLeaderEndpoint(leaderId, leaderEndpoint)
-    // We already know this epoch's leader and may have given up on it. Another node's claim may be older than that.
+    // We already know this epoch's leader and may have given up on it. Ignore another node that still names it, because
+    // that node's information may be older than ours.
     if (isKnown && sourceId !== leaderId) return false
     return this.#role.onLeaderKnown(claim)
   }
@@ -172,7 +174,7 @@ export class Quorum implements RoleChanges {
     if (candidate.id === replica.self.id || epoch < 0) return this.#refuse(id, request, 'INVALID_REQUEST')
     if (epoch < replica.epoch) return this.#refuse(id, request, 'FENCED_LEADER_EPOCH')
     if (epoch > replica.epoch) this.becomeUnattached(epoch)
-    // A leader that stands for election has been restarted and no longer leads.
+    // If the known leader asks for votes, it has been restarted and no longer leads.
     if (candidate.id === replica.leaderId) this.#role.onLeaderResigned(1)
     const isWilling = preVote ? this.#role.grantsPreVotes : this.#mayVoteFor(candidate)
     const granted = isWilling && replica.isUpToDate(request.lastOffset, request.lastEpoch)
@@ -234,7 +236,7 @@ export class Quorum implements RoleChanges {
 
   /**
    * Checks in Kafka's order. Unlike Kafka, this replica adopts a higher epoch, which some voter must have begun.
-   * Otherwise the sender could never follow the current leader, which has a lower epoch.
+   * Otherwise the sender would be stuck: its epoch can't fall, so it could never follow the current leader.
    */
   #checkLeaderEpoch({ epoch }: FetchRequest | FetchSnapshotRequest | UpdateVoterRequest): RaftError | null {
     const own = this.#replica.epoch

@@ -27,13 +27,13 @@ export class RaftNode {
     voters: VoterSet
   } | null = null
 
-  /** Begins with what recovery found; nothing happens before `start`. */
+  /** Initializes the replica from the recovered state. Nothing happens before `start`. */
   constructor(options: RaftOptions) {
     this.#replica = new Replica(options)
     this.#quorum = new Quorum(this.#replica)
   }
 
-  /** Once, before the first `step`. */
+  /** Call this once, before the first `step`. */
   start(): readonly RaftEffect[] {
     assert(this.#told === null, 'a node starts once')
     this.#quorum.start()
@@ -55,7 +55,7 @@ export class RaftNode {
     return this.#replica.epoch
   }
 
-  /** NO_NODE: none is known, or it is believed to be gone. */
+  /** The current leader; NO_NODE if none is known or the known leader is believed to be gone. */
   get leaderId(): NodeId {
     return this.#replica.claim.leaderId
   }

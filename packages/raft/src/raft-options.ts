@@ -15,7 +15,7 @@ export interface RaftConfig {
   readonly electionBackoffMaxMs: number
   /** The driver's timeout for a `send`, and the timeout in this replica's own requests to change voters. */
   readonly requestTimeoutMs: number
-  /** How long the leader keeps a fetch that finds nothing new. */
+  /** How long the leader delays its answer to a fetch when it has nothing new. */
   readonly fetchMaxWaitMs: number
   readonly fetchMaxBytes: number
   readonly snapshotChunkBytes: number
@@ -29,7 +29,7 @@ export interface RaftOptions {
   readonly self: ReplicaKey
   /** True for controllers. Brokers only observe. */
   readonly canVote: boolean
-  /** Where other voters reach this one; null for those that can't vote. */
+  /** The address at which other voters reach this replica; null if it can't vote. */
   readonly endpoint: VoterEndpoint | null
   /**
    * The configured voters, without directory ids. They are the voters of a new cluster, or the first addresses to try.

@@ -43,7 +43,7 @@ export class ReplicaLog {
       'the latest snapshot ends within the log',
     )
     this.#epochs = [...summary.epochs]
-    // Attribute the snapshot's voter set to the snapshot's last record, so that no truncation removes it.
+    // Give the snapshot's voter set the offset of the snapshot's last record, so that no truncation removes it.
     this.#voterSets = summary.voterSets.map((entry, index) =>
       index === 0 && entry.offset === snapshot?.endOffset
         ? { ...entry, offset: toOffset(entry.offset - 1) }
@@ -161,8 +161,8 @@ export class ReplicaLog {
   }
 
   /**
-   * The latest offset at which the logs can diverge, given the leader's end offset for an epoch (KIP-595). It may take
-   * two rounds (KIP-279).
+   * The offset to truncate to, given the leader's end offset for an epoch (KIP-595). The logs may diverge even earlier,
+   * which the next fetch then reveals (KIP-279).
    */
   truncationOffset(leaderEnd: { readonly epoch: number; readonly endOffset: Offset }): Offset {
     const own = this.endOffsetForEpoch(leaderEnd.epoch)

@@ -30,7 +30,7 @@ export class Replica {
   installing: SnapshotId | null = null
   /** Elections in a row that were not won. */
   electionFailures = 0
-  /** Fetches in a row that brought nothing. */
+  /** Number of consecutive fetches that failed or found no leader. */
   fetchFailures = 0
   #isRivalTold = false
 
@@ -107,8 +107,8 @@ export class Replica {
   }
 
   /**
-   * True for a voter, and for a replica that an uncommitted change removes. That replica may be the only one with the
-   * change, and then no other could be elected (Raft thesis §4.2.2).
+   * True for a voter, and for a replica that an uncommitted change removes. The removed replica may be the only one
+   * that has the change in its log, and then no other replica could be elected (Raft thesis §4.2.2).
    */
   get isElectable(): boolean {
     return this.isVoter || (this.canVote && this.log.votersBeforeChange?.has(this.self) === true)
@@ -133,7 +133,10 @@ export class Replica {
     return this.canVote && isSameReplica(this.self, voter)
   }
 
-  /** Raft thesis §3.6.1. It compares with the whole log, because unflushed records only make a voter stricter. */
+  /**
+   * Whether a candidate's log is at least as up to date as ours (Raft thesis §3.6.1). Our unflushed records count too,
+   * which is safe because they can only make us refuse a vote.
+   */
   isUpToDate(lastOffset: Offset, lastEpoch: number): boolean {
     const { log } = this
     return lastEpoch > log.lastEpoch || (lastEpoch === log.lastEpoch && lastOffset >= log.logEndOffset)
@@ -176,7 +179,10 @@ export class Replica {
     this.#isStateDirty = true
   }
 
-  /** Remembers the leader's endpoint. A leader outside the locally known voter set can be found only through others. */
+  /**
+   * Remembers the leader's endpoint. If the leader is not in our voter set, other nodes' answers are the only source of
+   * its address.
+   */
   learnLeaderEndpoint(leaderId: NodeId, endpoint: VoterEndpoint | null): void {
     if (leaderId === this.#leaderId && endpoint !== null) this.#leaderEndpoint = endpoint
   }

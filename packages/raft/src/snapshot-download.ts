@@ -1,6 +1,6 @@
 /**
- * A snapshot on its way from the leader, chunk by chunk (KIP-630). It counts for nothing before the last chunk; a new leader
- * or a newer snapshot begins a new download.
+ * The download of a snapshot from the leader, chunk by chunk (KIP-630). The snapshot is not used until its last chunk
+ * has arrived. The download starts over if the leader changes or has a newer snapshot.
  */
 import type { SnapshotId } from './log-summary.ts'
 import type { FetchSnapshotRequest, FetchSnapshotResponse } from './message.ts'

@@ -1,8 +1,8 @@
 /**
  * Counts the votes of one election. They are kept by voter, so a repeated answer counts once.
  *
- * A voter set from the configuration has no directory ids, so a majority of it could consist of wiped disks. Such a set
- * needs all votes.
+ * A voter set from the configuration has no directory ids, so a majority of it could consist of nodes with wiped disks.
+ * With such a set, a candidate needs every voter's vote.
  */
 import { type NodeId, type Uuid } from '@millrace/base'
 import { UNKNOWN_DIRECTORY } from './replica-key.ts'

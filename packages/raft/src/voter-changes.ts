@@ -2,8 +2,8 @@
  * Changes of the voter set, on the leader: one at a time, each written as a Voters record that is in force from the moment it
  * is appended (Raft thesis §4.1, KIP-853).
  *
- * A change begins only when the leader has committed a record of its own epoch and the voter set in force is committed: else
- * two sets without a common majority could be in force at once (the bug of the thesis's first edition).
+ * A change begins only when the leader has committed a record of its own epoch and the current voter set is committed.
+ * Otherwise two sets without a common majority could be in force at once (the bug of the thesis's first edition).
  */
 import type { Offset } from '@millrace/base'
 import type {

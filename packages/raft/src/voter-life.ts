@@ -23,7 +23,7 @@ export class VoterLife {
     this.#ticks += 1
   }
 
-  /** Such a voter needs no BeginQuorumEpoch. */
+  /** A voter that has fetched since the last tick needs no BeginQuorumEpoch. */
   hasFetchedSinceTick(id: NodeId): boolean {
     return this.#heard.has(id)
   }

@@ -44,7 +44,7 @@ export class VoterSet {
     return voter !== undefined && isSameReplica(voter, replica)
   }
 
-  /** With the voter added, or put in the place of the one with its id. */
+  /** Returns a new set that includes `voter`. It replaces any voter with the same id. */
   with(voter: Voter): VoterSet {
     return new VoterSet([...this.voters.filter(({ id }) => id !== voter.id), voter])
   }

@@ -46,7 +46,8 @@ const view = new RecordBatchView(Buffer.alloc(RECORD_BATCH_HEADER_BYTES))
  * Validates what a client wants to append. `bytes[start, end)` must be exactly one batch (Produce v3 and later).
  *
  * @returns null if the batch is valid; an error if it is refused; or the correct `maxTimestamp` if only that header
- * field is wrong, which the caller then stamps. kafkajs gets that field wrong, and Kafka corrects it too
+ * field is wrong. The caller then stamps that value into the header. kafkajs gets that field wrong, and Kafka corrects
+ * it too
  */
 export function validateBatch(
   bytes: Buffer,

@@ -24,7 +24,8 @@ export interface Cleaning {
   readonly maxDecompressedBytes: number
   isKept(record: RecordCursor): boolean
   /**
-   * The time until which the batch's tombstones must stay readable, unless an earlier cleaning has set one (KIP-534).
+   * The time until which the batch's tombstones must stay readable (KIP-534). It is ignored if an earlier cleaning has
+   * already given the batch a delete horizon.
    */
   readonly deleteHorizonMs: TimestampMs
 }
@@ -186,8 +187,8 @@ export function emptyBatch(baseOffset: Offset, lastOffset: Offset, leaderEpoch: 
 
 /**
  * Moves the start of a gap-filling empty batch up to `offset`, in place. Such a batch may begin below the end of a
- * replica's log, and the replica could not append it. Other batches keep their original offsets, so no log ends inside
- * one.
+ * follower's log, and the follower could then not append it. Other batches don't need this: they keep their original
+ * offsets, so a follower's log never ends in the middle of one.
  */
 export function beginEmptyBatchAt(batch: RecordBatchView, offset: Offset): void {
   const { bytes, position, baseOffset, lastOffset } = batch

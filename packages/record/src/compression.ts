@@ -12,13 +12,13 @@ import { compressionProblem, zlib } from './optional-codec.ts'
 import { compressSnappy, decompressSnappy } from './snappy-framing.ts'
 
 /**
- * A zstd frame may ask for a window of this size regardless of the cap. The Java client's frames do so at level 22,
- * however small they are. The window takes address space, and memory only as it is filled.
+ * A zstd frame may ask for a window of this size regardless of the output cap. The Java client's frames ask for it at
+ * level 22, however small they are. The window takes address space, and memory only as it is filled.
  */
 const ZSTD_WINDOW_LOG_MAX = 27
 /**
- * Each frame costs a new decoder, about 50 µs, and can be as short as 9 bytes. Parallel compressors make one per
- * megabyte.
+ * Limit on the frames in one batch. Each frame needs a new decoder, which costs about 50 µs, and a frame can be as
+ * short as 9 bytes. Real batches have few: parallel compressors write one frame per megabyte.
  */
 const FRAMES_MAX = 200
 

@@ -19,7 +19,7 @@ const WRITTEN_FLAGS = 0x60
 const WRITTEN_BLOCK_DESCRIPTOR = 0x40
 const WRITTEN_BLOCK_BYTES = 64 * 1024
 const STORED_BLOCK = 0x80000000
-/** One byte of a compressed block stands for at most this many. */
+/** One byte of a compressed block expands to at most this many bytes. */
 const MAX_RATIO = 255
 
 const Flag = {
@@ -47,7 +47,7 @@ export function compressLz4Frame(bytes: Uint8Array): Buffer {
   const parts: Buffer[] = [frameHeader()]
   for (let start = 0; start < bytes.length; start += WRITTEN_BLOCK_BYTES) {
     const block = bytes.subarray(start, start + WRITTEN_BLOCK_BYTES)
-    // The library's own size prefix has the width of the frame's block size and is overwritten by it.
+    // The library prefixes 4 bytes with the uncompressed size. We overwrite them with the frame's block size field.
     const packed = library.compressSync(block)
     if (packed.length - 4 < block.length) {
       packed.writeUInt32LE(packed.length - 4, 0)

@@ -46,10 +46,16 @@ const ATTRIBUTES = Position.magic + 1
 const FIELDS = ATTRIBUTES + 1
 /** Size of a v0 message without key and value. */
 export const OLD_MESSAGE_BYTES_MIN = FIELDS + 8
-/** Further messages go into the next batch, so that each batch is quick to build and read. */
+/**
+ * Size limit of a converted batch. Further messages go into the next batch, so that each batch is quick to build and
+ * read.
+ */
 const BATCH_BYTES_MAX = 64 * 1024
 const OFFSET_DELTA_MAX = 2 ** 31 - 1
-/** Varints of 5 bytes for two lengths, offset and size, one of 10 for the time, attributes and number of headers. */
+/**
+ * The most that a record takes besides key and value: four varints of 5 bytes (size, offset, key and value length), 10
+ * bytes for the timestamp, and one byte each for the attributes and the header count.
+ */
 const RECORD_OVERHEAD_MAX = 32
 
 /** Whether a v0 or v1 message starts at `position`. A `RecordBatchView` of it has the right offset and size. */

@@ -33,7 +33,7 @@ export interface RecordBatchBuilderOptions {
   readonly maxBytes: number
   /** The pool to take buffers from; `release` gives them back. Without a pool they are allocated. */
   readonly pool?: BufferPool
-  /** How large the batch will probably become. A good guess saves the copies of growing. */
+  /** How large the batch will probably become. A good guess avoids growing and copying the buffer. */
   readonly expectedBytes?: number
 }
 

@@ -133,8 +133,8 @@ export class RecordBatchView {
   }
 
   /**
-   * −1 if the producer is not idempotent. Inexact beyond 2^53, but brokers count from 0 and only test servers use such
-   * ids.
+   * −1 if the producer is not idempotent. An id beyond 2^53 loses precision, but brokers assign ids from 0 upward, and
+   * only test servers use such large ones.
    */
   get producerId(): ProducerId {
     return readInt64(this.bytes, this.position + Position.producerId) as ProducerId

@@ -20,7 +20,7 @@ export interface ReadOptions {
   readonly position?: number
   /** Decompressed records beyond this are refused as `too-large`. */
   readonly maxDecompressedBytes: number
-  /** The stored checksum is compared unless this says false. */
+  /** Whether to verify the batch's checksum. Default true. */
   readonly checkCrc?: boolean
 }
 

@@ -24,7 +24,7 @@ export const snappyBlocks: SnappyLibrary = { compressSync: compressBlock, uncomp
 
 function compressBlock(bytes: Uint8Array): Buffer {
   const input = asBuffer(bytes)
-  // A literal costs at most 5 bytes more than it holds, and there is one before each copy, which saves at least 1.
+  // Worst case: each literal adds up to 5 bytes of overhead, and the copy that follows it saves at least 1 byte.
   const output = Buffer.allocUnsafe(32 + input.length + Math.ceil(input.length / 6))
   let at = writeVarint(output, input.length)
   const positions = new Int32Array(1 << HASH_BITS).fill(-1)

@@ -16,9 +16,9 @@ const CALM_UTILIZATION_MAX = 0.05
 const HEAP_BYTES_MAX = 256 * 2 ** 20
 
 /**
- * Runs `work` once, as soon as this thread is nearly idle. During a start with thousands of partitions, two full
- * garbage collections would cost more CPU than the memory is worth, and would delay the start. The timer does not keep
- * the process alive.
+ * Runs `work` once, as soon as this thread is nearly idle. During a start with thousands of partitions, the two full
+ * garbage collections of a clean-up would delay the start and cost more CPU than the freed memory is worth. The timer
+ * does not keep the process alive.
  */
 export function whenCalm(work: () => void): void {
   let since = performance.eventLoopUtilization()

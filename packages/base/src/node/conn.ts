@@ -16,7 +16,8 @@ const MERGE_CHUNK_BYTES = 2048
 const MERGE_BYTES_MAX = 16 * 1024
 
 /**
- * This thread's buffer for merging small writes. A socket that can't send it at once keeps it, and a new one is made.
+ * This thread's buffer for merging small writes. If a socket can't send the bytes at once, it keeps this buffer, and
+ * the next write allocates a new one.
  */
 let scratch: Buffer | null = null
 

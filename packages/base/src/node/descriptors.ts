@@ -4,8 +4,9 @@
  * path on the next use.
  *
  * Owns: the descriptors. Must not know: what is read and written, error messages.
- * Invariants: a renamed file is reopened by its new path. An unlinked file keeps its descriptor because it can't be
- * reopened, and so does a file that is being synced. If the system is out of descriptors, others are closed first.
+ * Invariants: a renamed file is reopened by its new path. A file keeps its descriptor while it is being synced, and
+ * after it is unlinked, because it could not be reopened. If the system is out of descriptors, idle files are closed to
+ * make room.
  */
 import fs from 'node:fs'
 import { dirname } from 'node:path'
@@ -77,7 +78,7 @@ export class Descriptors {
 
   /**
    * Closes the file for good.
-   * @param removal closes the file if it was unlinked
+   * @param removal takes over the close if the file was unlinked, because freeing a large file is slow
    * @throws as `closeSync`
    */
   close(file: OpenFile, removal?: FileRemoval): void {

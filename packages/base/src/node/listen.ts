@@ -63,8 +63,8 @@ export function listen(
 
 /**
  * First checks that all addresses are free. Otherwise connections could be accepted at one address, and lost when
- * another address turns out to be taken. With a shared port only the first listener can check, and it holds a lock
- * against other processes meanwhile.
+ * another address turns out to be taken. With `reusePort`, only the first listener can do this check. It holds a lock
+ * until it listens, so that no other process takes the port in between.
  */
 function openShared(options: ListenOptions, accepting: Accepting): Promise<readonly Opened[]> {
   const { host, port, reusePort = false, isFirst = false, bindOnly = false } = options

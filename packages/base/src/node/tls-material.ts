@@ -1,5 +1,6 @@
 /**
- * Reads certificates and keys from files or variables, as PEM or DER, and repairs what editors and shells did to them.
+ * Reads certificates and keys from files or variables, as PEM or DER, and repairs the line breaks and text encodings
+ * that editors and shells have changed.
  */
 import { readFileSync } from 'node:fs'
 import { TlsOptionsError, type TlsMaterial } from '../env.ts'

@@ -34,7 +34,7 @@ const DAMAGED = /BAD_RECORD_MAC|DECRYPTION_FAILED/
 
 /**
  * @param isOpen whether the handshake is complete
- * @returns null for an error that may not recur on a new connection
+ * @returns the explanation; null if a new connection might not hit the same error
  */
 export function tlsTrouble(error: TlsError, isOpen: boolean): string | null {
   const { code = '', message } = error

@@ -18,7 +18,7 @@ import { Role, type RoleChanges } from './role.ts'
 
 const PROMPT_JITTER_MS = 60
 const PATIENCE_JITTER = 0.2
-/** Pause after a successful voter change, which takes a round of fetches to arrive here. */
+/** Pause after a successful voter change. This replica sees the new voter set only after a round of fetches. */
 const ROUND_MS = 10
 const REFUSAL_PAUSE_MS = 200
 /** Longest pause between attempts to replace a live voter with our id. That voter may stop some day. */
@@ -37,11 +37,16 @@ export class Follower extends Role {
   #isCutOff = false
   #fetchId: number | null = null
   #download: SnapshotDownload | null = null
-  /** The leader's high watermark. This replica's own follows it as far as its log is flushed. */
+  /**
+   * The leader's high watermark. This replica's high watermark follows it, but never passes the flushed end of its log.
+   */
   #leaderHighWatermark: Offset
   #applyWaited = false
   #voterRequestId: number | null = null
-  /** Consecutive answers that a live voter with another disk has our id, and the total time waited since the first. */
+  /**
+   * How many times in a row the leader has answered that a live voter with another disk has our id, and the total time
+   * waited since the first such answer.
+   */
   #rivalAnswers = 0
   #rivalWaitedMs = 0
 
@@ -113,7 +118,7 @@ export class Follower extends Role {
     this.#fetchId = null
     this.#isCutOff = response === null
     if (response === null) {
-      // A leader that we never reached may be left over from before this process started, so check soon.
+      // A leader that we never reached may be a stale entry from the stored quorum state, so start a pre-vote soon.
       if (!this.#hasFetched && this.replica.isElectable && !this.replica.isArmed('election'))
         this.#electSoon(0)
       return this.#onFailure()

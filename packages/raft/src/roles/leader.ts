@@ -27,7 +27,7 @@ import type { VoterSet } from '../voter-set.ts'
 import type { VoteTally } from '../vote-tally.ts'
 import { Role, type RoleChanges } from './role.ts'
 
-/** Kafka's factor. Followers give up on the leader before it resigns. */
+/** The check-quorum timeout in fetch timeouts, as in Kafka. So followers give up on the leader before it resigns. */
 const CHECK_QUORUM_FACTOR = 1.5
 const BEGIN_QUORUM_EPOCH_FACTOR = 0.5
 
@@ -199,7 +199,7 @@ export class Leader extends Role {
     this.fetches.answerThoseWithNews()
     this.#changes.onHighWatermark()
     if (!log.areVotersCommitted) return
-    // A leader that was removed leads until that is committed (Raft thesis §4.2.2).
+    // A leader that was removed from the voter set keeps leading until the removal is committed (Raft thesis §4.2.2).
     if (!this.replica.isVoter) this.resign()
     else this.#maybeCorrectEndpoint()
   }

@@ -2,8 +2,8 @@
  * Before a voter stands for election, it asks whether the others would vote for it (pre-vote, KIP-996). This does not
  * raise the epoch, so a replica that is cut off, flapping or behind never deposes a working leader.
  *
- * If it had a leader, it keeps fetching from it, and an answer ends the attempt. Other nodes naming that leader do not
- * end it, because they may not have noticed yet that it is gone.
+ * If the voter had a leader, it keeps fetching from that leader, and a successful fetch ends the pre-vote. The pre-vote
+ * continues if only other nodes still name that leader, because they may not have noticed yet that it is gone.
  */
 import { NO_NODE, type NodeId } from '@millrace/base'
 import { electionBackoff } from '../backoff.ts'

@@ -1,7 +1,7 @@
 /**
  * No leader is known, or the replica has given up on it. A voter waits for a leader and then tries to be elected
- * (`prospective.ts`). An observer asks the voters for the leader in turn, including the old leader. It returns to the
- * old leader only if that answers itself, not if others still name it (KAFKA-19354).
+ * (`prospective.ts`). An observer asks the voters for the leader in turn, including the old leader. It follows the old
+ * leader again only if that leader itself answers, not just because other nodes still name it (KAFKA-19354).
  *
  * Invariants: one request to each voter at a time. A silent voter does not delay requests to the others.
  */
@@ -50,7 +50,7 @@ export class Unattached extends Role {
     if (this.replica.isElectable) this.replica.arm('election', electionTimeoutMs, electionTimeoutMs)
   }
 
-  /** The new voter set decides whether this is a voter. */
+  /** Restarts the role, because the snapshot's voter set may have changed whether this replica is a voter. */
   override onInstallEnd(): void {
     this.replica.disarmAll()
     this.#asked.clear()

@@ -10,7 +10,7 @@ export interface DatedSegment {
   readonly maxTimestamp: TimestampMs
   /** Largest timestamp of its first batch. @throws DiskError */
   firstTimestamp(): TimestampMs
-  /** Wall time. @throws DiskError */
+  /** The wall time at which the segment's file was last modified. @throws DiskError */
   modifiedMs(): number
 }
 
@@ -19,7 +19,7 @@ export interface CleaningLimits {
   readonly nowWallMs: number
   /** Records from this offset on may still be truncated, or belong to an open transaction. */
   readonly stableEndOffset: Offset
-  /** Everything below was cleaned before. */
+  /** All records below this offset were cleaned by an earlier run. */
   readonly cleanedEndOffset: Offset
 }
 

@@ -4,7 +4,8 @@
  *
  * Must not know: when the file is written (`Flusher`), how a log is compacted or replicated.
  * Invariants: every dropped tombstone lies below `droppedTombstonesEnd`, and the log has no value that a tombstone
- * below that offset deletes. If the log ends below that offset, this holds for the records that it has so far.
+ * below that offset deletes. A follower's log may end below that offset; the invariant then covers the records that it
+ * has copied so far.
  */
 import { NO_TIMESTAMP } from '@millrace/base'
 import type { Offset, TimestampMs } from '@millrace/base'
@@ -78,7 +79,7 @@ export class CompactionHistory {
     this.#change({ compactedAt, nextHorizon })
   }
 
-  /** This must be durable before the tombstones are removed. */
+  /** Raises `droppedTombstonesEnd`. The change must be durable before the tombstones are removed. */
   dropsTombstonesBelow(endOffset: Offset): void {
     if (endOffset > this.droppedTombstonesEnd) this.#change({ droppedTombstonesEnd: endOffset })
   }
@@ -88,7 +89,10 @@ export class CompactionHistory {
     this.#change(NEVER_COMPACTED)
   }
 
-  /** Lowers the offset to the log's end, because a leader appends new values and their tombstones are still to come. */
+  /**
+   * Lowers `droppedTombstonesEnd` to the log's end. A leader appends new records from there on, and no tombstone among
+   * them has been dropped.
+   */
   onLeading(logEndOffset: Offset): void {
     if (this.droppedTombstonesEnd > logEndOffset) this.#change({ droppedTombstonesEnd: logEndOffset })
   }
@@ -96,15 +100,16 @@ export class CompactionHistory {
   /**
    * Call this before appending records from a leader that has dropped its tombstones below `leadersEnd`.
    *
-   * A log that ends below that offset may have copied a value from an earlier, less compacted leader. It would never
-   * get that value's tombstone, so it has to start over.
+   * A log that ends below that offset may have copied a value earlier, when the leader's log was less compacted. The
+   * tombstone that deletes this value may be dropped by now and would never arrive, so the log has to start over.
    * @returns whether the log may continue
    */
   mayFollow(leadersEnd: Offset, log: { readonly isEmpty: boolean; readonly endOffset: Offset }): boolean {
     const own = this.droppedTombstonesEnd
     const isBehind = log.endOffset < leadersEnd
     if (!log.isEmpty && isBehind && own < leadersEnd) return false
-    // `own` may come from an earlier leader and lie past our end. No tombstone past our end is missing yet.
+    // `own` may come from an earlier leader and lie past the log's end. The log can't have missed a tombstone there,
+    // because it has not copied those offsets yet.
     if (log.isEmpty || isBehind) this.#change({ droppedTombstonesEnd: leadersEnd })
     else if (own > log.endOffset) this.#change({ droppedTombstonesEnd: log.endOffset })
     return true

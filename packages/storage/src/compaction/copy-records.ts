@@ -37,8 +37,8 @@ export interface CopyRecordsTask {
   /** Tombstones from this offset on are kept at any age, because a replica may not have them yet. */
   readonly tombstonesEndOffset: Offset
   /**
-   * The last committed record stays, even as an old tombstone or without a key. Readers learn from it that they have reached the
-   * end of the log.
+   * Offset of the last committed record. That record is kept even if it is an expired tombstone or has no key, because
+   * readers need it to see that they have reached the end of the log.
    */
   readonly lastCommittedOffset: Offset
   readonly indexIntervalBytes: number
@@ -53,8 +53,8 @@ export interface CopiedRecords {
    */
   readonly nextHorizonMs: number | null
   /**
-   * When the last committed record may be dropped once another follows it; null unless it is a tombstone in these
-   * segments.
+   * The delete horizon of the last committed record, if it is a tombstone in these segments; otherwise null. The
+   * tombstone is kept even past this time until a later record is committed.
    */
   readonly lastRecordHorizonMs: number | null
   /** All dropped tombstones lie below this offset; 0 if none was dropped. */
@@ -62,7 +62,10 @@ export interface CopiedRecords {
 }
 
 const POOLED_BYTES_MAX = 8 * 2 ** 20
-/** `delete.retention.ms` may mean "for ever". Timestamps are stored relative to the horizon, and the difference must stay exact. */
+/**
+ * Cap on the delete horizon, because `delete.retention.ms` may mean "for ever". Timestamps are stored as differences
+ * from the horizon, and those must stay safe integers.
+ */
 const HORIZON_MS_MAX = 2 ** 51
 const BUFFER_BYTES = 2 ** 20
 
@@ -165,7 +168,7 @@ class RecordCopy {
         if (record.keyLength < 0) return false
         if (map.isReplaced(record.bytes, record.keyStart, record.keyLength, offset)) return false
         if (record.valueLength >= 0) return true
-        // A tombstone that is not in the map has not deleted its key's older records yet.
+        // A tombstone that is not in the key map must stay, because its key's older records are not removed yet.
         if (isPastHorizon && offset < tombstonesEndOffset && offset < mapped.endOffset) {
           this.#droppedTombstonesEnd = (offset + 1) as Offset
           return false
@@ -185,7 +188,8 @@ class RecordCopy {
   }
 
   #drop({ baseOffset, partitionLeaderEpoch }: RecordBatchView): void {
-    // The batches dropped so far belong to another epoch. Close their gap, so that epoch boundaries don't move.
+    // The batches dropped so far belong to another epoch. Fill their offsets with an empty batch of that epoch, so that
+    // epoch boundaries don't move.
     if (this.#epoch !== partitionLeaderEpoch) this.#fillTo(baseOffset, partitionLeaderEpoch)
     this.#epoch = partitionLeaderEpoch
   }

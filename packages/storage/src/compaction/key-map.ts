@@ -8,7 +8,10 @@
 import type { Offset } from '@millrace/base'
 import { hashKey } from './key-hash.ts'
 
-/** Four words of hash and two of offset. They lie side by side, because a cache miss costs more than all other work. */
+/**
+ * Four words of hash and two of offset. Hash and offset are stored together, so that a lookup has only one cache miss,
+ * which is its main cost.
+ */
 const SLOT_WORDS = 6
 const SLOT_BYTES = SLOT_WORDS * 4
 const HEADER_WORDS = 16
@@ -42,7 +45,7 @@ export class KeyMap {
   readonly #usedMax: number
   readonly #hash = new Int32Array(4)
 
-  /** @param memory as `create` made it, perhaps in another thread */
+  /** @param memory the memory of a map from `create`, which may have run in another thread */
   constructor(memory: SharedArrayBuffer) {
     this.memory = memory
     this.#header = new Int32Array(memory, 0, HEADER_WORDS)
@@ -56,7 +59,8 @@ export class KeyMap {
   }
 
   /**
-   * Makes a map for the records from `firstOffset` to `endOffset`, as far as memory allows. Put them in offset order.
+   * Makes a map for the records from `firstOffset` to `endOffset`, as far as memory allows. Call `put` for them in
+   * offset order.
    * @param seed 16 unpredictable bytes
    */
   static create(firstOffset: Offset, endOffset: Offset, bytesMax: number, seed: Uint8Array): KeyMap {

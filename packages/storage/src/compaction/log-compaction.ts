@@ -50,7 +50,7 @@ export type Compaction = Omit<LogCompaction, 'isSwapping' | 'onTruncated' | 'aba
 
 interface LogCompactionOptions {
   readonly cleanedEndOffset: Offset
-  /** The log is gone. */
+  /** Whether the log was abandoned because its partition was removed. */
   isAbandoned(): boolean
 }
 
@@ -65,8 +65,8 @@ export class LogCompaction {
   #chosenEndOffset = 0 as Offset
   #wasKeyMapFull = false
   /**
-   * The last run kept a tombstone because it ends the log. Until the high watermark passes `endOffset`, only the horizon of the
-   * other tombstones makes a run due.
+   * Set if the last run kept a tombstone because it is the last committed record. It can't be dropped until the high
+   * watermark passes `endOffset`, so until then only the delete horizon of the other tombstones makes a run due.
    */
   #keptTail: { readonly endOffset: Offset; readonly otherHorizonMs: number } | null = null
   /** Key map of the current run. */
@@ -91,7 +91,10 @@ export class LogCompaction {
     return dirty.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
   }
 
-  /** The last run stopped because its key map was full. The rest is then due, however small it is. */
+  /**
+   * The last run stopped because its key map was full. The next run is then due at once, however few records are left
+   * to clean.
+   */
   get wasKeyMapFull(): boolean {
     return this.#wasKeyMapFull && this.#parts.log.logStartOffset < this.#chosenEndOffset
   }
@@ -108,7 +111,7 @@ export class LogCompaction {
 
   /**
    * Call this before appending records from a leader that has dropped its tombstones below `leadersEnd`.
-   * @returns false if this log may have a value that one of them deletes, and so has to start over
+   * @returns false if this log may have a value that one of those tombstones deletes, and so has to start over
    */
   mayFollow(leadersEnd: Offset): boolean {
     const { logStartOffset, logEndOffset: endOffset } = this.#parts.log
@@ -129,7 +132,7 @@ export class LogCompaction {
   onTruncated(endOffset: Offset): void {
     if (endOffset < this.#cleanedEndOffset) this.#cleanedEndOffset = endOffset
     if (endOffset >= this.#chosenEndOffset) return
-    // The key map may refer to truncated records, and would then drop the older records of their keys.
+    // Stop the run: its key map may hold truncated records, and it would then drop the older records of their keys.
     this.abandon()
     this.#wasKeyMapFull = false
   }
@@ -188,7 +191,7 @@ export class LogCompaction {
         if (copied.isChanged) await this.#replace(group, copied)
         else this.#discardCopy()
       }
-      // A truncation may have waited for the last swap.
+      // A truncation that was waiting for the last swap to end may have run by now.
       this.#requireSame([])
       this.#cleanedEndOffset = mapped.endOffset
       this.#wasKeyMapFull = mapped.endOffset < this.#chosenEndOffset

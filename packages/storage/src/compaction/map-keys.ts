@@ -15,7 +15,7 @@ export interface MapKeysTask {
   readonly segments: readonly SourceSegment[]
   /** The remaining segments up to the log's end. They may hold markers for transactions in `segments`. */
   readonly later: readonly SourceSegment[]
-  /** Records below were cleaned before. */
+  /** Records below this offset were cleaned by an earlier run. */
   readonly from: Offset
   /** Memory of an empty `KeyMap`. */
   readonly memory: SharedArrayBuffer
@@ -29,7 +29,7 @@ export interface MappedKeys {
 }
 
 const POOLED_BYTES_MAX = 8 * 2 ** 20
-/** Far more than any batch that was accepted. */
+/** Limit on a batch's decompressed size. It is far above the size of any batch that the broker accepted. */
 export const DECOMPRESSED_BYTES_MAX = 2 ** 30
 
 /** @throws DiskError, DamagedSourceError */

@@ -1,6 +1,6 @@
 /**
- * Finds from their markers how a log's transactions ended. Compaction must not let an aborted record replace a
- * committed one.
+ * Reads a log's transaction markers to find out which transactions were committed and which were aborted. Compaction
+ * must not let an aborted record replace a committed one.
  */
 import type { BufferPool, Disk, Offset, ProducerId } from '@millrace/base'
 import { parseEndTxnMarker, readRecords, type RecordBatchView } from '@millrace/record'
@@ -9,7 +9,7 @@ import { eachBatch, type SourceSegment } from './segment-source.ts'
 /** Plain data, to be handed from one job to the next. */
 export interface TransactionEnd {
   readonly producerId: ProducerId
-  /** Offset of the marker, which ends the producer's earlier records. */
+  /** Offset of the marker. It commits or aborts the producer's records since its previous marker. */
   readonly offset: Offset
   readonly isAborted: boolean
 }

@@ -5,14 +5,14 @@ export interface Corruption {
   readonly path: string
   /** Position of the first bad byte as far as known, which is where a good batch should start. */
   readonly position: number
-  /** First offset that can't be read; all below it, down to the log's start, can. */
+  /** The first offset that can't be read. All records from the log's start up to this offset are readable. */
   readonly offset: Offset
   readonly reason: string
 }
 
 /**
- * Thrown on an append to a damaged log. It must not lead until `truncateTo` has cut the damage and a replica has
- * refilled it.
+ * Thrown on an append to a damaged log. This replica must not lead until `truncateTo` has cut off the damage and the
+ * log has been refilled from another replica.
  */
 export class CorruptLogError extends Error {
   override readonly name = 'CorruptLogError'

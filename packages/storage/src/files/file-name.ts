@@ -10,7 +10,7 @@ export const FileSuffix = {
   deleted: '.deleted',
   /** Output of an unfinished compaction. */
   cleaned: '.cleaned',
-  /** Finished output of a compaction, on its way to replace segments. */
+  /** Finished output of a compaction that is about to replace the old segments. */
   swap: '.swap',
   /**
    * A temporary name. The file is renamed back at once, so that its real name is written to disk again (`renewal.ts`).
@@ -78,8 +78,8 @@ export function parsePartitionFolderName(name: string): TopicPartition | null {
  * The new path for the folder of a removed partition: `<topic>-<partition>.<unique>-delete` or `…-stray`, in the same
  * parent. A name that would be too long is shortened.
  *
- * @param isTaken whether a path exists. That happens if a replica is removed a second time, or if two shortened names
- * are equal
+ * @param isTaken whether a path exists. The path can be taken if a replica is removed a second time, or if two
+ * shortened names are equal
  */
 export function retiredFolderPath(
   path: string,

@@ -82,7 +82,10 @@ export class LeaderEpochCache {
     this.#version++
   }
 
-  /** The log now starts at `startOffset`, in the middle of the last epoch that started at or before it. */
+  /**
+   * The log now starts at `startOffset`. The epoch that contains this offset now starts there too, and earlier epochs
+   * are dropped.
+   */
   truncateFromStart(startOffset: Offset): void {
     const first = this.#entries.findLastIndex((entry) => entry.startOffset <= startOffset)
     if (first < 0 || (first === 0 && this.#entries[0]!.startOffset === startOffset)) return

@@ -32,9 +32,9 @@ export function readPartitionMetadata(disk: Disk, directory: string): Uuid | nul
 }
 
 /**
- * Whether the folder has records but no `partition.metadata`. That file is written before the first flush, so a power
- * cut must have come first, and the records may belong to an earlier topic of the same name. A damaged file counts as
- * present, unless it is all zeros.
+ * Whether the folder has records but no `partition.metadata`. The first flush makes that file durable, so the power
+ * must have failed before that flush. The records may then belong to an earlier topic of the same name. A damaged file
+ * counts as present, unless it is all zeros.
  */
 export function hasUnclaimedRecords(disk: Disk, directory: string): boolean {
   const word = readFile(disk, `${directory}/${PARTITION_METADATA}`)
@@ -47,7 +47,7 @@ export function hasUnclaimedRecords(disk: Disk, directory: string): boolean {
 
 /**
  * Throws if a folder with flushed records has no `partition.metadata`. The records belong to `topicId` unless the topic
- * was deleted and recreated since, and only a person can tell. @throws DamagedFileError, DiskError
+ * was deleted and recreated since, which only an operator can know. @throws DamagedFileError, DiskError
  */
 export function requireClaimedRecords(disk: Disk, directory: string, topicId: Uuid): void {
   if (readPartitionMetadata(disk, directory) !== null || !hasUnclaimedRecords(disk, directory)) return

@@ -6,8 +6,8 @@
  * from the mark, and first rewrites everything in doubt (`renewal.ts`). The mark need not be durable, because a power
  * cut that loses the mark also loses the data that only looked stored.
  *
- * Invariants: each failure appends a line with the names of files that may not be durably removed. A name that changed
- * before a failure is never reported as durable after it.
+ * Invariants: each failure appends a line with the names of deleted files that may still be on disk. A create, rename
+ * or unlink from before a failure is never reported as durable after that failure.
  */
 import { DiskError } from '@millrace/base'
 import type { Disk } from '@millrace/base'
@@ -57,9 +57,9 @@ export function removeSyncFailedMark(disk: Disk, directory: string): void {
 
 /**
  * Makes the names in a folder durable.
- * @param known the value of `failedSyncs` from before the first of these names changed
- * @param done also gets an error if another sync of the folder has failed since, because it may have covered these
- * names
+ * @param known the value of `failedSyncs` from before the caller's first create, rename or unlink in the folder
+ * @param done also gets an error if another sync of the folder has failed since, because that failure may have lost the
+ * caller's changes
  * @param obstacle returns an error if the path now refers to another folder, otherwise null
  */
 export function syncDirectory(

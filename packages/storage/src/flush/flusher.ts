@@ -4,10 +4,10 @@
  *
  * Owns: the recovery point, the waiting requests, and all that is not durable yet (segments, small checkpoints, names
  * in directories). Must not know: batches, why something must be durable.
- * Invariants: the recovery point never passes what was written when a successful round started. A round that began
- * before a truncation does not move it, because the synced bytes may be gone. After a failed sync no other is tried,
- * because the kernel forgets which pages failed; the next process finds a mark (`failed-sync.ts`). A full disk is not
- * such a failure: the checkpoint keeps its old content, and the next request retries it.
+ * Invariants: a successful round moves the recovery point only as far as the log was written when that round started. A
+ * round that began before a truncation does not move it, because the synced bytes may be gone. After a failed sync no
+ * other is tried, because the kernel forgets which pages failed; the next process finds a mark (`failed-sync.ts`). A
+ * full disk is not such a failure: the checkpoint keeps its old content, and the next request retries it.
  */
 import { queueMicrotask } from '@millrace/base'
 import type { Disk, DiskError, Offset } from '@millrace/base'
@@ -37,7 +37,10 @@ export interface FlusherOptions {
   onFailure(error: DiskError): void
 }
 
-/** Pending index entries at which an active segment's indexes are written, so that recovery need not read it all. */
+/**
+ * The active segment's indexes are written once this many entries are pending, so that recovery need not scan the whole
+ * segment.
+ */
 const INDEX_ENTRIES_PENDING_MAX = 512
 /** Stands for "never saved" as a version of the epochs. */
 const NEVER = -1
@@ -64,9 +67,9 @@ export class Flusher {
   #savedEpochsVersion: number
   #savedCompactionsVersion = 0
   /**
-   * True while the log has never had records, as far as this process knows. Its epochs are then saved only with its
-   * first bytes. Until then no earlier epoch can take their place, and a start with thousands of empty logs writes
-   * nothing.
+   * True while the log has never had records, as far as this process knows. The leader epoch checkpoint is then not
+   * saved until the first records are flushed, so a start with thousands of empty logs writes nothing. This is safe
+   * because such a log has no records that could be assigned to an earlier epoch.
    */
   #isUntouched = true
   #hasFlushed = false
@@ -119,7 +122,7 @@ export class Flusher {
     this.markDirectory(this.#options.directory)
   }
 
-  /** Names that a power cut may bring back. */
+  /** Names of files that were removed but could reappear after a power cut, because the folder is not synced yet. */
   get removedNames(): Iterable<string> {
     return this.#removedNames
   }

@@ -36,8 +36,8 @@ export class DeletedFolders {
 }
 
 /**
- * Empties the segment files of a removed log before its folder can be renamed. The checkpoints must be written first,
- * and on a full disk this may be the only space for them. @throws DiskError
+ * Empties the segment files of a removed log before its folder can be renamed. The checkpoints must be written before
+ * the rename, and on a full disk this may be the only way to free space for them. @throws DiskError
  */
 export function discardRecords(disk: Disk, directory: string): void {
   for (const { name } of disk.list(directory)) {

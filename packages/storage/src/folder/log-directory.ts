@@ -41,8 +41,9 @@ export interface LogDirectoryOptions {
   readonly path: string
   readonly log: Logger
   /**
-   * This process can no longer make names in the folder durable, for partitions or for checkpoints. The node must stop.
-   * The next process rewrites what is in doubt (`failed-sync.ts`).
+   * Called when a sync of the data folder has failed, so that this process can no longer durably create or rename
+   * partition folders and checkpoint files. The node must stop. The next process rewrites what is in doubt
+   * (`failed-sync.ts`).
    */
   readonly onFailed: (reason: string) => void
 }
@@ -57,7 +58,7 @@ export interface PartitionFolder extends TopicPartition {
 export interface OpenLogOptions extends TopicPartition {
   readonly topicId: Uuid
   readonly config: LogConfig
-  /** Report of `recoverSegments`, run before with `recoveryInput` by the maintenance pool. */
+  /** The report of `recoverSegments`, if the maintenance pool has already run that job with `recoveryInput`. */
   readonly recovery?: RecoveryReport
 }
 
@@ -77,7 +78,7 @@ export interface PartitionOffsets {
 type Opened = (error: Error | null, directory: LogDirectory | null) => void
 
 const CLEAN_MARK = '.kafka_cleanshutdown'
-/** Content of a mark that is about to be removed. */
+/** `#renew` overwrites the clean mark with this before it removes the mark. A mark with this content doesn't count. */
 const UNCLEAN = Buffer.from('unclean')
 /** The quorum's log keeps its own recovery point. */
 const METADATA_TOPIC = '__cluster_metadata'
@@ -217,8 +218,8 @@ export class LogDirectory implements LogCheckpoints {
   }
 
   /**
-   * Rewrites a lost `partition.metadata` from `topic-id-checkpoint`. The file had been durable, so no power cut took
-   * it.
+   * Rewrites a lost `partition.metadata` from `topic-id-checkpoint`. A folder is listed there only once that file is
+   * durable, so the file was not lost in a power cut and the listed id is right.
    */
   #restoreTopicId(partition: TopicPartition): Uuid | null {
     const topicId = this.#topicIds.get(partition)
@@ -294,7 +295,7 @@ export class LogDirectory implements LogCheckpoints {
     this.#highWatermarks.set({ topic, partition }, highWatermark)
   }
 
-  /** Remembers what a log in another thread reports; durable after the next `checkpoint`. */
+  /** Stores the offsets that a log in another thread reports. The next `checkpoint` makes them durable. */
   setOffsets(partition: TopicPartition, offsets: PartitionOffsets): void {
     const { recoveryPoint, logStartOffset, highWatermark, owedEndOffset, topicId } = offsets
     // The clean mark does not apply to a folder that is being written to.
@@ -308,7 +309,7 @@ export class LogDirectory implements LogCheckpoints {
     if (topicId !== undefined) this.#topicIds.set(partition, topicId)
   }
 
-  /** Makes the offsets of all logs opened here, and all that were set, durable. */
+  /** Makes the offsets of all logs opened here, and those passed to the setters, durable. */
   checkpoint(done: DiskDone): void {
     for (const [log, partition] of this.#logs) {
       this.#recoveryPoints.set(partition, log.recoveryPoint)
@@ -384,7 +385,7 @@ export class LogDirectory implements LogCheckpoints {
 
   /**
    * Closes all logs, writes the checkpoints, and then, when nothing failed, the clean mark.
-   * @param brokerEpoch Kafka keeps it in the mark
+   * @param brokerEpoch is written into the clean mark, as in Kafka
    */
   close(brokerEpoch: number, done: DiskDone): void {
     const logs = [...this.#logs.keys()]

@@ -3,7 +3,7 @@
  * for a lost or damaged `partition.metadata`. Kafka has no such file and does not read it.
  *
  * Must not know: which topics exist. Invariant: a folder is listed only after its `partition.metadata` is durable, and
- * is unlisted before it is renamed. So an entry is true for all records in the folder.
+ * is unlisted before it is renamed. So all records in a listed folder belong to the listed topic id.
  */
 import { parseUuid } from '@millrace/base'
 import type { Disk, Uuid } from '@millrace/base'
@@ -16,7 +16,10 @@ import { ReplacedFile } from './replaced-file.ts'
 const NAME = 'topic-id-checkpoint'
 
 export class TopicIds {
-  /** False in a folder written by Kafka or an older release. A missing entry then means nothing. */
+  /**
+   * False in a folder written by Kafka or an older release. A missing entry then doesn't show that the partition was
+   * never flushed.
+   */
   readonly isKnown: boolean
   readonly #file: ReplacedFile
   readonly #ids = new Map<string, Uuid>()

@@ -1,4 +1,6 @@
-/** Finds the whole batches in a window of bytes that answer a read. It walks the headers and copies nothing. */
+/**
+ * Finds the whole batches that a read should return, within a window of bytes. It walks the headers and copies nothing.
+ */
 import type { Offset } from '@millrace/base'
 import { checkBatch, LOG_OVERHEAD, RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
 import { headerProblem } from '../segment/batch-scan.ts'
@@ -21,7 +23,7 @@ export interface BatchExtent {
   readonly end: number
   /** The offset after the last batch that the walk passed; −1 if it passed none. */
   readonly nextOffset: Offset
-  /** The limits, not the window, ended the walk. */
+  /** True if the walk stopped at `endOffset` or `maxBytes`, and not because the window ran out of bytes. */
   readonly isComplete: boolean
   /** The smallest window from `start` that the walk needs in order to continue. */
   readonly neededBytes: number
@@ -37,7 +39,7 @@ const view = new RecordBatchView(NO_BYTES)
 
 /** Offsets that the batches of a window can have. */
 export interface OffsetSpan {
-  /** Where the first batch starts; −1: not known. */
+  /** Base offset of the first batch; −1 if unknown. */
   readonly startOffset: Offset
   /** End of the segment. */
   readonly endOffset: Offset

@@ -69,11 +69,14 @@ export class LogAppender {
     return !this.#staged.isEmpty
   }
 
-  /** As leader: stamps offsets and epoch, and time where the topic says so. @throws DiskError from starting a segment */
+  /**
+   * As leader: stamps offsets and epoch, and the time if the topic uses LogAppendTime.
+   * @throws DiskError from starting a segment
+   */
   append(batches: Buffer, leaderEpoch: LeaderEpoch): AppendInfo {
     const { config, clock, epochs } = this.#options
     const settings = config()
-    // Recovery takes a falling epoch for the remains of a truncated log, and would cut the log there.
+    // Recovery treats a batch with a lower epoch as left over from before a truncation, and would cut the log there.
     assert(leaderEpoch >= epochs.latest, `append in leader epoch ${leaderEpoch} after epoch ${epochs.latest}`)
     this.#measure(batches, null)
     const byBroker = settings.messageTimestampType === 'LogAppendTime'
@@ -155,7 +158,8 @@ export class LogAppender {
   }
 
   /**
-   * A roll that no append waits for. It ignores a full disk, which must not keep retention from freeing space.
+   * Like `roll`, for callers other than an append. On a full disk it returns false instead of throwing, so that
+   * retention can still free space.
    * @returns whether a segment was started
    * @throws DiskError
    */

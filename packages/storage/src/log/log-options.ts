@@ -21,7 +21,9 @@ export interface LogOptions {
   readonly logStartOffset?: Offset
   /** The checkpointed offset below which the log is compacted. Default 0. */
   readonly cleanedEndOffset?: Offset
-  /** Report of `recoverSegments`, run before by the maintenance pool; without it recovery runs here. */
+  /**
+   * The report of `recoverSegments`, if the maintenance pool has already run it. Otherwise `Log.open` runs recovery.
+   */
   readonly recovery?: RecoveryReport
   readonly checkpoints: LogCheckpoints
   readonly log: Logger
@@ -43,8 +45,8 @@ export interface CheckpointedLog {
 
 /** Makes a log's offsets durable. It is a `LogDirectory`, or a proxy for one in another thread. */
 export interface LogCheckpoints {
-  /** Makes `log.recoveryPoint`, lowered by a truncation, durable; `done` later. */
+  /** Makes `log.recoveryPoint` durable after a truncation has lowered it. `done` runs later. */
   persistRecoveryPoint(log: CheckpointedLog, done: DiskDone): void
-  /** Makes `log.logStartOffset`, raised by retention or DeleteRecords, durable; `done` later. */
+  /** Makes `log.logStartOffset` durable after retention or DeleteRecords has raised it. `done` runs later. */
   persistLogStartOffset(log: CheckpointedLog, done: DiskDone): void
 }

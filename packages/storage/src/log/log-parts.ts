@@ -36,6 +36,6 @@ export interface LogParts {
   readonly producers: LogProducers
   config(): LogConfig
   isClosed(): boolean
-  /** It is open, no write or sync failed, and no damage was found. */
+  /** Whether the log is open, no write or sync failed, and no damage was found. */
   isSound(): boolean
 }

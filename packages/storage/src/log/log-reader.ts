@@ -173,7 +173,7 @@ export class LogReader {
     return { kind: 'corrupt', corruption: { path: segment.logPath, position: read.position, offset, reason } }
   }
 
-  /** @returns a batch boundary at or before the batch that holds `offset`, −1 when only the index can tell */
+  /** @returns a batch boundary at or before the batch that holds `offset`, or −1 if none is cached */
   #knownPosition(segment: Segment, offset: Offset): number {
     if (segment === this.#segments.active) {
       const recent = this.recentBatches.find(offset)

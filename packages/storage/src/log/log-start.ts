@@ -43,7 +43,7 @@ export class LogStart {
     const kept = all.findIndex(
       (segment, index) => segment.endOffset > this.#offset || index === all.length - 1,
     )
-    // No segment may be dropped during a swap. The next drop removes them.
+    // No segment may be dropped during a swap. The next call drops the segments that are left below the start.
     this.#dropFirst(compaction.isSwapping ? 0 : kept, done)
   }
 
@@ -53,7 +53,7 @@ export class LogStart {
     const { config, isSound } = this.#parts
     if (!isSound()) return 0
     dropped.purge(options.clock.monoMs())
-    // This check comes after the purge, because a hold may be waiting for the freed space.
+    // This check comes after the purge, because a `Flusher.hold` may be waiting for the space that the purge frees.
     if (flusher.isHeld || compaction.isSwapping) return 0
     producers.expire()
     const limits = { config: config(), nowWallMs, highWatermark, logStartOffset: this.#offset }
@@ -78,12 +78,13 @@ export class LogStart {
       reader.forgetPositions()
       flusher.orFail(() => producers.onFirstDropped(segments.first.baseOffset))
     }
-    // The producer state of the dropped segments is in the snapshot at the first remaining segment, and a flush past
-    // that offset makes it durable. On a full disk the snapshot may be missing, which must not block freeing space.
+    // The producer state of the dropped segments survives only in the snapshot at the first remaining segment. So flush
+    // first, unless an earlier flush has passed that offset and made the snapshot durable. Continue even if the flush
+    // fails: on a full disk the snapshot may be missing, and that must not keep us from freeing space.
     const isTold = log.recoveryPoint > segments.first.baseOffset || log.producers.length === 0
     if (count === 0 || isTold) return this.#persist(done)
     flusher.request((error) => {
-      // The code that closed the log checkpoints its start.
+      // If the log was closed meanwhile, the code that closed it checkpoints the log start offset.
       if (isClosed()) done(error)
       else this.#persist(done)
     })

@@ -1,8 +1,8 @@
 /**
  * Truncates a log at its end, or empties it, so that a crash in between leaves the old log or the new one.
  *
- * Must not know: why the log is truncated. Invariant: files change only after a recovery point that allows it is
- * durable.
+ * Must not know: why the log is truncated. Invariant: data below the recovery point is cut from the files only after
+ * the lowered recovery point is durable.
  */
 import { assert } from '@millrace/base'
 import type { Offset } from '@millrace/base'
@@ -102,8 +102,8 @@ export class LogTruncation {
   }
 
   /**
-   * Saves both in an order such that a crash in between leaves the old log or an empty one, never one that looks
-   * damaged.
+   * Saves the log start offset and the recovery point. The order is chosen so that a crash in between leaves the old
+   * log or an empty one, never one that looks damaged.
    */
   #persistStartAndRecoveryPoint(startFirst: boolean, then: () => void): void {
     const { log, options, flusher, isAbandoned } = this.#parts

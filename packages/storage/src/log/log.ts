@@ -182,7 +182,7 @@ export class Log {
     return Math.max(this.#segments.active.endOffset, this.#leastEndOffset) as Offset
   }
 
-  /** Everything below is durable. */
+  /** All records below this offset are durable. */
   get recoveryPoint(): Offset {
     return this.#flusher.recoveryPoint
   }
@@ -214,7 +214,10 @@ export class Log {
     return this.#failure
   }
 
-  /** Damage found at opening or by a read; the log must not lead. `truncateTo` at or below it clears it. */
+  /**
+   * Damage found when the log was opened or read. While it is set, this replica must not lead. A `truncateTo` at or
+   * below the damaged offset clears it.
+   */
   get corruption(): Corruption | null {
     return this.#corruption
   }
@@ -244,8 +247,8 @@ export class Log {
   }
 
   /**
-   * Stages validated batches as leader: stamps base offsets, epoch and, where the topic says so, the time, in place. They
-   * count in `logEndOffset` at once; the bytes must stay as they are until `writeStaged`.
+   * Stages validated batches as leader: stamps base offsets and epoch in place, and the time if the topic uses
+   * LogAppendTime. The batches count in `logEndOffset` at once; the bytes must stay as they are until `writeStaged`.
    * @throws DiskError when the log has failed or no segment can be started; CorruptLogError
    */
   append(batches: Buffer, leaderEpoch: LeaderEpoch): AppendInfo {
@@ -294,8 +297,8 @@ export class Log {
   }
 
   /**
-   * Starts a new segment so that the active one can be compacted, if it is larger than `leastBytes` and than three
-   * times all other segments together. @throws DiskError
+   * Starts a new segment so that the active one can be compacted, if the active one is larger than `leastBytes` and
+   * more than three times as large as all other segments together. @throws DiskError
    */
   rollIfMostlyNew(leastBytes: number): boolean {
     const { sizeBytes } = this.#segments.active
@@ -338,7 +341,9 @@ export class Log {
 
   /* ------------------------------------------------------------ epochs and truncation */
 
-  /** A leader's epoch begins at the log's end, before its first record; durable with the next flush. */
+  /**
+   * Starts a leader's epoch at the log's end, before the leader appends anything. The next flush makes this durable.
+   */
   assignEpochStart(epoch: LeaderEpoch): void {
     this.#epochs.assign(epoch, this.logEndOffset)
     this.#compactions.onLeading(this.logEndOffset)

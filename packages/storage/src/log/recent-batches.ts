@@ -1,6 +1,6 @@
 /**
- * Where the last batches of the active segment start: a consumer at the end of the log is answered without looking into
- * the index, and without reading a byte before its offset.
+ * The file positions of the active segment's last batches. With them, a read near the end of the log needs no index
+ * lookup and starts exactly at the right batch.
  *
  * Invariant: holds a run of neighbouring batches that ends with the segment's last, or nothing.
  */
@@ -28,7 +28,10 @@ export class RecentBatches {
     this.#added = 0
   }
 
-  /** @returns the position of the batch that holds `offset`, which is below the log's end; −1: too far back */
+  /**
+   * @returns the position of the batch that holds `offset`, or −1 if that batch is too old. `offset` must be below the
+   * log's end
+   */
   find(offset: Offset): number {
     const oldest = Math.max(0, this.#added - CAPACITY)
     if (this.#added === 0 || offset < this.#offsets![oldest % CAPACITY]!) return -1

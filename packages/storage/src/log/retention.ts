@@ -7,7 +7,7 @@ export interface RetainedSegment {
   readonly endOffset: Offset
   /** −1 if the segment has no timestamps. The file's modification time is then used, as in Kafka. */
   readonly maxTimestamp: TimestampMs
-  /** Wall time. @throws DiskError */
+  /** The wall time at which the segment's file was last modified. @throws DiskError */
   modifiedMs(): number
 }
 
@@ -79,7 +79,10 @@ function isExpired(segment: RetainedSegment, { config, nowWallMs }: RetentionLim
   return nowWallMs - youngestMs > config.retentionMs
 }
 
-/** A segment emptied by compaction has no timestamp and a new file. It must not block the expired segments after it. */
+/**
+ * A segment emptied by compaction has no timestamp, and its file is new, so it looks young. It must not keep the
+ * expired segments after it from being deleted.
+ */
 function isEmptiedBeforeExpired(
   segments: readonly RetainedSegment[],
   index: number,

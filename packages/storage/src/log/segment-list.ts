@@ -71,7 +71,7 @@ export class SegmentList {
     return Math.max(0, low - 1)
   }
 
-  /** Takes the first `count` out; at least one segment stays. */
+  /** Removes the first `count` segments; at least one segment stays. */
   removeFirst(count: number): Segment[] {
     assert(count < this.#segments.length, 'the active segment stays')
     return this.#segments.splice(0, count)

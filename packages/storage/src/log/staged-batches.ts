@@ -47,8 +47,8 @@ export class StagedBatches {
   }
 
   /**
-   * Nothing stays staged, whatever happens.
-   * @throws DiskError with the file ending where it did before; DirtyTailError when that failed too
+   * Writes the staged batches. Nothing is staged afterwards, even if the write fails.
+   * @throws DiskError after the file was truncated back to its old size; DirtyTailError if that truncation failed too
    */
   write(segment: Segment): void {
     const position = segment.writtenBytes

@@ -106,7 +106,10 @@ function maxTimestampFrom(
   return problem !== null && start > 0 ? maxTimestampFrom(disk, segment, offset, 0) : latest
 }
 
-/** If the records can't be read, returns the batch's own maximum. A search for that finds the batch's first offset. */
+/**
+ * If the records can't be read, returns the batch's own maximum. A search for that timestamp then returns the batch's
+ * first offset.
+ */
 function latestInBatch(
   disk: Disk,
   segment: Segment,

@@ -26,12 +26,16 @@ export interface LogProducersOptions {
   readonly isTracking: boolean
 }
 
-/** Snapshots are also taken within a segment, so that a truncation, which blocks the shard, need not read all of it. */
+/**
+ * Snapshots are also taken within a segment, so that a truncation need not replay the whole segment. That replay blocks
+ * the shard.
+ */
 const SNAPSHOTS_PER_SEGMENT = 8
 /** Snapshots kept besides those at segment starts. A truncation may go back just past the newest, so keep two. */
 const LATEST_KEPT = 2
 /**
- * Approximate size of a producer in a snapshot. It keeps a snapshot smaller than the data appended since the last one.
+ * Approximate size of a producer in a snapshot. It is used to delay a snapshot until more bytes were appended since the
+ * last one than the snapshot would take.
  */
 const PRODUCER_BYTES = 128
 

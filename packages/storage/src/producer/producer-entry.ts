@@ -29,8 +29,8 @@ export interface ProducerEntry {
   /** Where the open transaction began; −1: none is open. */
   readonly currentTxnFirstOffset: Offset
   /**
-   * Time of the last append on this process's monotonic clock. −1 means before this process, and expiry counts from its
-   * start.
+   * Time of the last append on this process's monotonic clock. −1 if the append happened before this process started;
+   * expiry then counts from when the log is opened.
    */
   readonly lastSeenMs: number
 }

@@ -6,7 +6,7 @@ import type { ProducerId } from '@millrace/base'
 import type { ProducerEntry } from './producer-entry.ts'
 
 export const PRODUCERS_MAX = 100_000
-/** The share of producers evicted at once. Evicting in bulk pays for the scan over all entries. */
+/** The share of producers evicted at once. Each eviction scans all entries, so it should happen rarely. */
 const FORGOTTEN_SHARE = 0.25
 
 /** Above the limit, evicts the producers that have been idle longest, as if they had expired. */

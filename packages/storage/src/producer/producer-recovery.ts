@@ -82,8 +82,8 @@ export function recoverProducers(input: ProducerRecoveryInput): RecoveredProduce
 }
 
 /**
- * A snapshot above the recovery point may predate a truncation, if its removal was not durable. The same goes for the
- * snapshot at the end of a log that was emptied.
+ * A snapshot above the recovery point may predate a truncation, if its removal was not durable. The snapshot at the end
+ * of a log that was emptied may be stale for the same reason.
  */
 function isUsable(offset: Offset, input: ProducerRecoveryInput): boolean {
   const { segments, logEndOffset, cleanShutdown, recoveryPoint } = input

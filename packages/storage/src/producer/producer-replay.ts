@@ -22,8 +22,8 @@ export interface ProducerReplayOptions {
   /** Offsets of the snapshots that match this log. Those below its first segment are ignored. */
   readonly snapshots: readonly Offset[]
   /**
-   * The last-seen time for producers known only from batches, or from a snapshot of an earlier process with another
-   * clock; −1 if unknown.
+   * The current monotonic time; −1 if unknown. It becomes the last-seen time of producers that are known only from
+   * batches, or from a snapshot that an earlier process wrote with another clock.
    */
   readonly nowMs: number
   /** Called with the producer state at the start of each segment after the snapshot that was used. */

@@ -10,7 +10,7 @@ import { takeNamesBack } from './renewal.ts'
 import { TEMPORARY_SUFFIX } from '../flush/replace-file.ts'
 
 export interface Leftovers {
-  /** Bases of complete segments, rising. */
+  /** Base offsets of the complete segments, in ascending order. */
   readonly segments: Offset[]
   /** Names of the files that were removed or renamed. */
   readonly cleared: string[]
@@ -36,8 +36,9 @@ export function clearLeftovers(disk: Disk, directory: string, pool: BufferPool):
     else if (name.endsWith(TEMPORARY_SUFFIX)) unlink(name)
   }
   const segments = new Set(files.filter(isSegmentLog).map((file) => file.baseOffset))
-  // A compaction makes all its `.cleaned` files before it renames the first to `.swap`. While one is left, the swaps
-  // from there on are incomplete and the segments that they replace still there.
+  // A compaction makes all its `.cleaned` files before it renames the first to `.swap`. So if a `.cleaned` file is
+  // left, the `.swap` files from its base offset on are incomplete, and the segments that they would replace still
+  // exist.
   const cleaned = files.filter(({ stage }) => stage === FileSuffix.cleaned)
   const incompleteFrom = Math.min(Infinity, ...cleaned.map((file) => file.baseOffset))
   for (const { name, stage, suffix, baseOffset } of files) {

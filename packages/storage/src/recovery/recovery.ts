@@ -36,9 +36,9 @@ import { readFile } from '../files/transfer.ts'
 export interface RecoveryInput {
   /** `DIR/<topic>-<partition>` */
   readonly directory: string
-  /** Everything below it was durable. */
+  /** All records below this offset were durable. */
   readonly recoveryPoint: Offset
-  /** Everything was durable. */
+  /** The last process shut down cleanly, so all records were durable. */
   readonly cleanShutdown: boolean
   /** The checkpointed log start offset. If null, the log starts with its first segment. */
   readonly logStartOffset: Offset | null
@@ -162,7 +162,7 @@ class Recovery {
     return this.#report(cleared)
   }
 
-  /** Rewrites the folder after a failed sync. Afterwards it is like any data that waits for a flush. */
+  /** Rewrites the folder after a failed sync. The next flush then makes it durable, like any other unsynced data. */
   #renew(): void {
     const { directory, recoveryPoint } = this.#input
     renewLogFolder(this.#disk, directory, recoveryPoint)
@@ -170,7 +170,7 @@ class Recovery {
     this.#wasInDoubt = true
   }
 
-  /** The first flush of a log writes the epochs' checkpoint. */
+  /** A log's first flush writes the leader epoch checkpoint, so a log without that file was never flushed. */
   get #wasNeverFlushed(): boolean {
     const { cleanShutdown, recoveryPoint } = this.#input
     return !cleanShutdown && recoveryPoint === 0 && !this.#found.names.has(LEADER_EPOCH_CHECKPOINT)
@@ -186,7 +186,8 @@ class Recovery {
       const reason = `it ends at offset ${foundEnd}, but everything below ${recoveryPoint} was durable: its end or the file ${logName(foundEnd)} is missing`
       this.#reportDamage(last?.baseOffset ?? logStartOffset, last?.sizeBytes ?? 0, foundEnd, reason)
     }
-    // A log that ends below its start is empty, so dropping its last segments needs no separate checkpoint.
+    // If all segments end below the log start offset, the log is empty. They can be removed without writing a
+    // checkpoint first.
     if (this.#segments.length > 0 && foundEnd < logStartOffset && this.#corruption === null) {
       this.#removeSegments(this.#segments.splice(0).map(({ baseOffset }) => baseOffset))
     }
@@ -229,9 +230,9 @@ class Recovery {
   }
 
   /**
-   * Whether a flush has certainly stored the checkpoint. The `sync-failed` mark is only best effort, and a checkpoint
-   * that only looked stored would lose its epochs once the recovery point passes them. An epoch without records doesn't
-   * matter.
+   * Whether a flush has certainly made the leader epoch checkpoint durable. A sync may have failed without leaving a
+   * `sync-failed` mark. A power cut would then lose the file's epochs for good, because recovery reads epochs from the
+   * batches only above the recovery point. An epoch without records doesn't matter.
    */
   #areEpochsFlushed(logEndOffset: Offset): boolean {
     const { cleanShutdown, recoveryPoint } = this.#input
@@ -299,8 +300,8 @@ class Recovery {
 
   #replay(segment: Segment, nextBase: Offset | null, fileBytes: number): string | null {
     const { cleanShutdown, recoveryPoint, indexIntervalBytes, gapsAllowed } = this.#input
-    // A flush that reached into the next segment has synced this one's indexes. A flush that only reached its end may
-    // have begun before it was closed.
+    // A flush that reached into the next segment has synced this one's indexes. A flush that only reached this
+    // segment's end may have begun while it was still active, and then did not sync them.
     const allDurable = cleanShutdown || (nextBase !== null && nextBase < recoveryPoint)
     const indexes = this.#savedEpochs === null ? 'rebuild' : allDurable ? 'trust' : 'distrust'
     const epochsBefore = this.#epochs.entries
@@ -312,7 +313,8 @@ class Recovery {
       fileBytes,
       indexes,
       indexesBelow: allDurable ? Infinity : recoveryPoint,
-      // Also verify the last durable batch. With a wrong length field, the rest of it would look like a torn tail.
+      // Also verify the last durable batch. If its length field were damaged, the rest of that batch would look like a
+      // torn tail.
       verifyFrom: cleanShutdown ? Infinity : recoveryPoint - 1,
       stopOffset: Infinity,
       onStart: () => {

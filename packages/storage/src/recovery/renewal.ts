@@ -49,7 +49,7 @@ export function renewName(disk: Disk, path: string): void {
   disk.rename(passing, path)
 }
 
-/** A partition's folder name has a hyphen and never a plus, which topic names can't contain. */
+/** A partition's folder name always has a hyphen. It never has a plus, because topic names can't contain one. */
 const HYPHEN = /-(?=[^-+]*$)/
 const PLUS = /\+(?=[^-+]*$)/
 

@@ -29,7 +29,7 @@ export interface BatchScanOptions {
 export type BatchVisitor = (batch: RecordBatchView, position: number) => string | null
 
 export interface BatchScan {
-  /** Everything before it was visited and accepted. */
+  /** The file position at which the scan ended. All batches before it were visited and accepted. */
   readonly end: number
   /** Why the scan ended before `to`. */
   readonly problem: string | null

@@ -4,9 +4,9 @@
  * Owns: the entries. The index of an active segment lives in memory, and `persist` writes it out in pieces. The index
  * of a closed segment is searched on disk, entry by entry, so that old segments cost no memory.
  * Must not know: what an entry means.
- * Invariants: entries below `#persisted` are the same on disk and in memory. An index can be rebuilt from the log, so
- * it is never synced for its own sake. An empty index needs no file and an unchanged one costs no I/O, which matters
- * because most partitions of a large cluster are idle.
+ * Invariants: entries below `#persisted` are the same on disk and in memory. An index can be rebuilt from the log, so a
+ * change to it never triggers a sync by itself. An empty index needs no file and an unchanged one costs no I/O, which
+ * matters because most partitions of a large cluster are idle.
  */
 import { assert } from '@millrace/base'
 import type { Disk, DiskError, FileId } from '@millrace/base'

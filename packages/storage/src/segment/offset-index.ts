@@ -62,7 +62,7 @@ export class OffsetIndex {
     return this.#entry(this.file.entries - 1)
   }
 
-  /** Keeps every second entry, the last one among them. */
+  /** Drops every second entry, but keeps the last one. */
   thin(): void {
     const last = this.file.entries - 1
     this.file.retain((entry) => (last - entry) % 2 === 0)

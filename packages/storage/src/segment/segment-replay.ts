@@ -117,7 +117,8 @@ function replayFrom(segment: Segment, options: ReplayOptions, start: Start | 'be
     expected = segment.endOffset
     return null
   })
-  // No batch is where the index points. Either may be wrong, so the caller rescans from the start.
+  // The batch that the index entry names is not there. The index or the log may be wrong, so the caller rescans from
+  // the start.
   if (scan.problem === LYING_INDEX || (entry !== null && isFirst && scan.problem !== null)) return null
   if (scan.problem === null && !timeEntryFound) return null
   segment.onWritten()

@@ -177,7 +177,7 @@ export class Segment {
     return position > 0 && position < this.writtenBytes ? position : 0
   }
 
-  /** Kafka's base for rolling by time: the largest timestamp of the first batch; −1 without any. */
+  /** The largest timestamp of the first batch; −1 if there is none. As in Kafka, `segment.ms` is counted from it. */
   firstTimestamp(): TimestampMs {
     if (this.#firstTimestamp === undefined) {
       if (this.writtenBytes < RECORD_BATCH_HEADER_BYTES) return NO_TIMESTAMP

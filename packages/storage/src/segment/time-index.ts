@@ -77,8 +77,9 @@ export class TimeIndex {
   }
 
   /**
-   * Keeps the last entry, and the last one before each entry of `offsets`. A replay that starts at such an offset gets
-   * the largest timestamp so far from that entry.
+   * Drops entries to match a thinned offset index. It keeps the last entry, and the last one before each entry of
+   * `offsets`. A replay that starts at an entry of `offsets` reads the largest earlier timestamp from the entry kept
+   * before it.
    */
   thinLike(offsets: OffsetIndex): void {
     const last = this.file.entries - 1

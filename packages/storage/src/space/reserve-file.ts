@@ -32,7 +32,7 @@ export function drawOnReserve(disk: Disk, folder: string, bytes = 0, keptBytes =
   return true
 }
 
-/** @throws DiskError; on a full disk the reserve keeps what it got */
+/** @throws DiskError; if the disk fills up, the bytes written so far stay in the reserve */
 export function fillReserve(disk: Disk, folder: string, bytes: number): void {
   fill(disk, `${folder}/${RESERVE_FILE}`, bytes)
 }
@@ -58,7 +58,7 @@ function fill(disk: Disk, path: string, bytes: number): void {
   })
 }
 
-/** Zeros would take no space on a file system that compresses. */
+/** Random filler bytes, because zeros would take no space on a file system that compresses. */
 function noise(): Buffer {
   const rng = seededRng(1)
   return Buffer.from(Uint32Array.from({ length: FILLER_BYTES / 4 }, () => rng.below(2 ** 32)).buffer)

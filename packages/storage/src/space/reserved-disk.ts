@@ -1,8 +1,8 @@
 /**
  * A disk on which a write that finds no space draws on the reserve (`reserve-file.ts`) and is tried again at once.
  *
- * Invariants: the records of partitions never get any of the reserve; the other files of partitions leave the last of it to
- * the metadata log and the data folder's own files.
+ * Invariants: writes of a partition's records never use the reserve. A partition's other files may use all but the last
+ * `NODE_SHARE_BYTES`, which are kept for the metadata log and the data folder's own files.
  */
 import { DiskError } from '@millrace/base'
 import type { Disk, FileId } from '@millrace/base'

@@ -3,7 +3,7 @@
  *
  * Owns: one timer. Must not know: what a node does about a full disk.
  * Invariant: a full disk counts as free again only when the reserve is refilled and the largest refused write fits with
- * a margin. Otherwise leadership would move back and forth with every few free blocks.
+ * a margin. Otherwise leadership would move back and forth whenever a few blocks are freed.
  */
 import type { Env, TimerId } from '@millrace/base'
 import { diskErrorOf } from '../files/disk-step.ts'
@@ -68,7 +68,7 @@ export class SpaceWatch {
   #check(): void {
     const { log } = this.#env
     const error = diskErrorOf(() => this.#requireRoom())
-    // Other errors say nothing about space. The logs meet them too, and report them.
+    // Other errors say nothing about space. The partitions' logs run into the same errors and report them.
     if (error !== null && !isDiskFull(error)) return log.debug({ error }, 'the free space is unknown')
     const isFull = error !== null
     if (!isFull) this.#refusedBytes = null

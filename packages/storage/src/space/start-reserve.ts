@@ -1,7 +1,7 @@
 /**
- * Creates a reserve for a node that starts on a full disk without one, because it is used up or an older release wrote
- * the folder. The space comes from files that are already marked as deleted, and then from indexes, which recovery
- * rebuilds as far as they fit. No log of the folder may be open.
+ * Creates a reserve for a node that starts on a full disk and has none, either because the reserve was used up or
+ * because an older release wrote the folder. The space comes from files that are already marked as deleted, and then
+ * from indexes, which recovery rebuilds as far as they fit. No log of the folder may be open.
  */
 import type { Disk } from '@millrace/base'
 import { diskErrorOf } from '../files/disk-step.ts'
