@@ -7,7 +7,7 @@ const DEFAULT_PORT = 9092
 const PROTOCOL = /^((?:SASL_)?(?:PLAINTEXT|SSL)):\/\//i
 
 /**
- * @param bootstrap one text or a list of texts, each with one or more addresses separated by commas
+ * @param bootstrap a string or a list of strings, each with one or more addresses separated by commas
  * @throws ConfigError naming the address that cannot be read
  */
 export function parseBootstrap(bootstrap: string | readonly string[] | undefined): readonly Endpoint[] {

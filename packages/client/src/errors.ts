@@ -62,8 +62,8 @@ export class ConnectionError extends MillraceError {
 }
 
 /**
- * Client and broker don't accept each other, and trying again doesn't help. `code` is `TLS` for certificates and for a
- * mix-up of TLS and plaintext ports, `SASL` for logins.
+ * The client rejected the broker, or the broker rejected the client, and trying again doesn't help. `code` is `TLS` for
+ * certificates and for a mix-up of TLS and plaintext ports, `SASL` for logins.
  */
 export class AuthenticationError extends MillraceError {
   static override readonly [KIND] = 'AuthenticationError'

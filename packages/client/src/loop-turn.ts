@@ -29,12 +29,15 @@ export class LoopTurn {
     this.#isOver = false
   }
 
-  /** Whether the clock will be read after the next item: every few items while they are quick, else after each. */
+  /**
+   * Whether the clock will be read after the next item: it is read every few items while items are quick, else after
+   * each item.
+   */
   get willLook(): boolean {
     return this.#itemsUntilLook <= 0
   }
 
-  /** Reads the clock. Once true, it stays true until `begin`. */
+  /** Whether the loop should yield now. Reads the clock. Once true, it stays true until `begin`. */
   isOver(): boolean {
     if (this.#isOver) return true
     const nowMs = this.#clock.monoMs()

@@ -54,7 +54,7 @@ export class Consumer {
   readonly #options: ResolvedConsumerOptions
   /** Weak, because most readers are never closed. A reader's prefetched records are freed once the application drops it. */
   readonly #readers = new Set<WeakRef<Reader<unknown, unknown>>>()
-  /** Closes the tables. */
+  /** Aborts when the consumer is closed, which closes its tables. */
   readonly #closing = new AbortController()
   /** Members of groups, which leave when the consumer is closed. */
   readonly #members = new Map<{ close(): Promise<void> }, MemberDriver>()
@@ -250,7 +250,7 @@ export class Consumer {
     const offsetReset = this.#given.offsetReset ?? (options.from === 'end' ? 'latest' : 'earliest')
     const reader = this.#open(plan, { offsetReset })
     for (const [member, earlier] of this.#members) {
-      // A callback's error is logged, and ends the earlier member's loop.
+      // Ignore the rejection: a callback's error is already logged, and ends the earlier member's loop.
       if (earlier.giveWay(driver)) member.close().catch(() => undefined)
     }
     const member = new GroupReader(reader, driver, {
@@ -272,12 +272,15 @@ export class Consumer {
     return await (this.#spans === null ? work() : this.#spans.run(message, work))
   }
 
-  /** Ends all readers, leaves groups, and closes the connections. Inside a group's callback, it does not wait for that. */
+  /**
+   * Ends all readers, leaves groups, and closes the connections. Called from a group's callback, it starts the close
+   * and returns at once.
+   */
   close(): Promise<void> {
     const isInCallback = [...this.#members.values()].some(({ callback }) => callback.isCaller)
     const closing = this.#close()
     if (!isInCallback) return closing
-    // The loop throws a callback's error.
+    // Ignore the rejection: if a callback fails, the reader's loop throws that error.
     closing.catch(() => undefined)
     return Promise.resolve()
   }
@@ -345,7 +348,7 @@ function serdesByTopic<Key, Value>(
   return new Map(typed.map((topic) => [topic.name, topic]))
 }
 
-/** The topics that are named, and a test for those that patterns add. */
+/** Splits a subscription into the named topics and a predicate for the topics that match its patterns. */
 function subscriptionOf<Key, Value>(
   topics: OneOrMore<string | RegExp | ConsumedTopic<Key, Value>>,
 ): {

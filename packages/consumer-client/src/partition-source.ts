@@ -11,19 +11,19 @@ export interface PartitionSource {
   attach(controls: ReaderControls): void
   /** Whether this source may assign partitions of the topic to the reader. */
   includes(topic: string): boolean
-  /** Called before the first message. Partitions may come and go at any time afterwards. */
+  /** Called before the first message. Afterwards, the source may add and remove partitions at any time. */
   join(): Promise<void>
   /** Messages are about to be delivered after a wait. Timers that are overdue may not have run yet. */
   onTurn(): void
   /** A loop has finished or abandoned a message of a stopped partition. */
   onProgress(): void
-  /** A partition's topic has another id now. */
+  /** A partition's topic has a new id, so it was deleted and created again. */
   onOtherTopic(): void
 }
 
 export interface PartitionStart {
   readonly start: Position | { readonly offset: number; readonly leaderEpoch: LeaderEpoch }
-  /** The topic that the start belongs to; zero where brokers give no ids. */
+  /** Id of the topic that `start` refers to; zero if brokers report no topic ids. */
   readonly topicId: Uuid
   /** Aborts when another member may read the partition. */
   readonly lost: AbortSignal
@@ -40,7 +40,7 @@ export interface ReaderControls {
   onFirstAssignment(): void
   /** Ends this loop and every later one with the error. */
   fail(error: Error): void
-  /** Ends the next loop that asks with the error. */
+  /** Throws the error in the next loop that asks for a message. Later loops can continue. */
   interrupt(error: Error): void
   /** How long the application has been busy with one message, or has not asked for more; 0 while it waits. */
   busyMs(): number

@@ -10,7 +10,7 @@ export const WARN_AFTER_MS = 5_000
 export class Patience {
   /** After this long, a loop gets the error; Infinity: never. */
   readonly giveUpMs: number
-  /** What the start of the reader waits for; null: nothing. */
+  /** What the reader is waiting for while it starts; null if it is not waiting. */
   wait: (Omit<ReaderWait, 'since'> & { readonly sinceMs: number }) | null = null
 
   constructor(giveUpMs: number) {
@@ -30,7 +30,7 @@ export class Patience {
       this.wait = { for: 'broker', sinceMs, message }
       cluster.warnings.warn('outage', `the consumer is waiting: ${message}`)
     }
-    // A call that waits for a topic may take long although brokers answer.
+    // Don't warn if the reader already waits for a topic: such a call may take long although brokers answer.
     const timer = timers.after(WARN_AFTER_MS + 1_000, () => {
       if (before === null) tell('no broker has answered')
     })

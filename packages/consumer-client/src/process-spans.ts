@@ -1,6 +1,6 @@
 /**
  * The spans of a consumer. A span begins when a loop gets a message or a batch, and ends when the loop asks for the
- * next one or exits. `run` takes the span over from the loop, and ends it with the work that it is given.
+ * next one or exits. `run` takes the span over from the loop, and ends it when the given work finishes.
  */
 import type { MessagingSpan, MessagingTracer } from '@millrace/client'
 import { CorruptBatchError } from './errors.ts'
@@ -24,7 +24,7 @@ export class ProcessSpans {
   }
 
   around<Item extends Processable>(items: AsyncIterableIterator<Item>): AsyncIterableIterator<Item> {
-    // It holds several items when `next` is called again before it has resolved.
+    // A list, because the application may call `next` again before the previous call has resolved.
     const inHand: Item[] = []
     const endSpans = (): void => {
       for (const item of inHand.splice(0)) this.#take(item)?.end()

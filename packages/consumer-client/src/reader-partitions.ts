@@ -6,7 +6,7 @@ import type { PartitionCursor } from './fetch/partition-cursor.ts'
 
 export class ReaderPartitions {
   readonly #cursors = new Map<string, PartitionCursor>()
-  /** Whether all partitions are paused, those that come later too. */
+  /** Whether all partitions are paused, including those that are added later. */
   #isPaused = false
   /** Exceptions to `#isPaused`, by partition name. They outlive rebalances. */
   readonly #pauses = new Map<string, boolean>()

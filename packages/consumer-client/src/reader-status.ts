@@ -8,14 +8,14 @@ export interface ReaderStatus {
   readonly lag: number | null
   /** What the reader is waiting for, other than new records. Empty when all is well. */
   readonly waiting: readonly ReaderWait[]
-  /** The last time that a position was gone and reading went on elsewhere; null: never. */
+  /** The last reset, in which the position was no longer in the log and reading continued elsewhere; null if none. */
   readonly lastReset: ReaderReset | null
 }
 
 export interface GroupReaderStatus extends ReaderStatus {
   /** Whether the member is in a generation of its group, with a session that is known to be alive. */
   readonly joined: boolean
-  /** Null while it has none. */
+  /** Null while the member has no id. */
   readonly memberId: string | null
   /** When the group last stored offsets of this member; null: never. */
   readonly lastCommitAt: number | null
@@ -41,7 +41,7 @@ export interface ReaderReset {
   readonly at: number
   readonly topic: string
   readonly partition: number
-  /** The position that was gone. */
+  /** The offset that was no longer in the log. */
   readonly offset: number
   /** Where reading continued: an end of the log, or the offset at which the log was truncated. */
   readonly to: 'earliest' | 'latest' | number

@@ -377,7 +377,8 @@ export class Reader<
     for (const cursor of this.#cursors.values()) {
       const { partitions } = await cluster.topic(cursor.topic, scope)
       if (cursor.partition < partitions.length) continue
-      // The application named it, as in a seek. Drop it, so that the reader still works for the other partitions.
+      // The application named a missing partition, as in a seek. Drop its cursor, so that the reader still works for
+      // the other partitions.
       if (wholeTopics !== null) this.#cursors.remove(cursor)
       const range = `0 to ${partitions.length - 1}`
       throw new ConfigError(`topic ${cursor.topic} has no partition ${cursor.partition}: it has ${range}`)

@@ -11,7 +11,10 @@ export interface TableChange<Key, Value> {
 class Follower<Key, Value> implements AsyncIterableIterator<TableChange<Key, Value>> {
   readonly #pending = new Map<string, TableChange<Key, Value>>()
   readonly #onLeft: () => void
-  /** Kept between calls: a new iterator would first step over every entry that was taken, in quadratic time. */
+  /**
+   * Iterator at the oldest change. It is kept between calls, because a new one would first step over every entry that
+   * was taken, in quadratic time.
+   */
   #oldest: MapIterator<[string, TableChange<Key, Value>]> | null = null
   #addedSinceNext = 0
   #wake: PromiseWithResolvers<void> | null = null
@@ -26,7 +29,7 @@ class Follower<Key, Value> implements AsyncIterableIterator<TableChange<Key, Val
     // Delete first, so that the key moves behind the changes that have waited longer.
     this.#pending.delete(key)
     this.#pending.set(key, change)
-    // An idle iterator keeps alive every hash table that its map has since replaced.
+    // Drop an idle iterator, because it keeps alive every internal hash table that the map has since replaced.
     if (++this.#addedSinceNext > this.#pending.size) this.#oldest = null
     this.#wakeUp()
   }

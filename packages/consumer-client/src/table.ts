@@ -171,7 +171,7 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
     }
   }
 
-  /** @param filling the table's own contents, or new ones that replace them when they have caught up */
+  /** @param filling the table's own contents, or new contents that replace them once the reader has caught up */
   async #follow(filling: Contents<Key, Value>, signal: AbortSignal, onCaughtUp: () => void): Promise<void> {
     const options = { from: 'beginning', until: 'end', missingTopic: 'wait', signal } as const
     await using reader = this.#context.open(storedIn(this.#topic), options)
@@ -227,12 +227,12 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
     for (const [bytes, entry] of next.entries) this.#changes.add(bytes, entry)
   }
 
-  /** @returns why the record can't be decoded; null: it can */
+  /** Applies a record to `contents`. @returns the error if the record can't be decoded, else null */
   #apply(message: Message<Key | null, Value | null>, contents: Contents<Key, Value>): SerdeError | null {
     const { topic, partition, offset } = message
     const stored = message.raw.key
     if (stored === null) {
-      // Compaction removes such records, too, but a log's last record stays.
+      // Even a compacted topic can have a record without a key, because compaction keeps a log's last record.
       const text = `${topic}-${partition} has a record without a key at offset ${offset}: its table leaves such records out`
       this.#context.warnings.warn(`table-key:${topic}`, text, { topic, partition, offset })
       return null
@@ -267,7 +267,7 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
 
   #bytesOf(key: KeyInput): string {
     const serde = this.#topic.key
-    // A look-up cannot wait for a validator, and a key that it would refuse is not in the table.
+    // Skip an asynchronous validator: a look-up cannot wait for it, and a key that it would refuse is not in the table.
     const encoded = (serde.validation?.mayBeAsync() === true ? serde.validation : serde).encode(key)
     return encoded === null ? '' : textOf(typeof encoded === 'string' ? Buffer.from(encoded) : encoded)
   }

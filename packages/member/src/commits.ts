@@ -22,7 +22,7 @@ import type { TopicWatch } from './topic-watch.ts'
 interface CommitCall {
   readonly commitId: number
   readonly askedAtMs: number
-  /** The sequence that each partition must have stored. */
+  /** The call resolves once each partition's `settledSequence` has reached this number. */
   readonly needs: Map<OwnedPartition, number>
 }
 
@@ -31,7 +31,7 @@ type Sent = ReadonlyMap<OwnedPartition, OffsetToCommit>
 export class Commits {
   /** When the group last stored offsets of this member; null: never. */
   storedAtMs: number | null = null
-  /** Since when commits have failed; null: the last one did not. */
+  /** Since when commits have been failing, and why; null if the last commit succeeded. */
   trouble: { readonly sinceMs: number; readonly problem: Problem } | null = null
   readonly #outbox: Outbox
   readonly #owned: ReadonlyMap<string, OwnedPartition>
@@ -40,7 +40,7 @@ export class Commits {
   readonly #retry: Retry
   /** Oldest first. */
   readonly #calls = new Set<CommitCall>()
-  /** Calls for all partitions that wait until a seek has found its offset. */
+  /** Calls that commit all partitions. They wait here until every seek's offset has been looked up. */
   #deferred: Omit<CommitCall, 'needs'>[] = []
   #wasAsked = false
   #isSending = false
@@ -96,12 +96,12 @@ export class Commits {
     this.#rejectCalls(partition, Infinity, { kind: 'partition-lost', partition: placeOf(partition) })
   }
 
-  /** Stops trying to store what is due for a partition that is about to go. */
+  /** Gives up the pending commit of a partition that is about to be released. */
   giveUp(partition: OwnedPartition, problem: Problem): void {
     if (partition.due !== null) this.#fail(partition, partition.due, problem)
   }
 
-  /** The timeout of a commit that began at `sinceMs`; null if it still has time. */
+  /** The timeout error for a commit that began at `sinceMs`; null if it still has time. */
   timeoutAfter(sinceMs: number): Problem | null {
     const { commitTimeoutMs: afterMs } = this.#outbox.config
     if (!this.#outbox.isDue(sinceMs + afterMs)) return null
@@ -123,7 +123,10 @@ export class Commits {
     if (sent.size > 0 && this.#retry.isDue) this.#send(sent)
   }
 
-  /** Resumes the calls that waited for a seek. It runs before partitions change state, so that none is released first. */
+  /**
+   * Resumes the calls that waited for a seek. It runs before partitions change state, so that no partition is released
+   * before these calls commit it.
+   */
   resumeDeferred(): void {
     if (this.#deferred.length === 0) return
     const isSeeking = this.#isSeeking
@@ -140,7 +143,10 @@ export class Commits {
     return [...this.#owned.values()].some(({ isSeeking }) => isSeeking)
   }
 
-  /** A message from an earlier ownership can be committed if the partition came back and nothing before it was unfinished. */
+  /**
+   * A message from an earlier ownership can be committed if the member has the partition again, and no earlier message
+   * was left unfinished.
+   */
   #ownerOf(upTo: CommitPoint): OwnedPartition | undefined {
     const partition = this.#owned.get(nameOf(upTo))
     if (partition?.isStarted !== true) return undefined
@@ -159,7 +165,8 @@ export class Commits {
     if (isTime) outbox.isDue((this.#periodicAtMs = outbox.nowMs + commitIntervalMs))
     for (const partition of this.#owned.values()) {
       if (partition.state !== 'reading' && partition.state !== 'draining') continue
-      // Only if the application commits at all. One that never commits wants to start at the end each time.
+      // Commit the start offset only if the application has called `commit`. An application that never commits wants to
+      // start at the end each time.
       if (this.#wasAsked) partition.askForStart()
       const isStart = partition.mustCommitStart && partition.position >= 0
       if (isStart) partition.mustCommitStart = false
@@ -240,7 +247,7 @@ export class Commits {
   #fail(partition: OwnedPartition, due: OffsetToCommit, problem: Problem): void {
     const outbox = this.#outbox
     partition.settle(due, false)
-    // Any other error would tell the application that it still has the partition.
+    // Report a partition that is going away as lost. Any other error would tell the application that it still has it.
     const isGone = partition.state === 'releasing' || !this.#topics.exists(partition)
     const lost: Problem = { kind: 'partition-lost', partition: placeOf(partition), cause: problem }
     if (this.#rejectCalls(partition, due.sequence, isGone ? lost : problem)) return

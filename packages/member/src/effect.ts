@@ -12,12 +12,15 @@ export type GroupApi =
   | 'OffsetCommit'
   | 'OffsetFetch'
 
-/** One try at the group's coordinator. */
+/** A request to the group's coordinator. The driver sends it once, without retries. */
 export interface MemberRequest<Api extends GroupApi = GroupApi> {
   readonly api: Api
   readonly body: RequestInputOf<Api>
   readonly timeoutMs: number
-  /** The coordinator holds it until other members have come, so it must not keep heartbeats and commits waiting. */
+  /**
+   * Whether the coordinator holds the request until other members have joined. Heartbeats and commits must not wait
+   * behind it.
+   */
   readonly isHeld: boolean
 }
 
@@ -46,12 +49,12 @@ export type MemberEffect =
   | { readonly kind: 'hang-up' }
   /** Replaces the previous timer; Infinity cancels it. */
   | { readonly kind: 'timer'; readonly atMs: number }
-  /** The reader has the partition from now on, and delivers nothing of it before `go`. */
+  /** Add the partition to the reader. It delivers no messages of the partition before `go`. */
   | {
       readonly kind: 'start'
       readonly partition: TopicPartition
       readonly topicId: Uuid
-      /** `default`: where the subscription says. `beginning`: the partition is newer than the subscription. */
+      /** `default`: at the subscription's `from`. `beginning`: the partition is newer than the subscription. */
       readonly at: 'default' | 'beginning' | { readonly offset: number; readonly leaderEpoch: LeaderEpoch }
     }
   | { readonly kind: 'go' | 'stop'; readonly partition: TopicPartition }
@@ -65,7 +68,7 @@ export type MemberEffect =
     }
   /** `problem` is null when the commit is stored. */
   | { readonly kind: 'settle'; readonly commitId: number; readonly problem: Problem | null }
-  /** The first assignment has been taken over. */
+  /** The member is ready to read its first assignment. */
   | { readonly kind: 'ready' }
   /** The identity for the heartbeat thread, which sends while this thread is busy; null stops it. */
   | { readonly kind: 'pulse'; readonly identity: MemberIdentity | null }
@@ -83,7 +86,7 @@ export type MemberEffect =
   | { readonly kind: 'clear'; readonly cause: string }
   | { readonly kind: 'notice'; readonly notice: MemberNotice }
 
-/** How a member's ownership of a partition ended. It decides about commits that come afterwards. */
+/** How a member's ownership of a partition ended. It decides whether a later commit of its messages is accepted. */
 export interface Ending {
   readonly topicId: Uuid
   /** The group's committed offset; −1 if none, or unknown. */
@@ -105,7 +108,7 @@ export type Problem =
       readonly afterMs: number
       readonly last: Problem | null
     }
-  /** A closing member has given its last commit up, because no broker answers. */
+  /** A closing member has given up its last commit, because no broker answers. */
   | { readonly kind: 'unreachable'; readonly last: Problem }
   | { readonly kind: 'bad-answer'; readonly message: string }
 

@@ -4,7 +4,7 @@ import type { Ending } from './effect.ts'
 import type { TopicPartition } from './partitions-by-topic.ts'
 
 export type MemberEvent =
-  /** The application wants messages. A second one changes nothing. */
+  /** The application wants messages. A second `subscribe` changes nothing. */
   | { readonly kind: 'subscribe' }
   /** The response to a `send`, whatever error code it holds. */
   | { readonly kind: 'answer'; readonly requestId: number; readonly response: unknown }
@@ -22,11 +22,14 @@ export type MemberEvent =
       readonly isRetriable: boolean
       readonly error: unknown
     }
-  /** The last `timer` is due. One that comes early does no harm. */
+  /** The last `timer` is due. An early `timer` event does no harm. */
   | { readonly kind: 'timer' }
   /** A fetch found that a topic has a new id. */
   | { readonly kind: 'metadata-changed' }
-  /** The application's progress. It precedes every other event, and follows a `stop` and each drained message. */
+  /**
+   * The application's progress. The driver sends it before every other event, after a `stop`, and when a loop finishes
+   * a stopped partition's message.
+   */
   | {
       readonly kind: 'progress'
       readonly partitions: readonly Progress[]
@@ -45,7 +48,7 @@ export type MemberEvent =
   | { readonly kind: 'close'; readonly waitMs: number }
 
 export interface TopicState {
-  /** Zero where brokers give no ids, or the topic does not exist. */
+  /** Zero if brokers report no topic ids, or the topic does not exist. */
   readonly topicId: Uuid
   /** 0: the topic does not exist, or can't be seen. */
   readonly partitionCount: number
@@ -55,7 +58,7 @@ export interface TopicState {
 export interface Progress extends TopicPartition {
   /** The offset of the next message to hand out; −1 while it is being looked up. */
   readonly position: number
-  /** Where reading began, if that was the end of the log; else −1. */
+  /** The offset at which reading began if the start was `end`; −1 for any other start. */
   readonly startOffset: number
   /** The first offset of each range that was handed out and is not finished, in any order. */
   readonly unfinished: readonly number[]

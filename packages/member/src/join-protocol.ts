@@ -1,6 +1,6 @@
 /**
- * How a member gets and keeps its place in a group. The classic protocol is one way, and KIP-848 can be another: partitions,
- * callbacks and commits know only this interface.
+ * How a member gets and keeps its place in a group. The classic protocol is one way, and KIP-848 can be another: the
+ * code for partitions, callbacks and commits knows only this interface.
  */
 import type { MemberIdentity, Problem } from './effect.ts'
 import type { TopicPartition } from './partitions-by-topic.ts'
@@ -13,7 +13,7 @@ export interface JoinProtocol {
   readonly renewedAtMs: number
   /** Since when the member has been waiting for an assignment; null: it has one, or wants none. */
   readonly rebalancingSinceMs: number | null
-  /** Whether `leave` has come to its end. */
+  /** Whether the member is out of the group: it has not entered yet, or `leave` has finished. */
   readonly hasLeft: boolean
   /** Sends what is due. It is called at the end of every step. */
   advance(): void
@@ -41,6 +41,6 @@ export interface JoinHost {
   releaseAll(): void
   /** All partitions may already belong to other members. */
   onLost(): void
-  /** Trying again would not help. */
+  /** The protocol has failed with an error that no retry would fix. */
   onFatal(problem: Problem): void
 }

@@ -36,12 +36,17 @@ export interface MemberStatus {
 
 type MakeProtocol = (outbox: Outbox, topics: TopicWatch, host: JoinHost) => JoinProtocol
 
-/** `aside`: the application is stuck, and the member has left until it is back. */
+/**
+ * `aside`: the application is stuck, and the member has left the group until the application asks for messages again.
+ */
 type Phase = 'new' | 'active' | 'aside' | 'closing' | 'closed'
 
 /** A wait longer than this causes a warning. */
 const PATIENCE_MS = 5_000
-/** Joining often takes some seconds: Kafka delays a new group, and other members finish their messages. */
+/**
+ * A rebalance causes a warning only after this longer time, because it often takes some seconds: Kafka delays a new
+ * group, and other members finish their messages.
+ */
 const REBALANCE_PATIENCE_MS = 30_000
 /** A closing member gives up when its coordinator has not answered for this long. */
 const CLOSING_SILENCE_MS = 10_000
@@ -66,7 +71,7 @@ export class Member {
   #hasFailed = false
   /** What a callback threw while the member was closing. */
   #thrown: Problem | null = null
-  /** The metadata look with which a closing member checks whether any broker is reachable. */
+  /** Number of the metadata refresh ("look") with which a closing member checks whether any broker is reachable. */
   #probe: number | null = null
 
   constructor(
@@ -257,8 +262,8 @@ export class Member {
 
   /**
    * After a whole session without an answer, other members may have the partitions. But a stalled process could not
-   * send heartbeats, and the heartbeat thread may have kept its session. So it pauses delivery and asks before it gives
-   * up.
+   * send heartbeats, and the heartbeat thread may have kept its session. So after a stall, the member pauses delivery
+   * and asks the coordinator before it gives up its partitions.
    */
   #checkSession(): void {
     const outbox = this.#outbox
@@ -296,7 +301,10 @@ export class Member {
     })
   }
 
-  /** A closing member does not wait if no broker is reachable. They may have been stopped first, as at the end of a test. */
+  /**
+   * A closing member does not wait if no broker is reachable. The brokers may have been stopped first, as at the end of
+   * a test.
+   */
   #unreachable(): Problem | null {
     const { outage } = this.#outbox
     if (this.#phase !== 'closing' || outage === null) return (this.#probe = null)

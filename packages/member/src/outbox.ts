@@ -26,7 +26,7 @@ export class Outbox {
   nowMs = 0
   /** When the coordinator last answered; null: never. */
   answeredAtMs: number | null = null
-  /** Since when requests to the coordinator have failed without an answer; null: the last one got one. */
+  /** Since when requests to the coordinator have failed without an answer; null if the last request was answered. */
   outage: { readonly sinceMs: number; readonly problem: Problem } | null = null
   #effects: MemberEffect[] = []
   #wakeAtMs = Infinity
@@ -53,7 +53,7 @@ export class Outbox {
     this.emit({ kind: 'clear', cause: `${this.config.group}:${cause}` })
   }
 
-  /** Whether that time has come. If not, the member is woken then. */
+  /** Whether `atMs` has passed. If not, sets the member's timer to fire by then. */
   isDue(atMs: number): boolean {
     if (atMs <= this.nowMs) return true
     this.#wakeAtMs = Math.min(this.#wakeAtMs, atMs)
@@ -99,7 +99,10 @@ export class Outbox {
     pending.onFailure(problem, event.isRetriable)
   }
 
-  /** Turns the coordinator's error into a problem. If it is no longer the coordinator, the next request looks for the new one. */
+  /**
+   * Turns the coordinator's error into a problem. If that broker is no longer the coordinator, the next request looks
+   * for the new one.
+   */
   refusal(errorCode: number, what: string): Problem {
     if (errorCode === ErrorCode.NOT_COORDINATOR || errorCode === ErrorCode.COORDINATOR_NOT_AVAILABLE)
       this.emit({ kind: 'forget-coordinator', distrust: false })
@@ -125,7 +128,7 @@ export class Retry {
   readonly #operation: string
   #failures = 0
   #atMs = -Infinity
-  /** Why the last try failed; null: it did not. */
+  /** Why the last try failed; null if it succeeded. */
   last: Problem | null = null
 
   constructor(outbox: Outbox, operation: string) {

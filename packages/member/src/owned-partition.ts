@@ -10,8 +10,9 @@ import type { Progress } from './event.ts'
 import type { TopicPartition } from './partitions-by-topic.ts'
 
 /**
- * assigned (its offset is being fetched) → announcing (`onAssigned`) → reading → draining (a message is in hand) → revoking
- * (`onRevoked`) → releasing (the last commit) → gone. It may be lost, and so be gone, in any state.
+ * assigned (its offset is being fetched) → announcing (`onAssigned`) → reading → draining (a message is in hand) →
+ * revoking (`onRevoked`) → releasing (the last commit) → gone. A partition that is lost goes from any state straight to
+ * gone.
  */
 export type PartitionState =
   | 'assigned'
@@ -38,18 +39,24 @@ export class OwnedPartition implements TopicPartition {
   state: PartitionState = 'assigned'
   /** When the state began; kept for the states that have a deadline. */
   sinceMs = 0
-  /** The topic that the offsets belong to. */
+  /** Id of the topic that the offsets belong to. */
   topicId: Uuid = ZERO_UUID
-  /** The metadata look that must be answered before its committed offset is fetched. */
+  /**
+   * Number of the metadata refresh ("look") that must be answered before the partition's committed offset is fetched.
+   */
   look: number
   isDelivering = false
-  /** Assumed true from a stop until the reader reports otherwise. */
+  /**
+   * Whether a loop is working on one of its messages. After a `stop`, assumed true until the reader reports otherwise.
+   */
   isInHand = false
   /** The group's committed offset; −1 if none, or unknown. */
   storedOffset = -1
   /** The offset that is waiting to be committed. */
   due: OffsetToCommit | null = null
-  /** Each `due` offset has a sequence number. This is the highest one with a stored or abandoned commit. */
+  /**
+   * The `sequence` of the latest commit that has finished, whether the offset was stored or the commit was given up.
+   */
   settledSequence = 0
   /** Whether to commit the start offset as soon as it is known. Otherwise the next owner might start elsewhere. */
   mustCommitStart = false
@@ -67,7 +74,7 @@ export class OwnedPartition implements TopicPartition {
     this.look = look
   }
 
-  /** Whether the reader has it. */
+  /** Whether the partition has been added to the reader, and not dropped yet. */
   get isStarted(): boolean {
     return this.state !== 'assigned' && this.state !== 'gone'
   }
@@ -102,7 +109,10 @@ export class OwnedPartition implements TopicPartition {
     this.#progress = progress
   }
 
-  /** Asks to commit the start offset. Without a commit, the next owner would start at the later end and skip records. */
+  /**
+   * Asks to commit the start offset. Without a commit, the next owner would start at the log's end at that later time,
+   * and skip records.
+   */
   askForStart(): void {
     const { startOffset = -1, seekCount = 0 } = this.#progress ?? {}
     if (this.#askedOffset < 0 && seekCount === 0) this.#askedOffset = startOffset
@@ -114,8 +124,9 @@ export class OwnedPartition implements TopicPartition {
   }
 
   /**
-   * Marks the finished prefix for commit: as far as the application asked, or all of it with `isAutomatic`.
-   * @returns the sequence that must settle before the group has this offset
+   * Sets `due` to the offset that the application asked to commit, or with `isAutomatic` to at least the position. The
+   * offset never passes an unfinished message.
+   * @returns the `sequence` of the commit that stores this offset
    */
   markDue(isAutomatic: boolean): number {
     const wanted = isAutomatic ? Math.max(this.position, this.#askedOffset) : this.#askedOffset

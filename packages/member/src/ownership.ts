@@ -18,7 +18,7 @@ import type { TopicWatch } from './topic-watch.ts'
 
 export interface OwnershipParts {
   readonly outbox: Outbox
-  /** By name. Only `Ownership` changes it. */
+  /** The member's partitions, by name. Only `Ownership` changes this map. */
   readonly owned: Map<string, OwnedPartition>
   readonly topics: TopicWatch
   readonly starts: StartOffsets
@@ -43,7 +43,7 @@ export class Ownership {
   mayDeliver = true
   readonly #parts: OwnershipParts
   #assignment: ReadonlyMap<string, TopicPartition> = new Map()
-  /** Partitions that `onLost` has yet to name. */
+  /** Lost partitions that have not been passed to `onLost` yet. */
   #lost: OwnedPartition[] = []
   #calls = 0
 
@@ -82,7 +82,7 @@ export class Ownership {
     for (const progress of partitions) this.#parts.owned.get(nameOf(progress))?.onProgress(progress)
   }
 
-  /** @returns false for a callback that was given up before */
+  /** @returns false if the member had already stopped waiting for this callback */
   onReturned(callId: number, hasThrown: boolean): boolean {
     const { call } = this
     if (call?.callId !== callId) return false

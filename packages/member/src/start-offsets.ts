@@ -34,7 +34,7 @@ export class StartOffsets {
     const watch = this.#topics
     const ready = assigned.filter((each) => each.look <= watch.answeredLook && watch.exists(each))
     if (this.#isFetching || ready.length === 0 || !this.#retry.isDue) return
-    // Take the id before asking, so that the answer is never applied to a later topic of the same name.
+    // Record the topic id before the request, so that the answer is never applied to a later topic of the same name.
     for (const partition of ready) partition.topicId = watch.topicId(partition.topic)
     const topics = toList(ready).map(({ topic, partitions }) => ({
       name: topic,
@@ -42,7 +42,7 @@ export class StartOffsets {
       partitionIndexes: partitions,
     }))
     const groupId = this.#outbox.config.group
-    // A transaction that is still open may be about to commit offsets of this group.
+    // Require stable offsets, because an open transaction may be about to commit offsets of this group.
     const body = { groupId, topics, groups: [{ groupId, topics }], requireStable: true }
     this.#isFetching = true
     this.#outbox.send('OffsetFetch', body, {

@@ -18,13 +18,16 @@ export function topicMark(clusterId: string | null, topicId: Uuid): string {
   return topicId === ZERO_UUID ? '' : prefixOf(clusterId) + topicId
 }
 
-/** False for metadata that other clients and tools have written. */
+/**
+ * Whether a commit's metadata names another topic id of this cluster. False for metadata that other clients and tools
+ * have written.
+ */
 export function marksOtherTopic(metadata: string | null, clusterId: string | null, topicId: Uuid): boolean {
   if (metadata === null || topicId === ZERO_UUID || !metadata.startsWith(prefixOf(clusterId))) return false
   return !metadata.startsWith(topicMark(clusterId, topicId))
 }
 
-/** The topic of an answer: by name, or by id alone from version 10 on. */
+/** The topic name of an answer. From version 10 on, answers carry only the id, so the name comes from the request. */
 export function answeredName(
   asked: readonly { readonly name: string; readonly topicId: Uuid }[],
   { name, topicId }: { readonly name: string; readonly topicId?: Uuid | undefined },

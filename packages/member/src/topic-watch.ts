@@ -35,7 +35,7 @@ export class TopicWatch {
   #states = new Map<string, TopicState>()
   /** The topics as the first look found them. */
   #first: Map<string, TopicState> | null = null
-  /** The partitions that the group's leader has seen appear. */
+  /** The partitions that the group's leader marked as new in the assignment. */
   #toldNew: ReadonlySet<string> = new Set()
   readonly #replacedIds = new Set<Uuid>()
   #sentLooks = 0
@@ -54,7 +54,7 @@ export class TopicWatch {
     return this.#states.get(topic)?.partitionCount ?? 0
   }
 
-  /** Zero where the topic is missing, or brokers give no ids. */
+  /** Zero if the topic is missing, or brokers report no topic ids. */
   topicId(topic: string): Uuid {
     return this.#states.get(topic)?.topicId ?? ZERO_UUID
   }
@@ -69,14 +69,20 @@ export class TopicWatch {
     return topicId !== ZERO_UUID && current !== ZERO_UUID && current !== topicId
   }
 
-  /** Whether the partition appeared after the subscription began, so that all its records are newer than that. */
+  /**
+   * Whether the partition appeared after the subscription began, so that all its records are newer than the
+   * subscription.
+   */
   isNew({ topic, partition }: TopicPartition): boolean {
     if (this.#toldNew.has(nameOf({ topic, partition }))) return true
     const first = this.#first?.get(topic)
     return first === undefined || partition >= first.partitionCount || this.isReplaced(topic, first.topicId)
   }
 
-  /** Records the partitions that the leader marked as new. It may have been a member for longer than this one. */
+  /**
+   * Records the partitions that the leader marked as new. The leader may have been in the group longer than this
+   * member, and have seen them appear.
+   */
   onToldNew(partitions: readonly TopicPartition[]): void {
     this.#toldNew = new Set(partitions.map(nameOf))
   }
@@ -123,7 +129,7 @@ export class TopicWatch {
     for (const [topic, state] of topics) states.set(topic, this.#newer(this.#states.get(topic), state))
     this.#states = states
     this.#first ??= new Map(states)
-    // Another member's topic was not looked at before, so it is not new.
+    // Another member's topic may be missing from the first look only because it was not requested, so it is not new.
     for (const [topic, state] of states)
       if (!this.#first.has(topic) && config.pattern?.(topic) !== true) this.#first.set(topic, state)
     this.clusterId = clusterId

@@ -1,6 +1,7 @@
 /**
  * Records that cannot enter the accumulator yet, because their topic's partitions are unknown, memory is full or a
- * validator is running. Keeps one line per topic, in the order of sending. Pure: times and the way in are arguments.
+ * validator is running. Keeps one line per topic, in the order of sending. Pure: the caller passes the times, and the
+ * function that moves a record into the accumulator.
  *
  * Invariant: a record enters only when no earlier record of its topic is waiting.
  */
@@ -63,7 +64,7 @@ export class Admission {
   }
 
   /**
-   * Lets records in, topic by topic, each until `enter` refuses one.
+   * Passes each topic's waiting records to `enter` in order, until one has to keep waiting.
    *
    * @param enter returns false if the record must keep waiting, or an error if it is refused
    */
@@ -83,7 +84,7 @@ export class Admission {
     }
   }
 
-  /** Fails what has waited too long. */
+  /** Fails the records that are past their deadline. */
   expire(nowMs: number, errorFor: (topic: string) => Error): void {
     for (const [topic, line] of this.#lines) {
       const alive = line.findIndex(({ deadlineMs }) => deadlineMs > nowMs)

@@ -1,7 +1,7 @@
 /**
  * Brings records into the accumulator: finds out the topic's partitions, chooses one, and makes records wait in line
- * while there is no room, no metadata or no verdict of a validator.
- * Knows nothing of serdes and of the application's types.
+ * while memory is full, metadata is missing or a validator is running. Knows nothing of serdes and of the application's
+ * types.
  */
 import { isBytes, NO_NODE, TopicMap } from '@millrace/base'
 import type { BufferPool, TimerId } from '@millrace/base'
@@ -43,11 +43,11 @@ export class Intake {
   readonly #admission = new Admission()
   readonly #sender: Sender
   readonly #partitioners = new TopicMap<Partitioner>()
-  /** At this many topics, deleted ones are forgotten. */
+  /** When the producer knows this many topics, it forgets those that were deleted. */
   #topicsMax = TOPICS_MIN
   /** Topics with a partition look-up in flight. */
   readonly #lookups = new Set<string>()
-  /** The timeout of each topic's last look-up, if it timed out. */
+  /** The error of each topic's last look-up, if it timed out. */
   readonly #lookupErrors = new Map<string, Error>()
   #flushWaiters: FlushWaiter[] = []
   #flushes = 0
@@ -63,7 +63,8 @@ export class Intake {
     this.#cluster = cluster
     this.#options = options
     const { clock } = cluster.env
-    // Brokers know the last five batches of a producer (Kafka's number); without idempotence only one keeps the order.
+    // Brokers remember a producer's last five batches, as in Kafka. Without idempotence, the order is safe only with
+    // one batch in flight.
     const partitionInFlightMax = options.enableIdempotence ? Math.min(5, options.inFlightMax) : 1
     const onBatchDone = batchEvents(cluster)
     this.#accumulator = new Accumulator({
@@ -153,7 +154,7 @@ export class Intake {
     this.#checkFlushes()
   }
 
-  /** Nothing can ever be sent. */
+  /** Fails all current and future records, because the producer can never send again. */
   #onFatal(error: Error): void {
     this.#fatalError = error
     this.#admission.fail(error)
@@ -238,7 +239,10 @@ export class Intake {
     return false
   }
 
-  /** Advances the lines after a first record got its verdict or was removed. All calls in one turn share one pass. */
+  /**
+   * Lets waiting records in after the first record of a line was validated or removed. All calls in one turn share one
+   * pass.
+   */
   #advanceSoon(): void {
     if (this.#willAdvance || this.#admission.size === 0) return
     this.#willAdvance = true

@@ -70,7 +70,7 @@ const DEFAULTS: ResolvedProducerOptions = {
   enableIdempotence: true,
   lingerMs: 5,
   batchBytes: 64 * 1024,
-  // Two full batches share a request.
+  // Small enough that two full batches fit in one request.
   batchBytesMax: 512_000,
   bufferBytes: 64 * 1024 * 1024,
   maxBlockMs: 60_000,

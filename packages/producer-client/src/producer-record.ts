@@ -2,7 +2,7 @@
 import type { Offset, TimestampMs } from '@millrace/base'
 
 /**
- * An object, a `Map`, the `Headers` of fetch, or the headers of a consumed message. A name may occur more than once: then
+ * An object, a `Map`, the Fetch API's `Headers`, or the headers of a consumed message. To use a name more than once,
  * pass a list.
  */
 export type HeadersInput = Readonly<Record<string, HeaderValue>> | Iterable<HeaderEntry>

@@ -121,7 +121,7 @@ export class Producer {
       : this.#sendTraced(this.#tracer, topicOf(topic), record, options)
   }
 
-  /** A closure in `send` itself would cost every call an allocation. */
+  /** Kept out of `send`, where the closure would cost every call an allocation. */
   #sendTraced<Key, Value>(
     tracer: MessagingTracer,
     topic: ProducedTopic<Key, Value>,
@@ -267,7 +267,7 @@ export class Producer {
     this.#requireOpen()
     const { name } = topic
     const partition = record.partition === undefined ? -1 : validPartition(record.partition)
-    // A missing key is null, which the type of the record allows only where the topic's key does.
+    // A missing key becomes null. The cast is safe: a record may omit its key only if the topic accepts null keys.
     const givenKey = (record.key ?? null) as Key
     let check = checkRecord(topic, givenKey, record.value)
     const key = encodeField(topic.key, givenKey, 'key', name)
@@ -280,7 +280,7 @@ export class Producer {
         check === null ? this.#intake.tryAppend(name, partition, timestamp, key, value, headers) : null
       if (batch !== null) return batch
     } catch (error) {
-      // The partitioner has refused it. That fails the record, as it does for one that had to wait.
+      // The partitioner threw. Fail the record through its sink, the same way as a record that had to wait.
       check = { verdict: error as Error, settled: Promise.resolve() }
     }
     return { check, key, value, headers, partition, timestamp }
@@ -361,7 +361,8 @@ export class Producer {
     try {
       return await withinScope(this.#cluster.env, scope, error, () => promise)
     } catch (reason) {
-      // Only after a timeout or an abort can it still be in line. The search is linear, so it is done only here.
+      // The record can still be in line only after a timeout or an abort. The search is linear, so it is done only
+      // here.
       if (waiting !== null) this.#intake.withdraw(topic, waiting)
       throw reason
     }
@@ -378,7 +379,7 @@ function givenTimestamp({ timestamp }: { readonly timestamp?: number | Date | un
 }
 
 function topicOf<Key, Value>(topic: string | ProducedTopic<Key, Value>): ProducedTopic<Key, Value> {
-  // The overloads let only raw records through for a name, which is what the raw topic takes.
+  // The cast is safe: with a topic name, the overloads accept only raw records, which the raw topic takes.
   return typeof topic === 'string' ? (rawTopic(topic) as unknown as ProducedTopic<Key, Value>) : topic
 }
 

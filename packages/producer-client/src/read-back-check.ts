@@ -21,7 +21,7 @@ export class ReadBackCheck {
   /** @param check the record's asynchronous validation, if any */
   onRecord(topic: AnyTopic, key: RecordData, value: RecordData, check: RecordCheck | null): void {
     if (topic.value.validation === undefined && topic.key.validation === undefined) return
-    // A tombstone says nothing about the values.
+    // Skip tombstones, which have no value to check.
     if (value === null || this.#checked.has(topic.name)) return
     this.#checked.add(topic.name)
     void this.#readBack(topic, { key: copyOf(key), value: copyOf(value) }, check)

@@ -3,7 +3,7 @@ import { SerdeError } from '@millrace/client'
 import type { Serde, Topic } from '@millrace/client'
 
 export class RecordCheck {
-  /** False while a validator works; then true, or why the record is refused. */
+  /** False while a validator runs; then true if the record is valid, or else the validation error. */
   verdict: boolean | Error = false
   /** Resolves when `verdict` is final. Never rejects. */
   readonly settled: Promise<void>

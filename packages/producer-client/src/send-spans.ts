@@ -56,7 +56,7 @@ function replaceContext(
   context: readonly RecordHeaderInput[],
 ): RecordHeaderInput[] {
   const replaced = context.map(({ key }) => key.toLowerCase())
-  // The old state belongs to the old parent.
+  // Drop the old `tracestate` too, because it belongs to the `traceparent` that is replaced.
   if (hasTraceParent(context)) replaced.push('tracestate')
   return [...headers.filter(({ key }) => !replaced.includes(key.toLowerCase())), ...context]
 }
@@ -73,7 +73,7 @@ function* mapSync<Item>(items: Iterable<Item>, map: (item: Item) => Item): Itera
   for (const item of items) yield map(item)
 }
 
-/** A generator would not do: it holds `return` back until a quiet input yields its next record. */
+/** Not a generator, because a generator delays `return` until an idle input yields its next record. */
 function mapAsync<Item>(items: AsyncIterable<Item>, map: (item: Item) => Item): AsyncIterable<Item> {
   return {
     [Symbol.asyncIterator]() {

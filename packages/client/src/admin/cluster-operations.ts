@@ -26,7 +26,7 @@ export interface BrokerDescription extends BrokerMetadata {
 
 export interface ClusterDescription {
   readonly clusterId: string
-  /** The active controller, or a broker that reaches it; −1 while there is none. */
+  /** The active controller, or a broker that forwards requests to it; −1 while there is none. */
   readonly controllerId: NodeId
   /** Sorted by id. */
   readonly brokers: readonly BrokerDescription[]
@@ -69,7 +69,7 @@ async function askCluster(cluster: Cluster, includeFenced: boolean, signal: Abor
   return await unlessTooOld(ask({ includeFencedBrokers: true }), () => unlessTooOld(ask({}), askOldest))
 }
 
-/** For Kafka before 2.8. */
+/** Describes the cluster with a Metadata request, because Kafka before 2.8 lacks DescribeCluster. */
 async function askMetadata(cluster: Cluster, signal: AbortSignal): Promise<Answer> {
   const request = { topics: [], allowAutoTopicCreation: false }
   const { brokers, clusterId, controllerId } = await cluster.requestAny('Metadata', request, { signal })

@@ -177,7 +177,7 @@ async function askConfigs(
   )
 }
 
-/** For brokers that only replace all configs of a resource together. */
+/** Reads each resource's configs and applies the changes, for brokers that can only replace all configs at once. */
 async function replacements(
   cluster: Cluster,
   target: string | null,

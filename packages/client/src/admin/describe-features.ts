@@ -4,9 +4,9 @@ import type { CallScope } from '../retry/call-scope.ts'
 
 export interface FeatureDescription {
   readonly name: string
-  /** The level that the cluster has settled on; 0: none yet. */
+  /** The level that the cluster has finalized; 0 if it has none yet. */
   readonly level: number
-  /** The highest level that the broker that answered can run with. */
+  /** The highest level that the answering broker supports. */
   readonly supportedLevelMax: number
 }
 

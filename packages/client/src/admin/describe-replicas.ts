@@ -1,6 +1,6 @@
 /**
- * Describes the replicas on the brokers' disks: size, lag and compaction state. Kafka's brokers report only sizes. The
- * rest needs the native wire, and a follower's lag comes from its leader.
+ * Describes the replicas on the brokers' disks: size, lag and compaction state. Kafka's brokers report only sizes. Lag
+ * and compaction state need the native wire, and a follower's lag comes from its leader.
  */
 import type { NodeId } from '@millrace/base'
 import type { ResponseOf } from '@millrace/protocol'
@@ -39,7 +39,7 @@ export interface ReplicaDescriptions {
   readonly unreachable: readonly NodeId[]
 }
 
-/** A broker that does not answer must not delay the answers of the others. */
+/** Time limit per broker, so that a silent broker does not delay the result for long. */
 const BROKER_TIMEOUT_MS = 5000
 
 type Answer = ResponseOf<'DescribeLogDirs'>

@@ -12,7 +12,7 @@ import { requireList } from './require-list.ts'
 
 export interface PartitionDescription {
   readonly partition: number
-  /** `NO_NODE` while there is none. */
+  /** `NO_NODE` while the partition has no leader. */
   readonly leader: NodeId
   readonly leaderEpoch: LeaderEpoch
   /** The preferred leader first. */
@@ -29,10 +29,10 @@ export interface PartitionDescription {
 
 export interface TopicDescription {
   readonly name: string
-  /** Zero where the broker does not give ids (Metadata before v10). */
+  /** Zero if the broker does not report topic ids (Metadata before v10). */
   readonly topicId: Uuid
   readonly isInternal: boolean
-  /** By partition number, without holes. */
+  /** Indexed by partition number, without gaps. */
   readonly partitions: readonly PartitionDescription[]
 }
 
@@ -128,7 +128,9 @@ function description(name: string, parts: readonly AnsweredTopic[]): TopicDescri
   return { name, topicId, isInternal, partitions }
 }
 
-/** For brokers that do not serve DescribeTopicPartitions: Kafka before 3.8, and all with ZooKeeper. */
+/**
+ * For brokers that do not serve DescribeTopicPartitions: Kafka before 3.8, and any version that runs with ZooKeeper.
+ */
 async function askMetadata(
   cluster: Cluster,
   names: readonly string[],

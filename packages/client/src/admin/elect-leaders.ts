@@ -28,7 +28,7 @@ const ELECTION_TYPE = { preferred: 0, unclean: 1 } as const
 /**
  * A partition that cannot get a leader now fails without a retry. The caller decides what to do.
  *
- * @param partitions null: all that need an election; the others are not in the answer
+ * @param partitions null for every partition that needs an election; the result then lists only those
  * @throws BrokerError PREFERRED_LEADER_NOT_AVAILABLE, ELIGIBLE_LEADERS_NOT_AVAILABLE, UNKNOWN_TOPIC_OR_PARTITION for
  * one partition, PartialFailureError for several
  */

@@ -36,7 +36,7 @@ export interface QuorumDescription {
   /** The active controller. */
   readonly leaderId: NodeId
   readonly leaderEpoch: LeaderEpoch
-  /** Records below are committed: a majority of the voters has them. */
+  /** Records below this offset are committed: a majority of the voters has them. */
   readonly highWatermark: Offset
   readonly voters: readonly QuorumReplica[]
   /** Replicas without a vote: brokers, and controllers that have not been added. */
@@ -51,7 +51,10 @@ export interface VoterKey {
 }
 
 export interface NewVoter extends VoterKey {
-  /** Addresses at which the other controllers reach it; at least one. `name` is the listener's, by default `CONTROLLER`. */
+  /**
+   * Addresses at which the other controllers reach this one; at least one. `name` is the listener's name, by default
+   * `CONTROLLER`.
+   */
   readonly endpoints: readonly (Endpoint & { readonly name?: string | undefined })[]
 }
 
@@ -87,7 +90,8 @@ async function askQuorum(cluster: Cluster, signal: AbortSignal): Promise<QuorumD
 /**
  * Resolves when the voter set with the new voter is committed.
  *
- * An earlier try may have succeeded although its answer was lost. So a retry that finds the voter there succeeds.
+ * An earlier try may have succeeded although its answer was lost. So a retry succeeds if the voter is already in the
+ * set.
  */
 export async function addVoter(cluster: Cluster, voter: NewVoter, scope: CallScope): Promise<void> {
   if (voter.endpoints.length === 0) throw new ConfigError('a voter needs at least one endpoint')
@@ -156,7 +160,7 @@ export function requireSuccess(
   if (errorCode !== 0) throw new BrokerError(errorCode, what, errorMessage)
 }
 
-/** Guards against changing another cluster that has taken over the address. */
+/** The cluster id to send with a change, so that another cluster that has taken over the address refuses it. */
 async function clusterId(cluster: Cluster): Promise<string | null> {
   if (cluster.metadata.clusterId === null) await cluster.refresh()
   return cluster.metadata.clusterId

@@ -40,7 +40,7 @@ export async function alterPartitionReassignments(
 ): Promise<void> {
   const what = 'reassign partitions'
   const byName = new Map(reassignments.map((reassignment) => [partitionName(reassignment), reassignment]))
-  /** Partitions of earlier requests that may have been carried out. */
+  /** Partitions that an earlier try may already have changed. */
   const tried = new Set<string>()
   const ask = async (pending: readonly string[], signal: AbortSignal) => {
     const request = {
@@ -65,7 +65,7 @@ export async function alterPartitionReassignments(
     for (const { name: topic, partitions } of answer.responses) {
       for (const { partitionIndex: partition, errorCode, errorMessage } of partitions) {
         const name = partitionName({ topic, partition })
-        // An earlier try may have cancelled it although its answer was lost.
+        // An earlier try may have cancelled the reassignment although its answer was lost.
         const isCancelled = tried.has(name) && errorCode === ErrorCode.NO_REASSIGNMENT_IN_PROGRESS
         const code = isCancelled ? ErrorCode.NONE : errorCode
         outcomes.set(

@@ -82,14 +82,17 @@ interface TopicAnswer {
 class Unanswered {
   readonly #names = new Set<string>()
 
-  /** @returns the topics of earlier tries */
+  /** Records the topics of a new try. @returns the topics that earlier tries left with an unknown outcome */
   add(names: readonly string[]): ReadonlySet<string> {
     const earlier = new Set(this.#names)
     for (const name of names) this.#names.add(name)
     return earlier
   }
 
-  /** @param earlier the result of `add` */
+  /**
+   * Awaits a try's request, and forgets the topics that this try added if it certainly had no effect.
+   * @param earlier the result of `add`
+   */
   async during<Answer>(earlier: ReadonlySet<string>, request: Promise<Answer>): Promise<Answer> {
     try {
       return await request
@@ -141,7 +144,7 @@ export async function createTopics(
       }),
     )
   })
-  // A topic that exists may have been created a moment ago, so it is waited for, too.
+  // Also wait for topics that already existed, because they may have been created only a moment ago.
   const counts = new Map(names.map((name, at) => [name, Math.max(1, results[at]?.partitions ?? 1)]))
   if (!validateOnly) await topicPropagation(cluster, counts, scope)
   return results.filter((result) => result !== null)

@@ -1,6 +1,6 @@
 /**
- * Orders the brokers for requests that any broker can answer. Connected brokers come first. Brokers with recent
- * unhelpful answers come late, because a broker that is cut off keeps answering with stale metadata.
+ * Orders the brokers for requests that any broker can answer. Connected brokers come first. Brokers that recently gave
+ * an unhelpful answer are tried later, because a broker that is cut off keeps answering with stale metadata.
  *
  * Owns: the configured and learned addresses, the broker that answered last, the unhelpful brokers.
  */
@@ -19,14 +19,20 @@ export interface BrokerCandidatesOptions {
   readonly rng: ClientEnv['rng']
 }
 
-/** Up to this many brokers may be cut off together. A higher limit costs a client with repeated doubts more connections. */
+/**
+ * How many brokers can be marked as unhelpful at once. With a higher limit, a client that keeps doubting answers would
+ * open more connections.
+ */
 const UNHELPFUL_MAX = 3
 /** How many addresses from past metadata are remembered. */
 const FORMER_MAX = 32
 
 export class BrokerCandidates {
   readonly #options: BrokerCandidatesOptions
-  /** Brokers that metadata has named, newest last. One that is missing now, as during a restart, may outlive the others. */
+  /**
+   * Every broker that metadata has listed, newest last. A broker that is unlisted now, as during a restart, may later
+   * be the only one running.
+   */
   readonly #former = new Map<string, Endpoint>()
   /** Brokers that last reported an unknown topic or no leader, or that a caller doubts. Other brokers may know more. */
   readonly #unhelpful = new Set<string>()

@@ -39,7 +39,7 @@ export interface ClusterOptions extends ClientOptions {
 }
 
 export interface ClusterRequestOptions {
-  /** Requests of different lanes never wait for each other; default: the lane that all share. */
+  /** Each lane has its own connections, so its requests never wait for another lane's. Default: the shared lane. */
   readonly lane?: string | undefined
   /** Default: `requestTimeoutMs` of the client. */
   readonly timeoutMs?: number | undefined
@@ -49,14 +49,20 @@ export interface ClusterRequestOptions {
 }
 
 const SHARED_LANE = 'shared'
-/** Used for metadata while the shared lane is held up. A timeout there would close the connection for all its requests. */
+/**
+ * Carries metadata requests while the shared lane is held up: a timeout on the shared connection would close it and
+ * fail its other requests.
+ */
 const METADATA_LANE = 'metadata'
 /** Used to ask whether a port needs a login, because that question ends its connection. */
 const PROBE_LANE = 'probe'
 /** How long an unreachable direct port is avoided after the first failure; doubles with each failure. */
 const AVOID_MS = 60_000
 const AVOID_MS_MAX = 3_600_000
-/** Short, because records wait meanwhile, a firewall drops packets silently, and the broker's main port works too. */
+/**
+ * Connect timeout for a direct port. It is short because a firewall may drop the packets silently while records wait,
+ * and the broker's main port works too.
+ */
 const DIRECT_CONNECT_TIMEOUT_MS = 1000
 /** Any broker can answer Metadata, so a slow one is not worth waiting for. */
 const METADATA_TIMEOUT_MS = 3000
@@ -179,7 +185,7 @@ export class Cluster {
       const found = this.metadata.topic(name)
       if (found !== undefined) return found
       const error = this.#missingTopic(name)
-      // A topic that is being created gets the whole time of the call.
+      // A topic that is being created is waited for until the call's deadline.
       const isComing = error.errorCode === ErrorCode.LEADER_NOT_AVAILABLE
       const giveUpMs = isComing ? Math.max(unknownUntilMs, scope.deadlineMs) : unknownUntilMs
       if (!error.retriable || this.env.clock.monoMs() + retryBackoffMs >= giveUpMs) {
@@ -200,7 +206,7 @@ export class Cluster {
     return known.shardPort === 0 || this.#security.hasTls || this.#isAvoided(direct) ? broker : direct
   }
 
-  /** One try at one address. */
+  /** Sends a request to one address, without retries. */
   async request<Name extends ApiName>(
     endpoint: Endpoint,
     api: Name,
@@ -230,13 +236,13 @@ export class Cluster {
     }
   }
 
-  /** One try at whichever broker can be reached, open connections first. */
+  /** Sends a request to any reachable broker, without retries. Prefers brokers with an open connection. */
   async requestAny<Name extends ApiName>(
     api: Name,
     body: RequestInputOf<Name>,
     { signal, timeoutMs = this.options.requestTimeoutMs }: Omit<ClusterRequestOptions, 'lane'> = {},
   ): Promise<ResponseOf<Name>> {
-    // Until metadata has arrived, a bootstrap address could be a controller's.
+    // Fetch metadata first, because a bootstrap address could belong to a controller instead of a broker.
     if (this.metadata.brokers.length === 0) await abortable(this.refresh(), signal)
     const { endpoint, link } = await abortable(
       this.#first(this.#candidates.inOrder(), async (candidate) => ({
@@ -255,7 +261,10 @@ export class Cluster {
     this.#candidates.doubtLastAnswer()
   }
 
-  /** One try at the active controller, or at any broker (which forwards) while it is not known. */
+  /**
+   * Sends a request to the active controller, without retries. If the controller is unknown, sends it to any broker,
+   * which forwards it.
+   */
   async requestController<Name extends ApiName>(
     api: Name,
     body: RequestInputOf<Name>,
@@ -365,7 +374,7 @@ export class Cluster {
           !this.#security.hasLogin && link.wire === 'kafka' && this.metadata.brokers.length === 0
         if (!isTooOld(error))
           return mayLackLogin ? this.#explainHangUp(endpoint, error) : Promise.reject(error)
-        // Close it, or the open connection would be preferred next time.
+        // Close the connection. Otherwise the next request would prefer this address, because it is already connected.
         link.close()
         throw notABroker(endpoint)
       })
@@ -445,7 +454,10 @@ export function needsRefresh(error: unknown): boolean {
   return error instanceof ConnectionError || (error instanceof BrokerError && error.refreshMetadata)
 }
 
-/** Every broker serves Metadata, however old, and no controller does. */
+/**
+ * The error for an address that does not serve Metadata. It must be a controller, because even the oldest brokers serve
+ * that API.
+ */
 function notABroker(endpoint: Endpoint): ConfigError {
   const address = formatEndpoint(endpoint)
   return new ConfigError(`${address} is the address of a controller: bootstrap takes those of brokers`)

@@ -42,7 +42,7 @@ export class ConnectionPool {
   readonly #options: ConnectionPoolOptions
   readonly #slots = new Map<string, Slot>()
   readonly #closing = new AbortController()
-  /** What the first connection negotiated; the other brokers of a cluster speak the same. */
+  /** The wire that the first connection negotiated. All brokers of a cluster speak the same wire. */
   #wire: Wire | null = null
   #hasConnected = false
 
@@ -108,7 +108,7 @@ export class ConnectionPool {
     }
   }
 
-  /** Closes the connections of one lane, for a consumer that ends while its client goes on. */
+  /** Closes the connections of one lane, such as when a reader ends but its client stays open. */
   closeLane(lane: string): void {
     for (const [key, slot] of this.#slots) {
       if (!key.startsWith(`${lane} `)) continue

@@ -7,7 +7,7 @@ import type { Cluster } from './cluster.ts'
 const GROUP_KEY_TYPE = 0
 
 /**
- * Asks for the group's coordinator once.
+ * Asks any broker for the group's coordinator, without retries.
  * @throws BrokerError such as GROUP_AUTHORIZATION_FAILED, or COORDINATOR_NOT_AVAILABLE while the group has none
  */
 export async function findCoordinator(

@@ -7,7 +7,7 @@ import type { Endpoint, TimerId, Timers } from '@millrace/base'
 import { MillraceError } from '../errors.ts'
 import { isRetriable } from '../retry/retry-policy.ts'
 
-/** Longer than a busy broker needs for its first answer. */
+/** Each address's head start. It is longer than a busy broker needs for its first answer. */
 const HEAD_START_MS = 500
 
 /** Error codes that concern one address, so another address may still work. */
@@ -16,7 +16,8 @@ const OF_ONE_ADDRESS: ReadonlySet<string> = new Set(['CONNECTION', 'TIMEOUT', 'C
 /**
  * @param reach is called for one address after another until one succeeds; later successes are ignored
  * @param endpoints at least one
- * @throws at once, an error that no other address would change; else the last error, preferring a retriable one
+ * @throws immediately if an error is not specific to one address. If all addresses fail, throws the last error,
+ * preferring a retriable one
  */
 export function firstReached<T>(
   timers: Timers,

@@ -18,14 +18,14 @@ export interface RequestOptions extends SendOptions {
   /** The API version. Default: the highest that both sides speak. */
   readonly version?: number | undefined
   /**
-   * Allows the answer's bytes to lie in pooled memory. The caller calls `recycle` when it no longer needs them. A link
-   * may ignore this option.
+   * Allows the link to keep the answer in pooled memory. The caller calls `recycle` when it no longer needs the answer.
+   * A link may ignore this option.
    */
   readonly onPooled?: ((recycle: () => void) => void) | undefined
 }
 
 export interface Link {
-  /** What was negotiated. */
+  /** The wire that was negotiated. */
   readonly wire: Wire
   readonly isOpen: boolean
   /** The highest version of an API that both sides speak; null if the broker lacks the API. Optional. */

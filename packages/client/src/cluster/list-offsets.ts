@@ -11,8 +11,8 @@ import { versionOf } from './link.ts'
 import { outcomeOf } from './settle.ts'
 
 /**
- * `read_committed`: records of open and aborted transactions don't count, so that the log ends where the first open transaction
- * begins, at its last stable offset. `read_uncommitted`: all records do.
+ * `read_committed` ignores the records of open and aborted transactions. The log then ends at its last stable offset,
+ * where the first open transaction begins. `read_uncommitted` counts all records.
  */
 export type IsolationLevel = 'read_committed' | 'read_uncommitted'
 
@@ -38,11 +38,14 @@ export interface FoundOffset extends TopicPartition {
 const LATEST = -1
 const EARLIEST = -2
 const MAX_TIMESTAMP = -3
-/** In earlier versions brokers read −3 as a time, and return the first record (KIP-734). */
+/**
+ * The first version with `MAX_TIMESTAMP`. In earlier ones, brokers read −3 as a time and return the first record
+ * (KIP-734).
+ */
 const MAX_TIMESTAMP_VERSION = 7
 const NO_MAX_TIMESTAMP =
   'the broker is too old to find the record with the greatest timestamp: that takes Apache Kafka 3.0 or newer'
-/** The numbers used in requests. */
+/** Each isolation level's number on the wire. */
 const ISOLATION_LEVELS: Readonly<Record<IsolationLevel, number>> = { read_uncommitted: 0, read_committed: 1 }
 
 /** @returns the level's number in requests @throws ConfigError for an unknown level */

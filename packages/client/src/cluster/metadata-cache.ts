@@ -17,16 +17,16 @@ const TRUSTED_EPOCHS_VERSION = 9
 
 export interface TopicMetadata {
   readonly name: string
-  /** Zero where the broker does not give ids (Metadata before v10). */
+  /** Zero if the broker does not report topic ids (Metadata before v10). */
   readonly topicId: Uuid
   readonly isInternal: boolean
-  /** By partition number, without holes. */
+  /** Indexed by partition number, without gaps. */
   readonly partitions: readonly PartitionMetadata[]
 }
 
 export interface PartitionMetadata {
   readonly partition: number
-  /** `NO_NODE` while there is none. */
+  /** `NO_NODE` while the partition has no leader. */
   readonly leader: NodeId
   /** −1 if the brokers are too old to report it. */
   readonly leaderEpoch: LeaderEpoch
@@ -74,7 +74,7 @@ export class MetadataCache {
     return this.#brokers.get(nodeId)
   }
 
-  /** Whether a broker, or a thread of it that leads a partition, is at this address. */
+  /** Whether this address is a broker's main port, or the direct port of a partition's leader. */
   isAt({ host, port }: Endpoint): boolean {
     for (const broker of this.#brokers.values()) if (broker.host === host && broker.port === port) return true
     for (const { partitions } of this.#topics.values()) {
@@ -133,7 +133,7 @@ export class MetadataCache {
     return true
   }
 
-  /** Brokers named beside a leader hint, which may be newer than the last metadata. */
+  /** Adds the brokers that an answer lists with its leader hints. The last metadata may not have them yet. */
   addBrokers(brokers: readonly BrokerMetadata[]): void {
     for (const broker of brokers) this.#brokers.set(broker.nodeId, broker)
   }
@@ -179,7 +179,7 @@ function mergePartitions(
     // A hole would make the array sparse, so ignore the partitions after a skipped number.
     if (partitionIndex > merged.length) break
     const known = merged[partitionIndex]
-    // An answer without an epoch can't be compared, so it is accepted. Old brokers send those during an upgrade.
+    // An answer without an epoch can't be compared, so it is accepted. Old brokers send such answers during an upgrade.
     if (known !== undefined && leaderEpoch >= 0 && leaderEpoch < known.leaderEpoch) continue
     merged[partitionIndex] = {
       partition: partitionIndex,

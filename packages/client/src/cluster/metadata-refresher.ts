@@ -14,7 +14,7 @@ export interface MetadataRefresherOptions {
   /** Minimum time between two requests for the same topics. */
   readonly minIntervalMs: number
   readonly maxAgeMs: number
-  /** One try at any broker. */
+  /** Requests metadata from any broker, without retries. */
   readonly fetch: (topics: readonly string[]) => Promise<MetadataResponse>
   /** Like `fetch`, but creates missing topics; null if this client never creates topics. */
   readonly create: ((topics: readonly string[]) => Promise<MetadataResponse>) | null
@@ -36,7 +36,7 @@ export class MetadataRefresher {
   }
 
   /**
-   * @param topics are needed now, and may be created
+   * @param topics the topics that the caller needs now; missing ones are created if the client allows that
    * @throws what `fetch` and `create` throw
    */
   refresh(topics: readonly string[] = []): Promise<void> {
@@ -46,7 +46,8 @@ export class MetadataRefresher {
       this.#wanted.add(topic)
     }
     if (this.#running === null) return this.#start()
-    // The request in flight may have been answered before the caller's reason arose, so it waits for another.
+    // The request in flight may miss the change that the caller is looking for, so the caller waits for the next
+    // request.
     this.#next ??= this.#running.then(
       () => this.#startNext(),
       () => this.#startNext(),
@@ -86,7 +87,8 @@ export class MetadataRefresher {
     cache.update(await fetch([...this.#topics.keys()]))
     this.#forgetGone()
     if (create === null) return
-    // Create them in a separate request, which does not bring back other topics that were deleted.
+    // Create missing topics in a separate request. Allowing creation in the first request would also recreate deleted
+    // topics.
     const missing = wanted.filter((topic) => cache.topic(topic) === undefined)
     if (missing.length > 0) cache.update(await create(missing))
   }

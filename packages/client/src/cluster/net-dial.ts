@@ -130,7 +130,7 @@ function translated(error: unknown, endpoint: Endpoint): unknown {
       error,
     )
   }
-  // The application's arguments reach the encoder unchecked.
+  // The application's arguments reach the encoder unchecked, so an encoding error means a bad argument.
   if (error instanceof EncodeError) return new ConfigError(`the request cannot be encoded: ${error.message}`)
   return error
 }

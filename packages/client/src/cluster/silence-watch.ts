@@ -6,7 +6,10 @@
  */
 import type { ClientEnv, TimerId } from '@millrace/base'
 
-/** Longer than a healthy broker needs to answer, and much shorter than a request's timeout. */
+/**
+ * A peer counts as silent after this time. It is longer than a healthy broker needs to answer, and much shorter than a
+ * request's timeout.
+ */
 const SILENCE_MS = 1000
 /** Interval of repeated `onSilent` calls. The caller polls until the cluster drops the broker, which takes a while. */
 const STILL_SILENT_MS = 250
@@ -32,12 +35,12 @@ export class SilenceWatch {
     return this.#waiting.size > 0
   }
 
-  /** Something is due, and nothing has come back for a while. */
+  /** Whether an answer is due and the peer has sent nothing for `SILENCE_MS`. */
   get isSilent(): boolean {
     return this.#silentMs() >= SILENCE_MS
   }
 
-  /** Makes nothing due before `atMs`. −Infinity cancels this. */
+  /** Expects no answer before `atMs`, so silence counts only from then. −Infinity cancels this. */
   quietUntil(atMs: number): void {
     this.#quietUntilMs = atMs
   }

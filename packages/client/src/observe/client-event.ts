@@ -95,7 +95,7 @@ export interface ClientEventFields {
 
 export type ClientEventName = keyof ClientEventFields
 
-/** The message on a channel. Without an argument, a union that `name` tells apart. */
+/** The message on a channel. Without a type argument, it is the union of all events, discriminated by `name`. */
 export type ClientEvent<Name extends ClientEventName = ClientEventName> = {
   [Each in Name]: { readonly name: Each; readonly client: ClientIdentity } & ClientEventFields[Each]
 }[Name]

@@ -42,7 +42,7 @@ const STATUS_ERROR = 2 as Otel.SpanStatusCode.ERROR
 const HEADER_GETTER: Otel.TextMapGetter<readonly Header[]> = {
   keys: (headers) => headers.map(({ key }) => key),
   get(headers, name) {
-    // Some producers append their context after that of an earlier hop.
+    // Take the last header, because some producers append their trace context after that of an earlier hop.
     const value = headers.findLast(({ key }) => key.toLowerCase() === name.toLowerCase())?.value ?? undefined
     return typeof value === 'object' ? Buffer.from(value).toString() : value
   },
@@ -55,7 +55,7 @@ export class MessagingTracer {
 
   /**
    * @returns null when tracing is off
-   * @throws ConfigError when the API can't be loaded, or the option is something else
+   * @throws ConfigError when the API can't be loaded, or `tracing` is neither a boolean nor the API module
    */
   static of({ tracing = false }: TracingOptions, clientId: string): MessagingTracer | null {
     if (tracing === false) return null

@@ -8,7 +8,7 @@ const CAUSES_MAX = 1000
 class RecentCauses {
   readonly #causes = new Set<string>()
 
-  /** @returns false when it was there already */
+  /** @returns false if the cause was already in the set */
   add(cause: string): boolean {
     if (this.#causes.has(cause)) return false
     if (this.#causes.size >= CAUSES_MAX) this.#causes.delete(this.#causes.values().next().value!)
@@ -44,7 +44,10 @@ export class Warnings {
     else if (emitted.add(`${cause}\n${message}`)) process.emitWarning(message, { type: 'MillraceWarning' })
   }
 
-  /** Marks the problem as solved, so that a logger is warned again if it returns. `process.emitWarning` is not. */
+  /**
+   * Marks the problem as solved, so that a logger gets the warning again if the problem returns. `process.emitWarning`
+   * never repeats a warning.
+   */
   clear(cause: string): void {
     if (this.#log !== null) this.#said.delete(cause)
   }
@@ -52,7 +55,7 @@ export class Warnings {
 
 /**
  * Warns of each option that is not `known`, and never shows its value, which may be a secret.
- * @param what takes the options, such as `Producer` or `subscribe`
+ * @param what the class or method that takes the options, such as `Producer` or `subscribe`
  */
 export function warnOfUnknownOptions(
   warnings: Pick<Warnings, 'warn'>,
@@ -70,7 +73,10 @@ export function warnOfUnknownOptions(
   }
 }
 
-/** Other clients leave out a prefix or the unit: `linger` for `lingerMs`. */
+/**
+ * Finds a known name that contains the option. Other clients' names often lack a prefix or the unit: `linger` for
+ * `lingerMs`.
+ */
 function longerName(option: string, known: readonly string[]): string | undefined {
   const part = option.toLowerCase()
   return part.length < 4 ? undefined : known.find((name) => name.toLowerCase().includes(part))

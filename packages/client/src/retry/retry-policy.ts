@@ -35,7 +35,10 @@ export function isRetriable(error: unknown): boolean {
   return error instanceof MillraceError && error.retriable
 }
 
-/** Whether a change may have been made despite this error. It was not after NOT_CONTROLLER, or if no connection opened. */
+/**
+ * Whether a change may have been made despite this error. False only for NOT_CONTROLLER and for a connection that never
+ * opened.
+ */
 export function mayBeDone(error: unknown): boolean {
   if (error instanceof ConnectionError) return error.wasOpen
   return !(error instanceof BrokerError && error.errorCode === ErrorCode.NOT_CONTROLLER)

@@ -19,9 +19,9 @@ export interface RetryContext {
 }
 
 /**
- * @param what for the message of a time-out, such as `create topics`
- * @param attempt gets a signal that aborts with the caller's, and at the deadline
- * @throws TimeoutError with the last failure as its cause, the caller's reason, or what the last attempt threw
+ * @param what names the operation in a timeout's message, such as `create topics`
+ * @param attempt gets a signal that aborts when the caller's signal does, or at the deadline
+ * @throws TimeoutError with the last failure as its cause, the caller's abort reason, or what the last attempt threw
  */
 export async function retrying<T>(
   { env, events, backoff, noControllerTimeoutMs }: RetryContext,

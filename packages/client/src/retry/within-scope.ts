@@ -5,9 +5,9 @@ import type { CallScope } from './call-scope.ts'
 import { whenAborted } from './when-aborted.ts'
 
 /**
- * @param deadlineError made when the deadline comes first
- * @param run gets a signal that aborts with the caller's, and at the deadline
- * @throws the deadline's error, the caller's reason, or what `run` throws
+ * @param deadlineError creates the error to throw if the deadline passes
+ * @param run gets a signal that aborts when the caller's signal does, or at the deadline
+ * @throws the deadline's error, the caller's abort reason, or what `run` throws
  */
 export async function withinScope<T>(
   env: Pick<ClientEnv, 'clock' | 'timers'>,

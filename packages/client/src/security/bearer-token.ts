@@ -1,4 +1,7 @@
-/** Tokens for OAUTHBEARER (RFC 7628): what an application's callback may give, and the message that carries it. */
+/**
+ * Tokens for OAUTHBEARER (RFC 7628): checks what the application's callback returns, and builds the message that
+ * carries it.
+ */
 import type { BearerToken } from './sasl-options.ts'
 
 export const FIELD_END = '\x01'

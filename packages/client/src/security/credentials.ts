@@ -52,7 +52,7 @@ export class Credentials {
       return await abortable(Promise.race([asking, late.promise]), signal)
     } catch (error) {
       signal?.throwIfAborted()
-      // No cause: the errors of HTTP libraries hold the whole request, with the client secret in it.
+      // Leave out the `cause`: the errors of HTTP libraries hold the whole request, including the client secret.
       throw new AuthenticationError('SASL', `sasl.token failed: ${messageOf(error)}`)
     } finally {
       timers.cancel(timer)

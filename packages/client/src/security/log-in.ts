@@ -81,8 +81,8 @@ async function authenticate({ link, endpoint, entropy, credential, limits }: Log
 }
 
 /**
- * Replaces the whole text if it contains the secret. Masking a word in a known sentence would reveal a password like
- * "password".
+ * Replaces the whole text if it contains the secret. Masking only the match would reveal a secret like "password",
+ * because a reader could guess the missing word.
  */
 function withoutSecret(text: string, secret: string): string {
   return text.includes(secret) ? errorInfo(ErrorCode.SASL_AUTHENTICATION_FAILED).text : text

@@ -97,7 +97,7 @@ export class Security {
         warnings: this.#warnings,
         lifetimeMs,
         nextCredential: (closing) => credentials.next(closing),
-        // A renewal waits behind the requests that are in flight.
+        // A renewal waits behind the requests in flight, so it gets the longer request timeout.
         logIn: (credential) => logInWith(credential, { timeoutMs: requestTimeoutMs }),
       })
     } catch (error) {
@@ -118,7 +118,10 @@ export class Security {
     }
   }
 
-  /** The heartbeat thread can't ask this thread while it is busy, so each beat passes on a renewed token or certificate. */
+  /**
+   * Gives the heartbeat thread the TLS options and login. That thread can't ask for them while this one is busy, so
+   * each beat passes on a renewed token or certificate.
+   */
   #secured(pulse: Pulse): Pulse {
     let running: PulseTask | null = null
     const begin = (task: PulseTask): void => {

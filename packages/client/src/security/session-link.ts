@@ -14,7 +14,10 @@ import { abortable, delay } from '../retry/call-scope.ts'
 import type { Warnings } from '../observe/warnings.ts'
 import type { Credential } from './credentials.ts'
 
-/** A session is renewed at a random point within these percentages of its time, so that a fleet doesn't ask for tokens at once. */
+/**
+ * A session is renewed at a random point within these percentages of its lifetime, so that many clients don't all ask
+ * for tokens at the same moment.
+ */
 const RENEW_FROM_PERCENT = 75
 const RENEW_SPREAD_PERCENT = 10
 /** Kafka refuses a renewal within a second of the one before. */

@@ -13,7 +13,7 @@ export function hungUp({ reason }: ConnectionError): boolean {
   return reason === 'eof' || reason === 'reset' || reason === 'corrupt'
 }
 
-/** @returns what to change, or null when that isn't the reason */
+/** @returns what to change, or null if a TLS mix-up is not the cause of the failure */
 export async function wrongPortAdvice(
   env: ClientEnv,
   endpoint: Endpoint,

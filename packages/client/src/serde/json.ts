@@ -31,7 +31,7 @@ export function json<Schema extends StandardSchema>(
   schema: Schema,
   options?: JsonOptions,
 ): Serde<SchemaOutput<Schema>, SchemaInput<Schema>>
-/** JSON of type `T` without a check at run time: for trusted topics and the last microsecond. */
+/** JSON of type `T` without a check at run time: for trusted topics, when every microsecond counts. */
 export function json<T>(): Serde<T>
 export function json(schema?: StandardSchema, options: JsonOptions = {}): Serde<unknown> {
   if (schema === undefined) return { encode: stringify, decode: parse }
@@ -48,7 +48,10 @@ export function json(schema?: StandardSchema, options: JsonOptions = {}): Serde<
 
 class JsonValidation implements SerdeValidation<unknown> {
   readonly #schema: StandardSchema
-  /** Learned from the schema's results, because a Standard Schema does not declare it. `async` is final. */
+  /**
+   * Whether the schema validates asynchronously. A Standard Schema does not declare that, so it is learned from the
+   * results. Once `async`, it never changes.
+   */
   #timing: 'unknown' | 'sync' | 'async'
 
   constructor(schema: StandardSchema, options: JsonOptions) {
@@ -73,7 +76,8 @@ class JsonValidation implements SerdeValidation<unknown> {
 
   async decode(stored: Buffer | null): Promise<unknown> {
     const output = outputOf(await this.#validate(parse(stored)))
-    // Only a valid value counts: a schema may refuse one before it comes to its asynchronous rules.
+    // Only a valid value shows that the schema is synchronous: an invalid one may fail before the asynchronous rules
+    // run.
     if (this.#timing === 'unknown') this.#timing = 'sync'
     return output
   }
@@ -104,7 +108,7 @@ function outputOf(result: SchemaResult<unknown>): unknown {
 }
 
 function stringify(value: unknown): string {
-  // Its type says string, but functions, symbols and undefined give undefined.
+  // Despite its type, `JSON.stringify` returns undefined for functions, symbols and undefined.
   const text: string | undefined = JSON.stringify(value)
   if (text === undefined) throw new TypeError(`JSON has no ${typeof value}`)
   return text

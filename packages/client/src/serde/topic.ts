@@ -13,7 +13,7 @@ export interface Topic<Key, Value, KeyInput = Key, ValueInput = Value, Name exte
   readonly value: Serde<Value, ValueInput>
 }
 
-/** A topic with plain bytes as keys and values. A bare topic name stands for one. */
+/** A topic with plain bytes as keys and values. Passing a bare topic name means this kind of topic. */
 export type RawTopic = Topic<Buffer | null, Buffer | null, RawInput, RawInput>
 
 export interface TopicSerdes<Key, Value, KeyInput, ValueInput> {

@@ -21,13 +21,15 @@ export interface DeliveryOptions<Key, Value> extends OpenOptions {
   readonly env: Pick<ClientEnv, 'clock' | 'timers'>
   readonly queue: PrefetchQueue
   readonly sourceOf: (cursor: PartitionCursor) => MessageSource<Key, Value>
-  /** Memory became free. */
+  /** Called when the prefetch queue has freed memory. */
   readonly onDelivered: () => void
-  /** The other partitions get their turn, including those that had no room to fetch. */
+  /**
+   * Called when a time slice ends, so that the other partitions get their turn, even those that had no room to fetch.
+   */
   readonly onSliceEnd: () => void
   /** Whether nothing more will arrive. */
   readonly isFinished: () => boolean
-  /** A wait is over, and messages are about to be delivered. */
+  /** Called when a wait is over and messages are about to be delivered. */
   readonly onTurn: () => void
 }
 
@@ -38,7 +40,7 @@ export class Delivery<Key, Value> {
   #validating: OpenBatch<Key, Value> | null = null
   /** Ranges that loops left unfinished, sorted by offset. They are redelivered before anything else, and survive a pause. */
   #repeats: OpenBatch<Key, Value>[] = []
-  /** The batch that was being read when a repeat came in between. */
+  /** The batch that a redelivery interrupted. It continues afterwards. */
   #interrupted: OpenBatch<Key, Value> | null = null
   readonly #turn: LoopTurn
   #sliceEndMs = Infinity
@@ -93,7 +95,7 @@ export class Delivery<Key, Value> {
     )
   }
 
-  /** Resolves when it is worth polling again; with false if nothing more will come. */
+  /** Resolves with true when it is worth polling again, or with false if no more messages will arrive. */
   async wait(): Promise<boolean> {
     const { env, queue, isFinished } = this.#options
     if (this.#turn.isOver()) {
@@ -165,7 +167,7 @@ export class Delivery<Key, Value> {
     this.wake()
   }
 
-  /** @throws what the fetcher reported, in its place between the records */
+  /** Opens the next queued batch. @throws an error that the fetcher queued, once the records before it are delivered */
   #open(): OpenBatch<Key, Value> | null {
     const { queue, onDelivered } = this.#options
     this.#maybeEndSlice()

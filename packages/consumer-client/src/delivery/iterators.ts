@@ -108,7 +108,7 @@ class DeliveryIterator<Key, Value, Item> implements AsyncIterableIterator<Item> 
     }
   }
 
-  /** Not part of `next`: there, the closure's variables would be allocated for every message. */
+  /** Kept out of `next`, where the closure's variables would be allocated for every message. */
   #nextLater(): Promise<IteratorResult<Item>> {
     const waiting = this.#nextAfter(this.#waiting).finally(() => {
       if (this.#waiting === waiting) this.#waiting = null

@@ -14,7 +14,7 @@ type AnyBatch = OpenBatch<unknown, unknown>
 
 /** One loop's message or batch. It is written for each message, so it has plain fields and no methods. */
 export interface Hand {
-  /** Null: the hand is empty. */
+  /** The batch of the message that the loop is working on; null if it has none. */
   batch: AnyBatch | null
   /** The first unfinished offset. A manual commit advances it. */
   offset: number
@@ -35,9 +35,9 @@ export interface InHandOptions {
   readonly repeat: (batch: AnyBatch, offset: number, endOffset: number) => void
   /** The first offset of each range that awaits redelivery. */
   readonly repeatsOf: (cursor: PartitionCursor) => number[]
-  /** A later loop continues after an unfinished message. */
+  /** Called when a later loop skips an unfinished message and continues after it. */
   readonly onPassed: (cursor: PartitionCursor, offset: number, wasLeftTwice: boolean) => void
-  /** A message of a stopped partition is not in hand any more. */
+  /** Called when a loop finishes or abandons a message of a stopped partition. */
   readonly onDrained: () => void
 }
 
@@ -46,7 +46,7 @@ export class MessagesInHand {
   readonly #hands = new Set<Hand>()
   /** The hands of loops that exited. */
   #left: Hand[] = []
-  /** The offsets that have gone from one loop to another. */
+  /** Offsets of the messages that an exiting loop has passed on to another loop. */
   readonly #passedOn = new WeakMap<PartitionCursor, Set<number>>()
   readonly #leftTwice = new WeakSet<Hand>()
   #wasOpened = false
@@ -59,12 +59,12 @@ export class MessagesInHand {
     this.#options = options
   }
 
-  /** Whether there was a loop, and all loops have exited. */
+  /** Whether at least one loop has started, and all loops have exited. */
   get isLeft(): boolean {
     return this.#hands.size === 0 && this.#wasOpened
   }
 
-  /** What the only loop holds; null if it holds nothing, or if there are several loops. */
+  /** The position of the message or batch in hand; null if the loop holds nothing, or if there are several loops. */
   get only():
     | (TopicPartition & { readonly endOffset: number; readonly signal: AbortSignal | undefined })
     | null {
@@ -82,7 +82,7 @@ export class MessagesInHand {
     return hand
   }
 
-  /** The loop asks for more, so it has finished what it had. */
+  /** The loop asks for more, so it has finished its previous message or batch. */
   onNext(hand: Hand): void {
     const { batch } = hand
     hand.batch = null
@@ -92,7 +92,7 @@ export class MessagesInHand {
     if (this.#left.length > 0) this.#goOn()
   }
 
-  /** The loop exited, perhaps by an error: an iterator can't tell. */
+  /** The loop exited. An iterator can't tell whether by `break` or by an error. */
   close(hand: Hand): void {
     if (!this.#hands.delete(hand) || hand.batch === null) return
     const { isShared, repeat, onDrained } = this.#options
@@ -152,7 +152,10 @@ export class MessagesInHand {
     return false
   }
 
-  /** How long no loop has asked for more, or one loop has held the same message. Its precision is the interval between calls. */
+  /**
+   * How long the application has been busy: the time since any loop asked for more, or the longest that one loop has
+   * held the same message. It is only as precise as the interval between calls.
+   */
   busyMs(isAwaited: boolean): number {
     const nowMs = this.#options.clock.monoMs()
     if (isAwaited || this.#asked !== this.#seen) {
@@ -169,13 +172,16 @@ export class MessagesInHand {
     return nowMs - sinceMs
   }
 
-  /** The rare part of `onNext`, which must stay small enough to be inlined. */
+  /** The rare cases of `onNext`, kept separate so that `onNext` stays small enough to be inlined. */
   #onPutDown(batch: AnyBatch, hand: Hand): void {
     if (batch.leftAtOffset >= 0) this.#onBatchLeft(batch, hand)
     if (batch.cursor.isStopped) this.#options.onDrained()
   }
 
-  /** The inner loop over a batch's messages exited, and the loop over batches continues. A group must not commit the rest. */
+  /**
+   * The inner loop over a batch's messages exited early, and the outer loop asks for the next batch. A group must not
+   * commit the batch's unread messages.
+   */
   #onBatchLeft(batch: AnyBatch, { offset, endOffset }: Hand): void {
     const { isShared, unfinished, repeat, onPassed } = this.#options
     const { leftAtOffset } = batch
@@ -199,7 +205,10 @@ export class MessagesInHand {
     return false
   }
 
-  /** A later loop asks for more. The decision waits until now, because a batch may still be read after its loop exited. */
+  /**
+   * Decides what to redeliver from the loops that exited. It runs only when a later loop asks for more, because the
+   * application may still read a batch after its loop exited.
+   */
   #goOn(): void {
     for (const hand of this.#left.splice(0)) {
       const batch = hand.batch!

@@ -40,9 +40,9 @@ export class OpenBatch<Key, Value> {
   readonly source: MessageSource<Key, Value>
   readonly sizeInBytes: number
   readonly isControl: boolean
-  /** First offset of interest: the reader's position when the batch was opened, if that lies inside. */
+  /** The first offset to deliver: the batch's base offset, or the reader's position at opening if that is higher. */
   readonly firstOffset: number
-  /** The offset after the last one of interest. */
+  /** The offset after the last one to deliver. */
   readonly endOffset: number
   readonly leaderEpoch: LeaderEpoch
   /** The offset after the last message that was taken out. */
@@ -84,7 +84,7 @@ export class OpenBatch<Key, Value> {
     return this.#validated !== null || this.nextOffset > this.firstOffset
   }
 
-  /** True after a seek, or when the partition has gone: nothing of the batch has to be finished any more. */
+  /** True after a seek, or once the partition is removed. The batch's messages then no longer need to be finished. */
   get isSuperseded(): boolean {
     return this.cursor.seekCount !== this.#seekCount || this.cursor.isRemoved
   }
@@ -97,7 +97,7 @@ export class OpenBatch<Key, Value> {
     return new OpenBatch(this.cursor, this.source, records, this.#stored, offset, endOffset)
   }
 
-  /** False after a seek or pause: the rest of the batch is of no interest. */
+  /** False after a seek or pause: the rest of the batch is not delivered. */
   get isWanted(): boolean {
     return this.cursor.generation === this.#generation
   }
@@ -110,7 +110,7 @@ export class OpenBatch<Key, Value> {
     return record === null ? null : new Message(this.source, record)
   }
 
-  /** Decodes all messages before the first `next`, for as long as they are needed. Never rejects. */
+  /** Decodes all messages before the first `next`, and stops early if `isNeeded` returns false. Never rejects. */
   validate(isNeeded: () => boolean): Promise<void> {
     this.#validated = new ValidatedMessages()
     return this.#validated.fill(this.source, () => (isNeeded() ? this.#nextRecord() : null))

@@ -8,7 +8,7 @@ import type { RecordView } from '@millrace/record'
 import { Message } from '../message.ts'
 import type { MessageSource } from '../message.ts'
 
-/** Records that are validated at the same time. A validator may ask a database, and a batch has thousands. */
+/** Limit on concurrent validations, because a validator may query a database and a batch has thousands of records. */
 const CONCURRENT_MAX = 64
 
 /** Whether the messages of this source must be decoded before they are delivered. */

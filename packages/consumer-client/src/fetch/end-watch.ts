@@ -1,6 +1,6 @@
 /**
- * Keeps `lag()` accurate. Fetches report where a partition ends, but a partition that is paused or far ahead of the
- * application is not fetched. Its leader is asked for the end every few seconds instead.
+ * Keeps `lag()` accurate. Fetches report where a partition ends, but a partition that is paused or prefetched far ahead
+ * of the application is not fetched. Its leader is asked for the end every few seconds instead.
  */
 import type { TimerId } from '@millrace/base'
 import { formatEndpoint, listOffsets } from '@millrace/client'

@@ -63,7 +63,7 @@ export function fetchRequest(
     rackId: limits.rack,
     topics: [...byTopic].map(([topic, ofTopic]) => ({
       topic,
-      // The topic may have been created again since these partitions were chosen.
+      // Prefer the cursor's id, because the topic may have been recreated since these partitions were chosen.
       topicId: ofTopic[0]!.cursor.topicId ?? metadata.topic(topic)?.topicId,
       partitions: ofTopic.map(({ cursor }) => ({
         partition: cursor.partition,
@@ -111,7 +111,7 @@ export interface WholeBatches {
   readonly lastEpoch: LeaderEpoch
 }
 
-/** @returns null when there is not one whole batch; a broker may cut the last one off */
+/** A broker may cut off the last batch. @returns null if the buffer holds no whole batch */
 export function wholeBatches(records: Buffer): WholeBatches | null {
   const view = new RecordBatchView(records)
   let last = 0

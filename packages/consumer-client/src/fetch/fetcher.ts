@@ -175,7 +175,7 @@ export class Fetcher {
       const targets = group.targets.filter(({ cursor }) => cursor.fetchOffset === cursor.position)
       const room = this.#options.prefetchBytes - this.#queue.bytes - this.#reservedBytes
       if (targets.length === 0 || room < 0) continue
-      // A broker sends the first batch whatever its size.
+      // A limit of 1 byte is enough, because a broker sends the first batch whatever its size.
       this.#maybeFetch({ ...group, targets, isStarved: true }, Math.max(1, Math.floor(room / groups.length)))
     }
     this.#armTimer(nowMs)
@@ -212,7 +212,7 @@ export class Fetcher {
     if (isBeyondEnd) this.#onOutOfRange(cursor)
   }
 
-  /** The look-up has already retried, so only a reader with more patience tries again. */
+  /** The look-up has already retried, so only a reader that waits without a time limit tries again. */
   #onLookupFailed(cursor: PartitionCursor, error: Error, askedAtMs: number): void {
     const { giveUpMs, waitsForTopics } = this.#policy
     const isMissing = this.#cluster.metadata.isMissing(cursor.topic, cursor.partition)
@@ -288,7 +288,7 @@ export class Fetcher {
   /** Size limit for the next answer. 0: wait for more room, because a small answer costs as much as a large one. */
   #roomForAnswer(): number {
     const { maxBytes, partitionMaxBytes, prefetchBytes } = this.#options
-    // A parked fetch keeps its share. There is one share per leader, and one for the records being read.
+    // A parked fetch keeps its memory, so split it: one share per leader, and one for the records being read.
     const share = Math.max(1, Math.floor(prefetchBytes / (this.#leaders.size + 1)))
     const largest = Math.min(maxBytes, share)
     const room = prefetchBytes - this.#queue.bytes - this.#reservedBytes
@@ -359,7 +359,7 @@ export class Fetcher {
     this.#onArrival()
   }
 
-  /** A long quiet may mean that leadership has moved and the old leader does not know it. */
+  /** Refreshes metadata after a long time without records: the leader may have been replaced without knowing it. */
   #maybeDoubt(requests: LeaderRequests, { firstWithRecords }: FetchAnswers): void {
     const nowMs = this.#env.clock.monoMs()
     if (firstWithRecords !== undefined) requests.quietSinceMs = nowMs
@@ -420,7 +420,7 @@ export class Fetcher {
     return true
   }
 
-  /** Falls back to the leader. A follower's errors never reach the application: only the leader's count. */
+  /** Falls back to the leader. Only the leader's errors reach the application, never a follower's. */
   #leaveFollower(cursor: PartitionCursor, error: Error): void {
     const { topic, partition, readReplica } = cursor
     const nowMs = this.#env.clock.monoMs()
@@ -525,7 +525,7 @@ export class Fetcher {
     this.#cluster.events.publish('retry', { operation: fetchFrom(cursor), ...retry })
   }
 
-  /** Waits for `unknownTopicTimeoutMs`, because a broker that just started or is cut off may not know the topic. */
+  /** True once the partition was missing for `unknownTopicTimeoutMs`: a new or cut-off broker may not know it yet. */
   #isGone(cursor: PartitionCursor, nowMs: number): boolean {
     const { metadata, options } = this.#cluster
     const isMissing = metadata.isMissing(cursor.topic, cursor.partition)
@@ -555,7 +555,7 @@ export class Fetcher {
     return true
   }
 
-  /** A topic that gets its first id in a cluster upgrade is still the same topic. @returns its current id */
+  /** Gives the cursor a topic id if it has none, as after a cluster upgrade. @returns the topic's current id */
   #learnTopicId(cursor: PartitionCursor): Uuid | null {
     const topicId = this.#cluster.metadata.topic(cursor.topic)?.topicId ?? ZERO_UUID
     if (topicId === ZERO_UUID) return null

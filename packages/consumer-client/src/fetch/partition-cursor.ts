@@ -1,6 +1,6 @@
 /**
- * Where a reader stands in one partition: what it will deliver next, what it will fetch next, and where it stops.
- * Pure state; every transition is a method.
+ * A reader's state in one partition: what it will deliver next, what it will fetch next, and where it stops. Pure
+ * state; every transition is a method.
  *
  * Invariants: `position ≤ fetchOffset`; everything fetched under an older `generation` is dropped; a paused, failed or
  * finished partition is not fetched.
@@ -12,9 +12,9 @@ import type { Position } from '../position.ts'
 import { ReadReplica } from './read-replica.ts'
 
 const UNKNOWN = -1
-/** An end offset older than this gives no lag. */
+/** The lag is unknown (null) if the end offset was reported longer ago than this. */
 const END_AGE_MS_MAX = 6_000
-/** A partition gives no lag once its fetches have failed for longer than this. */
+/** The lag is also unknown once the partition's fetches have failed for longer than this. */
 const FAILING_MS_MAX = 1_000
 const EPOCHS_MAX = 8
 
@@ -28,7 +28,7 @@ export class PartitionCursor {
   seekCount = 0
   /** The leader epochs of what was delivered lately, oldest first. */
   epochs: readonly EpochStart[] = []
-  /** Where reading began, if that was the end of the log; else −1. */
+  /** The offset at which reading began if the start was `end`; −1 for any other start. */
   startOffset = UNKNOWN
   /** Whether the position has ever moved over a record. */
   hasDelivered = false
@@ -38,7 +38,7 @@ export class PartitionCursor {
   position = UNKNOWN
   /** Where the next fetch starts. */
   fetchOffset = UNKNOWN
-  /** First offset that is not delivered any more; Infinity: read on for ever. */
+  /** Reading stops before this offset; Infinity if it never stops. */
   endOffset = Infinity
   /** The end of the readable records at the last fetch: high watermark or last stable offset. −1 until a broker reports it. */
   readableEnd = UNKNOWN
@@ -58,7 +58,7 @@ export class PartitionCursor {
   isSlow = false
   /** Sequence number of the last fetch in which this partition came first. */
   lastTurn = 0
-  /** Failures in a row, since when, and when to try again; on the monotonic clock. */
+  /** Consecutive failures, the time of the first, and the time of the next try. Times are on the monotonic clock. */
   failures = 0
   failingSinceMs = 0
   retryAtMs = 0
@@ -99,7 +99,7 @@ export class PartitionCursor {
     return this.#isStopped
   }
 
-  /** Nothing of it is delivered for now. */
+  /** Whether delivery is paused, by the application or by the group. */
   get isPaused(): boolean {
     return this.#isPaused || this.#isStopped
   }
@@ -109,7 +109,10 @@ export class PartitionCursor {
     return this.#until === null && this.position !== UNKNOWN && this.position >= this.endOffset
   }
 
-  /** Records between an offset and the end of what may be read; null while either is unknown, or the end is old. */
+  /**
+   * Records between an offset and the end of what may be read; null while either is unknown, or the reported end is
+   * stale.
+   */
   lagFrom(offset: number, nowMs: number): number | null {
     const isFailing = this.failures > 0 && !this.isPaused && nowMs - this.failingSinceMs > FAILING_MS_MAX
     if (offset === UNKNOWN || isFailing || nowMs - this.readableEndAtMs > END_AGE_MS_MAX) return null
@@ -210,7 +213,10 @@ export class PartitionCursor {
     this.#restart(to)
   }
 
-  /** The log was truncated at `offset`: forgets all from there on. @param epoch leader epoch of the last record before it */
+  /**
+   * The log was truncated at `offset`: forgets everything fetched from that offset on.
+   * @param epoch leader epoch of the last record before it
+   */
   goBackTo(offset: number, epoch: LeaderEpoch): void {
     if (offset < this.position) this.seekCount++
     this.position = Math.min(this.position, offset)
@@ -269,8 +275,8 @@ export class PartitionCursor {
 
   /** Cancels the backoff if the leader has changed since the failed fetch. */
   onLeader(leader: NodeId, leaderEpoch: LeaderEpoch, nowMs: number): void {
-    // Look-ups are sent before this is called. Cancelling a look-up's backoff would leave it without a timer, and never
-    // sent.
+    // Keep a look-up's backoff. This pass has already sent its look-ups, so cancelling the backoff would leave this one
+    // with no timer, and it would never be sent.
     if (this.start !== null || this.#until !== null) return
     if (leader !== this.leader || leaderEpoch !== this.leaderEpoch)
       this.retryAtMs = Math.min(this.retryAtMs, nowMs)
@@ -302,7 +308,7 @@ export class PartitionCursor {
     this.#isStopped = isStopped
     if (this.isPaused === wasPaused) return
     if (!wasPaused) this.#rewind()
-    // What failed during the pause was not reported.
+    // A failure during the pause was not reported, so retry now.
     else if (this.#hasFailed) this.recover()
   }
 
@@ -311,7 +317,7 @@ export class PartitionCursor {
     // An unreported error is dropped like the records before it. If its cause persists, it occurs again.
     this.#hasFailed = false
     this.fetchOffset = this.position
-    // The log may have been cut back meanwhile, and have grown again.
+    // Send the delivered epoch, so that the leader notices if the log was truncated and has grown again since.
     this.lastFetchedEpoch = this.#deliveredEpoch
   }
 

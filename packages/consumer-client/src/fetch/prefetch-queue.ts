@@ -1,6 +1,6 @@
 /**
- * What has been fetched and not delivered: chunks of whole batches, in the order of arrival, with errors and resets
- * between them where they belong. Counts their bytes.
+ * What has been fetched and not delivered: chunks of whole batches, in the order of arrival, with each error or reset
+ * queued after the records that precede it. Counts their bytes.
  *
  * Invariants: `bytes` is the sum over the chunks in the queue; a chunk that leaves it gives its memory back.
  */
@@ -35,7 +35,7 @@ interface FetchFailure {
   readonly error: Error
 }
 
-/** Reading this partition goes on elsewhere, when everything before has been delivered. */
+/** Reading this partition continues at `to`, once the earlier entries have been delivered. */
 interface FetchReset {
   readonly kind: 'reset'
   readonly cursor: PartitionCursor

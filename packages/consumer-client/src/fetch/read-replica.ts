@@ -45,12 +45,12 @@ export class ReadReplica {
     return this.isFollower ? broker : undefined
   }
 
-  /** The leader chooses again. */
+  /** Drops the follower, so that the next fetch goes to the leader, which may name a follower again. */
   forget(): void {
     this.#follower = NO_NODE
   }
 
-  /** The leader serves the partition itself for a while. */
+  /** Drops the follower, and reads from the leader for `AVOID_MS`. */
   avoid(nowMs: number): void {
     this.forget()
     this.#avoidedUntilMs = nowMs + AVOID_MS

@@ -10,7 +10,9 @@ export interface StartLookupsOptions {
   /** How long a look-up may fail before the application gets the error; Infinity: for ever. */
   readonly giveUpMs: number
   readonly signal: AbortSignal
-  /** The cursor has its position. With `isBeyondEnd`, that position is past the end that it should read up to. */
+  /**
+   * Called when the cursor's position is known. `isBeyondEnd`: the reader stops at `end`, and the position is past it.
+   */
   readonly onFound: (cursor: PartitionCursor, isBeyondEnd: boolean) => void
   /** A leader has answered for the partition, even if a seek has made the answer obsolete. */
   readonly onAnswered: (cursor: PartitionCursor) => void
@@ -33,7 +35,7 @@ export class StartLookups {
 
   /** Never rejects. @param cursors partitions of one leader */
   async resolve(cursors: readonly PartitionCursor[]): Promise<void> {
-    // Snapshot the questions, because a seek may change the cursors before the answers arrive.
+    // Copy each cursor's start and stop, because a seek may change the cursors before the answers arrive.
     const targets = cursors.map((cursor) => {
       const { generation, start, until } = cursor
       return { cursor, generation, start, until }
@@ -85,7 +87,7 @@ export class StartLookups {
     return this.#cluster.scope({ timeoutMs, signal: this.#options.signal })
   }
 
-  /** A leader reports its end only once it is sure (KIP-207), so a lower end than before means that records were lost. */
+  /** A leader never reports a stale end offset (KIP-207), so a lower end than before means that records were lost. */
   #onEnd(cursor: PartitionCursor, endOffset: number): void {
     const { topic, partition, endOffset: known } = cursor
     if (!cursor.onUntil(endOffset)) return

@@ -1,8 +1,8 @@
 /**
  * The link to a group's coordinator: finds it, sends it requests, and finds the next one when it is gone.
  *
- * Held requests have a connection of their own. Kafka answers the requests of a connection in order, so heartbeats and commits would
- * wait behind a JoinGroup until the rebalance is over.
+ * Requests that the coordinator holds, JoinGroup and SyncGroup, have their own connection. Kafka answers the requests
+ * of a connection in order, so heartbeats and commits would wait behind a JoinGroup until the rebalance is over.
  */
 import type { Endpoint } from '@millrace/base'
 import { ConnectionError, findCoordinator, TimeoutError } from '@millrace/client'
@@ -24,7 +24,7 @@ export class CoordinatorLink {
     this.#lane = lane
   }
 
-  /** Where the coordinator was last; null: not known. */
+  /** The coordinator's last known address; null if it is unknown. */
   get endpoint(): Endpoint | null {
     return this.#endpoint
   }

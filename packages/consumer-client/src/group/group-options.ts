@@ -134,9 +134,9 @@ export function requireSubscribeOptions({ from, commit, unfinished }: SubscribeO
     throw new ConfigError(`commit must be 'processed' or 'manual', not ${JSON.stringify(commit)}`)
 }
 
-/** `commit` counts first, then the subscription's `autoCommit`, then the consumer's. */
+/** The `commit` option takes precedence, then the subscription's `autoCommit`, then the consumer's. */
 export function commitModeOf(group: ResolvedGroupOptions, options: SubscribeOptions): 'processed' | 'manual' {
-  // Programs without types pass anything here: only `false` turns commits off.
+  // Untyped callers may pass any value, and only `false` turns commits off.
   const autoCommit: unknown = options.autoCommit ?? group.autoCommit
   return options.commit ?? (autoCommit === false ? 'manual' : 'processed')
 }

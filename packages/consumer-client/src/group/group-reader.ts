@@ -11,7 +11,7 @@ import type { Reader } from '../reader.ts'
 import type { MemberDriver } from './member-driver.ts'
 import { withCause } from './member-errors.ts'
 
-/** A message, or the last of a batch, to commit up to. */
+/** What `commit` commits up to: a message, or a batch, which stands for its last message. */
 type Processed<Key, Value> = Message<Key, Value> | MessageBatch<Key, Value>
 
 /** `close` waits only this long for the current message, because its caller may be the loop that holds that message. */
@@ -95,8 +95,8 @@ export class GroupReader<
    * passes a message that another loop has not finished: the rest follows when that loop is done. Without `upTo`, a
    * batch that is being read counts up to the last message taken out of it.
    *
-   * @throws MillraceError `PARTITION_LOST` if this member no longer has the partition; after any other error it still
-   * has it
+   * @throws MillraceError `PARTITION_LOST` if this member no longer has the partition; after any other error, the
+   * member still has the partition
    */
   commit(upTo?: Processed<Key, Value>): Promise<void> {
     if (upTo === undefined) return this.#member.commit(null)
@@ -170,7 +170,7 @@ export class GroupReader<
   close(): Promise<void> {
     const closing = this.#close(CLOSE_WAIT_MS)
     if (!this.#member.callback.isCaller) return closing
-    // The loop throws a callback's error.
+    // Ignore the rejection: if a callback fails, the reader's loop throws that error.
     closing.catch(() => undefined)
     return Promise.resolve()
   }
@@ -181,7 +181,7 @@ export class GroupReader<
 
   /** No time limit for the current message, because the loop is not waiting for this close. */
   readonly #onAbort = (): void => {
-    // Its loop throws the error, and so does `close`.
+    // Ignore the rejection: the reader's loop throws the error, and so does `close`.
     this.#close(Infinity).catch(() => undefined)
   }
 

@@ -57,7 +57,7 @@ export class MemberDriver implements PartitionSource {
   readonly #holdings = new Map<string, Holding>()
   /** How earlier ownerships ended, by the signal of their messages. */
   readonly #endings = new WeakMap<AbortSignal, Ending>()
-  /** A partition that was given up during the close with messages that were handed out and not committed. */
+  /** The position of a partition that was released during the close while it had delivered, uncommitted messages. */
   #uncommitted: CommitTarget | null = null
   readonly #commits = new Map<number, PromiseWithResolvers<void>>()
   readonly #events: MemberEvent[] = []

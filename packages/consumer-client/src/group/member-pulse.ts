@@ -25,7 +25,7 @@ export class MemberPulse {
     this.#pulse = cluster.env.pulse?.() ?? null
   }
 
-  /** This thread has sent a heartbeat, or has joined. */
+  /** Call it when this thread has sent a heartbeat or has joined. Passes a new identity on to the heartbeat thread. */
   onAlive({ memberId, generationId, groupInstanceId }: MemberIdentity): void {
     if (this.#pulse === null) return
     this.#pulse.beat()

@@ -1,4 +1,4 @@
-/** Fetches the metadata that a member asks for. One try. */
+/** Fetches the metadata that a member asks for, without retries. */
 import { ZERO_UUID } from '@millrace/base'
 import type { Cluster } from '@millrace/client'
 import type { TopicState } from '@millrace/member'

@@ -1,6 +1,6 @@
 /**
  * `range`: every subscriber gets a contiguous range of each topic, and the first subscribers get the remainder. Topics
- * of equal size are assigned alike, which joins by key need.
+ * of equal size are assigned alike, so that applications can join them by key.
  */
 import { AssignmentBuilder, inAssignmentOrder } from './assignor.ts'
 import type { Assignor } from './assignor.ts'

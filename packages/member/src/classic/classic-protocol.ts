@@ -28,7 +28,7 @@ import { Heartbeats } from './heartbeats.ts'
 type Joined = ResponseOf<'JoinGroup'>
 
 type Round =
-  /** No request of a round is on its way. */
+  /** No round is in progress. */
   | { readonly step: 'none' }
   | { readonly step: 'joining' | 'syncing'; readonly requestId: number }
   /** The leader waits for metadata. */
@@ -82,7 +82,7 @@ export class ClassicProtocol implements JoinProtocol {
   #joinedTopics: readonly string[] = []
   /** The partition counts that the assignment was made for, as far as this member knows. */
   #dealtCounts: ReadonlyMap<string, number> = new Map()
-  /** The metadata look from which a follower takes `#dealtCounts`. */
+  /** Number of the metadata refresh ("look") from which a follower takes `#dealtCounts`. */
   #countsLook: number | null = null
   #secondRoundAtMs = Infinity
   /** A coordinator has said that another member took this one's place, and no join has succeeded since. */
@@ -93,12 +93,12 @@ export class ClassicProtocol implements JoinProtocol {
     this.#topics = topics
     this.#host = host
     this.#retry = new Retry(outbox, `join group ${outbox.config.group}`)
-    // With an eager assignor on offer, the leader might not wait for what this member has kept.
+    // If the group chose an eager assignor, the leader could reassign partitions that this member still holds.
     this.#isCooperative = outbox.config.assignors.every((name) => assignors[name].rebalance === 'cooperative')
     this.#heartbeats = new Heartbeats(outbox, {
       onAnswer: (errorCode, sentAs) => this.#onHeartbeat(errorCode, sentAs),
       onFailure: (problem, isRetriable) => {
-        // A held request would wait for minutes at a coordinator that is gone.
+        // Abandon the round too: its JoinGroup or SyncGroup would wait for minutes at a coordinator that is gone.
         if (!isRetriable || this.#round.step !== 'none') this.#onRoundFailure(problem, isRetriable)
       },
     })
@@ -249,7 +249,10 @@ export class ClassicProtocol implements JoinProtocol {
     this.#host.onFatal({ kind: 'bad-answer', message })
   }
 
-  /** A static leader restarted, and the group keeps its assignment (KIP-814). Reads it to detect partitions added since. */
+  /**
+   * A static leader restarted, and the group keeps its assignment (KIP-814). Reads that assignment to detect partitions
+   * added since.
+   */
   #describe(joined: Joined, topics: readonly string[]): void {
     const completion = this.#inRound((response: ResponseOf<'DescribeGroups'>) => {
       const errorCode = response.groups[0]?.errorCode ?? ErrorCode.NONE
@@ -292,7 +295,7 @@ export class ClassicProtocol implements JoinProtocol {
       outbox.notice({ name: 'join', memberId: identity.memberId, generationId: identity.generationId })
       this.#topics.onToldNew(newPartitions(assignment))
       this.#host.onAssignment(partitions)
-      // Other members wait for what this one gives up.
+      // Join again, because other members are waiting for the partitions that this one releases.
       if (this.#host.isReleasing()) this.#needJoin()
     })
     this.#round = { step: 'syncing', requestId: outbox.send('SyncGroup', body, completion, this.#held) }
@@ -361,8 +364,8 @@ export class ClassicProtocol implements JoinProtocol {
       this.#onLeft()
       return this.#host.onFatal(problem)
     }
-    // A deposed coordinator may know this member by an older id and fence it wrongly. So a second answer must confirm
-    // it.
+    // A deposed coordinator may know this member by an older id and fence it wrongly. So give up only if a second
+    // answer fences the member too.
     this.#wasFenced = true
     outbox.emit({ kind: 'forget-coordinator', distrust: true })
   }
@@ -376,8 +379,8 @@ export class ClassicProtocol implements JoinProtocol {
     if (leaving.requestId !== null) return
     const memberId = this.#memberId
     const isInRound = this.#round.step !== 'none'
-    // Wait for the round's answer. Kafka would wait a whole session for an id that it handed out, and a static member
-    // must finish the round to keep its place.
+    // Wait for the round's answer. It may carry a new member id, and Kafka would wait a whole session for that member
+    // to join. Also, a static member must finish the round to keep its place.
     const needsAnswer = isInRound && (memberId === '' || groupInstanceId !== null)
     if (needsAnswer && !outbox.isDue(leaving.deadlineMs - LEAVE_TIMEOUT_MS + LAST_ANSWER_MS)) return
     // A static member stays registered for its successor, unless the group would wait for it to join.

@@ -12,7 +12,10 @@ import type { MemberConfig } from '../config.ts'
 import { fromList, toList, topicPartitions } from '../partitions-by-topic.ts'
 import type { TopicPartition } from '../partitions-by-topic.ts'
 
-/** `mnew`: the prefix of an assignment's user data if that lists new partitions. Other clients' assignors ignore it. */
+/**
+ * The ASCII bytes `mnew`. An assignment's user data starts with them if it lists new partitions. Other clients'
+ * assignors ignore it.
+ */
 const NEW_PARTITIONS_TAG = [0x6d, 0x6e, 0x65, 0x77]
 
 export interface Deal {
@@ -28,7 +31,7 @@ export function protocolsOf(
   owned: readonly TopicPartition[],
   generationId: number,
 ): { name: string; metadata: Uint8Array }[] {
-  // Java's sticky assignor before 3.4 looks for the generation in its own data.
+  // Java's sticky assignor before 3.4 reads the generation from the user data.
   const generation = new Uint8Array(4)
   new DataView(generation.buffer).setInt32(0, generationId)
   const subscription = { topics: [...topics], ownedPartitions: toList(owned), generationId, rackId: rack }

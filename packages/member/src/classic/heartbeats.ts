@@ -8,13 +8,13 @@ import { isRetriableCode } from '../outbox.ts'
 import type { Outbox } from '../outbox.ts'
 
 export interface HeartbeatListener {
-  /** The answer is about the membership: NONE, or an error that no retry cures. */
+  /** Called for an answer about the membership: NONE, or an error that resending the heartbeat would not fix. */
   onAnswer(errorCode: number, sentAs: MemberIdentity): void
   /** The coordinator could not be reached, or is another broker now. */
   onFailure(problem: Problem, isRetriable: boolean): void
 }
 
-/** The minimum heartbeat timeout, for busy brokers, however short the session is. */
+/** The minimum heartbeat timeout, so that a busy broker has time to answer even if the session is short. */
 const TIMEOUT_MS_MIN = 3_000
 
 export class Heartbeats {

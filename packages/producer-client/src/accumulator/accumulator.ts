@@ -55,7 +55,7 @@ export class Accumulator {
     return this.#active
   }
 
-  /** Whether a record of about this size may be accepted now. A single record is always let in. */
+  /** Whether a record of about this size may be accepted now. An empty accumulator accepts a record of any size. */
   hasRoom(bytes: number): boolean {
     return this.#bufferedBytes === 0 || this.#bufferedBytes + bytes <= this.#options.bufferBytes
   }
@@ -206,8 +206,8 @@ export class Accumulator {
   }
 
   /**
-   * Guesses that a batch will be as large as the last one. Guesses may take half of `bufferBytes`, unless the last
-   * batch just filled up.
+   * The size to allocate for a new batch: that of the previous one. Unless that batch has just filled up, returns 0
+   * when such allocations could take half of `bufferBytes`.
    */
   #expectedBytes({ open, lastTakenBytes }: PartitionQueue): number {
     if (open !== null) return open.sizeInBytes

@@ -15,8 +15,8 @@ export interface QueueLimits {
   /** An open batch of this size does not wait for more. */
   readonly batchBytes: number
   /**
-   * Maximum number of sent batches, counted from the oldest unfinished one. A leader remembers only the last five
-   * (Kafka's number), and would not recognize the retry of an older one. More than one needs idempotence.
+   * Maximum number of sent batches, counted from the oldest unfinished one. A leader remembers only a producer's last
+   * five batches, as in Kafka, and would not recognize the retry of an older one. A value above 1 needs idempotence.
    */
   readonly partitionInFlightMax: number
 }
@@ -109,7 +109,7 @@ export class PartitionQueue {
     return Math.max(this.#retryAtMs, lingersUntilMs)
   }
 
-  /** Whether the next batch may be sent along with others although it could wait. */
+  /** Whether the next batch may join a request that is sent anyway, even if it is still lingering. */
   canSend(nowMs: number): boolean {
     const index = this.#nextIndex()
     if (index === NONE || nowMs < this.#retryAtMs) return false
@@ -156,7 +156,7 @@ export class PartitionQueue {
     this.#batches.splice(this.#batches.indexOf(batch), 1, ...parts)
   }
 
-  /** Takes out the batches that may not be tried any more, except those in flight. */
+  /** Removes and returns the batches that are past their deadline, except those in flight. */
   takeExpired(nowMs: number): ProducerBatch[] {
     const isExpired = (batch: ProducerBatch): boolean =>
       batch.deadlineMs <= nowMs && !this.#inFlight.has(batch)
@@ -182,7 +182,7 @@ export class PartitionQueue {
     let index = 0
     while (index < count && this.#inFlight.has(this.#batches[index]!)) index++
     if (index === count) return NONE
-    // A new epoch begins when the last batch of the old one has come back.
+    // After a gap, the new epoch can't begin until no batch of the old epoch is in flight.
     if (index === 0) return this.sequence.hasGap && this.#inFlight.size > 0 ? NONE : 0
     const isNew = this.#batches[index]!.attempts === 0
     const isRemembered = this.#sentCount + 1 - this.#batches[0]!.turn < this.#limits.partitionInFlightMax

@@ -20,7 +20,7 @@ export interface ProducerBatchOptions {
   readonly compression: CompressionType
   /** On the monotonic clock. */
   readonly createdMs: number
-  /** On the monotonic clock: no try begins afterwards. */
+  /** No try begins after this time, on the monotonic clock. */
   readonly deadlineMs: number
   readonly onDone?: BatchListener | undefined
 }
@@ -48,7 +48,9 @@ export class ProducerBatch {
   readonly #compression: CompressionType
   readonly #onDone: BatchListener | undefined
   readonly #builder: RecordBatchBuilder
-  /** Runs of neighbours with the same sink: `#sinks[i]` has the records from `#starts[i]` to the next run's start. */
+  /**
+   * Runs of adjacent records with the same sink: `#sinks[i]` has the records from `#starts[i]` to the next run's start.
+   */
   readonly #sinks: DeliverySink[] = []
   readonly #starts: number[] = []
   #sink: DeliverySink | null = null
@@ -80,7 +82,7 @@ export class ProducerBatch {
     return this.#isDone
   }
 
-  /** Given when it is first sent; null before, and for producers without idempotence. */
+  /** Assigned when the batch is first sent; null before that, and for producers without idempotence. */
   get sequence(): BatchSequence | null {
     return this.#sequence
   }
@@ -93,7 +95,10 @@ export class ProducerBatch {
     new RecordBatchView(this.#encoded).stampProducer(producerId, producerEpoch, baseSequence)
   }
 
-  /** The caller names the record's sink next, unless it stays the same. @returns false when the record does not fit any more */
+  /**
+   * Call `setSink` afterwards, unless the record has the same sink as the previous one.
+   * @returns false if the record does not fit
+   */
   tryAppend(
     timestamp: number,
     key: RecordData,
@@ -179,7 +184,8 @@ export class ProducerBatch {
       const start = this.#starts[run]!
       tell(this.#sinks[run]!, start, (this.#starts[run + 1] ?? recordCount) - start)
     }
-    // A batch in the old generation would keep its young sinks alive, and have them copied, until the next full collection.
+    // Drop the sinks. A batch in V8's old generation would keep them alive until the next full collection, and minor
+    // collections would copy them.
     this.#sinks.length = 0
     this.#sink = null
     this.#finished?.resolve()

@@ -2,7 +2,7 @@
  * Tracks all records of one `sendMany`: counts those stored, merges adjacent ones into ranges, and keeps the first
  * failure.
  *
- * Invariant: `accepted` = records that were handed over; each of them ends as delivered or failed.
+ * Invariant: `#accepted` counts the records that the producer has taken; each of them ends as delivered or failed.
  */
 import { KIND, type Offset } from '@millrace/base'
 import { MillraceError } from '@millrace/client'

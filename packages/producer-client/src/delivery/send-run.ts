@@ -78,7 +78,8 @@ function recordResult(
   index: number,
   timestamp: number,
 ): RecordResult {
-  // Not a literal: V8 sees thousands of these survive a collection, and would put all later ones into the old generation.
+  // Avoid an object literal: thousands of results survive a collection, so V8 would allocate all later ones in the old
+  // generation.
   const result = {} as { -readonly [Field in keyof RecordResult]: RecordResult[Field] }
   result.topic = topic
   result.partition = partition

@@ -4,7 +4,7 @@
  *
  * Must not know: batches' content, requests, time.
  * Invariant: sequences are assigned in the order in which batches are first sent. After a gap, a new epoch starts
- * first.
+ * before the next sequence is assigned.
  */
 import { NO_PRODUCER_EPOCH, NO_PRODUCER_ID, type ProducerEpoch } from '@millrace/base'
 import { addToSequence } from '@millrace/record'
@@ -20,7 +20,9 @@ export class PartitionSequence {
   #hasGap = true
   #isProven = false
 
-  /** A numbered batch is presumed never to be stored, so the following batches need a new epoch. */
+  /**
+   * Whether the next batch needs a new epoch, because a batch with a sequence number will presumably never be stored.
+   */
   get hasGap(): boolean {
     return this.#hasGap
   }
@@ -38,7 +40,7 @@ export class PartitionSequence {
     return this.#identity
   }
 
-  /** Whether this producer id has run out of epochs, and the partition needs a new epoch. */
+  /** Whether the partition needs another producer id: it must start a new epoch, and this id has none left. */
   needsOther({ producerId }: ProducerIdentity): boolean {
     return (
       this.#hasGap && this.#identity.producerId === producerId && this.#identity.producerEpoch === EPOCH_MAX

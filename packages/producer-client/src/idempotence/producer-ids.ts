@@ -19,7 +19,7 @@ export interface ProducerIdsOptions {
   readonly cluster: Cluster
   /** An identity has arrived. */
   readonly onReady: () => void
-  /** The cluster will never give an identity. */
+  /** Called when the request for an identity fails with an error that is not retriable. */
   readonly onFatal: (error: Error) => void
 }
 
@@ -117,7 +117,10 @@ export class ProducerIds {
   }
 }
 
-/** Fail, as Kafka's client does: continuing without idempotence could silently store records twice. */
+/**
+ * Adds advice to the error for brokers without producer ids. The producer fails, as Kafka's client does, because
+ * continuing without idempotence could silently store records twice.
+ */
 function withAdvice(error: Error): Error {
   if (!(error instanceof MillraceError) || error.code !== 'UNSUPPORTED_VERSION') return error
   const advice = 'enableIdempotence: false works without them, but may store records twice'

@@ -32,9 +32,12 @@ const IDENTITY_LOST: ReadonlySet<number> = new Set([
 
 export interface SequencedFailure {
   readonly error: Error
-  /** Whether all earlier batches were finished when it was sent. The state now is no guide: the answer may be old. */
+  /**
+   * Whether all earlier batches were finished when it was sent. The queue may have changed since, so its current state
+   * can't be used.
+   */
   readonly wasFirst: boolean
-  /** An earlier try may have stored it. */
+  /** Whether an earlier try may have stored the batch. */
   readonly isUncertain: boolean
 }
 
@@ -59,9 +62,9 @@ export function judgeSequenced({ error, wasFirst, isUncertain }: SequencedFailur
   if (!isOutOfOrder(error) && !isUnknown) return 'usual'
   // An earlier batch was not stored yet, so retry after it.
   if (!wasFirst) return 'again'
-  // The leader has nothing from this producer, so it has no earlier try either.
+  // The leader has no records from this producer, so it has not stored an earlier try of this batch either.
   if (isUnknown) return 'anew'
-  // The batch before it failed, or the log has lost its end. A new epoch would duplicate a batch that an earlier try
-  // has stored.
+  // The previous batch failed, or the log has lost its last records. If an earlier try may have stored this batch, fail
+  // it: a new epoch would duplicate it.
   return isUncertain ? 'fail' : 'anew'
 }

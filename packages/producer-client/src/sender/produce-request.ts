@@ -77,7 +77,7 @@ export function judgeAnswer(batch: ProducerBatch, answer: PartitionAnswer): Batc
   return isTooLarge && recordCount > 1 ? { kind: 'split' } : { kind: 'failed' }
 }
 
-/** With `acks: 0` all that is known is that the batch left. */
+/** The result for `acks: 0`. It has no offset or time, because we only know that the batch was sent. */
 export function unacknowledged({ topic, partition }: ProducerBatch): Delivered {
   return { topic, partition, baseOffset: NO_OFFSET, logAppendTime: NO_TIMESTAMP }
 }

@@ -49,11 +49,11 @@ export interface SenderOptions {
   readonly onProgress: () => void
   /** Whether batches may not linger now. */
   readonly isUrgent: () => boolean
-  /** No batch can ever be sent. */
+  /** Called when the producer can never send again. */
   readonly onFatal: (error: Error) => void
 }
 
-/** What may go to one leader now. */
+/** The queues that can send to one leader now. */
 interface LeaderGroup {
   readonly endpoint: Endpoint
   /** Queues that need not wait any more. */
@@ -64,7 +64,7 @@ interface LeaderGroup {
 
 /** Details of a failed try. */
 interface Failure {
-  /** Bytes of it may have reached the broker. */
+  /** Whether any bytes of the request may have reached the broker. */
   readonly hasLeft: boolean
   readonly answer?: PartitionAnswer
 }
@@ -121,7 +121,7 @@ export class Sender {
     else this.#wakeAt(readyAtMs)
   }
 
-  /** The topic is gone. @returns false when records for it still wait */
+  /** Drops the state of a deleted topic. @returns false when records for it still wait */
   forget(topic: string): boolean {
     const used = this.#accumulator.forget(topic)
     for (const identity of used ?? []) this.#producerIds?.retire(identity)
@@ -173,7 +173,8 @@ export class Sender {
     let wakeAtMs = Infinity
     for (const queue of this.#accumulator.active) {
       if (this.#lacksIdentity(queue, identity)) {
-        // Batches in flight end with their request, however late that is.
+        // Only the next batch needs an expiry timer. Batches in flight finish with their request, even after their
+        // deadline.
         wakeAtMs = Math.min(wakeAtMs, queue.next?.deadlineMs ?? Infinity)
         continue
       }
@@ -228,8 +229,8 @@ export class Sender {
   }
 
   /**
-   * Refreshes metadata, because waiting batches may have a new leader. @param topics have waiting batches, and may be
-   * recreated
+   * Refreshes metadata, because waiting batches may have a new leader.
+   * @param topics topics with waiting batches; the refresh may create them again
    */
   #refresh(topics: readonly string[] = []): void {
     void this.#cluster.refreshSoon(topics).then(() => this.wake())
@@ -257,7 +258,7 @@ export class Sender {
       this.#inFlight.set(key, (this.#inFlight.get(key) ?? 0) + 1)
       void this.#send(endpoint, taken).finally(() => {
         this.#inFlight.set(key, this.#inFlight.get(key)! - 1)
-        // A full batch leaves before the application fills the next one, so that client and broker work at the same time.
+        // Send a full batch before the application fills the next one, so that client and broker work at the same time.
         if (taken.some(({ queue, batch }) => batch.isDone && queue.hasFullBatch)) this.#drain()
         this.#onProgress()
         this.wake()
@@ -401,7 +402,7 @@ export class Sender {
         const cause = `lost:${topic}-${partition}`
         const message = `the leader of ${topic}-${partition} has lost acknowledged records: going on in a new epoch`
         this.#cluster.warnings.warn(cause, message, { topic, partition })
-        // Clear it at once, so that a logger is warned of every loss.
+        // Clear the warning at once, so that a logger is warned of every loss.
         this.#cluster.warnings.clear(cause)
       }
       batch.isUncertain = false
