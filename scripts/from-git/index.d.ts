@@ -38,7 +38,7 @@ interface Env {
 }
 /** Clients need no disk, no job pools and no process control. */
 interface ClientEnv extends Pick<Env, 'clock' | 'timers' | 'rng' | 'entropy' | 'net' | 'log'> {
-  /** Undefined if nothing can run beside the event loop, as in the simulator. */
+  /** Creates a `Pulse`. Undefined if the environment has no other threads, as in the simulator. */
   readonly pulse?: (() => Pulse) | undefined;
 }
 /** Sends heartbeats from another thread while this thread is too busy to send them. */
@@ -420,7 +420,7 @@ interface ServedBy {
 type ListenerType = keyof ServedBy;
 interface Refusal {
   readonly errorCode: number;
-  /** For people. Many responses have no place for it. */
+  /** Human-readable text. Many responses have no field for it. */
   readonly errorMessage: string | null;
 }
 /** How a request arrived. */
@@ -2631,13 +2631,13 @@ interface RequestOptions extends SendOptions {
   /** The API version. Default: the highest that both sides speak. */
   readonly version?: number | undefined;
   /**
-   * Allows the answer's bytes to lie in pooled memory. The caller calls `recycle` when it no longer needs them. A link
-   * may ignore this option.
+   * Allows the link to keep the answer in pooled memory. The caller calls `recycle` when it no longer needs the answer.
+   * A link may ignore this option.
    */
   readonly onPooled?: ((recycle: () => void) => void) | undefined;
 }
 interface Link {
-  /** What was negotiated. */
+  /** The wire that was negotiated. */
   readonly wire: Wire;
   readonly isOpen: boolean;
   /** The highest version of an API that both sides speak; null if the broker lacks the API. Optional. */
@@ -2894,7 +2894,7 @@ interface ClientEventFields {
   readonly close: object;
 }
 type ClientEventName = keyof ClientEventFields;
-/** The message on a channel. Without an argument, a union that `name` tells apart. */
+/** The message on a channel. Without a type argument, it is the union of all events, discriminated by `name`. */
 type ClientEvent<Name extends ClientEventName = ClientEventName> = { [Each in Name]: {
   readonly name: Each;
   readonly client: ClientIdentity;
@@ -2925,21 +2925,24 @@ declare class Warnings {
    * @param message must make sense without `fields`, which only a logger gets
    */
   warn(cause: string, message: string, fields?: object): void;
-  /** Marks the problem as solved, so that a logger is warned again if it returns. `process.emitWarning` is not. */
+  /**
+   * Marks the problem as solved, so that a logger gets the warning again if the problem returns. `process.emitWarning`
+   * never repeats a warning.
+   */
   clear(cause: string): void;
 }
 type MetadataResponse = ResponseOf<'Metadata'>;
 interface TopicMetadata {
   readonly name: string;
-  /** Zero where the broker does not give ids (Metadata before v10). */
+  /** Zero if the broker does not report topic ids (Metadata before v10). */
   readonly topicId: Uuid;
   readonly isInternal: boolean;
-  /** By partition number, without holes. */
+  /** Indexed by partition number, without gaps. */
   readonly partitions: readonly PartitionMetadata[];
 }
 interface PartitionMetadata {
   readonly partition: number;
-  /** `NO_NODE` while there is none. */
+  /** `NO_NODE` while the partition has no leader. */
   readonly leader: NodeId;
   /** −1 if the brokers are too old to report it. */
   readonly leaderEpoch: LeaderEpoch;
@@ -2967,7 +2970,7 @@ declare class MetadataCache {
   /** Empty before the first answer. */
   get brokers(): readonly BrokerMetadata[];
   broker(nodeId: NodeId): BrokerMetadata | undefined;
-  /** Whether a broker, or a thread of it that leads a partition, is at this address. */
+  /** Whether this address is a broker's main port, or the direct port of a partition's leader. */
   isAt({ host, port }: Endpoint): boolean;
   topic(name: string): TopicMetadata | undefined;
   /** The error code that the last answer gave for a topic; NONE when it had none. */
@@ -2981,7 +2984,7 @@ declare class MetadataCache {
   update(response: MetadataResponse): void;
   /** @returns whether the hint was newer than the cache */
   applyLeaderHint({ topic, partition, leader, leaderEpoch }: LeaderHint): boolean;
-  /** Brokers named beside a leader hint, which may be newer than the last metadata. */
+  /** Adds the brokers that an answer lists with its leader hints. The last metadata may not have them yet. */
   addBrokers(brokers: readonly BrokerMetadata[]): void;
 }
 interface ClusterOptions$1 extends ClientOptions {
@@ -2991,7 +2994,7 @@ interface ClusterOptions$1 extends ClientOptions {
   readonly kind?: ClientIdentity['kind'];
 }
 interface ClusterRequestOptions {
-  /** Requests of different lanes never wait for each other; default: the lane that all share. */
+  /** Each lane has its own connections, so its requests never wait for another lane's. Default: the shared lane. */
   readonly lane?: string | undefined;
   /** Default: `requestTimeoutMs` of the client. */
   readonly timeoutMs?: number | undefined;
@@ -3030,15 +3033,18 @@ declare class Cluster {
   topic(name: string, scope: CallScope): Promise<TopicMetadata>;
   /** The address for a partition's requests; undefined while no leader is known. */
   route(topic: string, partition: number): Endpoint | undefined;
-  /** One try at one address. */
+  /** Sends a request to one address, without retries. */
   request<Name extends ApiName>(endpoint: Endpoint, api: Name, body: RequestInputOf<Name>, options?: ClusterRequestOptions): Promise<ResponseOf<Name>>;
   /** An open connection to one address. */
   link(endpoint: Endpoint, { lane, signal }?: ClusterRequestOptions): Promise<Link>;
-  /** One try at whichever broker can be reached, open connections first. */
+  /** Sends a request to any reachable broker, without retries. Prefers brokers with an open connection. */
   requestAny<Name extends ApiName>(api: Name, body: RequestInputOf<Name>, { signal, timeoutMs }?: Omit<ClusterRequestOptions, 'lane'>): Promise<ResponseOf<Name>>;
   /** Marks the last answer as unhelpful. Its broker may be cut off, so other brokers are asked first from now on. */
   doubtLastAnswer(): void;
-  /** One try at the active controller, or at any broker (which forwards) while it is not known. */
+  /**
+   * Sends a request to the active controller, without retries. If the controller is unknown, sends it to any broker,
+   * which forwards it.
+   */
   requestController<Name extends ApiName>(api: Name, body: RequestInputOf<Name>, signal: AbortSignal): Promise<ResponseOf<Name>>;
   /**
    * Runs `attempt` until it succeeds, fails for good, times out or is aborted. Errors that point to stale metadata
@@ -3051,8 +3057,8 @@ declare class Cluster {
   close(): void;
 }
 /**
- * `read_committed`: records of open and aborted transactions don't count, so that the log ends where the first open transaction
- * begins, at its last stable offset. `read_uncommitted`: all records do.
+ * `read_committed` ignores the records of open and aborted transactions. The log then ends at its last stable offset,
+ * where the first open transaction begins. `read_uncommitted` counts all records.
  */
 type IsolationLevel = 'read_committed' | 'read_uncommitted';
 /**
@@ -3088,7 +3094,7 @@ interface BrokerDescription extends BrokerMetadata {
 }
 interface ClusterDescription {
   readonly clusterId: string;
-  /** The active controller, or a broker that reaches it; −1 while there is none. */
+  /** The active controller, or a broker that forwards requests to it; −1 while there is none. */
   readonly controllerId: NodeId;
   /** Sorted by id. */
   readonly brokers: readonly BrokerDescription[];
@@ -3138,9 +3144,9 @@ interface DeletedRecords extends TopicPartition {
 }
 interface FeatureDescription {
   readonly name: string;
-  /** The level that the cluster has settled on; 0: none yet. */
+  /** The level that the cluster has finalized; 0 if it has none yet. */
   readonly level: number;
-  /** The highest level that the broker that answered can run with. */
+  /** The highest level that the answering broker supports. */
   readonly supportedLevelMax: number;
 }
 interface ReplicaDescription extends TopicPartition {
@@ -3168,7 +3174,7 @@ interface ReplicaDescriptions {
 }
 interface PartitionDescription {
   readonly partition: number;
-  /** `NO_NODE` while there is none. */
+  /** `NO_NODE` while the partition has no leader. */
   readonly leader: NodeId;
   readonly leaderEpoch: LeaderEpoch;
   /** The preferred leader first. */
@@ -3184,10 +3190,10 @@ interface PartitionDescription {
 }
 interface TopicDescription {
   readonly name: string;
-  /** Zero where the broker does not give ids (Metadata before v10). */
+  /** Zero if the broker does not report topic ids (Metadata before v10). */
   readonly topicId: Uuid;
   readonly isInternal: boolean;
-  /** By partition number, without holes. */
+  /** Indexed by partition number, without gaps. */
   readonly partitions: readonly PartitionDescription[];
 }
 /** Whether the ISR is smaller than the replica set. Replicas that are being added do not count yet. */
@@ -3253,7 +3259,7 @@ interface QuorumDescription {
   /** The active controller. */
   readonly leaderId: NodeId;
   readonly leaderEpoch: LeaderEpoch;
-  /** Records below are committed: a majority of the voters has them. */
+  /** Records below this offset are committed: a majority of the voters has them. */
   readonly highWatermark: Offset;
   readonly voters: readonly QuorumReplica[];
   /** Replicas without a vote: brokers, and controllers that have not been added. */
@@ -3266,7 +3272,10 @@ interface VoterKey {
   readonly directoryId: string;
 }
 interface NewVoter extends VoterKey {
-  /** Addresses at which the other controllers reach it; at least one. `name` is the listener's, by default `CONTROLLER`. */
+  /**
+   * Addresses at which the other controllers reach this one; at least one. `name` is the listener's name, by default
+   * `CONTROLLER`.
+   */
   readonly endpoints: readonly (Endpoint & {
     readonly name?: string | undefined;
   })[];
@@ -3466,7 +3475,7 @@ export declare class Admin {
   [Symbol.asyncDispose](): Promise<void>;
 }
 /**
- * @param bootstrap one text or a list of texts, each with one or more addresses separated by commas
+ * @param bootstrap a string or a list of strings, each with one or more addresses separated by commas
  * @throws ConfigError naming the address that cannot be read
  */
 export declare function parseBootstrap(bootstrap: string | readonly string[] | undefined): readonly Endpoint[];
@@ -3536,8 +3545,8 @@ export declare class ConnectionError extends MillraceError {
   constructor(message: string, cause?: unknown, wasOpen?: boolean);
 }
 /**
- * Client and broker don't accept each other, and trying again doesn't help. `code` is `TLS` for certificates and for a
- * mix-up of TLS and plaintext ports, `SASL` for logins.
+ * The client rejected the broker, or the broker rejected the client, and trying again doesn't help. `code` is `TLS` for
+ * certificates and for a mix-up of TLS and plaintext ports, `SASL` for logins.
  */
 export declare class AuthenticationError extends MillraceError {
   static readonly [KIND] = "AuthenticationError";
@@ -3620,7 +3629,7 @@ declare class MessagingTracer {
   #private;
   /**
    * @returns null when tracing is off
-   * @throws ConfigError when the API can't be loaded, or the option is something else
+   * @throws ConfigError when the API can't be loaded, or `tracing` is neither a boolean nor the API module
    */
   static of({ tracing }: TracingOptions, clientId: string): MessagingTracer | null;
   private constructor();
@@ -3707,7 +3716,7 @@ export declare function json(): Serde<unknown>;
  * ```
  */
 export declare function json<Schema extends StandardSchema>(schema: Schema, options?: JsonOptions): Serde<SchemaOutput<Schema>, SchemaInput<Schema>>;
-/** JSON of type `T` without a check at run time: for trusted topics and the last microsecond. */
+/** JSON of type `T` without a check at run time: for trusted topics, when every microsecond counts. */
 export declare function json<T>(): Serde<T>;
 /** `Key` and `Value` are what consumers get; `KeyInput` and `ValueInput` what producers pass. `Name` tells topics apart. */
 interface Topic<Key, Value, KeyInput = Key, ValueInput = Value, Name extends string = string> {
@@ -3715,7 +3724,7 @@ interface Topic<Key, Value, KeyInput = Key, ValueInput = Value, Name extends str
   readonly key: Serde<Key, KeyInput>;
   readonly value: Serde<Value, ValueInput>;
 }
-/** A topic with plain bytes as keys and values. A bare topic name stands for one. */
+/** A topic with plain bytes as keys and values. Passing a bare topic name means this kind of topic. */
 type RawTopic = Topic<Buffer | null, Buffer | null, RawInput, RawInput>;
 interface TopicSerdes<Key, Value, KeyInput, ValueInput> {
   /** Default: `raw()`, that is strings, bytes or null. */
@@ -3795,7 +3804,7 @@ type Problem = {
   readonly afterMs: number;
   readonly last: Problem | null;
 } |
-/** A closing member has given its last commit up, because no broker answers. */
+/** A closing member has given up its last commit, because no broker answers. */
 {
   readonly kind: 'unreachable';
   readonly last: Problem;
@@ -4035,8 +4044,8 @@ declare class RecordBatchView {
   get baseTimestamp(): TimestampMs;
   get maxTimestamp(): TimestampMs;
   /**
-   * −1 if the producer is not idempotent. Inexact beyond 2^53, but brokers count from 0 and only test servers use such
-   * ids.
+   * −1 if the producer is not idempotent. An id beyond 2^53 loses precision, but brokers assign ids from 0 upward, and
+   * only test servers use such large ones.
    */
   get producerId(): ProducerId;
   get producerEpoch(): ProducerEpoch;
@@ -4186,9 +4195,9 @@ declare class ReadReplica {
   onNamed(follower: NodeId, leader: NodeId, expiresAtMs: number): void;
   /** Drops a follower that is no longer a good choice. @returns the follower for the next fetch; undefined for the leader */
   choose({ topic, partition }: TopicPartition, metadata: MetadataCache, nowMs: number): BrokerMetadata | undefined;
-  /** The leader chooses again. */
+  /** Drops the follower, so that the next fetch goes to the leader, which may name a follower again. */
   forget(): void;
-  /** The leader serves the partition itself for a while. */
+  /** Drops the follower, and reads from the leader for `AVOID_MS`. */
   avoid(nowMs: number): void;
 }
 declare class PartitionCursor {
@@ -4202,7 +4211,7 @@ declare class PartitionCursor {
   seekCount: number;
   /** The leader epochs of what was delivered lately, oldest first. */
   epochs: readonly EpochStart[];
-  /** Where reading began, if that was the end of the log; else −1. */
+  /** The offset at which reading began if the start was `end`; −1 for any other start. */
   startOffset: number;
   /** Whether the position has ever moved over a record. */
   hasDelivered: boolean;
@@ -4212,7 +4221,7 @@ declare class PartitionCursor {
   position: number;
   /** Where the next fetch starts. */
   fetchOffset: number;
-  /** First offset that is not delivered any more; Infinity: read on for ever. */
+  /** Reading stops before this offset; Infinity if it never stops. */
   endOffset: number;
   /** The end of the readable records at the last fetch: high watermark or last stable offset. −1 until a broker reports it. */
   readableEnd: number;
@@ -4232,7 +4241,7 @@ declare class PartitionCursor {
   isSlow: boolean;
   /** Sequence number of the last fetch in which this partition came first. */
   lastTurn: number;
-  /** Failures in a row, since when, and when to try again; on the monotonic clock. */
+  /** Consecutive failures, the time of the first, and the time of the next try. Times are on the monotonic clock. */
   failures: number;
   failingSinceMs: number;
   retryAtMs: number;
@@ -4246,11 +4255,14 @@ declare class PartitionCursor {
   get until(): Position | null;
   /** Whether its group has stopped it. */
   get isStopped(): boolean;
-  /** Nothing of it is delivered for now. */
+  /** Whether delivery is paused, by the application or by the group. */
   get isPaused(): boolean;
   /** Nothing more will be delivered, except after a seek. */
   get isFinished(): boolean;
-  /** Records between an offset and the end of what may be read; null while either is unknown, or the end is old. */
+  /**
+   * Records between an offset and the end of what may be read; null while either is unknown, or the reported end is
+   * stale.
+   */
   lagFrom(offset: number, nowMs: number): number | null;
   onReadableEnd(offset: number, atMs: number): void;
   canFetch(nowMs: number): boolean;
@@ -4273,7 +4285,10 @@ declare class PartitionCursor {
   readOn(): void;
   remove(): void;
   seek(to: Position): void;
-  /** The log was truncated at `offset`: forgets all from there on. @param epoch leader epoch of the last record before it */
+  /**
+   * The log was truncated at `offset`: forgets everything fetched from that offset on.
+   * @param epoch leader epoch of the last record before it
+   */
   goBackTo(offset: number, epoch: LeaderEpoch): void;
   /** The requested start, unless it is an offset or records were already fetched. Used again after OFFSET_OUT_OF_RANGE. */
   get symbolicStart(): Position | null;
@@ -4356,9 +4371,9 @@ declare class OpenBatch<Key, Value> {
   readonly source: MessageSource<Key, Value>;
   readonly sizeInBytes: number;
   readonly isControl: boolean;
-  /** First offset of interest: the reader's position when the batch was opened, if that lies inside. */
+  /** The first offset to deliver: the batch's base offset, or the reader's position at opening if that is higher. */
   readonly firstOffset: number;
-  /** The offset after the last one of interest. */
+  /** The offset after the last one to deliver. */
   readonly endOffset: number;
   readonly leaderEpoch: LeaderEpoch;
   /** The offset after the last message that was taken out. */
@@ -4368,15 +4383,15 @@ declare class OpenBatch<Key, Value> {
   constructor(cursor: PartitionCursor, source: MessageSource<Key, Value>, records: RecordReader, stored: StoredBatch, offset?: number, endOffset?: number);
   /** Whether its messages are being taken out, or have been validated. */
   get isBegun(): boolean;
-  /** True after a seek, or when the partition has gone: nothing of the batch has to be finished any more. */
+  /** True after a seek, or once the partition is removed. The batch's messages then no longer need to be finished. */
   get isSuperseded(): boolean;
   /** The same records once more, from `offset` up to `endOffset`. */
   slice(offset: number, endOffset: number): OpenBatch<Key, Value>;
-  /** False after a seek or pause: the rest of the batch is of no interest. */
+  /** False after a seek or pause: the rest of the batch is not delivered. */
   get isWanted(): boolean;
   /** @returns null after the last message @throws CorruptBatchError */
   next(): Message<Key, Value> | null;
-  /** Decodes all messages before the first `next`, for as long as they are needed. Never rejects. */
+  /** Decodes all messages before the first `next`, and stops early if `isNeeded` returns false. Never rejects. */
   validate(isNeeded: () => boolean): Promise<void>;
 }
 /** @example `for await (const batch of reader.batches()) for (const { value } of batch) sum += value.delay` */
@@ -4407,13 +4422,13 @@ interface ReaderStatus {
   readonly lag: number | null;
   /** What the reader is waiting for, other than new records. Empty when all is well. */
   readonly waiting: readonly ReaderWait[];
-  /** The last time that a position was gone and reading went on elsewhere; null: never. */
+  /** The last reset, in which the position was no longer in the log and reading continued elsewhere; null if none. */
   readonly lastReset: ReaderReset | null;
 }
 interface GroupReaderStatus extends ReaderStatus {
   /** Whether the member is in a generation of its group, with a session that is known to be alive. */
   readonly joined: boolean;
-  /** Null while it has none. */
+  /** Null while the member has no id. */
   readonly memberId: string | null;
   /** When the group last stored offsets of this member; null: never. */
   readonly lastCommitAt: number | null;
@@ -4429,7 +4444,7 @@ interface ReaderReset {
   readonly at: number;
   readonly topic: string;
   readonly partition: number;
-  /** The position that was gone. */
+  /** The offset that was no longer in the log. */
   readonly offset: number;
   /** Where reading continued: an end of the log, or the offset at which the log was truncated. */
   readonly to: 'earliest' | 'latest' | number;
@@ -4437,7 +4452,7 @@ interface ReaderReset {
 type AnyBatch = OpenBatch<unknown, unknown>;
 /** One loop's message or batch. It is written for each message, so it has plain fields and no methods. */
 interface Hand {
-  /** Null: the hand is empty. */
+  /** The batch of the message that the loop is working on; null if it has none. */
   batch: AnyBatch | null;
   /** The first unfinished offset. A manual commit advances it. */
   offset: number;
@@ -4457,26 +4472,26 @@ interface InHandOptions {
   readonly repeat: (batch: AnyBatch, offset: number, endOffset: number) => void;
   /** The first offset of each range that awaits redelivery. */
   readonly repeatsOf: (cursor: PartitionCursor) => number[];
-  /** A later loop continues after an unfinished message. */
+  /** Called when a later loop skips an unfinished message and continues after it. */
   readonly onPassed: (cursor: PartitionCursor, offset: number, wasLeftTwice: boolean) => void;
-  /** A message of a stopped partition is not in hand any more. */
+  /** Called when a loop finishes or abandons a message of a stopped partition. */
   readonly onDrained: () => void;
 }
 declare class MessagesInHand {
   #private;
   constructor(options: InHandOptions);
-  /** Whether there was a loop, and all loops have exited. */
+  /** Whether at least one loop has started, and all loops have exited. */
   get isLeft(): boolean;
-  /** What the only loop holds; null if it holds nothing, or if there are several loops. */
+  /** The position of the message or batch in hand; null if the loop holds nothing, or if there are several loops. */
   get only(): (TopicPartition & {
     readonly endOffset: number;
     readonly signal: AbortSignal | undefined;
   }) | null;
   /** A loop begins. */
   open(): Hand;
-  /** The loop asks for more, so it has finished what it had. */
+  /** The loop asks for more, so it has finished its previous message or batch. */
   onNext(hand: Hand): void;
-  /** The loop exited, perhaps by an error: an iterator can't tell. */
+  /** The loop exited. An iterator can't tell whether by `break` or by an error. */
   close(hand: Hand): void;
   /** The first offset of each range of a partition that was handed out and is not finished. */
   unfinished(cursor: PartitionCursor): number[];
@@ -4491,22 +4506,25 @@ declare class MessagesInHand {
   confirmAll(): void;
   /** Whether a loop is working on a message of the partition. */
   isHolding(cursor: PartitionCursor): boolean;
-  /** How long no loop has asked for more, or one loop has held the same message. Its precision is the interval between calls. */
+  /**
+   * How long the application has been busy: the time since any loop asked for more, or the longest that one loop has
+   * held the same message. It is only as precise as the interval between calls.
+   */
   busyMs(isAwaited: boolean): number;
 }
 /** Says which partitions a reader reads, and when. */
 interface PartitionSource {
   /** Called once, before anything else. */
   attach(controls: ReaderControls): void;
-  /** Whether partitions of this topic may come. */
+  /** Whether this source may assign partitions of the topic to the reader. */
   includes(topic: string): boolean;
-  /** Called before the first message. Partitions may come and go at any time afterwards. */
+  /** Called before the first message. Afterwards, the source may add and remove partitions at any time. */
   join(): Promise<void>;
   /** Messages are about to be delivered after a wait. Timers that are overdue may not have run yet. */
   onTurn(): void;
   /** A loop has finished or abandoned a message of a stopped partition. */
   onProgress(): void;
-  /** A partition's topic has another id now. */
+  /** A partition's topic has a new id, so it was deleted and created again. */
   onOtherTopic(): void;
 }
 interface PartitionStart {
@@ -4514,7 +4532,7 @@ interface PartitionStart {
     readonly offset: number;
     readonly leaderEpoch: LeaderEpoch;
   };
-  /** The topic that the start belongs to; zero where brokers give no ids. */
+  /** Id of the topic that `start` refers to; zero if brokers report no topic ids. */
   readonly topicId: Uuid;
   /** Aborts when another member may read the partition. */
   readonly lost: AbortSignal;
@@ -4530,7 +4548,7 @@ interface ReaderControls {
   onFirstAssignment(): void;
   /** Ends this loop and every later one with the error. */
   fail(error: Error): void;
-  /** Ends the next loop that asks with the error. */
+  /** Throws the error in the next loop that asks for a message. Later loops can continue. */
   interrupt(error: Error): void;
   /** How long the application has been busy with one message, or has not asked for more; 0 while it waits. */
   busyMs(): number;
@@ -4538,7 +4556,7 @@ interface ReaderControls {
 declare class Patience {
   /** After this long, a loop gets the error; Infinity: never. */
   readonly giveUpMs: number;
-  /** What the start of the reader waits for; null: nothing. */
+  /** What the reader is waiting for while it starts; null if it is not waiting. */
   wait: (Omit<ReaderWait, 'since'> & {
     readonly sinceMs: number;
   }) | null;
@@ -4696,7 +4714,7 @@ declare class MemberDriver implements PartitionSource {
    */
   close(waitMs: number): Promise<void>;
 }
-/** A message, or the last of a batch, to commit up to. */
+/** What `commit` commits up to: a message, or a batch, which stands for its last message. */
 type Processed<Key, Value> = Message<Key, Value> | MessageBatch<Key, Value>;
 interface GroupReaderOptions {
   readonly clock: Clock;
@@ -4736,8 +4754,8 @@ export declare class GroupReader<Key, Value, Item = Message<Key, Value>, Batch =
    * passes a message that another loop has not finished: the rest follows when that loop is done. Without `upTo`, a
    * batch that is being read counts up to the last message taken out of it.
    *
-   * @throws MillraceError `PARTITION_LOST` if this member no longer has the partition; after any other error it still
-   * has it
+   * @throws MillraceError `PARTITION_LOST` if this member no longer has the partition; after any other error, the
+   * member still has the partition
    */
   commit(upTo?: Processed<Key, Value>): Promise<void>;
   /** Stops delivering these partitions (default: all) until `resume`. The member keeps them, and a pause outlives rebalances. */
@@ -4905,12 +4923,15 @@ export declare class Consumer {
    * @example `for await (const message of reader) await consumer.traced(message, () => bill(message.value))`
    */
   traced<Result>(message: Processable, work: () => Result): Promise<Awaited<Result>>;
-  /** Ends all readers, leaves groups, and closes the connections. Inside a group's callback, it does not wait for that. */
+  /**
+   * Ends all readers, leaves groups, and closes the connections. Called from a group's callback, it starts the close
+   * and returns at once.
+   */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
 /**
- * An object, a `Map`, the `Headers` of fetch, or the headers of a consumed message. A name may occur more than once: then
+ * An object, a `Map`, the Fetch API's `Headers`, or the headers of a consumed message. To use a name more than once,
  * pass a list.
  */
 type HeadersInput = Readonly<Record<string, HeaderValue>> | Iterable<HeaderEntry>;
@@ -5142,7 +5163,7 @@ declare class ConfigsImage {
     name: string;
     entries: ConfigEntries;
   }>;
-  /** For the delta, which replays into it. */
+  /** The underlying map, from which a delta builds the next image. */
   map(): PersistentMap<ConfigEntries>;
 }
 interface BrokerEndpoint {
@@ -5246,7 +5267,7 @@ declare class TopicsImage {
   candidatePartitions(broker: NodeId): IterableIterator<LocatedPartition>;
   /** Unordered. The cost is proportional to their number. */
   leaderlessPartitions(): IterableIterator<LocatedPartition>;
-  /** For the delta, which replays into them. */
+  /** The underlying maps, from which a delta builds the next image. */
   maps(): {
     readonly byName: PersistentMap<TopicImage>;
     readonly byId: PersistentMap<TopicImage>;
@@ -5311,11 +5332,11 @@ declare class ConfigsDelta {
   /** Ids of brokers in decimal; the empty name stands for all brokers. */
   get changedBrokers(): ReadonlySet<string>;
   replayConfig(record: MetadataRecordOf<'ConfigRecord'>): void;
-  /** The configuration of a topic goes with it. */
+  /** Removing a topic also removes its configuration. */
   replayTopicRemoved(name: string): void;
   apply(): ConfigsImage;
 }
-/** What became of one topic that exists after the delta. */
+/** The changes to one topic that exists after the delta. */
 interface TopicDelta {
   readonly name: string;
   readonly id: Uuid;
@@ -5330,7 +5351,7 @@ declare class TopicsDelta {
   get isEmpty(): boolean;
   /** Created and changed topics by id. */
   get changed(): ReadonlyMap<Uuid, TopicDelta>;
-  /** Topics of the base that are gone, as they were. */
+  /** The deleted topics, as they were in the base image. */
   get deleted(): ReadonlyMap<Uuid, TopicImage>;
   /** @returns the name of a topic that exists after what has been replayed so far */
   nameOf(id: Uuid): string | undefined;
@@ -5423,7 +5444,7 @@ declare class VoterSet {
   get(id: NodeId): Voter | undefined;
   /** Whether this replica, on this disk, is a voter. */
   has(replica: ReplicaKey): boolean;
-  /** With the voter added, or put in the place of the one with its id. */
+  /** Returns a new set that includes `voter`. It replaces any voter with the same id. */
   with(voter: Voter): VoterSet;
   without(id: NodeId): VoterSet;
 }
@@ -5466,7 +5487,7 @@ declare class MetadataQuorum {
   start(): void;
   /** The committed image, as applied here. Its `controllerId` is the last known leader. */
   get image(): MetadataImage;
-  /** The image, and the log's offset after it. */
+  /** The committed image, and the offset after its last record. */
   current(): {
     readonly image: MetadataImage;
     readonly endOffset: Offset;
@@ -5524,14 +5545,14 @@ export declare class StartupError extends Error {
   static [Symbol.hasInstance](value: unknown): boolean;
 }
 type ProcessRole = 'broker' | 'controller';
-/** A node that serves. */
+/** A node that has started. */
 interface RunningNode extends AsyncDisposable {
   readonly nodeId: NodeId;
   readonly clusterId: string;
   readonly roles: readonly ProcessRole[];
   /** Absolute path. */
   readonly dataDirectory: string;
-  /** Where clients connect, as `host:port` with the port that was bound; null without the broker's role. */
+  /** Where clients connect, as `host:port` with the port that was bound; null if the node is not a broker. */
   readonly bootstrap: string | null;
   /** Where this controller listens, as `host:port`; null when others need not reach it. */
   readonly controllerListener: string | null;
@@ -5549,13 +5570,13 @@ interface RunningNode extends AsyncDisposable {
   close(): Promise<void>;
 }
 interface ClusterOptions {
-  /** How many; 3 when left out. Their ids are 101, 102, … */
+  /** Number of controllers; 3 by default. Their ids are 101, 102, … */
   readonly controllers?: number;
-  /** How many; 3 when left out. Their ids are 1, 2, … */
+  /** Number of brokers; 3 by default. Their ids are 1, 2, … */
   readonly brokers?: number;
   /** Parent of the nodes' data folders; it is kept after closing. Default: a temporary folder. */
   readonly data?: string;
-  /** For every node: key and value, as in docs/config.md. */
+  /** Settings for every node, with the keys of docs/config.md. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
   /** Silent when left out. */
   readonly log?: Logger$1;
@@ -5567,7 +5588,7 @@ interface ClusterNode {
   readonly listen: string;
   /** Data folder. */
   readonly data: string;
-  /** Null while it does not run. */
+  /** Null while the node is stopped. */
   readonly server: RunningNode | null;
 }
 interface RunningCluster extends AsyncDisposable {
@@ -5604,20 +5625,20 @@ interface ServerOptions {
   /** Keys of docs/config.md with their values: these win over file and environment. */
   readonly settings?: Settings;
   readonly configFile?: string;
-  /** Variables MILLRACE_…; none when left out. */
+  /** Environment variables named MILLRACE_…; none when left out. */
   readonly environment?: Readonly<Record<string, string | undefined>>;
   /** Silent when left out. */
   readonly log?: Logger$1;
 }
 /**
- * Starts a server in this process, with a broker's defaults: alone it is a whole cluster, with `process.roles` and
- * `controller.quorum.voters` it is part of one.
+ * Starts a server in this process, with a broker's defaults. By default it is a single-node cluster; with
+ * `process.roles` and `controller.quorum.voters` it joins a larger one.
  * @throws StartupError when it cannot start: configuration, data folder, address
  */
 export declare function startServer(options: ServerOptions): Promise<RunningServer>;
 /**
- * Starts a server for a test: in milliseconds, on this thread, in a temporary folder that goes away with it unless
- * `log.dirs` names one.
+ * Starts a server for a test, on this thread and within milliseconds. Unless `log.dirs` is set, its data is in a
+ * temporary folder that is removed when the server closes.
  *
  * @example
  * ```ts
