@@ -141,7 +141,7 @@ export class ReplicaLog {
   }
 
   /**
-   * The latest offset at which the logs can diverge, given the leader's end of an epoch. More rounds may follow (KIP-279).
+   * The offset to truncate to, given where an epoch ends on the leader. The next fetch may cause another truncation (KIP-279).
    */
   truncationOffset(leaderEnd: EpochEnd): Offset {
     const { epoch, endOffset } = leaderEnd

@@ -101,7 +101,7 @@ export class Fetcher {
   readonly #leaders = new Map<string, LeaderRequests>()
   #reservedBytes = 0
   #turns = 0
-  /** When a quiet leader last caused a metadata check. */
+  /** When metadata was last refreshed because a leader had returned no records for `QUIET_MS`. */
   #doubtedAtMs = -Infinity
   #isWanted = false
   #timer: TimerId | null = null

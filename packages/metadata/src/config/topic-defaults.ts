@@ -98,7 +98,7 @@ function brokerKey(topicKeyName: string, chain: readonly SynonymDeclaration[], i
   const synonym = chain[index]!
   const next = chain[index + 1]
   const note = synonym.note === undefined ? '' : ` ${synonym.note}`
-  const text = `${topicKey.text} For topics that do not set ${topicKeyName}.${note}`
+  const text = `${topicKey.text} This is the default for topics that do not set ${topicKeyName}.${note}`
   if (synonym.in !== undefined && synonym.default !== undefined) {
     return intKey({ default: synonym.default, min: topicKey.min!, unit: synonym.in, text })
   }

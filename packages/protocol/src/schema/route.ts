@@ -9,7 +9,7 @@ export interface ServedBy {
     | 'partition-shard'
     /** All shards, each for its own part. Needs `route.merge`. */
     | 'every-shard'
-    /** The coordinators that `route.key` or `route.split` selects; without either, all on this broker. */
+    /** The coordinators that `route.key` or `route.split` selects; without either, every coordinator on this broker. */
     | 'group-coordinator'
     /** The broker forwards the request unchanged. */
     | 'active-controller'

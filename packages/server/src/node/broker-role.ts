@@ -66,7 +66,7 @@ export class BrokerRole {
     const { env, signal } = this.#options
     const onAbort = (): void => this.giveUp(signal!.reason as Error)
     signal?.addEventListener('abort', onAbort, { once: true })
-    // Start even if already aborted: the broker's own cleanup leaves the folder as it was.
+    // The broker starts even after an abort, so that its own cleanup runs and leaves the folder as it was.
     if (signal?.aborted === true) onAbort()
     this.#armTimeout()
     const starting = this.#broker.start()

@@ -225,7 +225,7 @@ export class LogAppender {
     return baseOffset
   }
 
-  /** Kafka's conditions: size, time between the first and this batch, full indexes, offsets too far from the base. */
+  /** As in Kafka, a new segment starts if this one would get too large or too old, an index is full, or a relative offset would overflow. */
   #rollFor(bytes: number, settings: LogConfig): void {
     const { active } = this.#segments
     if (active.sizeBytes === 0) return

@@ -39,8 +39,7 @@ export class ReplicaFetcher implements ReplicaFetches {
   /** By leader and port. */
   readonly #links = new Map<string, LeaderLink>()
   /**
-   * Each replica's route. The map is weak because `cancel` never removes a replica that stops during a flush: it has no
-   * fetch to cancel.
+   * Each replica's route. The map is weak because `cancel` is not called for a replica that stops during a flush.
    */
   #routes = new WeakMap<FetchingReplica, Route>()
   readonly #held: HeldFetches
