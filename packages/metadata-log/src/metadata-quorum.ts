@@ -332,7 +332,7 @@ export class MetadataQuorum {
 
   #dispatch(...events: readonly RaftEvent[]): void {
     if (this.#failure !== null || !this.#isStarted) return
-    this.#events.push(...events)
+    for (const event of events) this.#events.push(event)
     if (this.#isStepping) return
     this.#isStepping = true
     for (let event = this.#events.shift(); event !== undefined; event = this.#events.shift()) {

@@ -150,7 +150,7 @@ export class CommitApplier {
         if ('kind' in batch) throw unreadable(log, batch.offset, batch.reason)
         this.#voters = votersIn(batch.control) ?? this.#voters
         delta.replayAll(batch.records)
-        records.push(...batch.records)
+        for (const record of batch.records) records.push(record)
         position = { lastOffset: batch.lastOffset, epoch: batch.epoch, timestampMs: batch.timestampMs }
       }
       appliedBytes = bytes.length

@@ -163,7 +163,7 @@ export class PartitionQueue {
     const expired = this.#batches.filter(isExpired)
     if (expired.length === 0) return expired
     if (expired.at(-1) === this.#batches.at(-1)) this.#isOpen = false
-    this.#batches.splice(0, this.#batches.length, ...this.#batches.filter((batch) => !isExpired(batch)))
+    for (const batch of this.#batches.splice(0)) if (!isExpired(batch)) this.#batches.push(batch)
     // A batch that was sent either leaves a gap or was stored, and we can't tell which.
     if (expired.some((batch) => batch.sequence !== null)) this.sequence.onGap()
     return expired

@@ -345,7 +345,7 @@ export class Flusher {
     }
     if (noSpace !== null) this.#serve(waiters, noSpace)
     else if (generation === this.#generation) this.#serve(waiters, null)
-    else this.#waiting.unshift(...waiters)
+    else this.#waiting = [...waiters, ...this.#waiting]
     this.#maybeStartRound()
   }
 

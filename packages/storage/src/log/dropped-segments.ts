@@ -37,7 +37,7 @@ export class DroppedSegments {
 
   add(segments: readonly Segment[]): void {
     closeSegments(segments)
-    this.#waiting.push(...segments)
+    for (const segment of segments) this.#waiting.push(segment)
   }
 
   /** The segments to rename once the next checkpoint of the log start offset is durable. */

@@ -67,14 +67,14 @@ export class StagedBatches {
 
   /** Writes the rest in calls of bounded size, and continues after short writes. */
   #writeRest(segment: Segment, position: number, written: number): void {
+    const chunks = this.#chunks
     let done = written
-    const rest = dropBytes(this.#chunks, written)
-    while (rest.length > 0) {
-      const call = takeBytes(rest, CALL_BYTES_MAX)
-      const count = this.#disk.pwritev(segment.file, call, position + done)
+    let first = skipBytes(chunks, 0, written)
+    while (first < chunks.length) {
+      const count = this.#disk.pwritev(segment.file, takeBytes(chunks, first), position + done)
       if (count === 0) throw new DiskError('EIO', segment.logPath, 'write nothing to')
       done += count
-      rest.splice(0, rest.length, ...dropBytes(rest, count))
+      first = skipBytes(chunks, first, count)
     }
   }
 
@@ -88,22 +88,21 @@ export class StagedBatches {
   }
 }
 
-/** The chunks without their first `bytes`. */
-function dropBytes(chunks: readonly Uint8Array[], bytes: number): Uint8Array[] {
+/** Skips `bytes` from chunk `first` on, and shortens the chunk in which they end. @returns the index of the first chunk that is left */
+function skipBytes(chunks: Uint8Array[], first: number, bytes: number): number {
   let left = bytes
-  let index = 0
+  let index = first
   while (index < chunks.length && chunks[index]!.length <= left) left -= chunks[index++]!.length
-  const rest = chunks.slice(index)
-  if (left > 0) rest[0] = rest[0]!.subarray(left)
-  return rest
+  if (left > 0) chunks[index] = chunks[index]!.subarray(left)
+  return index
 }
 
-/** The first `bytes` of the chunks, limited to the number of chunks that one call takes. */
-function takeBytes(chunks: readonly Uint8Array[], bytes: number): Uint8Array[] {
+/** As much of the chunks from `first` on as one call takes. */
+function takeBytes(chunks: readonly Uint8Array[], first: number): Uint8Array[] {
   const taken: Uint8Array[] = []
-  let left = bytes
-  for (const chunk of chunks) {
-    if (left === 0 || taken.length === CALL_CHUNKS_MAX) break
+  let left = CALL_BYTES_MAX
+  for (const chunk of chunks.slice(first, first + CALL_CHUNKS_MAX)) {
+    if (left === 0) break
     taken.push(chunk.subarray(0, left))
     left -= Math.min(left, chunk.length)
   }
