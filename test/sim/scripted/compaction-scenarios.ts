@@ -44,6 +44,8 @@ const deletedKey: ScriptedScenario = {
     // The active segment is never compacted. This write rolls it.
     write('b', '1')
     world.runFor(CLEANED_MS)
+    // Without the tombstone, the late replica would have to copy the whole log again.
+    assert([...client.read('data').values()].includes(''), 'the tombstone went while a replica lacked it')
     late.start()
     requireAllInSync(cluster)
     client.reassignSoon('data', [late.id])()

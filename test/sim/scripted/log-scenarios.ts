@@ -15,7 +15,7 @@ import {
 const CHECKPOINT_MS = 6000
 /** Long enough for what was sent to be stored, and for an answer to be lost. */
 const STORED_MS = 400
-/** Short, so that a retention check runs while a truncation's checkpoint is being written. */
+/** Short, so that the cleaner or a retention check runs while a truncation's checkpoint is being written. */
 const LOOK_MS = 20
 const SLOW_MS = 200
 const ROUNDS = 4
@@ -109,11 +109,17 @@ const madeAgainWhileBegun: ScriptedScenario = {
 const rolledInCut: ScriptedScenario = {
   id: 'rolled-while-cut',
   title: 'what is appended after a cut is there after a restart, although segment.ms was over meanwhile',
-  shape: { controllers: 1, brokers: 2, retentionCheckMs: LOOK_MS },
+  shape: { controllers: 1, brokers: 2, cleanerMs: LOOK_MS },
   script(cluster) {
     const { world } = cluster
     const [client, other] = [new ScriptedClient(cluster), new ScriptedClient(cluster, 'other')]
-    client.createTopic('data', 1, 2, { 'segment.ms': '1' })
+    client.isKeyed = other.isKeyed = true
+    // Only the cleaner rolls a segment without an append.
+    client.createTopic('data', 1, 2, {
+      'segment.ms': '1',
+      'cleanup.policy': 'compact',
+      'max.compaction.lag.ms': '1',
+    })
     const kept = new Map<number, string>()
     for (let round = 0; round < ROUNDS; round += 1) {
       keep(kept, other, [`${round}.0`])

@@ -9,6 +9,8 @@ import { SimClient, type SimClientOptions } from '../workload/sim-client.ts'
 const CALL_MS = 60_000
 
 export class ScriptedClient {
+  /** Whether each value is also its record's key, as a compacted topic requires. */
+  isKeyed = false
   readonly #cluster: SimCluster
   readonly #client: SimClient
 
@@ -74,7 +76,11 @@ export class ScriptedClient {
   /** @returns a function that waits for the offsets */
   produceSoon(topic: string, values: readonly string[]): () => readonly number[] {
     return this.#begin(async ({ producer }) => {
-      const sent = await Promise.all(values.map((value) => producer.send(topic, { value, partition: 0 })))
+      const sent = await Promise.all(
+        values.map((value) =>
+          producer.send(topic, { key: this.isKeyed ? value : null, value, partition: 0 }),
+        ),
+      )
       return sent.map(({ offset }) => offset)
     })
   }
