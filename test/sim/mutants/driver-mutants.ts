@@ -21,7 +21,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'messages-overtake-votes',
     trap: 1,
-    foundBy: 'seed 2',
+    foundBy: 'seed 3',
     title: 'Messages are sent before the vote that they depend on is durable (barrier: epoch and vote)',
     edits: [
       {
@@ -76,7 +76,7 @@ export const driverMutants: readonly Mutant[] = [
   {
     id: 'snapshot-claims-less',
     trap: 10,
-    foundBy: 'seed 3',
+    foundBy: 'seed 5',
     title: 'A snapshot says that it ends one record before it does',
     edits: [
       {

@@ -7,7 +7,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     id: 'vote-told-before-durable',
     trap: 1,
-    foundBy: 'seed 2',
+    foundBy: 'seed 5',
     title: 'A vote is sent before it is on disk',
     edits: [
       {

@@ -59,7 +59,7 @@ export const topicMutants: readonly Mutant[] = [
   {
     id: 'records-of-nobody',
     trap: 0,
-    foundBy: 'scenario topic-made-again-after-power-cut',
+    foundBy: 'seed 53',
     title: 'Records that lost their topic id in a power cut are adopted by the current topic of that name',
     edits: [
       {
@@ -221,7 +221,7 @@ export const topicMutants: readonly Mutant[] = [
   {
     id: 'log-start-told-early',
     trap: 36,
-    foundBy: 'scenario deleted-records-after-power-cut',
+    foundBy: 'core scenario log-start-follows',
     title: 'A follower reports a log start that is not on disk yet, and DeleteRecords is answered',
     edits: [
       {
