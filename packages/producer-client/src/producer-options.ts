@@ -38,7 +38,8 @@ export interface ProducerOptions extends ClientOptions, TracingOptions {
   /** Requests in flight per broker. Default 5. One partition has at most 5 in flight, and 1 without idempotence. */
   readonly inFlightMax?: number | undefined
   /**
-   * Time from accepting a record to giving up on it, retries included. No try starts after that, but a try in flight
+   * Time from a batch's first record to giving up on the batch, retries included, so its later records get less, as in
+   * Kafka. No try starts after that, but a try in flight
    * gets up to `requestTimeoutMs` to finish. Default 120,000.
    */
   readonly deliveryTimeoutMs?: number | undefined
