@@ -13,7 +13,7 @@
 import { relative } from 'node:path'
 import { styleText } from 'node:util'
 import { refuseArguments, scriptArguments } from '../test/rig/script-arguments.ts'
-import { affectedBy, changedSince, importsOf } from './check/affected.ts'
+import { affectedBy, changedSince, importsOf, withPageTests } from './check/affected.ts'
 import type { Affected } from './check/affected.ts'
 import { command, logOf, root, vitest } from './check/step.ts'
 import type { Step, StepResult } from './check/step.ts'
@@ -118,7 +118,7 @@ function changes(): Affected | null {
     const { stderr, message } = error as Error & { stderr?: string }
     return refuse(`git can't compare with '${commit}': ${(stderr ?? message).trim()}`)
   }
-  const affected = affectedBy(changed, importsOf(root))
+  const affected = affectedBy(withPageTests(root, changed), importsOf(root))
   console.log(`files changed since ${commit}: ${changed.length}; steps: ${[...affected.keys()].join(', ')}`)
   return affected
 }

@@ -1,7 +1,7 @@
 /** Which steps and tests a change can affect. When in doubt, the answer is more. */
 import { execFileSync } from 'node:child_process'
-import { existsSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { existsSync, globSync, readFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
 
 /** The test paths of each step that has to run; an empty list stands for all of its tests. */
 export type Affected = ReadonlyMap<string, readonly string[]>
@@ -13,7 +13,6 @@ const ALWAYS = ['types', 'lint', 'format', 'tidy']
 const ALL = [...ALWAYS, 'unit', 'simulation', 'integration']
 /** The simulator runs none of their code. */
 const NOT_SIMULATED = new Set(['cli', 'examples', 'testkit'])
-const GUIDE_TEST = 'test/integration/consuming-guide.test.ts'
 
 export function affectedBy(changed: readonly string[], imports: Imports): Affected {
   const steps = new Map<string, Set<string> | 'all'>(ALWAYS.map((name) => [name, 'all']))
@@ -23,8 +22,7 @@ export function affectedBy(changed: readonly string[], imports: Imports): Affect
   }
   for (const path of changed) {
     const [, name, folder] = /^packages\/([^/]+)\/([^/]+)/.exec(path) ?? []
-    if (path === 'docs/consuming.md') add('integration', [GUIDE_TEST])
-    else if (/\.(md|svg|png)$|\.test-d\.ts$|^test\/tidy\//.test(path)) continue
+    if (/\.(md|svg|png)$|\.test-d\.ts$|^test\/tidy\//.test(path)) continue
     else if (path.endsWith('.slow.test.ts')) add('slow', [path])
     else if (path.endsWith('.test.ts'))
       for (const step of /^(packages|test\/sim)\//.test(path) ? ['unit'] : ['integration', 'systems'])
@@ -52,6 +50,19 @@ export function changedSince(root: string, commit: string): string[] {
   return [
     ...git(root, 'diff', '--name-only', '--no-renames', '-z', '--end-of-options', commit, '--'),
     ...git(root, 'ls-files', '--others', '--exclude-standard', '-z'),
+  ]
+}
+
+/** Adds the tests that name a changed page, because they may run its examples. */
+export function withPageTests(root: string, changed: readonly string[]): string[] {
+  const pages = changed.filter((path) => path.endsWith('.md')).map((path) => basename(path))
+  const namesPage = (path: string): boolean => {
+    const text = readFileSync(join(root, path), 'utf8')
+    return pages.some((page) => text.includes(page))
+  }
+  return [
+    ...changed,
+    ...globSync(['test/**/*.test.ts', 'packages/*/test/**/*.test.ts'], { cwd: root }).filter(namesPage),
   ]
 }
 

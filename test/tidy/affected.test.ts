@@ -1,16 +1,26 @@
 /** What `pnpm test --changed` runs. */
 import { expect, it } from 'vitest'
-import { affectedBy, importsOf } from '../../scripts/check/affected.ts'
+import { affectedBy, importsOf, withPageTests } from '../../scripts/check/affected.ts'
 import { root } from './sources.ts'
 
 const imports = importsOf(root)
 const beyondTidy = (...paths) => Object.fromEntries([...affectedBy(paths, imports)].slice(4))
 
 it('a page needs no test, unless its examples run', () => {
-  expect([...affectedBy(['docs/kafka.md'], imports).keys()]).toEqual(['types', 'lint', 'format', 'tidy'])
-  expect(beyondTidy('docs/consuming.md')).toEqual({
-    integration: ['test/integration/consuming-guide.test.ts'],
-  })
+  expect([...affectedBy(withPageTests(root, ['docs/traps.md']), imports).keys()]).toEqual([
+    'types',
+    'lint',
+    'format',
+    'tidy',
+  ])
+})
+
+it.each([
+  ['README.md', 'test/integration/first-pages.test.ts'],
+  ['docs/consuming.md', 'test/integration/consuming-guide.test.ts'],
+  ['docs/ecosystem.md', 'test/ecosystem/mirror-maker.test.ts'],
+])('%s is read by %s', (page, test) => {
+  expect(beyondTidy(...withPageTests(root, [page])).integration).toContain(test)
 })
 
 it('a test file affects itself alone', () => {
