@@ -357,6 +357,9 @@ importers:
       '@millrace/member':
         specifier: workspace:*
         version: link:../member
+      '@millrace/producer-client':
+        specifier: workspace:*
+        version: link:../producer-client
       '@millrace/protocol':
         specifier: workspace:*
         version: link:../protocol

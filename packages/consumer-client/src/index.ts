@@ -13,11 +13,25 @@ export type { AssignorName } from '@millrace/member'
 export type { GroupOptions, SubscribeOptions } from './group/group-options.ts'
 export { GroupReader } from './group/group-reader.ts'
 export { CorruptBatchError, OffsetOutOfRangeError, UnreadableBatchError } from './errors.ts'
+export { readFailure } from './failures/failure-headers.ts'
+export type { Failure, Origin } from './failures/failure-headers.ts'
+export { deadLetterTopic, retryTopic } from './failures/topic-names.ts'
 export { MessageBatch } from './message-batch.ts'
 export { Message } from './message.ts'
 export type { MessageHeader, RawMessage } from './message.ts'
 export { Reader } from './reader.ts'
 export type { GroupReaderStatus, ReaderReset, ReaderStatus, ReaderWait } from './reader-status.ts'
+export type {
+  Attempt,
+  BatchAttempt,
+  BatchHandler,
+  Disposal,
+  Handler,
+  HandlerOptions,
+  RetryOptions,
+  RunBatchesOptions,
+  RunOptions,
+} from './run/run-options.ts'
 export type { BatchOf, MessageOf } from './topic-types.ts'
 export { Table } from './table.ts'
 export type { TableOptions } from './table.ts'

@@ -1,0 +1,95 @@
+/** Creates the retry and dead-letter topics that don't exist yet. They are as durable as the topics that they serve. */
+import { messageOf } from '@millrace/base'
+import { BrokerError, isRetriable, MillraceError, PartialFailureError } from '@millrace/client'
+import type { Admin, CallOptions, ConfigEntry, NewTopic } from '@millrace/client'
+
+export interface CopyTopic {
+  readonly name: string
+  /** How long its messages wait before they are read; null for dead letters. */
+  readonly delayMs: number | null
+}
+
+const PARTITIONS_MAX = 16
+/** A retry topic keeps a message for this long after it is due. */
+const RETRY_RETENTION_MS = 7 * 24 * 3_600_000
+/** Kafka's default for `max.message.bytes`. */
+const MESSAGE_BYTES_DEFAULT = 1_048_588
+/** Room for the failure's headers. */
+const HEADER_BYTES = 16_384
+
+/**
+ * @param sources the topics that the messages come from; only those that exist
+ * @param missing the topics to create
+ * @throws MillraceError `CREATE_FAILED` with the remedy, or a retriable error
+ */
+export async function createCopyTopics(
+  admin: Admin,
+  sources: readonly string[],
+  missing: readonly CopyTopic[],
+  options: CallOptions,
+): Promise<void> {
+  if (missing.length === 0) return
+  const { configs, ...shape } = await modelTopic(admin, sources, options)
+  for (const { name, delayMs } of missing) {
+    const retentionMs = delayMs === null ? -1 : delayMs + RETRY_RETENTION_MS
+    const own = { 'cleanup.policy': 'delete', 'retention.ms': String(retentionMs), 'retention.bytes': '-1' }
+    try {
+      await admin.createTopics([{ name, ...shape, configs: { ...configs, ...own } }], {
+        ...options,
+        ifNotExists: true,
+      })
+    } catch (error) {
+      if (!(error instanceof BrokerError) || isRetriable(error)) throw error
+      const remedy = `Create it yourself, or allow this client to create it. It also needs to ${delayMs === null ? 'write to' : 'read and write'} it`
+      const kind = delayMs === null ? 'dead-letter' : 'retry'
+      const text = `the ${kind} topic ${name} does not exist, and can't be created: ${messageOf(error)}. ${remedy}`
+      throw new MillraceError('CREATE_FAILED', text, false, error)
+    }
+  }
+}
+
+/** The size and the settings that suit all source topics. What is unknown is left to the cluster's defaults. */
+async function modelTopic(
+  admin: Admin,
+  sources: readonly string[],
+  options: CallOptions,
+): Promise<Omit<NewTopic, 'name'>> {
+  const resources = sources.map((name) => ({ type: 'topic' as const, name }))
+  const names = ['max.message.bytes', 'min.insync.replicas']
+  const topics = sources.length === 0 ? [] : await unlessRefused(admin.describeTopics(sources, options))
+  const described =
+    sources.length === 0 ? [] : await unlessRefused(admin.describeConfigs(resources, { ...options, names }))
+  const entries = described.flatMap(({ configs }) => configs)
+  const named = (name: string): ConfigEntry[] => entries.filter((entry) => entry.name === name)
+  const messageBytes = largest(named('max.message.bytes').map(({ value }) => Number(value)))
+  const ownMinimums = named('min.insync.replicas').filter(({ source }) => source === 'dynamic-topic')
+  const inSync = largest(ownMinimums.map(({ value }) => Number(value)))
+  const bytesMax = Math.min(2 ** 31 - 1, (messageBytes ?? MESSAGE_BYTES_DEFAULT) + HEADER_BYTES)
+  // A partition that is being moved has extra replicas, so the smallest count is the topic's own.
+  const factors = topics.map(({ partitions }) =>
+    partitions.reduce((least, { replicas }) => Math.min(least, replicas.length), Infinity),
+  )
+  return {
+    partitions: largest(topics.map(({ partitions }) => Math.min(PARTITIONS_MAX, partitions.length))),
+    replicationFactor: largest(factors),
+    configs: {
+      'max.message.bytes': String(bytesMax),
+      ...(inSync === undefined ? {} : { 'min.insync.replicas': String(inSync) }),
+    },
+  }
+}
+
+/** A client that may only read a topic is not allowed to see its configs, and a topic may just have been deleted. */
+async function unlessRefused<Item>(asking: Promise<Item[]>): Promise<Item[]> {
+  try {
+    return await asking
+  } catch (error) {
+    if (error instanceof BrokerError || error instanceof PartialFailureError) return []
+    throw error
+  }
+}
+
+function largest(numbers: readonly number[]): number | undefined {
+  const valid = numbers.filter((number) => Number.isSafeInteger(number) && number > 0)
+  return valid.length === 0 ? undefined : valid.reduce((one, other) => Math.max(one, other))
+}

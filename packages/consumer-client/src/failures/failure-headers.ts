@@ -1,0 +1,125 @@
+/**
+ * The headers that a copy in a retry or dead-letter topic has after the record's own. The first six are those of Kafka's
+ * dead letters (KIP-1191). All values are text.
+ *
+ * Only the last header of each name belongs to the copy. Earlier ones are the record's own, as when one group's handler
+ * fails on another group's dead letter.
+ */
+import { messageOf } from '@millrace/base'
+import type { TopicPartition } from '@millrace/client'
+import type { MessageHeader } from '../message.ts'
+
+/** Where a message was first stored. */
+export interface Origin extends TopicPartition {
+  readonly offset: number
+}
+
+/** What a copy says about its message and the last failure. */
+export interface Failure {
+  readonly origin: Origin
+  /** The original record's timestamp; null if another program wrote the copy without one. */
+  readonly timestamp: number | null
+  readonly group: string
+  /** How many attempts have failed. */
+  readonly deliveryCount: number
+  /** How many retry topics the message was sent to. */
+  readonly delayCount: number
+  /** The error's message. */
+  readonly message: string
+  /** The error's name, such as `TypeError`. */
+  readonly exception: string
+  readonly stacktrace: string
+}
+
+const PREFIX = '__dlq.errors.'
+const FIELDS = [
+  'topic',
+  'partition',
+  'offset',
+  'group',
+  'delivery.count',
+  'message',
+  'exception',
+  'stacktrace',
+  'timestamp',
+  'delay.count',
+] as const
+type Field = (typeof FIELDS)[number]
+
+const TEXT_BYTES_MAX = { message: 1024, exception: 256, stacktrace: 4096 }
+const CAUSES_MAX = 4
+
+/** The fields of a `Failure` that describe an error. Anything can be thrown, so this accepts any value. */
+export function describeError(error: unknown): Pick<Failure, 'message' | 'exception' | 'stacktrace'> {
+  try {
+    const stacks: string[] = []
+    for (let each = error; each instanceof Error && stacks.length < CAUSES_MAX; each = each.cause)
+      stacks.push(each.stack ?? each.message)
+    const exception = error instanceof Error ? error.name : typeof error
+    return {
+      message: `${messageOf(error)}`,
+      exception: `${exception}`,
+      stacktrace: stacks.join('\nCaused by: '),
+    }
+  } catch {
+    // A getter or `toString` of the thrown value has thrown. The copy must be written all the same.
+    return { message: 'the thrown value has no text', exception: typeof error, stacktrace: '' }
+  }
+}
+
+export function failureHeaders(failure: Failure): MessageHeader[] {
+  const { origin, group, deliveryCount, delayCount, timestamp } = failure
+  const values: Record<Field, Buffer> = {
+    topic: Buffer.from(origin.topic),
+    partition: Buffer.from(String(origin.partition)),
+    offset: Buffer.from(String(origin.offset)),
+    group: Buffer.from(group),
+    'delivery.count': Buffer.from(String(deliveryCount)),
+    message: truncated(failure.message, TEXT_BYTES_MAX.message),
+    exception: truncated(failure.exception, TEXT_BYTES_MAX.exception),
+    stacktrace: truncated(failure.stacktrace, TEXT_BYTES_MAX.stacktrace),
+    timestamp: Buffer.from(String(timestamp ?? '')),
+    'delay.count': Buffer.from(String(delayCount)),
+  }
+  return FIELDS.map((field) => ({ key: PREFIX + field, value: values[field] }))
+}
+
+/**
+ * Splits the headers of a dead letter, or of a record in a retry topic.
+ *
+ * @returns the failure, and the record's own headers. The failure is null if the headers don't name an origin.
+ */
+export function readFailure(all: readonly MessageHeader[]): {
+  readonly failure: Failure | null
+  readonly headers: MessageHeader[]
+} {
+  const texts = new Map<string, string>()
+  const own = all.toReversed().filter(({ key, value }) => {
+    const field = key.slice(PREFIX.length)
+    if (!key.startsWith(PREFIX) || !FIELDS.includes(field as Field) || texts.has(field)) return true
+    texts.set(field, value?.toString() ?? '')
+    return false
+  })
+  const text = (field: Field): string => texts.get(field) ?? ''
+  const number = (field: Field): number | null =>
+    /^\d{1,15}$/.test(text(field)) ? Number(text(field)) : null
+  const [topic, partition, offset] = [text('topic'), number('partition'), number('offset')]
+  if (topic === '' || partition === null || offset === null) return { failure: null, headers: [...all] }
+  const failure = {
+    origin: { topic, partition, offset },
+    timestamp: number('timestamp'),
+    group: text('group'),
+    deliveryCount: number('delivery.count') ?? 0,
+    delayCount: number('delay.count') ?? 0,
+    message: text('message'),
+    exception: text('exception'),
+    stacktrace: text('stacktrace'),
+  }
+  return { failure, headers: own.toReversed() }
+}
+
+/** The text as UTF-8, cut between two characters. */
+function truncated(text: string, bytesMax: number): Buffer {
+  const bytes = Buffer.alloc(Math.min(bytesMax, text.length * 3))
+  return bytes.subarray(0, bytes.write(text))
+}

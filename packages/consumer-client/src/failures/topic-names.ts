@@ -1,0 +1,40 @@
+/** The names of a group's retry and dead-letter topics. */
+import { ConfigError } from '@millrace/client'
+
+const NAME_LENGTH_MAX = 249
+const LEGAL_NAME = /^[A-Za-z0-9._-]+$/
+
+/** The default topic for a group's dead letters. */
+export function deadLetterTopic(group: string): string {
+  return `dlq.${group}`
+}
+
+/** The topic in which a group's messages wait for this long. With 0, it is the topic for redriven dead letters. */
+export function retryTopic(group: string, delayMs: number): string {
+  return `retry.${group}.${delayMs}`
+}
+
+/** The delay of one of the group's retry topics; null for any other topic. */
+export function retryDelayMs(group: string, topic: string): number | null {
+  const prefix = `retry.${group}.`
+  if (!topic.startsWith(prefix)) return null
+  const digits = topic.slice(prefix.length)
+  return /^(0|[1-9]\d{0,14})$/.test(digits) ? Number(digits) : null
+}
+
+/** Why Kafka refuses this name for a topic; null if it accepts it. */
+export function topicNameProblem(name: string): string | null {
+  if (name.length > NAME_LENGTH_MAX)
+    return `has ${name.length} characters, and a topic name may have ${NAME_LENGTH_MAX}`
+  if (!LEGAL_NAME.test(name) || name === '.' || name === '..')
+    return "is not a legal topic name: it may have only ASCII letters, digits, '.', '_' and '-'"
+  return null
+}
+
+/** @throws ConfigError with the problem and the remedy */
+export function requireTopicName(what: string, name: string, remedy: string): void {
+  const problem = topicNameProblem(name)
+  if (problem === null) return
+  const shown = name.length > 60 ? `${name.slice(0, 60)}…` : name
+  throw new ConfigError(`${what} ${JSON.stringify(shown)} ${problem}. ${remedy}`)
+}
