@@ -1,6 +1,9 @@
 /** How long to wait before trying again. */
 
-/** The random part is as long as the fixed one, so that replicas that failed together don't try together again. */
+/**
+ * A fixed delay plus a random delay of up to the same length, so that replicas that failed together don't retry
+ * together.
+ */
 export interface Backoff {
   readonly delayMs: number
   readonly jitterMs: number
@@ -23,7 +26,7 @@ export function exponentialBackoff(failures: number, maxMs: number): Backoff {
   return { delayMs: halfMs, jitterMs: halfMs }
 }
 
-/** Quick at first, a bounded number of times, then exponential. */
+/** The first `QUICK_ATTEMPTS` retries get the shortest delay. After them the delay grows exponentially. */
 export function electionBackoff(failures: number, maxMs: number): Backoff {
   return exponentialBackoff(Math.max(failures - QUICK_ATTEMPTS, 1), maxMs)
 }

@@ -1,6 +1,6 @@
 /**
- * All effects that a replica can request. The driver carries them out strictly in order, and decides nothing. `after`
- * names a `persist` that must be durable before the message is sent.
+ * All effects that a replica can request. The driver carries them out strictly in order, and decides nothing. An effect
+ * that sends a message may have an `after` field. It names the `persist` that must be durable first.
  */
 import type { NodeId, Offset } from '@millrace/base'
 import type { RaftTimer } from './event.ts'
@@ -31,8 +31,8 @@ export type RaftEffect =
   | { readonly kind: 'arm'; readonly timer: RaftTimer; readonly delayMs: number; readonly jitterMs: number }
   | { readonly kind: 'disarm'; readonly timer: RaftTimer }
   /**
-   * Replace the quorum state on disk, in order of `op`, then report `persisted`. Reporting an `op` also confirms all
-   * earlier ones.
+   * Replace the quorum state on disk, then report `persisted`. Writes must happen in the order of their `op` numbers.
+   * Reporting an `op` also confirms all earlier ones.
    */
   | { readonly kind: 'persist'; readonly op: number; readonly state: QuorumState }
   | {
@@ -62,7 +62,7 @@ export type RaftEffect =
       readonly logStartOffset: Offset
       readonly leadership: LeadershipClaim
     }
-  /** Answer a snapshot fetch with a chunk of it. */
+  /** Answer a snapshot fetch with one chunk of the snapshot. */
   | {
       readonly kind: 'respond-snapshot'
       readonly id: number
@@ -100,7 +100,7 @@ export type RaftEffect =
   /** Apply the records below `offset`, which are committed. The offset never falls. */
   | { readonly kind: 'high-watermark'; readonly offset: Offset }
   /**
-   * Warn the operator, once: a live voter with another disk already has this node's id, so this replica can't replace
+   * Warn the operator once that a live voter with another disk already has this node's id. This replica can't replace
    * that voter.
    */
   | { readonly kind: 'voter-is-alive'; readonly voter: ReplicaKey }

@@ -61,5 +61,5 @@ export type RaftEvent =
   | { readonly kind: 'snapshot-rejected'; readonly snapshotId: SnapshotId }
   /** The leader's disk has no space for an append. Another voter's disk may have. */
   | { readonly kind: 'append-refused' }
-  /** Hand the leadership over, and take part in no election any more. */
+  /** Hand over the leadership, and never stand for election again. */
   | { readonly kind: 'resign' }

@@ -1,11 +1,10 @@
 /**
  * The leader's answers to fetches and snapshot fetches, sent at once or when there is something new (KIP-595, KIP-630).
  *
- * Owns: the waiting fetches and their timers. A fetch waits while its replica has all records, knows the high watermark
- * and has applied everything below it. Records are sent before the leader has flushed them, which is safe because a
- * replica, the leader included, counts toward a commit only with what it has flushed. When the oldest waiting fetch
- * times out, all are answered. Idle replicas then fetch at about the same time, and the leader wakes up once for all of
- * them.
+ * Owns: the waiting fetches and their timers. A fetch waits if its replica has all records, knows the high watermark
+ * and has applied everything below it. The leader sends records before it has flushed them. That is safe because only
+ * flushed records count toward a commit, on the leader too. When the oldest waiting fetch times out, all are answered.
+ * Idle replicas then fetch at about the same time, and the leader wakes up once for all of them.
  * Must not know: elections, what is committed.
  */
 import { NO_OFFSET } from '@millrace/base'
@@ -47,7 +46,10 @@ export class FetchService {
     else if (!this.#replica.isArmed('fetch-waits')) this.#replica.arm('fetch-waits', maxWaitMs)
   }
 
-  /** The log or the high watermark moved. */
+  /**
+   * Answers the waiting fetches that have something new to receive. Call it when the log or the high watermark has
+   * moved.
+   */
   answerThoseWithNews(): void {
     for (const progress of [...this.#byRequest.values()]) {
       if (progress.waiting !== null && this.#hasNews(progress.waiting.request, progress)) {

@@ -26,8 +26,8 @@ export interface LogSummary {
   readonly logStartOffset: Offset
   readonly logEndOffset: Offset
   /**
-   * In ascending order. After a snapshot, the first entry may start at the log's start although its epoch began
-   * earlier.
+   * Where each epoch starts, in ascending order. After a snapshot, the first entry may give the log's start although
+   * its epoch began earlier.
    */
   readonly epochs: readonly EpochStart[]
   /** The latest snapshot, or null. It ends within the log, at or above the log's start. */

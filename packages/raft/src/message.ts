@@ -24,7 +24,7 @@ export type RaftError =
 /** What the responder knows about the leadership. Every response includes it. */
 export interface LeadershipClaim {
   readonly epoch: number
-  /** NO_NODE: unknown. */
+  /** NO_NODE if the responder knows no leader. */
   readonly leaderId: NodeId
   readonly leaderEndpoint: VoterEndpoint | null
 }
@@ -34,7 +34,7 @@ export interface VoteRequest {
   /** The intended receiver. The request is refused if the receiver has another directory id. */
   readonly voter: ReplicaKey
   readonly candidate: ReplicaKey
-  /** For a pre-vote the candidate's current epoch, else the one it wants to lead. */
+  /** In a pre-vote, the candidate's current epoch. In a real vote, the epoch that it wants to lead. */
   readonly epoch: number
   readonly lastOffset: Offset
   readonly lastEpoch: number
@@ -151,8 +151,8 @@ export interface RemoveVoterRequest {
   readonly voter: ReplicaKey
   readonly timeoutMs: number
   /**
-   * Refuse if the leader has heard from this voter recently. A node with a new disk sets this, because the old voter
-   * may be a second process with the same id. Administrators' requests don't set it.
+   * Refuse the removal if the leader has heard from this voter recently. A node with a new disk sets this flag, because
+   * the old voter may be a second running process with the same id. Administrators' requests don't set it.
    */
   readonly onlyIfSilent: boolean
 }

@@ -5,7 +5,7 @@ import type { ReplicaKey } from './replica-key.ts'
 export interface ReplicaDescription extends ReplicaKey {
   /** The flushed end offset; NO_OFFSET if the replica has not fetched in this epoch. */
   readonly logEndOffset: Offset
-  /** NO_OFFSET: unknown. */
+  /** The replica has applied the committed records below this offset; NO_OFFSET if unknown. */
   readonly appliedOffset: Offset
 }
 

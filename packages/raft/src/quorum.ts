@@ -112,8 +112,8 @@ export class Quorum implements RoleChanges {
     if (!isLedByOther) return false
     const isKnown = this.#replica.leaderId === leaderId
     this.#replica.learnLeaderEndpoint(leaderId, leaderEndpoint)
-    // We already know this epoch's leader and may have given up on it. Ignore another node that still names it, because
-    // that node's information may be older than ours.
+    // We already know this epoch's leader, and may have decided that it is gone. If another node still names that
+    // leader, ignore the claim: its information may be older than ours.
     if (isKnown && sourceId !== leaderId) return false
     return this.#role.onLeaderKnown(claim)
   }
@@ -218,7 +218,7 @@ export class Quorum implements RoleChanges {
       return this.#refuse(id, request, 'INVALID_REQUEST')
     }
     if (epoch < replica.epoch) return this.#refuse(id, request, 'FENCED_LEADER_EPOCH')
-    // The sender no longer leads, so don't count this as a sign of life.
+    // The sender has resigned, so pass NO_NODE as the source: its message must not count as proof of a live leader.
     this.heed({ epoch, leaderId, leaderEndpoint: null }, NO_NODE)
     const rank = preferredCandidates.findIndex((candidate) => candidate.id === replica.self.id)
     this.#role.onLeaderResigned(rank === -1 ? preferredCandidates.length : rank)
@@ -235,8 +235,9 @@ export class Quorum implements RoleChanges {
   }
 
   /**
-   * Checks in Kafka's order. Unlike Kafka, this replica adopts a higher epoch, which some voter must have begun.
-   * Otherwise the sender would be stuck: its epoch can't fall, so it could never follow the current leader.
+   * Checks the request's epoch, in the same order as Kafka does. Unlike Kafka, this replica adopts a higher epoch,
+   * because some voter must have begun that epoch. Otherwise the sender would be stuck: it can't lower its epoch, so it
+   * could never follow the current leader.
    */
   #checkLeaderEpoch({ epoch }: FetchRequest | FetchSnapshotRequest | UpdateVoterRequest): RaftError | null {
     const own = this.#replica.epoch

@@ -3,8 +3,8 @@
  * file only dispatches. The behaviour is in `roles/`, one file per role.
  *
  * Must not know: time, randomness, sockets, files, records.
- * Invariants: each event is handled completely before the next. A late event has no effect, such as a disarmed timer,
- * an answer to a role that has ended, or a flush of a log that was truncated.
+ * Invariants: each event is handled completely before the next. Late events have no effect. Examples are a disarmed
+ * timer, an answer to a role that has ended, and a flush of a log that was truncated.
  */
 import { assert, NO_OFFSET, type NodeId, type Offset } from '@millrace/base'
 import type { RaftEffect, RaftRole } from './effect.ts'

@@ -21,7 +21,7 @@ export interface RaftConfig {
   readonly snapshotChunkBytes: number
   /** A controller that is not a voter asks to become one (KIP-1186). */
   readonly autoJoin: boolean
-  /** Jitter of elections that start because the leader is known to be gone. Default 60. */
+  /** Longest random delay before an election that starts because the leader is known to be gone. Default 60. */
   readonly promptElectionJitterMs?: number
 }
 

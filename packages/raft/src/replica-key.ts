@@ -13,7 +13,9 @@ export interface VoterEndpoint {
   readonly port: number
 }
 
-/** The directory id of a voter with a disk that is not known yet. Only a configured voter set has such voters. */
+/**
+ * Placeholder for a voter's directory id that is not known yet. It occurs only in the voter set from the configuration.
+ */
 export const UNKNOWN_DIRECTORY: Uuid = ZERO_UUID
 
 /** An unknown directory matches any directory. */

@@ -1,7 +1,8 @@
 /**
  * The core's view of the log: its start and end, how far it is flushed, and where epochs and voter sets begin.
  *
- * Owns: every change to these, and the generation, which identifies flushes from before a truncation or a replacement.
+ * Owns: every change to these offsets, and the generation. The generation is a counter that rises when the log is
+ * truncated or replaced, so that earlier flushes can be ignored.
  * Must not know: records, roles, messages.
  * Invariants: logStartOffset ≤ highWatermark ≤ flushedEndOffset ≤ logEndOffset; the high watermark never falls and
  * nothing below it is truncated; the generation only rises.
@@ -10,7 +11,10 @@ import { assert, offset as toOffset, type Offset } from '@millrace/base'
 import type { EpochStart, LogSummary, SnapshotId, VoterSetEntry } from './log-summary.ts'
 import type { VoterSet } from './voter-set.ts'
 
-/** The epoch before the log's start is unknown if the log was pruned to an older snapshot than its latest. */
+/**
+ * Stands for the epoch of the record before the log's start. That epoch is unknown if the log was pruned at a snapshot
+ * other than the latest.
+ */
 const EPOCH_UNKNOWN = -1
 
 /** How a fetch position relates to this log. */
@@ -112,7 +116,7 @@ export class ReplicaLog {
     return entry?.epoch ?? Math.max(this.#startEpoch, 0)
   }
 
-  /** The largest epoch at or below `epoch`, and where it ends here. */
+  /** Finds the log's largest epoch at or below `epoch`, and the offset at which that epoch ends. */
   endOffsetForEpoch(epoch: number): { readonly epoch: number; readonly endOffset: Offset } {
     const index = this.#epochs.findLastIndex((entry) => entry.epoch <= epoch)
     const endOffset = this.#epochs[index + 1]?.startOffset ?? this.#logEndOffset
@@ -127,8 +131,8 @@ export class ReplicaLog {
     if (this.#logStartOffset === 0 && offset === 0) return VALID
     const snapshotId = this.#snapshot
     if (this.#logStartOffset > 0 && snapshotId !== null) {
-      // If the start's epoch is unknown, a replica with an older epoch may have diverged before our start. It gets the
-      // snapshot, because truncating it instead would lose committed records.
+      // If our start's epoch is unknown, a replica with an older epoch may have diverged before our log's start. Send
+      // it the snapshot, because telling it to truncate would lose committed records.
       const oldestEpoch = this.#startEpoch === EPOCH_UNKNOWN ? this.#epochs[0]!.epoch : this.#startEpoch
       const isBefore =
         offset < this.#logStartOffset ||
@@ -184,7 +188,7 @@ export class ReplicaLog {
     this.#voterSets = this.#voterSets.filter((entry) => entry.offset < offset)
   }
 
-  /** @returns whether it rose */
+  /** @returns whether the high watermark rose */
   advanceHighWatermark(offset: Offset): boolean {
     if (offset <= this.#highWatermark) return false
     assert(offset <= this.#flushedEndOffset, 'the high watermark passed what is on disk')

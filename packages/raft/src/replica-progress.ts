@@ -12,7 +12,7 @@ import type { VoterSet } from './voter-set.ts'
 interface WaitingFetch {
   readonly id: number
   readonly request: FetchRequest
-  /** Whether the fetch uses the shared `fetch-waits` timer. */
+  /** Whether the fetch times out with the common `fetch-waits` timer. A fetch with a shorter wait has its own timer. */
   readonly isShared: boolean
 }
 
@@ -20,7 +20,7 @@ export interface ReplicaProgress {
   readonly key: ReplicaKey
   /** End of the replica's flushed records that match this log; NO_OFFSET if it has not fetched in this epoch. */
   flushedEndOffset: Offset
-  /** NO_OFFSET: unknown. */
+  /** The replica has applied the committed records below this offset; NO_OFFSET if unknown. */
   appliedOffset: Offset
   /** The high watermark last sent to the replica. */
   highWatermark: Offset

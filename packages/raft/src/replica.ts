@@ -67,8 +67,8 @@ export class Replica {
     this.#bootstrapVoters = options.bootstrapVoters
     this.#appliedOffset = this.log.highWatermark
     const state = options.quorumState
-    // The log is ahead of the quorum state only if that state was lost. No vote can have been cast in the log's epoch
-    // then.
+    // The log's last epoch is above the stored epoch only if the quorum state was lost. In that case, start in the
+    // log's epoch, in which no vote can have been cast.
     const isCurrent = state !== null && state.epoch >= this.log.lastEpoch
     this.#epoch = isCurrent ? state.epoch : this.log.lastEpoch
     this.#leaderId = isCurrent ? state.leaderId : NO_NODE
@@ -107,8 +107,9 @@ export class Replica {
   }
 
   /**
-   * True for a voter, and for a replica that an uncommitted change removes. The removed replica may be the only one
-   * that has the change in its log, and then no other replica could be elected (Raft thesis §4.2.2).
+   * Whether this replica may stand for election. A voter may, and so may a replica that an uncommitted change removes
+   * from the voters. The removed replica may be the only one with that change in its log, and then no other replica
+   * could be elected (Raft thesis §4.2.2).
    */
   get isElectable(): boolean {
     return this.isVoter || (this.canVote && this.log.votersBeforeChange?.has(this.self) === true)
@@ -118,7 +119,7 @@ export class Replica {
     return this.isElectable && !this.isRetired && this.installing === null
   }
 
-  /** The leadership that this replica reports to others. It does not name a leader that it has given up on. */
+  /** The leadership that this replica reports to others. A leader that is believed to be gone is left out. */
   get claim(): LeadershipClaim {
     const isKnown = this.#leaderId !== NO_NODE && !this.#isLeaderSuspected
     return {
@@ -128,7 +129,10 @@ export class Replica {
     }
   }
 
-  /** Whether a message for this voter is for this replica on this disk (KIP-853). */
+  /**
+   * Whether a message addressed to `voter` is meant for this replica: both node id and directory id must match
+   * (KIP-853).
+   */
   isAddressedBy(voter: ReplicaKey): boolean {
     return this.canVote && isSameReplica(this.self, voter)
   }
@@ -199,7 +203,7 @@ export class Replica {
     this.#isLeaderSuspected = false
   }
 
-  /** @returns the number of the persist after which epoch and vote are on disk */
+  /** @returns the `op` of the `persist` effect that writes the current epoch and vote */
   persistVote(): number {
     this.#persist()
     return this.#voteOp ?? this.#lastOp
@@ -298,8 +302,9 @@ export class Replica {
   }
 
   /**
-   * Tracks which address of a node works. If there is no answer, or another node answers, its next address is tried,
-   * such as the configured one. A working address is kept, because a vote must go to the same place as the pre-vote.
+   * Tracks which address of a node works. If the node does not answer, or another node answers, the next request goes
+   * to the node's next known address, such as the configured one. A working address is kept, because a vote must go to
+   * the same place as the pre-vote.
    */
   onAnswer(sendId: number, response: RaftResponse | null): void {
     const sent = this.#sent.get(sendId)
@@ -310,7 +315,7 @@ export class Replica {
       this.#reached.set(id, endpoint)
       return
     }
-    // Several requests to the same address may fail together: they count as one.
+    // Count a failure only if its address is still the current one, so that requests that fail together count once.
     const next = this.#endpointOf(id)
     if (next === null || !isSameEndpoint(next, endpoint)) return
     this.#reached.delete(id)
@@ -318,8 +323,8 @@ export class Replica {
   }
 
   /**
-   * The next node to ask for the leader. It cycles through the known voters and the leader, and skips `asked`. NO_NODE
-   * if none is left.
+   * Picks the next node to ask about the leader. Cycles through the known voters and the leader, and skips the nodes
+   * in `asked`. Returns NO_NODE if none is left.
    */
   nextPeer(asked: ReadonlySet<NodeId>): NodeId {
     const known = [...this.voters.voters, ...this.#bootstrapVoters.voters].map(({ id }) => id)
@@ -350,7 +355,10 @@ export class Replica {
     })
   }
 
-  /** Reports a live voter with our id, once per process, although this replica keeps asking to replace it. */
+  /**
+   * Reports that a live voter on another disk has our node id. This is reported only once per process, although this
+   * replica keeps asking to replace that voter.
+   */
   tellRival(voter: ReplicaKey): void {
     if (this.#isRivalTold) return
     this.#isRivalTold = true

@@ -1,8 +1,8 @@
 /**
  * Counts the votes of one election. They are kept by voter, so a repeated answer counts once.
  *
- * A voter set from the configuration has no directory ids, so a majority of it could consist of nodes with wiped disks.
- * With such a set, a candidate needs every voter's vote.
+ * A voter set from the configuration has no directory ids, so a node with a wiped disk can't be recognized. A majority
+ * could then consist of such nodes. With such a set, a candidate needs every voter's vote.
  */
 import { type NodeId, type Uuid } from '@millrace/base'
 import { UNKNOWN_DIRECTORY } from './replica-key.ts'

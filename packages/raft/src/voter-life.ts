@@ -32,7 +32,10 @@ export class VoterLife {
     return this.#heard.has(id) || this.#heardBefore.has(id)
   }
 
-  /** Whether a false `isAlive` can be trusted, because every voter has had two ticks to be heard. */
+  /**
+   * Whether `isAlive` can be trusted when it returns false. That takes two ticks, so that every voter has had time to
+   * fetch.
+   */
   get isKnown(): boolean {
     return this.#ticks >= 2
   }

@@ -5,8 +5,9 @@ import type { Replica } from './replica.ts'
 
 /**
  * A voter with an outdated endpoint in the voter set asks for an update (KIP-853). With `autoJoin`, a controller that
- * is not a voter asks to be added, after its previous disk has been removed (KIP-1186). The leader refuses that removal
- * if the old voter is alive, because then two processes have one id. Returns null if nothing needs to change.
+ * is not a voter asks to be added (KIP-1186). If the set still lists its id with a previous disk, it first asks to
+ * remove that old voter. The leader refuses the removal if the old voter is alive, because then two processes have one
+ * id. Returns null if nothing needs to change.
  */
 export function nextVoterRequest(
   replica: Replica,

@@ -39,7 +39,7 @@ export class Candidate extends Role {
     if (this.#tally.isWon) this.changes.becomeLeader(this.#tally)
   }
 
-  /** After a timeout or a backoff, it must win a new pre-vote before it raises the epoch again. */
+  /** After a timeout or a backoff, the candidate must win a new pre-vote before it raises the epoch again. */
   onTimer(timer: RaftTimer): void {
     if (timer === 'election') this.replica.electionFailures += 1
     else if (timer !== 'backoff') return

@@ -23,7 +23,10 @@ const ROUND_MS = 10
 const REFUSAL_PAUSE_MS = 200
 /** Longest pause between attempts to replace a live voter with our id. That voter may stop some day. */
 const RIVAL_PAUSE_MS_MAX = 10_000
-/** Starts the backoff as if this many attempts had failed, so that the first pause is about `REFUSAL_PAUSE_MS`. */
+/**
+ * The backoff for replacing a live voter with our id starts as if this many attempts had failed. That makes the first
+ * pause about `REFUSAL_PAUSE_MS`.
+ */
 const RIVAL_PATIENCE = 4
 /** Longest wait for records to be applied before the next fetch, so that a slow apply does not delay commits. */
 const APPLY_WAIT_MS_MAX = 100
@@ -33,7 +36,7 @@ export class Follower extends Role {
   readonly #leaderId: NodeId
   /** The leader has answered at least one fetch. Until then, this replica grants pre-votes (KAFKA-17641). */
   #hasFetched: boolean
-  /** The last fetch got no answer, so this replica has no reason to refuse a pre-vote. */
+  /** Whether the last fetch got no answer. The leader may then be gone, so this replica grants pre-votes. */
   #isCutOff = false
   #fetchId: number | null = null
   #download: SnapshotDownload | null = null
@@ -118,7 +121,8 @@ export class Follower extends Role {
     this.#fetchId = null
     this.#isCutOff = response === null
     if (response === null) {
-      // A leader that we never reached may be a stale entry from the stored quorum state, so start a pre-vote soon.
+      // The leader has never answered us. Its id may be an outdated entry in the stored quorum state, so start a
+      // pre-vote soon.
       if (!this.#hasFetched && this.replica.isElectable && !this.replica.isArmed('election'))
         this.#electSoon(0)
       return this.#onFailure()
@@ -144,7 +148,8 @@ export class Follower extends Role {
       this.#fetchId = replica.send(this.#leaderId, this.#download.request(replica))
     } else {
       if (!log.isFlushed) return
-      // The fetch reports the applied offset and may then wait at the leader, so let that offset catch up first.
+      // Wait until the committed records are applied. The fetch reports the applied offset, and the leader may hold the
+      // fetch for a while before we can report again.
       if (replica.appliedOffset < log.highWatermark && !this.#applyWaited) {
         if (!replica.isArmed('apply-wait'))
           replica.arm('apply-wait', Math.min(APPLY_WAIT_MS_MAX, config.fetchMaxWaitMs))
@@ -186,8 +191,8 @@ export class Follower extends Role {
   }
 
   /**
-   * Validates fetched batches without asserting, because they come from a peer: contiguous offsets, and epochs that
-   * don't fall.
+   * Whether the fetched batches have contiguous offsets and epochs that don't fall. This is a check and not an
+   * assertion, because the batches come from a peer.
    */
   #fits({ batches }: FetchedRecords): boolean {
     const { log, epoch } = this.replica
@@ -303,7 +308,8 @@ export class Follower extends Role {
     // This request is refused as invalid only if the voter with our id is alive (see `VoterChanges`).
     const rival = replica.voters.get(replica.self.id)
     if (response?.kind === 'remove-voter' && response.error === 'INVALID_REQUEST' && rival !== undefined) {
-      // For one fetch timeout the leader may still count our replaced disk as alive, so don't warn before that.
+      // If our disk was just replaced, the leader may count our former self as alive for one fetch timeout. Warn only
+      // after that time.
       if (this.#rivalWaitedMs >= replica.config.fetchTimeoutMs)
         replica.tellRival({ id: rival.id, directoryId: rival.directoryId })
       const { delayMs, jitterMs } = exponentialBackoff(

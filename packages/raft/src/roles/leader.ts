@@ -27,7 +27,10 @@ import type { VoterSet } from '../voter-set.ts'
 import type { VoteTally } from '../vote-tally.ts'
 import { Role, type RoleChanges } from './role.ts'
 
-/** The check-quorum timeout in fetch timeouts, as in Kafka. So followers give up on the leader before it resigns. */
+/**
+ * The check-quorum timeout is this many fetch timeouts, as in Kafka. Followers therefore give up on a leader before it
+ * resigns.
+ */
 const CHECK_QUORUM_FACTOR = 1.5
 const BEGIN_QUORUM_EPOCH_FACTOR = 0.5
 
@@ -40,7 +43,7 @@ export class Leader extends Role {
   /** Voters that have fetched since check-quorum was armed. */
   readonly #fetched = new Set<NodeId>()
   readonly #gone = new Set<NodeId>()
-  /** Tracks which voters fetch. Those need no BeginQuorumEpoch. */
+  /** Tracks which voters are fetching. A voter that fetches already knows the leader, and needs no BeginQuorumEpoch. */
   readonly #life = new VoterLife()
   readonly #told = new Map<number, NodeId>()
   #hasLeft = false

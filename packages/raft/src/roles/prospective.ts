@@ -2,8 +2,8 @@
  * Before a voter stands for election, it asks whether the others would vote for it (pre-vote, KIP-996). This does not
  * raise the epoch, so a replica that is cut off, flapping or behind never deposes a working leader.
  *
- * If the voter had a leader, it keeps fetching from that leader, and a successful fetch ends the pre-vote. The pre-vote
- * continues if only other nodes still name that leader, because they may not have noticed yet that it is gone.
+ * If the voter had a leader, it keeps fetching from that leader, and a successful fetch ends the pre-vote. It is not
+ * enough that other nodes still name that leader, because they may not have noticed yet that it is gone.
  */
 import { NO_NODE, type NodeId } from '@millrace/base'
 import { electionBackoff } from '../backoff.ts'
@@ -86,7 +86,8 @@ export class Prospective extends Role {
   }
 
   /**
-   * Two simultaneous winners would split the votes and waste an epoch, so the one with the higher id backs off once.
+   * If two voters won their pre-votes at once, they would split the votes and waste an epoch. So the voter with the
+   * higher id backs off once.
    */
   #onWon(): void {
     if (!this.#hasRival || this.#hasYielded) return this.changes.becomeCandidate()

@@ -1,6 +1,6 @@
 /**
- * The interface of all roles, and the transitions out of a role. A role object lives only as long as the role lasts, so
- * an answer to an earlier role's send is ignored.
+ * The interface of all roles, and the transitions out of a role. Each change of role creates a new role object, which
+ * ignores the answers to requests that earlier roles sent.
  */
 import type { NodeId, Offset } from '@millrace/base'
 import type { RaftRole } from '../effect.ts'
@@ -22,8 +22,8 @@ export interface RoleChanges {
   /** @param preferredCandidates best first */
   becomeResigned(preferredCandidates: readonly ReplicaKey[]): void
   /**
-   * Acts on another node's claim about the leadership. If this replica already knows the leader and may have given up
-   * on it, only the leader's own claim counts (KAFKA-19354).
+   * Acts on another node's claim about the leadership. If the claim names a leader that this replica already knows, it
+   * counts only if it comes from that leader itself. Other nodes may still name a leader that is gone (KAFKA-19354).
    * @param sourceId the node that made the claim
    * @returns whether this ended the current role
    */
@@ -80,7 +80,7 @@ export abstract class Role {
     return false
   }
 
-  /** This replica gave its vote in this epoch to another. */
+  /** Called when this replica has voted for another candidate in this epoch. */
   onVoteGranted(): void {}
 
   /** This replica granted a pre-vote. */
@@ -97,6 +97,9 @@ export abstract class Role {
   /** The leader has stepped down. @param rank this replica's position among the preferred candidates, from 0 */
   onLeaderResigned(_rank: number): void {}
 
-  /** A snapshot replaced the log, or did not because it was damaged. */
+  /**
+   * Called when a snapshot installation ends. `isInstalled` is false if the snapshot was damaged and did not replace
+   * the log.
+   */
   onInstallEnd(_isInstalled: boolean): void {}
 }

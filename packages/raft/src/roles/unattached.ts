@@ -1,7 +1,7 @@
 /**
  * No leader is known, or the replica has given up on it. A voter waits for a leader and then tries to be elected
- * (`prospective.ts`). An observer asks the voters for the leader in turn, including the old leader. It follows the old
- * leader again only if that leader itself answers, not just because other nodes still name it (KAFKA-19354).
+ * (`prospective.ts`). An observer asks each voter in turn about the leader, and asks the old leader too. It follows
+ * the old leader again only if that leader itself answers; the word of other nodes is not enough (KAFKA-19354).
  *
  * Invariants: one request to each voter at a time. A silent voter does not delay requests to the others.
  */
@@ -12,7 +12,10 @@ import type { LeadershipClaim, RaftResponse } from '../message.ts'
 import type { Replica } from '../replica.ts'
 import { Role, type RoleChanges } from './role.ts'
 
-/** A node that just started waits a little, in case others know the leader of a new epoch already. */
+/**
+ * A node that has just started waits up to this long before a pre-vote, in case other nodes already know a newer
+ * leader.
+ */
 const PROMPT_JITTER_MS = 20
 /** An election usually takes a fraction of a second, so observers ask often to find the new leader quickly. */
 const ASK_PAUSE_MS_MAX = 100
