@@ -2,9 +2,9 @@
  * Everything that a replica can ask its driver to do. The driver carries out effects strictly in order, and decides
  * nothing.
  *
- * If something must be durable first, its effect has a generation, and the core waits for the event with that generation.
- * So an epoch's start is on disk before its first ack, fetched records are on disk before the fetch that acknowledges them,
- * and a truncation is on disk before the next fetch.
+ * An effect that must become durable carries a generation number. The core continues only when it gets the completion
+ * event with that number. In this way an epoch's start is on disk before its first ack, fetched records are on disk
+ * before the fetch that acknowledges them, and a truncation is on disk before the next fetch.
  */
 import type { LeaderEpoch, NodeId, Offset } from '@millrace/base'
 import type {
@@ -17,7 +17,10 @@ import type {
   IsrMember,
 } from './message.ts'
 
-/** `offline`: must neither lead nor follow until the next leader epoch; `refuse-leadership` or `fault` said why. */
+/**
+ * An `offline` replica neither leads nor follows until the next leader epoch. A `refuse-leadership` or `fault` effect
+ * gave the reason.
+ */
 export type ReplicaRole = 'leader' | 'follower' | 'offline' | 'stopped'
 
 /**
@@ -37,9 +40,13 @@ export type TruncationReason = 'divergence' | 'empty-epoch' | 'damage' | 'unclea
 export type RestartReason = 'records-deleted' | 'deletions-missed' | 'unclean'
 
 /**
- * Why a replica must not lead: `damaged`, `incomplete` (committed records are known to be missing here),
- * `epoch-of-another-process` (see `resumesEpochs`), `log-failed`. `disk-full` is only a request: the replica is sound, and
- * leads until the metadata names another.
+ * Why a replica must not lead:
+ *
+ * - `damaged`: its log has damaged records.
+ * - `incomplete`: it is known to lack committed records.
+ * - `epoch-of-another-process`: another process began this leader epoch (see `resumesEpochs`).
+ * - `log-failed`: its log takes no more appends.
+ * - `disk-full`: this is only a request. The replica is intact, and leads until the metadata names another leader.
  */
 export type LeadershipRefusal =
   | 'damaged'

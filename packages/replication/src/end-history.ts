@@ -1,8 +1,9 @@
 /**
- * The times at which the leader's log reached its end offsets, for the part that one follower still lacks. This gives the
- * age of the follower's copy, however many fetches it is behind.
+ * Remembers when the leader's log reached each end offset that one follower has not reached yet. These marks tell how
+ * old the follower's copy is, even if it is many fetches behind.
  *
- * Invariants: the marks rise in offset and in time. Dropping marks to save memory can make a copy look older, never newer.
+ * Invariants: the marks rise in offset and in time. Dropping marks to save memory can make a copy look older, never
+ * newer.
  */
 import type { Offset } from '@millrace/base'
 

@@ -45,7 +45,8 @@ export type ReplicationEvent =
       readonly kind: 'log-start-advanced'
       readonly logStartOffset: Offset
       /**
-       * These waits are released when every in-sync replica's log begins at the new start, which is also their `endOffset`.
+       * DeleteRecords requests, each with the new log start as its `endOffset`. They are released when the log of every
+       * in-sync replica begins there.
        */
       readonly waits?: readonly AckWait[]
     }
@@ -66,8 +67,9 @@ export type ReplicationEvent =
   /** The follower is gone, so its waiting fetch needs no answer. */
   | { readonly kind: 'fetch-dropped'; readonly replicaId: NodeId; readonly fetchId: number }
   /**
-   * Answer the waiting fetches of followers that have an old high watermark. The driver chooses when. Doing it at once
-   * costs a quiet partition one more round trip per append; without it, followers learn it only with the next records.
+   * Answer the waiting fetches of followers that have an old high watermark. The driver chooses when to send this
+   * event. Sending it at once costs a quiet partition one more round trip per append. If it is never sent, followers
+   * learn the high watermark only with the next records.
    */
   | { readonly kind: 'tell-high-watermark' }
 

@@ -1,7 +1,7 @@
 /**
  * One follower as its leader sees it, in the current leader epoch.
  *
- * Invariant: acknowledgements from other epochs, or from overtaken fetches, don't count.
+ * Invariant: an acknowledgement doesn't count if it is from another epoch, or if a newer fetch has already arrived.
  */
 import { NO_OFFSET } from '@millrace/base'
 import type { NodeId, Offset } from '@millrace/base'
@@ -62,19 +62,24 @@ export class FollowerProgress {
     // A follower with a full disk can't use a high watermark beyond its log's end, so don't send it newer ones.
     const knowsEnough = this.isDiskFull && fetch.highWatermark >= fetch.fetchOffset
     this.highWatermark = knowsEnough ? (Number.MAX_SAFE_INTEGER as Offset) : fetch.highWatermark
-    // Under steady appends a follower is never at the end. It keeps up if it has all that existed at its previous fetch.
+    // Under steady appends a follower never reaches the log's end. If it has reached the end that the log had at its
+    // previous fetch, it counts as caught up at the time of that fetch.
     if (fetch.fetchOffset >= leaderEndOffset) this.#caughtUpAtMs = nowMs
     else if (fetch.fetchOffset >= this.#leaderEndAtFetch && this.#fetchedAtMs > this.#caughtUpAtMs) {
       this.#caughtUpAtMs = this.#fetchedAtMs
     }
-    // A backlog may take many fetches. What counts is the age of the records that the follower has reached.
+    // A follower may need many fetches to work off a backlog. It counts as caught up at the time when the leader's log
+    // ended where the follower is now.
     this.#caughtUpAtMs = Math.max(this.#caughtUpAtMs, this.#leaderEnds.takeReached(fetch.fetchOffset))
     if (fetch.fetchOffset < leaderEndOffset) this.#leaderEnds.add(leaderEndOffset, nowMs)
     this.#fetchedAtMs = nowMs
     this.#leaderEndAtFetch = leaderEndOffset
   }
 
-  /** The leader is about to append. A follower that waits at the end is caught up, however long ago it fetched. */
+  /**
+   * Call before the leader appends. A follower that is at the log's end counts as caught up now, however long ago it
+   * fetched.
+   */
   endMoves(leaderEndOffset: Offset, nowMs: number): void {
     if (this.endOffset === leaderEndOffset) this.#caughtUpAtMs = nowMs
   }

@@ -4,8 +4,9 @@
  * controller has decided, every replica that it may elect has all committed records.
  *
  * Owns: the one proposal in flight. Must not know: why anything is proposed.
- * Invariant: a proposal can be applied only in its own partition epoch. It counts until a later partition epoch is
- * confirmed, whatever the controller answered, because a delayed request may still arrive after its retry was refused.
+ * Invariant: a proposal can be applied only in its own partition epoch. Its members stay in the maximal ISR until a
+ * later partition epoch is confirmed. That holds even after a refusal: the controller may have refused a retry, and the
+ * delayed original may still arrive.
  */
 import type { NodeId } from '@millrace/base'
 import type { PartitionState } from './partition-state.ts'
@@ -73,8 +74,8 @@ export class InSyncReplicas {
   }
 
   /**
-   * The controller applied our proposal, which gave this partition epoch. From that epoch on, no proposal from before the
-   * restart can be applied.
+   * Records that the controller applied our proposal and so created `partitionEpoch`. From that epoch on, no proposal
+   * from before the leader's restart can be applied.
    */
   carriedOut(partitionEpoch: number): void {
     this.#isCertainFrom = Math.min(this.#isCertainFrom, partitionEpoch)

@@ -22,7 +22,10 @@ export interface FollowerFetch {
   /** Rises with each fetch of a process, so that a fetch that was overtaken on another connection can be ignored. */
   readonly fetchId: number
   readonly leaderEpoch: LeaderEpoch
-  /** The follower's acknowledgement: records below it are on its disk (under `commit`), or written. */
+  /**
+   * The follower's acknowledgement. It has flushed the records below this offset under flush policy `commit`, and
+   * written them under the other policies.
+   */
   readonly fetchOffset: Offset
   /** Epoch of the record before `fetchOffset`; −1 if there is none. */
   readonly lastFetchedEpoch: LeaderEpoch
@@ -69,7 +72,7 @@ export type FetchAnswer =
    * must restart from the leader's log start.
    */
   | { readonly kind: 'deletions-missed'; readonly logStartOffset: Offset }
-  /** `logStartOffset` is the leader's with OFFSET_OUT_OF_RANGE, else −1. */
+  /** With OFFSET_OUT_OF_RANGE, `logStartOffset` is the leader's log start. With other errors it is −1. */
   | { readonly kind: 'error'; readonly error: FetchError; readonly logStartOffset: Offset }
 
 /**
@@ -101,8 +104,8 @@ export type AlterPartitionAnswer =
   | { readonly error: AlterPartitionError }
 
 /**
- * An append that waits for all in-sync replicas. The driver creates it, and gets it back exactly once in `release` or
- * `fail`, even if its client has gone or timed out.
+ * An append that waits for all in-sync replicas. The driver creates this object, and gets it back exactly once in
+ * `release` or `fail`, even if the producer has disconnected or timed out.
  */
 export interface AckWait {
   /** The wait is released when the high watermark reaches this offset. */

@@ -46,7 +46,8 @@ export class PartitionReplica {
   step(nowMs: number, event: ReplicationEvent): readonly ReplicationEffect[] {
     this.#replica.nowMs = nowMs
     if (!this.#isStopped) this.#dispatch(event)
-    // Even a stopped replica refuses fetches. It may be restarted, and the follower would otherwise wait for ever.
+    // A stopped replica must still answer fetches with a refusal. Otherwise the follower would wait for ever, even
+    // after this replica is restarted.
     else if (event.kind === 'fetch') this.#refuseFetch(event.fetch, 'NOT_LEADER_OR_FOLLOWER')
     return this.#replica.drain()
   }
@@ -71,16 +72,16 @@ export class PartitionReplica {
   }
 
   /**
-   * After damage: the offset up to which possibly committed records must be fetched again; null if none are missing. It is
-   * checkpointed, so that a restarted process does not lead without them.
+   * The offset up to which a damaged log must be fetched again, because the missing records may be committed; null if
+   * none are missing. The offset is checkpointed, so that a restarted process does not lead without those records.
    */
   get owedEndOffset(): Offset | null {
     return this.#replica.owedEndOffset
   }
 
   /**
-   * True on a leader once no former leader can have reported a higher high watermark. Until then ListOffsets fails
-   * (KIP-207).
+   * Whether this replica leads, and its high watermark is surely as high as any that a former leader reported. Until
+   * then ListOffsets fails (KIP-207).
    */
   get isHighWatermarkCurrent(): boolean {
     return this.#leader?.isHighWatermarkCurrent ?? false
@@ -129,7 +130,7 @@ export class PartitionReplica {
     return role.kind === 'leader' ? role.wantsTick : role.isPausing
   }
 
-  /** Whether a `tell-high-watermark` would reach any follower. */
+  /** Whether a `tell-high-watermark` event would answer any follower's waiting fetch. */
   get hasUntoldHighWatermark(): boolean {
     const { highWatermark } = this.#replica.log
     return (
@@ -267,7 +268,8 @@ export class PartitionReplica {
     const isBegun = log.latestEpoch === leaderEpoch && !resumesEpochs
     if (isBegun || log.latestEpoch > leaderEpoch) return 'epoch-of-another-process'
     if (owedEndOffset === null || leaderRecoveryState === LeaderRecoveryState.recovering) return null
-    // A single replica without `commit` may lose records in any crash, so it leads with what is left.
+    // Unless the flush policy is `commit`, a partition with one replica may lose records in any crash. So that replica
+    // leads with the records that are left.
     return replicas.length === 1 && !isFlushedToAck ? null : 'incomplete'
   }
 

@@ -7,7 +7,10 @@ export interface PartitionState {
   readonly isr: readonly NodeId[]
   /** NO_NODE if the partition has no leader. */
   readonly leader: NodeId
-  /** Rises with every election, and when a replica is removed, so that this replica's late fetches are refused. */
+  /**
+   * Rises with every election. It also rises when a replica is removed, so that the removed replica's late fetches are
+   * refused.
+   */
   readonly leaderEpoch: LeaderEpoch
   /** Rises with every change of the partition. */
   readonly partitionEpoch: number

@@ -1,8 +1,8 @@
 /**
  * The core's model of the log: its start and end, the flushed end, the epochs' starts, and the high watermark.
  *
- * Owns: every change of these, and the generation. The generation rises with each cut and each new epoch, so that flushes
- * from before can be ignored.
+ * Owns: every change of these offsets, and the generation. The generation is a counter that rises with each truncation
+ * and each new epoch, so that earlier flushes can be ignored.
  * Must not know: records, roles, messages.
  * Invariants: logStartOffset ≤ highWatermark ≤ logEndOffset; flushedEndOffset ≤ logEndOffset. The high watermark falls only
  * after damage, an unclean election or missed deletions, or in an empty log. The generation only rises.
@@ -20,14 +20,14 @@ export class ReplicaLog {
   #highWatermark: Offset
   #damagedFrom: Offset | null
   /**
-   * The log must reach this offset, or it lacks records that may be committed. After a loss it is the highest high
-   * watermark that this replica has known. After damage it is the log's end, because every record may have been
-   * acknowledged and committed without this replica's knowledge.
+   * A log that ends below this offset lacks records that may be committed. If records were lost, this is the highest
+   * high watermark that the replica has known. If records were damaged, it is the log's end: the replica may have
+   * acknowledged any record, and the leader may have committed it since.
    */
   #owedEndOffset: Offset
   #generation = 0
   #isCutting = false
-  /** The new log start, until it is on disk. A crash before that may bring deleted records back. */
+  /** The new log start while it is not on disk yet, else null. A crash during that time may bring deleted records back. */
   #unflushedStartOffset: Offset | null = null
 
   /**
@@ -43,7 +43,8 @@ export class ReplicaLog {
     this.#logEndOffset = logEndOffset
     this.#flushedEndOffset = clamp(flushedEndOffset, logStartOffset, logEndOffset)
     this.#highWatermark = isFlushedToAck ? clamp(highWatermark, logStartOffset, logEndOffset) : logStartOffset
-    // Compare with the log's end, not the recovery point: an old recovery point does not mean that records are missing.
+    // Records were lost only if the log ends below the checkpointed high watermark. A recovery point below the high
+    // watermark proves nothing, because it may just be old.
     const isShort = logEndOffset < highWatermark
     this.#owedEndOffset = later(summary.owedEndOffset ?? NO_OFFSET, isShort ? highWatermark : NO_OFFSET)
     if (summary.damagedFrom !== null) this.#owedEndOffset = later(this.#owedEndOffset, logEndOffset)
@@ -89,7 +90,7 @@ export class ReplicaLog {
     return this.#damagedFrom
   }
 
-  /** Until the replica can acknowledge this offset, it lacks records that were or may have been committed. */
+  /** Until the replica can acknowledge this offset, it lacks records that may be committed. */
   get owedEndOffset(): Offset {
     return this.#owedEndOffset
   }
@@ -130,7 +131,10 @@ export class ReplicaLog {
     return this.#epochs.find((entry) => entry.epoch === epoch)?.startOffset ?? this.#logStartOffset
   }
 
-  /** @returns null if a log that ends at `offset` with a record of `epoch` is a prefix of this one */
+  /**
+   * Compares this log with a follower's log that ends at `offset` with a record of `epoch`.
+   * @returns where the two diverge; null if the follower's log is a prefix of this one
+   */
   divergence(offset: Offset, epoch: LeaderEpoch): EpochEnd | null {
     if (epoch === this.latestEpoch && offset <= this.#logEndOffset) return null
     if (epoch < 0) {
@@ -201,7 +205,7 @@ export class ReplicaLog {
     return this.#beginCut(offset, offset)
   }
 
-  /** @returns whether the event is for the truncation in progress */
+  /** @returns whether the `truncated` event belongs to the truncation in progress */
   endTruncation(generation: number, logStartOffset: Offset, logEndOffset: Offset): boolean {
     if (generation !== this.#generation || !this.#isCutting) return false
     assert(logEndOffset <= this.#logEndOffset, 'a truncation left more than was to be left')
@@ -214,8 +218,8 @@ export class ReplicaLog {
   }
 
   /**
-   * Lowers `owedEndOffset`, so that the records from `endOffset` on need not be fetched again: they were never committed,
-   * or an operator has accepted their loss.
+   * Lowers `owedEndOffset`, so that the records from `endOffset` on need not be fetched again. Call it if those records
+   * were never committed, or if an operator has accepted their loss.
    */
   forgiveLoss(endOffset: Offset): void {
     if (this.#owedEndOffset > endOffset) this.#owedEndOffset = later(endOffset, this.#highWatermark)
@@ -235,7 +239,7 @@ export class ReplicaLog {
     return true
   }
 
-  /** @param offset must be known to be committed. @returns whether the log start rose */
+  /** Moves the log start to `offset`, which must be known to be committed. @returns whether the log start rose */
   advanceLogStart(offset: Offset): boolean {
     if (offset <= this.#logStartOffset) return false
     assert(offset <= this.#logEndOffset, 'the log start passed the end of the log')
@@ -274,7 +278,10 @@ export class ReplicaLog {
     this.#epochs = this.#epochs.filter(({ startOffset }) => startOffset < logEndOffset)
   }
 
-  /** Adds an epoch. Entries that start at or after it never had a valid record, and are dropped. */
+  /**
+   * Adds an epoch. Drops the earlier entries that start at or after `startOffset`, because they never had a valid
+   * record.
+   */
   #assign(epoch: LeaderEpoch, startOffset: Offset): void {
     if (epoch <= this.latestEpoch) return
     while (this.#epochs.length > 0 && this.#epochs.at(-1)!.startOffset >= startOffset) this.#epochs.pop()

@@ -22,9 +22,12 @@ export interface LogSummary {
 }
 
 export interface ReplicationConfig extends ReplicationSettings {
-  /** This broker can store no records for now: as a follower it fetches none, as a leader it hands over the leadership. */
+  /**
+   * This broker can't store records at present. A follower then fetches no records, and a leader hands over its
+   * leadership.
+   */
   readonly isDiskFull?: boolean
-  /** Under `commit` an acknowledgement means flushed; under the others it means written. */
+  /** Under `commit`, acknowledged records are flushed. Under the other policies they are only written. */
   readonly flushPolicy: 'commit' | 'interval' | 'os'
   /** `min.insync.replicas`. If a partition has fewer replicas than this, all of them must be in sync. */
   readonly minInsyncReplicas: number
@@ -38,7 +41,10 @@ export interface BrokerLiveness {
   eligibleEpoch(id: NodeId): number | null
   /** A broker's epoch, whatever its state; null if it is not registered. */
   brokerEpoch(id: NodeId): number | null
-  /** No controller has answered this broker for a whole session, so its leaders may have been replaced. */
+  /**
+   * Whether no controller has answered this broker for a whole session timeout. Its partitions may then have other
+   * leaders.
+   */
   isOwnSessionOver(): boolean
 }
 
@@ -52,9 +58,9 @@ export interface ReplicaOptions {
   /** Must exceed every fetch id and proposal id that this process has used for the partition. */
   readonly firstFetchId: number
   /**
-   * The replica has run in this process before (its shard was restarted). No write was lost, so it may keep leading an
-   * epoch that its log has begun. Otherwise such an epoch belongs to another process, and its last records may exist only
-   * on other replicas.
+   * True if the replica has run in this process before, and only its shard was restarted. No write was lost, so it may
+   * keep leading an epoch that its log has begun. If false, another process began that epoch, and the epoch's last
+   * records may exist only on other replicas.
    */
   readonly resumesEpochs: boolean
 }

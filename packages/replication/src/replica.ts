@@ -56,8 +56,8 @@ export class Replica {
   }
 
   /**
-   * The next proposal id. Ids never repeat, even with a new core, so a later leadership can't mistake an old answer for its
-   * own.
+   * The next id for an ISR proposal. Ids never repeat, even in a new core, so a later leader can't mistake an old
+   * answer for the answer to its own proposal.
    */
   nextRequestId(): number {
     this.#requests += 1

@@ -48,7 +48,7 @@ export class Follower {
 
   onEnter(): void {
     const { log } = this.#replica
-    // Records written under another role or policy have no flush scheduled.
+    // Flush the records that were written under another role or flush policy, because nothing else will flush them.
     if (this.#replica.isFlushedToAck && !log.isFlushed && !log.isCutting) this.#replica.flush()
     this.#maybeFetch()
   }
@@ -58,7 +58,8 @@ export class Follower {
   }
 
   onConfig(): void {
-    // The pending fetch may wait at the leader for ever, so replace it to report the disk's new state.
+    // If the disk has filled up or has space again, replace the pending fetch to tell the leader. The leader might
+    // otherwise hold the old fetch for ever.
     if (this.#saidDiskFull !== (this.#replica.config.isDiskFull ?? false)) this.#fetchId = null
     this.onEnter()
   }
@@ -85,7 +86,7 @@ export class Follower {
     this.#maybeFetch()
   }
 
-  /** Cancels the pending fetch, which would continue the log after the damage. */
+  /** Cancels the pending fetch, because its records would be appended behind the damaged ones. */
   onDamaged(): void {
     this.onLeave()
     this.#fetchId = null
@@ -127,7 +128,8 @@ export class Follower {
       log.isCutting
     )
       return
-    // Cut the damage only when there is a leader to fetch from. Otherwise this may be the only copy.
+    // Truncate the damaged part only now that there is a leader to fetch it from. Without a leader, this log may be the
+    // only copy.
     if (log.damagedFrom !== null) return this.#cutDamage(log.damagedFrom)
     if (log.endsWithEmptyEpoch) return this.#truncate(log.logEndOffset, 'empty-epoch')
     if (replica.isFlushedToAck && !log.isStartFlushed) return
@@ -171,8 +173,9 @@ export class Follower {
   }
 
   /**
-   * Follows the leader's log start and high watermark as far as this log reaches (KIP-392). The log start moves first:
-   * records below the leader's start were never compared, and may differ from the committed ones.
+   * Follows the leader's log start and high watermark as far as this log reaches (KIP-392). The log start must move
+   * first. Our records below the leader's start were never compared with the leader's, so they may differ from the
+   * committed ones.
    */
   #follow(): void {
     const replica = this.#replica
@@ -186,9 +189,11 @@ export class Follower {
   }
 
   /**
-   * Clears `owedEndOffset` once a damaged log has been refilled far enough. It must reach a high watermark that the leader
-   * reported after the cut, so that it has all that this leader committed. It must also pass the start of this epoch, so
-   * that it has all that earlier leaders committed.
+   * Clears `owedEndOffset` once a damaged log has been refilled far enough. Both conditions must hold:
+   *
+   * - The log reaches a high watermark that the leader reported after the truncation. It then has all that this leader
+   *   committed.
+   * - The log passes the start of this epoch. It then has all that earlier leaders committed.
    */
   #settle(highWatermark: Offset): void {
     const { log, acknowledgedEndOffset } = this.#replica
@@ -229,8 +234,9 @@ export class Follower {
   }
 
   /**
-   * Whether the fetched batch begins before this log's end, because DeleteRecords put the leader's start inside it. This is
-   * accepted if the log is empty, or lies wholly below the leader's start, where a divergence can no longer be detected.
+   * Whether to accept a fetched batch that begins before this log's end. That happens when DeleteRecords has put the
+   * leader's log start inside a batch. The batch is accepted if this log is empty. It is also accepted if this log lies
+   * wholly below the leader's start, where a divergence can no longer be detected.
    */
   #beginsBelow({ baseOffset, endOffset }: FetchedRecords, leaderLogStartOffset: Offset): boolean {
     const { logStartOffset, logEndOffset, highWatermark } = this.#replica.log
@@ -240,8 +246,8 @@ export class Follower {
   }
 
   /**
-   * Restarts the log at the batch's base. The next fetch uses the old end, because the leader refuses offsets below its
-   * start.
+   * Restarts the log at the base offset of a batch that `#beginsBelow` accepted. The next fetch still asks for the old
+   * log end, because the leader refuses offsets below its log start.
    */
   #restartBelow(baseOffset: Offset): void {
     const { logEndOffset } = this.#replica.log
@@ -266,7 +272,7 @@ export class Follower {
     const mayCutCommitted = reason === 'damage' || reason === 'unclean'
     const { highWatermark } = log
     const generation = log.beginTruncation(offset, mayCutCommitted)
-    // The leader has all committed records and lacks these, so they need not be fetched again.
+    // The leader has every committed record, and it lacks the truncated ones. So they need not be fetched again.
     if (reason === 'unclean' || reason === 'divergence') log.forgiveLoss(offset)
     this.#replica.emit({ kind: 'truncate', generation, offset, reason })
     if (log.highWatermark !== highWatermark) {

@@ -4,8 +4,9 @@
  *
  * Owns: follower progress, the ISR and its proposals, waiting appends and waiting fetches.
  * Must not know: sockets, files, record bytes, wall time.
- * Invariants: the high watermark never falls; every member of the maximal ISR holds all records below it; it does not move
- * while the ISR is smaller than `min.insync.replicas` (KIP-966), nor before the epoch's start is on disk.
+ * Invariants: the high watermark never falls; every member of the maximal ISR holds all records below it; the high
+ * watermark does not move while the ISR is smaller than `min.insync.replicas` (KIP-966), nor before the epoch's start
+ * is on disk.
  */
 import { assert, NO_OFFSET } from '@millrace/base'
 import type { LeaderEpoch, NodeId, Offset } from '@millrace/base'
@@ -43,8 +44,8 @@ export class Leader {
   #partition: PartitionState
   #followers: FollowerProgress[] = []
   /**
-   * The log's end when this leadership began; records before it may be committed. Null while an earlier truncation is not
-   * on disk, because the end is not known yet.
+   * The log's end when this leadership began; records before it may be committed. Null until a pending truncation is on
+   * disk, because only then is the log's end known.
    */
   #startOffset: Offset | null = null
   #isEpochStartFlushed = false
@@ -76,8 +77,8 @@ export class Leader {
   }
 
   /**
-   * False until the high watermark reaches `startOffset`, because until then a former leader may have reported a higher one
-   * (KIP-207).
+   * Whether the high watermark has reached `startOffset`. Until then, a former leader may have reported a higher high
+   * watermark than ours (KIP-207).
    */
   get isHighWatermarkCurrent(): boolean {
     return this.#startOffset !== null && this.#replica.log.highWatermark >= this.#startOffset
@@ -88,8 +89,8 @@ export class Leader {
   }
 
   /**
-   * Neither controllers nor followers respond, so most likely another leader was elected, and clients should look for it. A
-   * leader that can still commit keeps leading without controllers.
+   * Whether both the controllers and the followers have stopped responding. Most likely another leader was elected, and
+   * clients should look for it. Silent controllers alone are not enough: a leader that can still commit keeps leading.
    */
   get isDoubted(): boolean {
     return this.#hasStalled && this.#replica.brokers.isOwnSessionOver()
@@ -139,7 +140,7 @@ export class Leader {
   onTick(): void {
     this.#maybeDoubt()
     this.#maybePropose()
-    // A replica that was about to join the ISR may have fallen behind, and no longer holds the high watermark back.
+    // A replica that was about to join the ISR may have fallen behind. The high watermark then no longer waits for it.
     this.#maybeRaiseHighWatermark()
   }
 
@@ -263,7 +264,8 @@ export class Leader {
     const offset = fetch.fetchOffset
     // The new log start is past the follower's end.
     if (offset < logStartOffset) return this.#reply(fetch, outOfRange(logStartOffset))
-    // A resumed leader's high watermark may be too low. A damaged follower would conclude from it that it lacks nothing.
+    // After a restart in the same epoch, the leader's high watermark may be too low, so send none until it is current.
+    // A damaged follower would conclude from a low value that it lacks no committed records.
     const told = this.#isResumed && !this.isHighWatermarkCurrent ? NO_OFFSET : highWatermark
     this.#reply(fetch, {
       kind: 'records',
@@ -343,9 +345,10 @@ export class Leader {
   // The ISR
 
   /**
-   * A smaller ISR counts only once it arrives in the metadata log, and the proposal stays in flight until then. The
-   * controller's answer could reach us before an earlier increase of `min.insync.replicas` does. The replicas that left
-   * would then be eligible leaders, and nothing may be committed without them (KIP-966).
+   * Ignores an answer that confirms a smaller ISR. The proposal stays in flight until the smaller ISR arrives in the
+   * metadata log. The reason is that the answer can overtake an earlier increase of `min.insync.replicas`. Under the
+   * higher minimum, the replicas that left the ISR are eligible leaders, and nothing may be committed without them
+   * (KIP-966).
    */
   onAlterPartitionAnswer(requestId: number, answer: AlterPartitionAnswer | null): void {
     if (answer?.error === 'NONE' && answer.leaderEpoch === this.leaderEpoch)
@@ -405,8 +408,9 @@ export class Leader {
   }
 
   /**
-   * An expansion that was refused or is no longer wanted may still be applied, and so holds the high watermark back.
-   * Proposing the unchanged ISR raises the partition epoch, after which the expansion can't be applied.
+   * An earlier proposal to expand the ISR may still be applied, even if it was refused or is no longer wanted.
+   * Meanwhile the high watermark waits for its new members. To end that wait, the leader proposes the unchanged ISR.
+   * This raises the partition epoch, which makes the earlier proposal invalid.
    */
   #propose(wanted: readonly NodeId[]): void {
     const endsRecovery = this.#endsRecoveryWith(wanted)
@@ -462,8 +466,8 @@ export class Leader {
    */
   #canJoin(follower: FollowerProgress): boolean {
     if (follower.logStartOffset < this.#replica.log.logStartOffset) return false
-    // A follower with a full disk would leave the ISR with the next record. But if the leader's disk is full too, there is
-    // no next record, and DeleteRecords needs enough in-sync replicas.
+    // Keep a follower with a full disk out, because it would leave the ISR again with the next record. The exception is
+    // when the leader's disk is full too. Then no record comes, and DeleteRecords needs enough in-sync replicas.
     if (follower.isDiskFull && this.#replica.config.isDiskFull !== true) return false
     return follower.endOffset >= this.#startOffset! && this.#isAboutToJoin(follower)
   }
@@ -485,7 +489,8 @@ export class Leader {
 
   #beginEpoch(): void {
     const { log } = this.#replica
-    // Use the log's end for a resumed epoch too, because the checkpointed high watermark is behind what was committed.
+    // Use the log's end even if this leader continues its epoch after a restart. The checkpointed high watermark won't
+    // do, because it lags behind what was committed.
     this.#startOffset = log.logEndOffset
     if (log.latestEpoch !== this.leaderEpoch) {
       const generation = log.beginEpoch(this.leaderEpoch)
