@@ -1,6 +1,6 @@
 /**
- * The cluster's feature level (KIP-584): what may be written because every node can read it. The active controller raises it
- * when the last node is updated, and it never falls.
+ * The cluster's feature level (KIP-584): the newest record formats that every node can read, and that may therefore be
+ * written. The active controller raises the level when the last node is updated. The level never falls.
  *
  * Level 0: releases from before feature levels. Level 1: nodes report the highest level that they can read, and broker
  * registrations record whether the disk is full.
@@ -52,7 +52,7 @@ export function readableLevel(features: readonly BrokerFeature[]): number {
   return features.find(({ name }) => name === FEATURE_NAME)?.maxSupportedVersion ?? 0
 }
 
-/** Why this software must not read past the record; null when it may. */
+/** If the record sets a feature level that this software can't read, returns the error message. Otherwise null. */
 export function unreadableLevel(record: MetadataRecord): string | null {
   const isLevel = record.type === 'FeatureLevelRecord' && record.name === FEATURE_NAME
   return isLevel && record.featureLevel > FEATURE_LEVEL_MAX

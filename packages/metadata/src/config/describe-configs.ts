@@ -120,7 +120,10 @@ function describeBroker(
   return { ...described(resource), configs }
 }
 
-/** Describes only the run-time settings for all brokers, because their files may differ. */
+/**
+ * Describes the configuration that all brokers share. It has only the settings made at run time, because the brokers'
+ * configuration files may differ.
+ */
 function describeAllBrokers(
   resource: Resource,
   request: Request,

@@ -57,7 +57,7 @@ export function brokerConfigSources(
   }
 }
 
-/** The typed configuration that holds for a topic on this broker. */
+/** The typed configuration that applies to a topic on this broker. */
 export function resolveTopicConfig(topic: ConfigEntries, broker: BrokerConfigSources): TopicConfig {
   const inherited = new Map<string, string>()
   for (const [name] of topicConfigTable.entries()) {
@@ -133,7 +133,10 @@ function inPrecedence(sources: BrokerConfigSources): { entries: ConfigEntries; s
   ]
 }
 
-/** An empty text is a valid list. For nullable keys it means "not set", so the next key or source applies. */
+/**
+ * Whether the value means "not set", so that the next key or source applies. An empty text means that only for nullable
+ * keys; for a list key it is the empty list.
+ */
 function isLeftOpen(brokerKey: string, value: string): boolean {
   return value.trim() === '' && topicDefaultKeys[brokerKey]?.nullable === true
 }

@@ -1,7 +1,7 @@
 /**
  * The broker-wide defaults of topic keys. A topic without its own `retention.ms` takes the broker's `log.retention.ms`,
- * else `log.retention.minutes`, else `log.retention.hours`. Names and order are Kafka's. The keys are derived from the
- * topic keys, so that type, bounds and text are declared once.
+ * else `log.retention.minutes`, else `log.retention.hours`. Names and order are Kafka's. The broker keys are derived
+ * from the topic keys, so that type, bounds and text are declared once.
  */
 import { type ConfigKey, type ConfigKeys, intKey, NO_LIMIT } from '@millrace/base'
 import { topicConfigKeys } from './topic-config-keys.ts'
@@ -16,7 +16,10 @@ export interface TopicConfigSynonym {
 interface SynonymDeclaration {
   readonly name: string
   readonly in?: 'minutes' | 'hours'
-  /** The broker key's default. Set only on the key that supplies the default when no key of the chain is configured. */
+  /**
+   * The broker key's default. Among the broker keys of one topic key, only one has it: the key that applies when none
+   * is configured.
+   */
   readonly default?: number
   /** Appended to the topic key's description. */
   readonly note?: string

@@ -1,5 +1,6 @@
 /**
- * Applies a change record to a partition. Every node uses it to replay, and the controller to see a decision's result.
+ * Applies a change record to a partition. Every node uses this function for replay. The controller also uses it to see
+ * the result of a decision.
  */
 import type { LeaderEpoch } from '@millrace/base'
 import { type MetadataRecordOf, NO_LEADER_CHANGE } from '@millrace/protocol'

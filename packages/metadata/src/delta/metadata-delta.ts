@@ -1,6 +1,7 @@
 /**
- * The difference between two images, made by replaying records: the only way in which metadata ever changes. Controllers
- * replay what they decided, brokers what was committed, and both get the same image from the same records.
+ * The difference between two images. It is built by replaying records, and metadata changes in no other way.
+ * Controllers replay the records that they decided, and brokers replay the committed records. The same records give
+ * both the same image.
  *
  * Invariant: the base image stays as it is. A record that contradicts the base fails an assertion: the log or our own
  * code is broken, and going on would let nodes drift apart.

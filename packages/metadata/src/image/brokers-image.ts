@@ -36,13 +36,16 @@ export interface BrokerImage {
 
 export type BrokersImage = ReadonlyMap<NodeId, BrokerImage>
 
-/** Kafka's id for "on whichever log directory the broker chooses" (KIP-858). */
+/** Kafka's placeholder id for a replica that may be in any log directory of its broker (KIP-858). */
 export const UNASSIGNED_DIRECTORY = 'AAAAAAAAAAAAAAAAAAAAAQ' as Uuid
 
-/** Kafka's id for "in no directory": the replica has no data. */
+/** Kafka's placeholder id for a replica that is in no log directory, and so has no data. */
 export const LOST_DIRECTORY = 'AAAAAAAAAAAAAAAAAAAAAg' as Uuid
 
-/** False if the disk with this log directory was replaced or is not mounted. An absent broker is assumed to have it. */
+/**
+ * Whether the broker still has this log directory: false if the disk was replaced or is not mounted. An unregistered
+ * broker is assumed to have it.
+ */
 export function hasDirectory(broker: BrokerImage | undefined, directory: Uuid): boolean {
   if (directory === LOST_DIRECTORY) return false
   const logDirs = broker?.logDirs ?? []

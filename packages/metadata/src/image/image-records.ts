@@ -8,7 +8,7 @@ import type { BrokerImage } from './brokers-image.ts'
 import type { MetadataImage } from './metadata-image.ts'
 import type { PartitionImage, TopicImage } from './topic-image.ts'
 
-/** Features first, as every metadata log begins, so that a reader knows at once whether it can read the rest. */
+/** Feature levels come first, as in every metadata log, so that a reader knows at once whether it can read the rest. */
 export function* imageRecords(image: MetadataImage): IterableIterator<MetadataRecord> {
   for (const [name, featureLevel] of image.features) {
     yield metadataRecord('FeatureLevelRecord', { name, featureLevel })

@@ -74,7 +74,10 @@ export class LeadershipIndex {
 
 const NO_KEYS: readonly NodeId[] = []
 
-/** ISR and eligible replicas have no member in common. */
+/**
+ * The brokers under which the partition is indexed. The list has no duplicates, because no replica is both in sync and
+ * eligible.
+ */
 function keysOf(partition: PartitionImage | undefined): readonly NodeId[] {
   if (partition === undefined) return NO_KEYS
   const { isr, eligibleLeaderReplicas, leader } = partition

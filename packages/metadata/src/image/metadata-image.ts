@@ -12,7 +12,7 @@ import type { PartitionImage } from './topic-image.ts'
 export interface ImagePosition {
   /** Offset of the last record applied; −1 before the first. */
   readonly lastOffset: Offset
-  /** Epoch of the controller that wrote it; −1 before the first. */
+  /** Epoch of the controller that wrote the last record; −1 before the first record. */
   readonly epoch: number
   readonly timestampMs: TimestampMs
 }
@@ -52,7 +52,7 @@ export class MetadataImage implements MetadataImageParts {
     this.nextProducerId = parts.nextProducerId
   }
 
-  /** Before the first record. */
+  /** The image before the first record. */
   static empty(clusterId: string): MetadataImage {
     return new MetadataImage({
       clusterId,

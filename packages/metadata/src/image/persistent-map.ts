@@ -1,6 +1,6 @@
 /**
- * An immutable map from strings, cheap to change: a changed copy shares all buckets but the touched ones with its
- * original. With a hundred thousand topics one change copies some six thousand pointers and one bucket, not the map.
+ * An immutable map with string keys that is cheap to change. A changed copy shares all untouched buckets with the
+ * original. With 100,000 topics, one change copies only one bucket and about 6,000 pointers.
  *
  * Invariants: a map handed out never changes; a bucket belongs to exactly one editor until the editor is done.
  */
@@ -94,7 +94,7 @@ export class PersistentMapEditor<V> {
     this.#size -= 1
   }
 
-  /** The changed map. The editor can't be used afterwards: its buckets are the map's now. */
+  /** Returns the changed map. The editor can't be used afterwards, because its buckets now belong to that map. */
   done(): PersistentMap<V> {
     assert(!this.#done, 'an editor is done once')
     this.#done = true
@@ -104,7 +104,7 @@ export class PersistentMapEditor<V> {
   #draft(key: string): Map<string, V> {
     assert(!this.#done, 'an editor that is done changes nothing')
     if (this.#drafts === null) {
-      // The cast is safe: only indexes in #owned are ever written through it.
+      // The cast is safe, because only the buckets listed in `#owned` are ever changed, and those are copies.
       this.#drafts = this.#buckets.slice() as Map<string, V>[]
       this.#buckets = this.#drafts
     }

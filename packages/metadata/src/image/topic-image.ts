@@ -7,16 +7,16 @@ export interface PartitionImage {
   readonly isr: readonly NodeId[]
   readonly removingReplicas: readonly NodeId[]
   readonly addingReplicas: readonly NodeId[]
-  /** Out of sync, yet known to hold everything below the high watermark (KIP-966). */
+  /** Replicas that are outside the ISR, but known to hold every record below the high watermark (KIP-966). */
   readonly eligibleLeaderReplicas: readonly NodeId[]
   /**
-   * Replicas that were in sync or eligible since the ISR became too small, but no longer are. An unclean election tries
-   * them first.
+   * Replicas that have lost their place in the ISR or their eligibility since the ISR became too small. An unclean
+   * election tries them first.
    */
   readonly lastKnownElr: readonly NodeId[]
   /** In which log directory each replica was last in sync, in the order of `replicas`. */
   readonly directories: readonly Uuid[]
-  /** `NO_NODE` while there is none. */
+  /** `NO_NODE` while the partition has no leader. */
   readonly leader: NodeId
   /** Rises with every election, also when the same broker is elected again. Never falls for the same topic id. */
   readonly leaderEpoch: LeaderEpoch

@@ -20,7 +20,7 @@ export class TopicsImage {
 
   readonly #byName: PersistentMap<TopicImage>
   readonly #byId: PersistentMap<TopicImage>
-  /** Names by `collisionKey`, for those that have one. */
+  /** Topic names, grouped by `collisionKey`. Names without `.` or `_` have no such key and are left out. */
   readonly #collisions: PersistentMap<readonly string[]>
   /** Built on first use, then updated from image to image, so only controllers pay for it. */
   #leadershipIndex: LeadershipIndex | null
@@ -64,7 +64,7 @@ export class TopicsImage {
   }
 
   /**
-   * The partitions that the broker may lead, because it is in their ISR or eligible; unordered. They include all that
+   * The partitions in which the broker is in sync or eligible, in no particular order. They include all partitions that
    * it leads. The cost is proportional to their number, except for the first call, which builds the index.
    */
   candidatePartitions(broker: NodeId): IterableIterator<LocatedPartition> {
