@@ -122,8 +122,8 @@ export class EffectRunner {
   }
 
   /**
-   * Retries the effect later and blocks all that follow it, so no write is lost and no message announces an unwritten
-   * record.
+   * Retries the effect later, and blocks all later effects until then. In this way no write is lost, and no message
+   * announces an unwritten record.
    */
   #retryLater(effect: RaftEffect, error: DiskError): void {
     this.#options.logger.error({ error }, 'no space for the metadata log: retrying until there is')
@@ -313,7 +313,8 @@ export class EffectRunner {
   #append(effect: Effect<'append'>): void {
     const { env, store } = this.#options
     const { entry, epoch, baseOffset, generation } = effect
-    // The controller's records were written before the proposal, so that a full disk could still refuse them.
+    // A proposal's records are already in the log. They were written before the core was told, so that a full disk
+    // could still refuse them.
     if (entry.kind === 'proposal')
       assert(entry.proposal === baseOffset, 'the core and the log disagree on their end')
     else {
@@ -355,7 +356,8 @@ export class EffectRunner {
         snapshots.removeBelow(snapshotId.endOffset)
         this.#isBlocked = false
         const { voters } = outcome
-        // Notify the core first, so that it also counts the applied records as committed.
+        // Notify the core before applying the snapshot. The core must count the records as committed before it hears
+        // that they are applied.
         dispatch({ kind: 'snapshot-installed', snapshotId, voters })
         applier.install(outcome)
         this.#drain()
@@ -377,7 +379,8 @@ export class EffectRunner {
   #prune({ logStartOffset }: Effect<'prune-log'>): void {
     const { store, snapshots, env } = this.#options
     store.prune(logStartOffset, env.clock.wallMs(), (error) => {
-      // If pruning failed, the log may still start before this snapshot and needs the older one.
+      // Keep the older snapshots if pruning failed. The log may then still start before this snapshot, and needs an
+      // older one.
       if (error === null && !this.#isStopped) snapshots.removeBelow(logStartOffset)
     })
   }

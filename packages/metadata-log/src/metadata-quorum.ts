@@ -127,7 +127,7 @@ export class MetadataQuorum {
       clusterId,
       nodeId,
       requestTimeoutMs: config.requestTimeoutMs,
-      // A leader must also notice at once when it loses voters.
+      // Every replica watches the leader. The leader watches all peers, to notice at once when it loses voters.
       isWatched: (id) => id === this.leader.id || this.#leadership.role === 'leader',
       onGone: (id) => this.#dispatch({ kind: 'peer-gone', id }),
     })
@@ -317,7 +317,8 @@ export class MetadataQuorum {
   }
 
   /**
-   * Halts the node: the state of the disk is unknown, so it may not be able to keep its promises. A restart recovers.
+   * Halts the node. The state of the disk is unknown, so what this replica has reported as durable may be lost. A
+   * restart recovers the log.
    */
   #fail(problem: string, error: unknown, advice = CHECK_DISK): void {
     if (this.#failure !== null) return

@@ -37,7 +37,10 @@ export class AppliedWaits {
     for (const wait of this.#waits) if (haveApplied(wait.nodes, wait.offset, now)) this.#end(wait, true)
   }
 
-  /** Ends all waits with false, because replicas no longer report to this one. */
+  /**
+   * Resolves all waits with false. Call it when the other replicas no longer report their applied offsets to this
+   * replica.
+   */
   giveUp(): void {
     for (const wait of this.#waits) this.#end(wait, false)
   }

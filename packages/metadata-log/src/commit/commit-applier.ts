@@ -46,8 +46,8 @@ export class CommitApplier {
   /** In the order of their offsets. */
   #pending: PendingAppend[] = []
   /**
-   * Guards against reentry. A listener may cause the next commit, which must wait until all listeners have
-   * seen the current one.
+   * Guards against reentry. A listener may cause the next commit, and that commit must wait until all listeners have
+   * seen the current update.
    */
   #isAdvancing = false
   #isPaused = false

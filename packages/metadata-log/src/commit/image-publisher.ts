@@ -57,8 +57,8 @@ export class ImagePublisher {
   }
 
   /**
-   * Changes the image without publishing an update, because the new leader's first record will soon cause
-   * one.
+   * Sets the image's controller id without publishing an update. The new leader's first record will soon cause an
+   * update anyway.
    */
   setController(controllerId: NodeId): void {
     this.#image = this.#image.with({ controllerId })

@@ -2,9 +2,9 @@
  * The active controller's appends, from the decision to the write.
  *
  * Owns: the image with everything appended in this epoch, appends that can't be written yet. Must not know: commits.
- * Invariants: each decision is replayed on top of the previous one, and a contradictory one never reaches the disk. A
- * batch is written before the core is notified, and only while the core is idle. The core's log end is then the real
- * one, and a full disk can refuse the append without changing anything.
+ * Invariants: each decision is replayed on top of the previous decision, and never reaches the disk if it contradicts
+ * the image. A batch is written only while the core is idle, because then the core and the log agree on the log's end.
+ * The core is notified after the write, so an append that fails on a full disk changes nothing.
  */
 import { assert, type Clock, DiskError, type Offset, timestampMs } from '@millrace/base'
 import {
@@ -41,14 +41,14 @@ interface WaitingAppend {
   readonly delta: MetadataDelta
   /** The expected position of the last record, if the quorum appends nothing of its own first. */
   readonly position: ImagePosition
-  /** The image with the records at that position. */
+  /** The image that results if the records end at `position`. */
   readonly image: MetadataImage
   readonly committed: PromiseWithResolvers<Offset>
 }
 
 /**
- * Size limit of one append. An append is never split: a broker is fenced or registered together with all of its
- * partitions, at about 70 bytes each. The limit is far above what any cluster needs, and below what a peer accepts.
+ * Size limit of one append. An append is never split, and fencing or registering a broker changes all of its partitions
+ * in one append, at about 70 bytes each. The limit is far above what any cluster needs, and below what a peer accepts.
  */
 const BATCH_BYTES_MAX = 128 * 1024 * 1024
 
@@ -119,7 +119,7 @@ export class LeaderAppends {
     const { records, batch, delta, position, committed } = waiting
     const { store, applier, propose } = this.#options
     const { baseOffset, lastOffset } = store.append(batch, position.epoch)
-    // Reuse the image if possible: a change may touch thousands of partitions.
+    // Reuse the image if the records got the expected offsets. Building it again may touch thousands of partitions.
     const isAsExpected = lastOffset === position.lastOffset
     const image = isAsExpected ? waiting.image : delta.apply({ ...position, lastOffset })
     if (this.#waiting.length === 0) this.#latestImage = image
@@ -128,7 +128,7 @@ export class LeaderAppends {
     propose(records.length, baseOffset)
   }
 
-  /** Also rejects the later appends, because they were decided on top of this one. */
+  /** Rejects an append that the disk refused, and all later appends, because they were decided on top of it. */
   #onRefused({ committed }: WaitingAppend, error: DiskError): void {
     committed.reject(error)
     this.#rejectWaiting(error)

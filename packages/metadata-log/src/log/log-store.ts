@@ -39,11 +39,14 @@ export interface FetchRead {
 /** Pause before retrying on a full disk. */
 export const SPACE_RETRY_MS = 1000
 /**
- * Delay before a voter writes its recovery point. If a crash and disk damage coincide, the voter can lose the
- * records that it flushed during this delay and during the write itself.
+ * Delay before a voter writes its recovery point. If a crash and disk damage coincide, the voter can lose the records
+ * that it flushed during this delay or while the recovery point was being written.
  */
 const VOTER_RECOVERY_POINT_PAUSE_MS = 100
-/** An observer refetches damaged records, so its recovery point only limits how much a start has to scan. */
+/**
+ * Delay before an observer writes its recovery point. It can be long, because an observer refetches damaged records.
+ * Its recovery point only limits how much of the log is scanned at startup.
+ */
 const OBSERVER_RECOVERY_POINT_PAUSE_MS = 10_000
 const POOLED_BYTES_MAX = 8 * 1024 * 1024
 const NOTHING: FetchRead = { records: Buffer.alloc(0), release: () => {} }

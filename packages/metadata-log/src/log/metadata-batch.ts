@@ -1,6 +1,6 @@
 /**
- * One append to the metadata log: records that belong together, as one RecordBatch, so that after a crash either all
- * of them are there or none.
+ * One append to the metadata log, encoded as a single RecordBatch. After a crash, either all of its records are there
+ * or none is.
  */
 import { asBuffer, type LeaderEpoch, type Offset, type TimestampMs } from '@millrace/base'
 import { type MetadataRecord, unreadableLevel } from '@millrace/metadata'

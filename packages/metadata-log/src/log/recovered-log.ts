@@ -69,7 +69,8 @@ export async function recoverMetadataLog(options: RecoveryOptions): Promise<Reco
   disk.mkdir(directory)
   takeNamesBack(disk, directory)
   const recoveryPoint = new RecoveryPoint(disk, directory)
-  // Make the checkpoints durable first, because the log deletes everything below its start offset.
+  // After a failed sync, the checkpoints may be readable but not on disk. Write them again before opening the log,
+  // which deletes everything below the checkpointed start offset.
   if (failedSyncs(disk, directory) > 0) await completion((done) => recoveryPoint.renew(done))
   const stateFile = new QuorumStateFile(disk, directory)
   const quorumState = readQuorumState(stateFile, options)
@@ -92,8 +93,8 @@ export async function recoverMetadataLog(options: RecoveryOptions): Promise<Reco
     const snapshot = reconcile(options, log)
     await completion((done) => log.flush(done))
     await completion((done) => recoveryPoint.persistRecoveryPoint(log, done))
-    // Write the vote again: other replicas rely on it, and an earlier sync may have failed without that
-    // failure being recorded.
+    // Write the vote again, because other replicas rely on it. An earlier sync of the file may have failed without
+    // leaving a trace.
     if (quorumState !== null) await completion((done) => stateFile.write(quorumState, done))
     const summary = readLogSummary(log, snapshot)
     return { log, recoveryPoint, stateFile, quorumState, snapshot, summary }
@@ -125,8 +126,8 @@ function reconcile(options: RecoveryOptions, log: Log): SnapshotContent | null {
   const { corruption } = log
   if (corruption !== null && canVote)
     throw unreadable(log, corruption.offset, `${corruption.path}: ${corruption.reason}`)
-  // Ignore everything after the first damage, and truncate only once: a second truncation would have to wait for the
-  // first.
+  // Only the log before the first damage counts. Find that point now and truncate once, because a second truncation
+  // would have to wait for the first.
   const soundEnd = Math.min(corruption?.offset ?? log.logEndOffset, log.logEndOffset) as Offset
   if (corruption !== null)
     logger.error({ ...corruption }, 'the metadata log is damaged: its end is fetched again from the leader')
@@ -149,7 +150,8 @@ function reconcile(options: RecoveryOptions, log: Log): SnapshotContent | null {
 }
 
 /**
- * Checks every checksum, because recovery trusts flushed data and a flipped bit must not spread. Sets `log.corruption`.
+ * Verifies every checksum in the log, and sets `log.corruption` on a mismatch. Recovery does not check flushed data,
+ * and a flipped bit must not spread to other replicas.
  */
 function verify(log: Log): void {
   const pool = new BufferPool({ maxPooledBytes: VERIFY_BYTES })
@@ -175,7 +177,8 @@ function isBehind(log: Log, soundEnd: Offset, { snapshotId }: SnapshotContent): 
 }
 
 /**
- * Closes the log after an expected kind of error. A failure to close is ignored, because the first error explains it.
+ * Closes the log after a `MetadataLogError` or `DiskError`. A failure to close is ignored, because the first error
+ * explains it.
  */
 async function closeAfter(error: unknown, log: Log): Promise<void> {
   if (!(error instanceof MetadataLogError || error instanceof DiskError)) return

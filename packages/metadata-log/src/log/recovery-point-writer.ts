@@ -5,10 +5,10 @@
  * Owns: the pending write. Must not know: what is in the log.
  * Invariants: at most one write at a time, each after a pause; only flushed offsets are written.
  *
- * So a record that was flushed longer ago than the pause plus two writes is below the recovery point on disk. If such a
- * record is damaged after a crash, that is reported and a voter refuses to start. Damage to a more recent record looks
- * like a torn tail and is truncated. The voter then forgets the record, which is lost only if the same happens to all
- * other voters that had it.
+ * The recovery point on disk therefore lags by at most the pause plus the time of two writes. After a crash, damage
+ * below the recovery point is reported, and a voter refuses to start. Damage above it looks like a torn tail and is
+ * truncated. The voter then forgets the record. The cluster loses the record only if the same happens on all other
+ * voters that had it.
  */
 import type { Logger, TimerId, Timers } from '@millrace/base'
 import type { Log } from '@millrace/storage'

@@ -21,8 +21,8 @@ import { METADATA_PARTITION, METADATA_TOPIC } from '../metadata-topic.ts'
 interface FetchTimes {
   readonly lastFetchMs: number
   /**
-   * The leader's log end offset at the last fetch. Once the replica reaches this offset, it counts as caught
-   * up as of that fetch.
+   * The leader's log end offset at the replica's last fetch. Once the replica reaches this offset, it counts as caught
+   * up at the time of that fetch.
    */
   readonly leaderEndOffset: Offset
   readonly lastCaughtUpMs: number

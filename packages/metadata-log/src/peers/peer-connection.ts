@@ -43,7 +43,10 @@ interface Waiting {
 
 const BACKOFF_MS_MIN = 20
 const BACKOFF_MS_MAX = 250
-/** Attempts in a row that must be refused before a peer counts as gone, and the pause between them. */
+/**
+ * A peer counts as gone after this many refused connections in a row. `PROBE_PAUSE_MS` is the pause between two
+ * attempts.
+ */
 const REFUSALS_NEEDED = 2
 const PROBE_PAUSE_MS = 30
 /**
@@ -54,7 +57,7 @@ const PROBE_PAUSE_MS = 30
 const PROBES_MAX = 30
 /** Unanswered requests in a row after which the connection is given up. */
 const MISSES_MAX = 3
-/** Lower limit of a request's `maxBytes`, which shrinks when responses time out on a slow network. */
+/** A request's `maxBytes` shrinks when responses time out on a slow network, but not below this limit. */
 const ANSWER_BYTES_LEAST = 64 * 1024
 
 export class PeerConnection {
@@ -92,7 +95,8 @@ export class PeerConnection {
   retire(): void {
     const waiting = this.#takeWaiting()
     for (const { answered } of waiting) this.#options.env.timers.endOfTurn(() => answered(null))
-    // Requests in flight fail as on any other close. A dial in progress finds no waiting requests.
+    // Closing fails the requests in flight. A dial in progress can be left alone, because no request waits for it any
+    // more.
     this.#connection?.close()
     this.#cancelRedial()
     this.#isRetired = true

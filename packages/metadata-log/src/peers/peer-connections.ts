@@ -11,7 +11,7 @@ export interface PeerConnectionsOptions {
   readonly clusterId: string
   readonly nodeId: NodeId
   readonly requestTimeoutMs: number
-  /** Whether this peer's death must be noticed at once, as the leader's must. */
+  /** Whether this peer's death must be noticed at once. That is so for the leader, for example. */
   isWatched(id: NodeId): boolean
   onGone(id: NodeId): void
 }

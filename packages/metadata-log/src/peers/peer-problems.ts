@@ -18,7 +18,7 @@ const WARN_EVERY_MS = 600_000
 
 export class PeerProblems {
   readonly #options: PeerProblemsOptions
-  /** First and last failure in a row; null: the last request was answered. */
+  /** Times of the first and last failure in the current run of failures; null if the last request was answered. */
   #silence: { readonly sinceMs: number; lastMs: number } | null = null
   #warnedMs = -Infinity
   #lastWrongAnswer = ''

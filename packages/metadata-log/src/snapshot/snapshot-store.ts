@@ -90,7 +90,8 @@ export class SnapshotStore {
     const content = this.#writer === null ? current() : null
     if (content === null) return
     if (this.#download !== null) {
-      // If the log has caught up with the download, the download was abandoned: its leader is gone.
+      // Drop a download if the applied image has already reached the snapshot's end. Such a download was abandoned when
+      // its leader went away.
       const isAbandoned = this.#download.snapshotId.endOffset <= content.image.position.lastOffset + 1
       if (!isAbandoned) return
       this.#dropDownload()
@@ -165,7 +166,10 @@ export class SnapshotStore {
     writeFully(disk, download.file, download.path, bytes, position)
   }
 
-  /** Verifies, renames and loads the download. @param done runs later; a damaged download is deleted by then */
+  /**
+   * Verifies, renames and loads the downloaded snapshot. A damaged download is deleted before `done` is called.
+   * @param done runs later
+   */
   install(snapshotId: SnapshotId, done: (outcome: InstallOutcome) => void): void {
     const { disk } = this.#options
     const download = this.#download
@@ -220,7 +224,7 @@ export class SnapshotStore {
       disk.unlink(download.path)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      // The next start removes it.
+      // The next start removes the file.
       logger.warn({ error, path: download.path }, 'an unfinished snapshot was not removed')
     }
   }
@@ -236,7 +240,7 @@ export class SnapshotStore {
 }
 
 /**
- * Loads the latest snapshot that can be read, all of it at once; sets aside those that can't.
+ * Loads the latest readable snapshot, without yielding to other work. Unreadable snapshots are renamed and kept.
  * @param snapshots latest first
  * @throws DiskError
  */

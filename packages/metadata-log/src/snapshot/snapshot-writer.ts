@@ -3,8 +3,9 @@
  * records in batches, a control batch with the footer.
  *
  * Owns: the unfinished file. Must not know: when a snapshot is due, what happens to the log.
- * Invariants: the file gets its final name only when all of its bytes are durable; a snapshot exists only once that name
- * is; at most one piece is written per turn of the event loop; after `cancel` nothing is called back.
+ * Invariants: the file gets its final name only when all of its bytes are durable; a snapshot counts as existing only
+ * once that name is durable too; at most one piece is written per turn of the event loop; after `cancel` nothing is
+ * called back.
  */
 import { DiskError, type Disk, type FileId, type LeaderEpoch, type Offset, type Timers } from '@millrace/base'
 import { imageRecords, type MetadataImage, type MetadataRecord } from '@millrace/metadata'
