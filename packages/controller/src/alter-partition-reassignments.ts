@@ -119,7 +119,10 @@ export function isInProgress({ addingReplicas, removingReplicas }: PartitionImag
   return addingReplicas.length > 0 || removingReplicas.length > 0
 }
 
-/** Replicas that an earlier reassignment was adding are removed at once, unless the new target has them. */
+/**
+ * Plans the move to `target`. If an earlier reassignment was adding replicas that `target` lacks, they are removed at
+ * once.
+ */
 function reassignment(partition: PartitionImage, target: readonly NodeId[]): Plan {
   const before = beforeReassignment(partition)
   const removingReplicas = before.filter((id) => !target.includes(id))

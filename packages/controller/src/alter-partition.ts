@@ -3,8 +3,8 @@
  * must come from the leader of the current leader epoch and name the current partition epoch. A replica can't join the
  * ISR if its broker is fenced, stopping (KIP-841), or a newer process than the leader saw (KIP-903).
  *
- * A proposal that leaves the ISR unchanged still raises the partition epoch. A leader uses this to make sure that an
- * expansion with a lost answer can no longer be applied.
+ * A proposal that leaves the ISR unchanged still raises the partition epoch. A leader sends such a proposal when it got
+ * no answer to an ISR expansion, so that the expansion can no longer be applied.
  *
  * A reassignment is completed here, by the change that brings the last replica of its target into sync (KIP-455).
  */
@@ -104,7 +104,7 @@ function isrProblem(
     ids.includes(leader) &&
     new Set(ids).size === ids.length &&
     ids.every((id) => replicas.includes(id)) &&
-    // A leader may stay in recovery or leave it, but never enter it.
+    // A request may keep or clear `leaderRecoveryState`, but never set it.
     (asked.leaderRecoveryState === 0 || (asked.leaderRecoveryState === 1 && leaderRecoveryState === 1))
   if (!isWellFormed) return ErrorCode.INVALID_REQUEST
   const joining = members.filter(({ brokerId }) => !isr.includes(brokerId))
@@ -131,8 +131,9 @@ function changed(
 }
 
 /**
- * A replica that must not lead also leaves the ISR, unless it is the last one that may have every record. It is elected
- * again only if its reason was `EPOCH_OF_ANOTHER_PROCESS`, which a new epoch fixes, and no other replica can lead.
+ * Handles a leader that reports that it must not lead. It also leaves the ISR, unless it is the last replica that may
+ * have every record. It is elected again only if no other replica can lead and its reason was
+ * `EPOCH_OF_ANOTHER_PROCESS`. A new leader epoch removes that reason.
  */
 function refused(
   brokerId: NodeId,
@@ -149,8 +150,8 @@ function refused(
 }
 
 /**
- * As in a controlled shutdown, the leader steps down only if another in-sync replica can take over. It is not marked as
- * `distrusted`.
+ * Handles a leader with a full disk. As in a controlled shutdown, it steps down only if another in-sync replica can
+ * take over. Its records are intact, so it is not marked as `distrusted`.
  */
 function handedOver(
   located: LocatedPartition,

@@ -5,9 +5,9 @@
  * Must not know: the clock. Every method is given the time, in milliseconds of a monotonic clock.
  * Invariants: only a session's own process extends it; a session expires once, until its process is heard again.
  *
- * Fast fencing: `gone` ends a session early, on a guess. If the process is heard from after all, the next guess only
- * takes effect after a delay. The delay doubles with each wrong guess, up to a whole session, at which point only the
- * session timeout counts.
+ * Fast fencing: `gone` ends a session early, on the guess that the process has died. If the process is heard from after
+ * all, the next guess takes effect only after a delay. The delay doubles with each wrong guess. Once it is as long as a
+ * session, only the session timeout counts.
  */
 import { assert, NO_OFFSET, type NodeId, type Offset } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
@@ -18,7 +18,7 @@ import type { BrokerProcess } from './fence-broker.ts'
 export interface BrokerSessionsConfig {
   /** `broker.session.timeout.ms` */
   readonly sessionTimeoutMs: number
-  /** Delay before a guess takes effect, after the first wrong guess. */
+  /** After one wrong guess that a broker is gone, the next guess takes effect only after this delay. */
   readonly wrongGuessDelayMs: number
   /** Earlier wrong guesses are forgotten after this long without a new one. */
   readonly wrongGuessForgottenMs: number
@@ -30,7 +30,10 @@ export interface EndedSession extends BrokerProcess {
 
 interface Session {
   readonly brokerEpoch: number
-  /** False while the session is only assumed, because the previous controller may have heard from the broker. */
+  /**
+   * Whether this controller has heard from the process. False for a session that `reset` assumed, in case the previous
+   * controller had heard from the broker.
+   */
   isHeard: boolean
   lastHeardMs: number
   /** When the session expires, or when its expiry is reported again. Infinity once it has been reported. */
@@ -40,7 +43,7 @@ interface Session {
   shutdownOffset: Offset
   /** `gone` was called for the process, and it has not been heard from since. */
   guessedGone: boolean
-  /** Delay before the next guess takes effect. */
+  /** Delay before the next call of `gone` ends the session. */
   guessDelayMs: number
   wrongGuessMs: number
 }
@@ -76,8 +79,8 @@ export class BrokerSessions {
   }
 
   /**
-   * A heartbeat was accepted. Call this right after the decision, so that a heartbeat that arrived before `gone` does
-   * not count as a sign of life after it.
+   * A heartbeat was accepted. Call this right after the decision. A later call might come after `gone`, and the old
+   * heartbeat would then count as a new sign of life.
    * @param decidedOffset offset of the last record that the heartbeat caused; null if it caused none
    */
   heard(heartbeat: RequestOf<'BrokerHeartbeat'>, decidedOffset: Offset | null, nowMs: number): void {
@@ -88,8 +91,8 @@ export class BrokerSessions {
   }
 
   /**
-   * The process seems to have ended: its connection was reset and its port is closed (fast fencing). `expired` returns
-   * it at once or after a delay: see `nextDeadlineMs`.
+   * The process seems to have ended: its connection was reset and its port is closed (fast fencing). `expired` then
+   * returns its session, at once or after a delay: see `nextDeadlineMs`.
    */
   gone({ brokerId, brokerEpoch }: BrokerProcess, nowMs: number): void {
     const session = this.#sessions.get(brokerId)
@@ -99,7 +102,10 @@ export class BrokerSessions {
     session.deadlineMs = Math.min(session.deadlineMs, nowMs + session.guessDelayMs)
   }
 
-  /** Fencing failed after the session expired. `expired` returns it again after another session timeout. */
+  /**
+   * Call this if the broker could not be fenced after its session expired. `expired` returns the session again after
+   * another session timeout.
+   */
   fencingFailed({ brokerId, brokerEpoch }: BrokerProcess, nowMs: number): void {
     const session = this.#sessions.get(brokerId)
     if (session?.brokerEpoch !== brokerEpoch || !session.hasEnded) return

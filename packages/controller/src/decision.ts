@@ -43,13 +43,13 @@ export interface LiveSessions {
   /** Whether the process was heard from within its session. */
   isAlive(brokerId: NodeId, brokerEpoch: number): boolean
   /**
-   * Whether this controller itself has heard from the process. `isAlive` can be true without that, because a newly
-   * active controller assumes that all brokers are alive.
+   * Whether this controller itself has heard from the process. `isAlive` can be true even if it has not, because a
+   * newly active controller assumes that all brokers are alive.
    */
   isHeard(brokerId: NodeId, brokerEpoch: number): boolean
   /** The metadata offset that the process reported in its last heartbeat; null if it is not alive. */
   appliedOffset(brokerId: NodeId, brokerEpoch: number): Offset | null
-  /** Offset of the last record that its controlled shutdown caused; `NO_OFFSET` if there is none. */
+  /** Offset of the last record that the process's controlled shutdown caused; `NO_OFFSET` if there is none. */
   shutdownOffset(brokerId: NodeId, brokerEpoch: number): Offset
 }
 
@@ -57,7 +57,10 @@ export interface LiveSessions {
 export interface RandomInput {
   /** Unused ids for new topics: at least `topicIdsNeeded`. */
   readonly topicIds: readonly Uuid[]
-  /** Where placement starts in the circle of brokers, so that first partitions do not all go to the first broker. */
+  /**
+   * Index at which round-robin placement starts among the brokers, so that first partitions do not all go to the first
+   * broker.
+   */
   readonly placementStart: number
 }
 

@@ -17,8 +17,8 @@ type PartitionResult = Result['partitionResult'][number]
 const ElectionType = { PREFERRED: 0, UNCLEAN: 1 } as const
 
 /**
- * After this many error messages, results carry only an error code: a message is ten times the size of its entry in the
- * request.
+ * After this many error messages, further results carry only an error code. A message is ten times as large as the
+ * partition's entry in the request.
  */
 const MESSAGES_MAX = 1000
 

@@ -15,7 +15,10 @@ export interface BrokerProcess {
 }
 
 export interface BrokerFenced {
-  /** False: another process of the broker has registered since, or the broker was fenced or unregistered already. */
+  /**
+   * False if there was nothing to do: another process of the broker has registered since, or the broker was already
+   * fenced or unregistered.
+   */
   readonly fenced: boolean
 }
 

@@ -2,8 +2,9 @@
  * Whether a broker's crash may have lost acknowledged records, judged by the current flush policies and by those in
  * force while the process ran.
  *
- * Invariant: when a policy becomes safer, the last offset before the change is recorded, and kept until the topic is
- * deleted. A process that registered at or before that offset has acknowledged records under the earlier policy.
+ * Invariant: when a flush policy becomes safer, the last metadata offset before the change is recorded, and kept until
+ * the topic is deleted. A process that registered at or before that offset has acknowledged records under the earlier
+ * policy.
  */
 import { NO_NODE, type NodeId } from '@millrace/base'
 import {
@@ -27,7 +28,7 @@ export interface CrashedProcess {
 
 const OF_TOPIC = 'flush.policy'
 const OF_BROKER = 'log.flush.policy'
-/** Key in a config history: the last offset at which the policy was less safe. */
+/** Key in a config history. Its value is the last metadata offset at which the flush policy was less safe than now. */
 const UNFLUSHED_UNTIL = 'unflushed.until'
 
 /** Placeholder for any broker that is not registered, because such a broker may have crashed too. */

@@ -8,7 +8,10 @@ import { type Refusal, refusal } from './decision.ts'
 
 const CLEANUP_POLICY = 'cleanup.policy'
 const MAX_MESSAGE_BYTES = 'max.message.bytes'
-/** With less, ordinary groups could no longer store their members and offsets. */
+/**
+ * The lowest message size limit that an internal topic may have. With less, ordinary groups could no longer store their
+ * members and offsets.
+ */
 const MESSAGE_BYTES_MIN = 64 * 1024
 
 export function internalDeletionProblem(topic: string): Refusal | null {
@@ -19,7 +22,10 @@ export function internalGrowthProblem(topic: string): Refusal | null {
   return forbidden(topic, "it can't get more partitions, because what it holds would no longer be found.")
 }
 
-/** Only keys that change are judged, so that a topic with a harmful setting can be repaired one key at a time. */
+/**
+ * Why an internal topic can't have this config change; null if it can. Only changed keys are checked, so that a topic
+ * with harmful settings can be repaired one key at a time.
+ */
 export function internalConfigProblem(
   topic: string,
   before: ConfigEntries,
@@ -42,7 +48,7 @@ export function initialConfigs(topic: string): Map<string, string> {
   return new Map(isInternalTopic(topic) ? [[CLEANUP_POLICY, 'compact']] : [])
 }
 
-/** The internal topic that could never be created if a topic had this name. */
+/** The internal topic that collides with `name`, if any. A topic called `name` would prevent its creation. */
 export function collidingInternalTopic(name: string): string | undefined {
   const key = collisionKey(name)
   return [...INTERNAL_TOPICS].find((internal) => internal !== name && collisionKey(internal) === key)

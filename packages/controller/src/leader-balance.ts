@@ -42,7 +42,7 @@ export function balanceLeaders(
 interface Preference {
   /** The number of partitions for which this broker is the preferred leader. */
   preferred: number
-  /** The preferred partitions that it does not lead. */
+  /** The partitions for which this broker is the preferred leader, but not the leader. */
   readonly strayed: LocatedPartition[]
 }
 

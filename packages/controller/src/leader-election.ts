@@ -32,8 +32,8 @@ export function changesForNewProcess(
 }
 
 /**
- * For a broker that is about to be unregistered. The current log directories of its replicas are recorded first,
- * because they are unknown once the registration is gone. Otherwise a replica that has caught up on a new disk would
+ * For a broker that is about to be unregistered. This also records the current log directories of its replicas, which
+ * are unknown once the registration is gone. Without that record, a replica that has caught up on a new disk would
  * count as empty if the leader failed later.
  */
 export function changesForUnregistered(context: Context, brokerId: NodeId): PartitionChanges {
@@ -67,7 +67,7 @@ function changesWithout(
 
 /**
  * For a broker in controlled shutdown. It hands over the partitions that another in-sync replica can take, and leaves
- * their ISRs (KIP-841). It keeps leading the others, readable and writable, until it is fenced.
+ * their ISRs (KIP-841). It keeps leading its other partitions, which stay readable and writable until it is fenced.
  */
 export function changesForShutdown(context: Context, brokerId: NodeId): PartitionChanges {
   const { image } = context

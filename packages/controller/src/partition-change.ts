@@ -10,7 +10,8 @@
  *   since, so each of them has every acknowledged record (KIP-966).
  * - Only a member of the ISR or an eligible replica is elected, unless the election is unclean.
  * - A replica that lost its disk is not elected while another may have records, even if it is the last in the ISR. It
- *   stays in the ISR: if the disk comes back before another replica has led, it holds every acknowledged record.
+ *   stays in the ISR, because the disk may come back. If no other replica has led by then, that disk holds every
+ *   acknowledged record.
  * - The leader epoch rises with each election, and when a replica is removed, so that its late fetches are refused
  *   (KAFKA-14094). It does not rise when only the ISR shrinks.
  */
@@ -51,7 +52,10 @@ export interface WantedPartition {
    * replica that may lead.
    */
   readonly election?: 'preferred' | 'unclean'
-  /** A leader that can't lead in this epoch. With `isLastResort` it may lead in a new epoch if no other replica can. */
+  /**
+   * A leader that has refused to lead in this epoch. With `isLastResort`, it may lead in a new epoch if no other
+   * replica can.
+   */
   readonly refuser?: { readonly id: NodeId; readonly isLastResort: boolean }
   /** Write a record, and so raise the partition epoch, even if nothing changes. */
   readonly isRecordedAnyway?: true
@@ -101,7 +105,8 @@ export function changePartition(
     isUnclean: false,
   }
   const { leaderRecoveryState = partition.leaderRecoveryState } = wanted
-  // Electing an out-of-sync replica may complete a reassignment. Check now, because the ISR may never change again.
+  // The election may have changed the ISR, and so completed a reassignment. Check that now, because no later ISR change
+  // may come.
   const settled = isr === members.isr ? members : completed(partition, { ...wanted, isr })
   const { replicas } = settled
   const draft: Draft = {
@@ -189,7 +194,8 @@ function outOfSync(
   }
   const { isr: wasInSync, eligibleLeaderReplicas: wasEligible, lastKnownElr: wasKnown, leader } = partition
   const hadEverything = (id: NodeId): boolean => wasInSync.includes(id) || wasEligible.includes(id)
-  // A replica on a new disk has only what it fetched since, which is probably less than the others have.
+  // A replica leaves `lastKnownElr` when it moves to a new disk. It then has only what it has fetched since, which is
+  // probably less than the others have.
   const isStillKnown = (id: NodeId): boolean =>
     wasKnown.includes(id) && (leader === NO_NODE || isWhereItWas(partition, id, rules))
   const known = replicas.filter((id) => !isr.includes(id) && (hadEverything(id) || isStillKnown(id)))
@@ -228,7 +234,8 @@ function preferredOr(
 
 /**
  * Elects an in-sync replica in order of preference, else an eligible one. Any other replica needs an unclean election.
- * A lost replica leads only if all are lost, or if an operator forces it and no other is available.
+ * A replica that has lost its data (`isLost`) leads in two cases only: all replicas are lost, or an operator forces the
+ * election and no other replica is available.
  */
 function elect(
   partition: PartitionImage,
@@ -240,7 +247,8 @@ function elect(
   const lost = members.replicas.filter((id) => isLost(partition, id, rules))
   const isAllLost = lost.length === members.replicas.length
   const mayLead = (id: NodeId): boolean => (isAllLost || !lost.includes(id)) && rules.mayLead(id)
-  // A requested unclean election skips the clean one: any clean candidate was elected earlier and has refused to lead.
+  // If an operator asks for an unclean election, skip the clean election. Any clean candidate was already elected and
+  // has refused to lead.
   const clean = isWanted ? null : electClean(partition, members, wanted, { ...rules, mayLead })
   if (clean !== null) return clean
   if (isWanted || rules.allowsUncleanElection) {
@@ -270,9 +278,13 @@ function electClean(
 }
 
 /**
- * Ranks the candidates of an unclean election, best first. Formerly eligible replicas come first, because they probably
- * still have most records. Then come the ordinary replicas; those being added, which may have only begun to fetch;
- * those still in sync or eligible, which were elected earlier and refused to lead; and the lost ones.
+ * Ranks the candidates of an unclean election, best first:
+ *
+ * 1. formerly eligible replicas, which probably still have most records;
+ * 2. ordinary replicas;
+ * 3. replicas that are being added, which may have only begun to fetch;
+ * 4. replicas that are still in sync or eligible, but were elected earlier and refused to lead;
+ * 5. replicas that have lost their data.
  */
 function uncleanCandidates(
   { lastKnownElr, eligibleLeaderReplicas }: PartitionImage,

@@ -117,8 +117,8 @@ const UNCLEAN_ELECTION = 'unclean.leader.election.enable'
 
 /**
  * The lowest `min.insync.replicas` on any broker, for topics that don't set their own. The brokers' static
- * configuration is unknown here, so without a cluster-wide value we assume 1. Too low a value never makes a replica
- * wrongly eligible.
+ * configuration is unknown here, so without a cluster-wide value we assume 1. That is safe, because a value that is too
+ * low never makes a replica wrongly eligible.
  */
 function clusterMinInsyncReplicas({ brokers, configs }: MetadataImage): number {
   const forAll = Number(configs.forAllBrokers().get(MIN_INSYNC_REPLICAS) ?? 1)

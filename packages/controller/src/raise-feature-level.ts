@@ -18,8 +18,8 @@ export interface LevelRise {
 }
 
 /**
- * A fenced broker counts, because it may come back without an update. Once it is unregistered, it no longer holds the
- * level back.
+ * A fenced broker holds the level back too, because it may return with its old software. It stops counting once it is
+ * unregistered.
  * @param voters the level that each voter can read; 0 if it has not reported one
  */
 export function raiseFeatureLevel(

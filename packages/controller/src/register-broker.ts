@@ -35,7 +35,7 @@ export function handleBrokerRegistration(request: Request, context: DecisionCont
   if (registered?.incarnationId === request.incarnationId) {
     return { records: [], response: { brokerEpoch: registered.epoch } }
   }
-  // First in the decision: the epoch must be this record's offset.
+  // The registration must be the decision's first record, because the broker epoch is that record's offset.
   const brokerEpoch = recordOffset(image, 0)
   const registration = metadataRecord('RegisterBrokerRecord', {
     brokerId: request.brokerId,
@@ -49,7 +49,8 @@ export function handleBrokerRegistration(request: Request, context: DecisionCont
     logDirs: request.logDirs,
     acknowledgesUnflushed: request.acknowledgesUnflushed,
   })
-  // If the previous process was unregistered or ran an older release, assume that it had the new one's flush policy.
+  // If the previous process was unregistered or ran an older release, its flush policy is unknown. Assume that it had
+  // the same policy as the new process.
   const acknowledgesUnflushed = request.acknowledgesUnflushed || registered?.acknowledgesUnflushed === true
   const crashed = { brokerId: request.brokerId, epoch: registered?.epoch ?? -1, acknowledgesUnflushed }
   const { records, uncleanElections } = changesForNewProcess(
@@ -63,15 +64,16 @@ export function handleBrokerRegistration(request: Request, context: DecisionCont
 }
 
 /**
- * Whether the clean mark in the broker's data folder comes from the registered process, which thus flushed everything.
+ * Whether the registered process shut down cleanly, and so flushed everything. Such a process leaves its broker epoch
+ * in the data folder, and the new process reports it.
  */
 function endedCleanly({ previousBrokerEpoch }: Request, registered: BrokerImage | undefined): boolean {
   return previousBrokerEpoch === registered?.epoch
 }
 
 /**
- * Whether the broker has none of the previous process's log directories, and so none of its records. If that process
- * was unregistered, only the partition still records the directory.
+ * Whether the broker has none of the previous process's log directories, and so none of its records. If the previous
+ * process was unregistered, the directory is taken from the partition's metadata instead.
  */
 function hasOtherDisk(
   request: Request,
@@ -115,10 +117,12 @@ function isMalformed({ brokerId, incarnationId, listeners, logDirs }: Request): 
 }
 
 /**
- * Whether the registered process is still running. It counts as ended if it is fenced or shutting down, or if the new
- * process found a clean mark with its epoch (KIP-966). It also counts as ended if this controller has never heard from
- * it and the new process has the same disk and address, which only one process can hold. That happens when all nodes
- * crash at once.
+ * Whether the registered process is still running. It counts as ended if:
+ *
+ * - it is fenced or shutting down;
+ * - the new process found a clean-shutdown mark with the registered epoch (KIP-966); or
+ * - this controller has never heard from it, and the new process has the same disk and address. Only one process can
+ *   hold those. This case arises when all nodes crash at once.
  */
 function isDuplicate(request: Request, registered: BrokerImage, sessions: LiveSessions): boolean {
   return (

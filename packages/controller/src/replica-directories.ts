@@ -1,7 +1,8 @@
 /**
  * Tracks the log directory that each replica was in when the partition last had a leader (KIP-858). A replica gets
- * records only from a leader, so this shows whether it still has its data, or whether its disk was replaced or is not
- * mounted. A broker may be running, be the last member of the ISR, and have no records at all.
+ * records only from a leader. So if the broker no longer has that directory, the replica has no data: its disk was
+ * replaced or is not mounted. This matters because a running broker can be the last member of the ISR and still have no
+ * records.
  *
  * Must not know: which brokers are registered, which replica is elected.
  * Invariants: while a partition has a leader no replica is lost, because an empty one can fetch. Without a leader the
@@ -23,7 +24,7 @@ export function isLost(partition: PartitionImage, id: NodeId, rules: DirectoryRu
   return partition.leader === NO_NODE && !isWhereItWas(partition, id, rules)
 }
 
-/** Whether its broker still has the log directory that the replica was in at the last change of the partition. */
+/** Whether the broker still has the log directory that its replica was in at the partition's last change. */
 export function isWhereItWas(partition: PartitionImage, id: NodeId, rules: DirectoryRules): boolean {
   return rules.hasDirectory(id, recordedDirectory(partition, id))
 }

@@ -10,11 +10,14 @@ export interface Placement {
   readonly partitions: number
   /** At most the number of brokers, available or not. */
   readonly replicationFactor: number
-  /** Where in the circle of brokers the first leader is. */
+  /** Index of the first partition's leader in the round-robin order of brokers. */
   readonly start: number
 }
 
-/** Brokers that may get replicas: registered, not fenced, not shutting down, and not full unless all of them are. */
+/**
+ * Brokers that may get replicas: those that are registered, not fenced and not shutting down. Brokers with a full disk
+ * are left out, unless all disks are full.
+ */
 export function availableBrokers(brokers: BrokersImage): BrokerImage[] {
   return availableAmong([...brokers.values()])
 }
@@ -59,7 +62,8 @@ export function placeReplicas(
 }
 
 /**
- * @param turn the partition's place in the rotation. It picks the leader, and each full circle shifts the followers.
+ * @param turn the partition's number in the round-robin order. It picks the leader. After each full round through
+ * `circle`, the followers shift by one broker.
  */
 function replicasOf(circle: readonly BrokerImage[], turn: number, replicationFactor: number): NodeId[] {
   const leaderIndex = turn % circle.length
@@ -70,7 +74,7 @@ function replicasOf(circle: readonly BrokerImage[], turn: number, replicationFac
     { length: others },
     (_, step) => circle[(leaderIndex + 1 + ((shift + step) % others)) % circle.length]!,
   )
-  // One of each rack, then a second of each, and so on.
+  // Take one broker from each rack, then a second from each, and so on.
   for (let perRack = 1; chosen.length < replicationFactor; perRack++) {
     for (const candidate of candidates) {
       if (chosen.length === replicationFactor) break
