@@ -17,7 +17,8 @@ export type CoreEffect<Response, Stored> =
   | { readonly kind: 'append'; readonly records: readonly Stored[]; readonly isAtomic?: boolean }
   /**
    * Send the response once the log is committed up to `committedOffset` (0: at once). If that fails or times out, send
-   * `refusal(request, coordinatorError(…))` instead. The core is not notified, and the records stay.
+   * `refusal(request, coordinatorError(…))` instead. The core is not told about such a failure, and the records stay in
+   * the log.
    */
   | {
       readonly kind: 'respond'

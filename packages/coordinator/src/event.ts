@@ -24,7 +24,7 @@ export interface LoadedRecord<Stored = CoordinatorRecord> {
 export interface GroupCall {
   readonly request: GroupRequest
   readonly requester: Requester
-  /** Random, new for each JoinGroup: a new member's id ends with it. Empty for other requests. */
+  /** A random value, new for each JoinGroup, that becomes the end of a new member's id. Empty for other requests. */
   readonly memberUuid: string
 }
 

@@ -18,7 +18,7 @@ export class GroupChecks {
     return this.#heap.size
   }
 
-  /** The earliest time; null: none. */
+  /** Time of the earliest check; null if none is scheduled. */
   get earliestMonoMs(): number | null {
     return this.#heap.first?.dueMs ?? null
   }

@@ -31,7 +31,7 @@ export interface GroupCoordinatorOptions {
   readonly shardFill?: () => number
 }
 
-/** A timer that fires later than this means that the process stalled, not that members are silent. */
+/** If a timer fires more than this late, the process has stalled. The members' silence then proves nothing. */
 const LATE_MS = 1000
 
 type EventOf<Kind extends CoordinatorEvent['kind']> = Extract<CoordinatorEvent, { readonly kind: Kind }>
@@ -139,7 +139,8 @@ export class GroupCoordinator {
     const lateMs = turn.now.monoMs - (this.#timerAtMonoMs ?? turn.now.monoMs)
     this.#timerAtMonoMs = null
     if (this.#active === null) return
-    // The process stalled, so heartbeats may be waiting in its sockets. Postpone expiry once to read them.
+    // The process stalled, so unread heartbeats may be waiting in its sockets. Postpone expiry once, to allow time for
+    // reading them.
     const isPostponed = lateMs > LATE_MS && this.#postponedToMonoMs === null
     this.#postponedToMonoMs = isPostponed ? turn.now.monoMs + LATE_MS : null
     if (isPostponed) return

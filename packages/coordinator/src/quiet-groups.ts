@@ -1,7 +1,7 @@
 /**
- * Tracks, by the monotonic clock, how long each group without members has been idle. Retention uses the wall
- * clock, which may jump ahead by years and then back. So that such a jump doesn't delete offsets at once, an
- * offset expires only if its group has also been idle long enough for the jump to be noticed.
+ * Tracks, by the monotonic clock, how long each group without members has been idle. Retention uses the wall clock,
+ * which may jump ahead by years and then back. Such a jump must not delete offsets at once. So an offset expires only
+ * if its group has also been idle for a while, which leaves time to notice the jump.
  */
 const QUIET_MS_MAX = 3_600_000
 

@@ -27,8 +27,8 @@ export function refusedSync(errorCode: ErrorCode): ResponseInputOf<'SyncGroup'> 
 }
 
 /**
- * Maps the error of a failed append or commit wait to the coordinator's error code, as Kafka does. OffsetFetch is the
- * exception: consumers before 3.9 don't retry COORDINATOR_NOT_AVAILABLE.
+ * Maps the error of a failed append or commit wait to the coordinator's error code, as Kafka does. Unlike in Kafka,
+ * OffsetFetch gets NOT_COORDINATOR instead of COORDINATOR_NOT_AVAILABLE, which consumers before 3.9 don't retry.
  */
 export function coordinatorError(api: GroupApiName, appendError: ErrorCode): ErrorCode {
   switch (appendError) {

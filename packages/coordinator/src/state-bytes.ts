@@ -1,11 +1,11 @@
 /**
- * Rough estimates of the state's size in memory. Engines don't report it, and the limits only have to stop unbounded
- * growth.
+ * Rough estimates of the state's size in memory. JavaScript engines don't report the real size, and the limits only
+ * have to stop unbounded growth.
  */
 import type { ClassicMember } from './classic/classic-member.ts'
 import type { CommittedOffset, GroupMetadataValue } from './stored-group.ts'
 
-/** An object, its place in a map, and a few numbers. */
+/** Estimated size of an object with a few numbers, including its entry in a map. */
 const ENTRY_BYTES = 120
 /** A committed offset with its timestamps and topic id. After loading, each offset has its own copy of the id. */
 const OFFSET_BYTES = 200

@@ -20,7 +20,7 @@ export interface StoredGroup {
   readonly groupId: string
   /** Null for a group that only commits offsets and never had members. */
   readonly metadata: GroupMetadataValue | null
-  /** By topic and partition; topics without any have no map. */
+  /** Committed offsets by topic and partition. A topic without offsets has no entry. */
   readonly offsets: ReadonlyMap<string, ReadonlyMap<number, CommittedOffset>>
   /**
    * The offset after the last record that changed the group. A response about the group waits until this is

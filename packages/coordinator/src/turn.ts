@@ -13,7 +13,10 @@ export const AT_ONCE = 0 as Offset
 
 export interface Write {
   readonly records: readonly CoordinatorRecord[]
-  /** The records must be in one batch. Otherwise they may be split, and a crash may leave only the first of them. */
+  /**
+   * Whether the records must be in one batch. If not, they may be split into several batches, and a crash may keep only
+   * the first ones.
+   */
   readonly isAtomic?: boolean
   /** The records are in the log and replayed. Responses that depend on them wait until `endOffset` is committed. */
   readonly onAppended: (turn: Turn, endOffset: Offset) => void

@@ -44,8 +44,8 @@ export class ClassicGroup {
   /** In PreparingRebalance: members that have not joined by this time are removed. */
   joinDeadlineMonoMs = Infinity
   /**
-   * During an empty group's first rebalance, which waits briefly for more members: the time at which that
-   * wait ends at the latest. Otherwise null.
+   * The first rebalance of an empty group waits briefly for more members. This is the latest time at which that wait
+   * ends; null outside such a rebalance.
    */
   initialRebalanceEndMonoMs: number | null = null
   /** Set in CompletingRebalance: members that have not sent SyncGroup by this time are removed. */

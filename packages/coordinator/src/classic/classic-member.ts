@@ -18,7 +18,7 @@ interface ParkedRequest {
 }
 
 interface ParkedJoin extends ParkedRequest {
-  /** The log must be committed up to this offset before the member gets its id. */
+  /** The JoinGroup response with the member's id is sent only when the log is committed up to this offset. */
   readonly committedOffset: Offset
 }
 
@@ -36,22 +36,25 @@ export interface ClassicMember {
   assignment: Uint8Array
   parkedJoin: ParkedJoin | null
   parkedSync: ParkedRequest | null
-  /** It has sent SyncGroup in this generation. */
+  /** Whether the member has sent SyncGroup in this generation. */
   hasSynced: boolean
   /**
-   * Whether the client already has its member id, or can rejoin with its group.instance.id. If not, it can't
-   * come back as this member when its connection closes before its first JoinGroup is answered.
+   * Whether the client can rejoin as this member, with its member id or its group.instance.id. A client that has
+   * neither loses the membership if its connection closes before its first JoinGroup is answered.
    */
   readonly knowsItsId: boolean
-  /** No JoinGroup has been answered yet, so the member sends no heartbeats while it waits. */
+  /** True until the member's first JoinGroup is answered. Until then it sends no heartbeats. */
   isNew: boolean
-  /** When the member is removed, unless it has a parked request. */
+  /** The member is removed at this time, unless it has a parked request. */
   sessionDeadlineMonoMs: number
   /** The open connections that its requests came over, oldest first. Empty after loading. */
   connectionIds: readonly number[]
-  /** One of its connections came from a client library that sends heartbeats even while the application is busy. */
+  /**
+   * Whether one of the member's connections came from a client library that sends heartbeats even while the application
+   * is busy.
+   */
   heartbeatsInBackground: boolean
-  /** Time of its last heartbeat or SyncGroup; null: none in this generation. */
+  /** Time of the member's last heartbeat or SyncGroup; null if it has sent neither in this generation. */
   lastHeartbeatMonoMs: number | null
   /** The last two pauses between its heartbeats, oldest first. */
   heartbeatGapsMs: readonly number[]

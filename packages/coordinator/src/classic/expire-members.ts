@@ -73,9 +73,9 @@ function nextDeadline(group: ClassicGroup): number {
 }
 
 /**
- * A closed connection doesn't prove that a member is dead: it may have others, or a proxy may have restarted. Its
- * session is shortened only if it has no connection left and its client would soon send another heartbeat. Static
- * members keep their session, because they may be restarted without a rebalance.
+ * A closed connection doesn't prove that a member is dead: it may have other connections, or a proxy may have
+ * restarted. The member's session is shortened only if it has no connection left and its client would soon send another
+ * heartbeat. Static members keep their session, because they may be restarted without a rebalance.
  */
 export function onConnectionClosed(live: LiveGroups, turn: Turn, connectionId: number): void {
   for (const contact of live.takeContacts(connectionId)) {

@@ -20,7 +20,10 @@ import type { LiveGroups } from './live-groups.ts'
 import { awaitNewMembers, joinResponse, membersForLeader, onMembersChanged } from './rebalance.ts'
 import { memberOf } from './validate-member.ts'
 
-/** Limit on pending member ids per connection. Past it, only that connection is told to retry. */
+/**
+ * Limit on the pending member ids of one connection. Past the limit, that connection is told to retry; other
+ * connections are not affected.
+ */
 const CONNECTION_PENDING_MAX = 1000
 
 /**
@@ -35,7 +38,7 @@ const PROTOCOLS_MAX = 100
  */
 const SMALL_MEMBER_BYTES = 4096
 
-/** Longer names are left out of member ids, because an id has to fit into a protocol string. */
+/** Names longer than this are left out of generated member ids, because an id has to fit into a protocol string. */
 const NAME_CHARS_MAX = 1000
 
 /** A JoinGroup request and its context. */
@@ -82,8 +85,8 @@ function refuse(
 }
 
 /**
- * During a rebalance only members that have rejoined count. If group.max.size was lowered, the last to rejoin are
- * refused.
+ * Whether the memory limits and group.max.size allow this member. During a rebalance, only members that have rejoined
+ * count toward the size. So if the limit was lowered, the last members to rejoin are refused.
  */
 function hasRoom(
   live: LiveGroups,
@@ -127,7 +130,7 @@ function joinAnew(join: Join, group: ClassicGroup): void {
     const former = group.members.get(group.staticMembers.get(groupInstanceId) ?? '')
     if (former !== undefined) return comeBack(join, group, former, memberId)
     const member = newMember(memberId, request, requester, true)
-    // A group without members is dropped during the write, so it may have to be created again.
+    // A group without members is dropped from memory during the write, so the callback may have to create it again.
     return writeMemberId(join, member, (written, endOffset) =>
       addMember(written, live.getOrCreate(request.groupId), member, endOffset),
     )
@@ -149,9 +152,9 @@ function joinAnew(join: Join, group: ClassicGroup): void {
 }
 
 /**
- * A static member gets its new id only after the id is committed. Otherwise the next coordinator, or one that has
- * replaced this one already, may know the member by another id and answer FENCED_INSTANCE_ID, after which clients give
- * up. Kafka writes the id only if there is no rebalance.
+ * Writes a static member's new id to the log. The member gets the id only after the record is committed. Otherwise a
+ * later coordinator might know the member by another id and answer FENCED_INSTANCE_ID, which makes clients give up.
+ * That coordinator may already have replaced this one. Kafka writes the id only if there is no rebalance.
  */
 function writeMemberId(
   join: Join,
@@ -180,7 +183,10 @@ function neverAssigned(nowMs: TimestampMs): GroupMetadataValue {
   }
 }
 
-/** The stored generation with only the member's id replaced. Its assignment still belongs to the old subscription. */
+/**
+ * A copy of the stored group record in which only the static member's id is replaced. The stored subscription stays,
+ * because the stored assignment was made for it.
+ */
 function withMemberId(stored: GroupMetadataValue, member: ClassicMember): GroupMetadataValue {
   const { memberId, groupInstanceId } = member
   const former = stored.members.find((each) => each.groupInstanceId === groupInstanceId)
@@ -230,7 +236,8 @@ function joinAgain(join: Join, group: ClassicGroup): void {
   }
   const member = memberOf(group, request.memberId, request.groupInstanceId)
   if (typeof member === 'number') return refuse(join, member)
-  // The member lost the JoinGroup response, or wants the assignment of its generation again.
+  // A member that rejoins with unchanged protocols has lost the JoinGroup response, or wants its current assignment
+  // again.
   const isUnchanged = hasSameProtocols(member, request.protocols)
   const isLeader = group.leaderId === member.memberId
   if (isUnchanged && (group.state === 'CompletingRebalance' || (group.state === 'Stable' && !isLeader))) {
@@ -264,7 +271,8 @@ function comeBack(join: Join, group: ClassicGroup, former: ClassicMember, member
 }
 
 /**
- * Also compares the topics. Kafka compares only the protocol, so a member restarted with new topics never gets them.
+ * Whether a restarted static member needs a rebalance, because the group's protocol or the member's topics would
+ * change. Kafka compares only the protocol, so there a member that restarts with new topics never gets them.
  */
 function changesAssignment(group: ClassicGroup, former: ClassicMember, member: ClassicMember): boolean {
   const members = [...group.members.values()].map((each) => (each === former ? member : each))

@@ -29,8 +29,8 @@ const MEMBER_CONNECTIONS_MAX = 8
  */
 const PENDING_MEMBERS_MAX = 10_000
 /**
- * Members may fill the shard's memory budget up to this factor, so that the consumers of known groups can
- * still restart when the budget is used up.
+ * Members may use up to this multiple of the shard's memory budget. The margin lets the consumers of known groups
+ * restart when the budget is used up.
  */
 const MEMBERS_FILL_MAX = 1.25
 
@@ -42,9 +42,9 @@ export class LiveGroups {
   readonly deadlines = new GroupChecks()
   readonly quiet: QuietGroups
   readonly #groups = new Map<string, ClassicGroup>()
-  /** Members and unused ids, by the connections that their requests came over. */
+  /** Members and pending member ids, by the connections that their requests came over. */
   readonly #contacts = new Map<number, Set<Contact>>()
-  /** Unused member ids, oldest first. */
+  /** Pending member ids (given out, but not yet used to join), oldest first. */
   readonly #pending = new Set<PendingMember>()
   readonly #pendingByConnection = new Map<number, number>()
   readonly #shardFill: () => number
@@ -163,7 +163,8 @@ export class LiveGroups {
     if (this.#pending.size >= PENDING_MEMBERS_MAX) {
       const { groupId, memberId } = this.#pending.values().next().value!
       this.removePending(this.#groups.get(groupId)!, memberId)
-      // Check its group now: a rebalance may have been waiting for this id, or the group may be empty.
+      // Schedule a check of the dropped id's group now. A rebalance may have been waiting for the id, or the group may
+      // be empty.
       this.deadlines.add(groupId, nowMonoMs)
     }
     group.pendingMembers.set(pending.memberId, pending)

@@ -85,7 +85,7 @@ function completeJoin(live: LiveGroups, group: ClassicGroup, turn: Turn): void {
   }
 }
 
-/** The leader if it has joined, else the first member that has. */
+/** The group's leader if it has rejoined. Otherwise the first member that has rejoined, or null. */
 function firstJoined({ members, leaderId }: ClassicGroup): ClassicMember | null {
   const leader = members.get(leaderId ?? '')
   if (leader !== undefined && leader.parkedJoin !== null) return leader
@@ -125,7 +125,7 @@ export function membersForLeader({
   }))
 }
 
-/** Called when the last member is gone. This is written to the log, because offset retention starts now. */
+/** Called when the last member is gone. The empty state is written to the log, because offset retention starts now. */
 function becomeEmpty(live: LiveGroups, group: ClassicGroup, turn: Turn): void {
   group.generationId++
   group.protocolName = null
@@ -136,7 +136,10 @@ function becomeEmpty(live: LiveGroups, group: ClassicGroup, turn: Turn): void {
   writeEmpty(live, group, turn)
 }
 
-/** A refused write is retried. Otherwise a failover would restore the old members and wait for them. */
+/**
+ * Writes the group's empty state, and retries if the write is refused. Without that record, a failover would restore
+ * the old members and wait for them.
+ */
 export function writeEmpty(live: LiveGroups, group: ClassicGroup, turn: Turn): void {
   const metadata = group.metadata(turn.now.wallMs as TimestampMs, ({ assignment }) => assignment)
   group.retryWriteMonoMs = turn.now.monoMs + RETRY_WRITE_MS

@@ -17,8 +17,9 @@ interface Deletion {
 }
 
 /**
- * Handles only topics that it sees being deleted or replaced, because a new leader may not know all topics yet.
- * `OffsetExpiry` catches deletions that were missed, and tombstones that could not be written here.
+ * Deletes a topic's offsets only when it sees the metadata change that deletes or replaces the topic. A topic that is
+ * merely absent is left alone, because a new leader may not know all topics yet. `OffsetExpiry` catches the deletions
+ * that were missed, and the tombstones that could not be written here.
  */
 export class DeletedTopics {
   /** When to call `run` next. */
@@ -35,7 +36,7 @@ export class DeletedTopics {
     for (const topic of this.#store.topics()) {
       const [formerId, topicId] = [before.byName(topic)?.id, now.byName(topic)?.id]
       if (topicId === formerId) continue
-      // An offset without a topic id belongs to the topic that was there when it was committed.
+      // An offset without a topic id belongs to the topic that had this name when the offset was committed.
       const isDone = this.#delete(topic, tombstones, (offset) =>
         formerId === undefined ? !isOfTopic(offset, topicId) : offset.topicId !== topicId,
       )
@@ -45,7 +46,10 @@ export class DeletedTopics {
     this.#write(turn, tombstones)
   }
 
-  /** Deletes the next slice. Offsets that were committed meanwhile, for a new topic of the same name, stay. */
+  /**
+   * Deletes the next part of the remaining offsets. Offsets that were committed meanwhile for a new topic of the same
+   * name are kept.
+   */
   run(turn: Turn): void {
     if (turn.now.monoMs < this.nextMonoMs) return
     const tombstones = new Tombstones()

@@ -26,9 +26,9 @@ type RetentionStart = (topic: string, offset: CommittedOffset) => number | null
 export class OffsetExpiry {
   readonly #live: LiveGroups
   #nextMonoMs: number
-  /** Goes through the groups slice by slice; null between two rounds. */
+  /** The position of the current pass through all groups, which takes several turns; null between two passes. */
   #round: IterableIterator<StoredGroup> | null = null
-  /** The group that the last slice had no room to finish. */
+  /** The group that the last turn could not finish, because it reached the limit on tombstones. */
   #unfinished: string | null = null
 
   constructor(live: LiveGroups, nowMonoMs: number) {

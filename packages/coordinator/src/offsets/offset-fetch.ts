@@ -1,12 +1,11 @@
 /**
- * OffsetFetch v1–10: the newest committed offsets in the log. It doesn't wait for their records to be
- * replicated, for two reasons: the consumer has already processed everything below a committed offset, and a
- * new leader's high watermark may still be below acknowledged commits. A failover can cause records to be
- * read again, but never skipped.
+ * OffsetFetch v1–10: the newest committed offsets in the log. It doesn't wait for their records to be replicated, for
+ * two reasons: the consumer has already processed everything below a committed offset, and a new leader's high
+ * watermark may still be below acknowledged commits. After a failover, a consumer may read records again, but never
+ * skips any.
  *
- * A group or partition without an offset gets −1 and no error. Requests name one group up to v7, and a list
- * from v8 on. An offset with metadata, or a whole group, is returned only once, even if the request repeats
- * it.
+ * A group or partition without an offset gets −1 and no error. Requests name one group up to v7, and a list from v8 on.
+ * If the request repeats a whole group, or an offset that has metadata, the answer has it only once.
  */
 import { NO_LEADER_EPOCH, NO_OFFSET, type Uuid, ZERO_UUID } from '@millrace/base'
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'

@@ -3,7 +3,7 @@ import { type Uuid, ZERO_UUID } from '@millrace/base'
 import type { TopicsView, TopicView } from '../message.ts'
 
 /**
- * From version 10 on, the topic is looked up by id. The native wire also carries the name, which is used if
+ * From version 10 on, the topic is looked up by id. Millrace's native protocol also carries the name, which is used if
  * the client knows no id.
  */
 export function requestedTopic(
