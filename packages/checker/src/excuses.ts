@@ -12,7 +12,10 @@ export interface StoredRecord {
 export interface Excuses {
   /** The record may have expired or been deleted, so readers need not find it. */
   mayBeGone(record: StoredRecord): boolean
-  /** The log may have forgotten the producer of this first copy, so a retry may store the record again. */
+  /**
+   * Whether the log may have forgotten the producer that wrote this copy. A retry may then store the record a second
+   * time.
+   */
   mayBeRepeated(record: StoredRecord): boolean
 }
 

@@ -83,7 +83,8 @@ export function isLegal(kind: AnomalyKind, mode: Mode, at: Circumstances): boole
       return at.subscribed === true
     case 'duplicate':
       return !mode.idempotent
-    // Only a transaction's records can be read before it ends. A plain send that was refused must never appear.
+    // An aborted read is legal only for a transaction's records, which read_uncommitted sees before the transaction
+    // ends. A plain send that was refused must never appear.
     case 'G1a':
       return mode.isolation === 'read_uncommitted' && at.transactional === true
     case 'precommitted-read':

@@ -21,8 +21,8 @@ export function findCycleAnomalies(graph: DependencyGraph, anomalies: AnomalyLis
   for (const { kind, edges } of CYCLES) {
     componentsOf(graph, edges).forEach((component, index) => {
       const cycle = index < COMPONENTS_SEARCHED_MAX ? shortestCycle(graph, component, edges) : null
-      // `G1c-loose` needs a cycle with both kinds of edges, but this component may be connected by ww alone, or by wr
-      // alone.
+      // `G1c-loose` needs a cycle with both kinds of edges. Without one, report nothing: the component may be connected
+      // by ww edges alone, or by wr edges alone.
       if (cycle === null && edges === (EdgeKind.ww | EdgeKind.wr)) return
       anomalies.add(kind, {}, () => ({
         key: null,

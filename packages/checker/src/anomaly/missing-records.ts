@@ -1,7 +1,10 @@
 /**
- * Committed records that readers did not find. An unread record below the highest offset that a poll reached is lost. Above
- * that offset it is unseen if the final read reached the end of the log, and undecided otherwise. A record that was read,
- * but that the final read did not find, has vanished.
+ * Finds committed records that readers did not find, and classifies them:
+ *
+ * - lost: never read, although a poll reached a higher offset;
+ * - unseen: never read and above all polls, although the final read reached the end of the log;
+ * - undecided: like unseen, but the final read did not reach the end;
+ * - vanished: read once, but not found by the final read.
  */
 import { NO_OFFSET } from '@millrace/base'
 import type { KeyLog, TrackedRecord } from '../history/history.ts'
@@ -12,7 +15,7 @@ import { evidenceOf, shown } from './anomaly.ts'
 
 export interface MissingCounts {
   lost: number
-  /** Records that were acknowledged and never read, but that no final read proves to be missing. */
+  /** Acknowledged records that were never read, where no final read shows whether they are missing. */
   undecided: number
   /** Deleted before any reader saw them. That is no anomaly. */
   expired: number
@@ -49,8 +52,8 @@ function hasVanished(record: TrackedRecord, order: VersionOrder): boolean {
 }
 
 /**
- * Whether a final read began after the record was written, and reached the end of the log. If records were deleted,
- * that proves nothing about a record with an unknown offset.
+ * Whether the final read should have found the record: it began after the write, and reached the end of the log. A
+ * record with an unknown offset does not count if the log start has moved, because it may have been deleted.
  */
 function isRefuted({ key, writer, version }: TrackedRecord): boolean {
   const { finalRead, logStartOffset } = key

@@ -1,10 +1,10 @@
 /**
  * Checks the order of a client's reads and writes, within one operation and from one operation to the next.
  *
- * Consecutive records of a key should be adjacent in its version order. For polls, only versions that some client read
- * count, so that a lost record is reported once, and not also as a skip by every reader. A reader may skip records that
- * may have expired or been deleted. A rebalance suspends the check for its keys, in that operation and in the step to
- * the next.
+ * Consecutive records of a key should be adjacent in its version order. Polls are checked only against the versions
+ * that some client has read. A lost record is then reported once, and not also as a skip by every reader. A reader may
+ * skip records that may have expired or been deleted. Keys that a rebalance moved are not checked within that
+ * operation, nor between it and the next operation.
  */
 import { NO_OFFSET } from '@millrace/base'
 import type { Mode } from '../history/history-line.ts'

@@ -30,7 +30,8 @@ export interface TrackedRecord {
   /** Further offsets at which polls returned it, if it was stored more than once. */
   otherOffsets: Sighting[] | null
   /**
-   * Index of the record's lowest offset in the key's version order; −1 until that order is built, or without an offset.
+   * Index of the record in its key's `VersionOrder`, at its lowest offset. It is −1 until that order is built, and if
+   * the record has no offset.
    */
   version: number
 }
@@ -64,7 +65,10 @@ interface FinalRead {
   readonly proc: HistoryLine['proc']
   /** The key's log start when the read began. */
   readonly logStartOffset: number
-  /** The offsets that its polls returned; null if it had no `invoke` line, so that its polls are unknown. */
+  /**
+   * The offsets that the read's polls returned. Null if the read had no `invoke` line, because its polls are then
+   * unknown.
+   */
   readonly offsets: Set<number> | null
 }
 
@@ -137,7 +141,7 @@ export class History {
   }
 
   #begin(line: HistoryLine): void {
-    // A poll has no result yet when it begins, and it is ordered by its end.
+    // Ignore the `invoke` line of a poll. It has no result yet, and polls are ordered by the line that ends them.
     if (!line.mops.some(isSend)) return
     const operation = this.#operation(line)
     // `map` allocates the exact length; `push` would reserve more, and most sends hold one record.

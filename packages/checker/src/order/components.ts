@@ -17,7 +17,10 @@ class ComponentSearch {
   readonly components: number[][] = []
   readonly #graph: DependencyGraph
   readonly #kinds: number
-  /** For each node: the order in which it was visited, and the lowest such index on the stack that it reaches. */
+  /**
+   * For each node: its index in the order of visits, and the lowest index that it can reach among the nodes on the
+   * stack.
+   */
   readonly #indexes: Int32Array
   readonly #lows: Int32Array
   readonly #onStack: Uint8Array

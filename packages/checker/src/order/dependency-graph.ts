@@ -75,7 +75,8 @@ function addReads(operation: Operation, edges: EdgeList): void {
   let before = -1
   for (const record of operation.reads) {
     const node = record.writer?.node ?? -1
-    // An operation that reads its own records makes a precommitted read, not a cycle.
+    // Add no edge from an operation to itself. Reading its own records is reported as a precommitted read, not as a
+    // cycle.
     if (node < 0 || node === operation.node || node === before) continue
     edges.add(node, operation.node, EdgeKind.wr, record)
     before = node

@@ -25,12 +25,18 @@ export class VersionOrder {
   readonly key: KeyLog
   /** Offset of each version. */
   readonly offsets: readonly number[]
-  /** The record of each version. If two claim an offset, one that was read wins, then the first in the history. */
+  /**
+   * The record of each version. If two records claim one offset, a record that was read is preferred. Among equals, the
+   * first in the history wins.
+   */
   readonly records: readonly TrackedRecord[]
   readonly conflicts: readonly OffsetConflict[]
   /** Highest version that an ok poll read; −1 for none. Every committed record below it must have been read too. */
   readonly lastRead: number
-  /** For each version, how many lower versions were ever read. Polls are checked for skips by this rank. */
+  /**
+   * For each version, how many lower versions were ever read. Two records that a reader gets in a row should have
+   * consecutive ranks.
+   */
   readonly #readRanks: Int32Array
   readonly #excuses: Excuses
 

@@ -1,6 +1,6 @@
 /**
- * Measures write outages. For each fault it finds the longest gap between two acknowledgements of one key that overlaps
- * the fault. Time without an attempt to write does not count.
+ * Measures write outages. For each fault it finds the longest gap that overlaps the fault. A gap is the time between
+ * two acknowledgements of one key. Time without an attempt to write does not count.
  *
  * A fault lasts from its `invoke` to the next line with the same fault and target. A fault that never ends counts as an
  * instant.
@@ -39,9 +39,9 @@ interface Fault {
 interface KeyProgress {
   /** Time of the last acknowledgement; −1 before the first. */
   ackedMs: number
-  /** Time of the first attempt since then; −1 if there was none. */
+  /** Time of the first attempt after the last acknowledgement; −1 if there was none. */
   triedMs: number
-  /** End of the last attempt that failed since then; −1 for none. */
+  /** End of the last failed attempt after the last acknowledgement; −1 if there was none. */
   failedMs: number
   /** Attempts that have not ended, by client. */
   readonly open: Map<HistoryLine['proc'], number>
