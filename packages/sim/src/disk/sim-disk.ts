@@ -3,8 +3,8 @@
  * allows.
  *
  * Owns: the tree of files, open files, pending faults and pending syncs. A change is visible at once. Content becomes
- * durable when its `sync` completes, and a name when its `syncDir` does; `crash` discards the rest. The same seed and
- * calls give the same outcome.
+ * durable when its `sync` completes, and a name when its `syncDir` completes. `crash` discards what is not durable. The
+ * same seed and calls give the same outcome.
  * Invariants: no completion from before a crash runs after it; file ids from before a crash are refused.
  */
 import { DiskError } from '@millrace/base'

@@ -2,7 +2,7 @@
  * One simulated file: its current content, its durable content, and the unsynced changes between them, in order.
  *
  * Must not know: names, directories, faults. Invariant: the durable content plus the unsynced changes is the current
- * content, except after `dropUnsynced` (a failed sync), when what readers see is no longer what the disk will have.
+ * content. The exception is a failed sync (`dropUnsynced`): readers then see changes that will never reach the disk.
  */
 import type { Rng } from '@millrace/base'
 import { settleMode, survivors } from './crash-mode.ts'
@@ -20,7 +20,7 @@ export class SimFile {
   readonly #current = new Content()
   readonly #durable = new Content()
   #unsynced: Change[] = []
-  /** How many changes were made durable or dropped so far. Marks count from the file's creation. */
+  /** How many changes were made durable or dropped since the file was created. `mark` counts on from this number. */
   #settledChanges = 0
 
   get size(): number {

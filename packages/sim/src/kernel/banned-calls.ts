@@ -44,8 +44,8 @@ function throwing(error: Error): never {
 }
 
 /**
- * Node uses `nextTick` to rethrow errors from AbortSignal listeners. In a stopped process every listener throws, so a
- * `SimulatedStop` is ignored here.
+ * Bans `process.nextTick`, except for tasks that throw `SimulatedStop`. Node itself uses `nextTick` to rethrow errors
+ * from AbortSignal listeners, and in a stopped process every listener throws that error.
  */
 function banNextTick(onCall: (label: string) => Error): () => void {
   return stub(process, 'nextTick', (task: () => void) => {

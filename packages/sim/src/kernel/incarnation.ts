@@ -13,7 +13,7 @@ export interface SimEvent {
   readonly owner: Incarnation | null
   /** The event's callback; null once the event has run or was cancelled. */
   run: (() => void) | null
-  /** Whether the event is in the heap. It is not while a paused process holds it. */
+  /** Whether the event is in the heap. False while the event waits in `held` for a paused process. */
   queued: boolean
 }
 

@@ -207,7 +207,7 @@ export class Scheduler {
       this.trace.note(EventKind.turn, owner.id)
       this.#run(callback)
     }
-    // Callbacks that were added at the end of a turn run at the end of the next one.
+    // If the callbacks above have added more callbacks, those run in a later turn.
     const next = this.#turnEnds
     this.#turnEnds = []
     for (const { owner, callback } of next) this.schedule(0, EventKind.turn, owner, callback)

@@ -1,7 +1,8 @@
 /** Replaces a property. @returns a function that puts the original back */
 export function stub(owner: object, name: PropertyKey, value: unknown): () => void {
   const before = Object.getOwnPropertyDescriptor(owner, name)
-  // Node has locked this property. It only forwards to another one, which is replaced.
+  // Node has locked this property. Skipping it is safe, because it only forwards to another property that is replaced
+  // too.
   if (before?.configurable === false) return () => {}
   Object.defineProperty(owner, name, { value, configurable: true, writable: true, enumerable: true })
   return () => {

@@ -61,7 +61,7 @@ export class Trace {
     this.#mix(this.#timeWords[0]! ^ (kind << 24), this.#timeWords[1]! ^ owner)
   }
 
-  /** Two numbers that fingerprint what an event carries. */
+  /** Mixes two numbers into the hash, as a fingerprint of the event's data. */
   note(first: number, second: number): void {
     this.#mix(first, second)
   }
@@ -85,7 +85,7 @@ export class Trace {
   #mix(first: number, second: number): void {
     const a = Math.imul(this.#a ^ first, PRIME_A)
     const b = Math.imul(this.#b ^ second, PRIME_B)
-    // Each lane mixes in the other, so together they form one 64-bit state.
+    // Each 32-bit half of the hash mixes in the other half, so together they form one 64-bit state.
     this.#a = (a ^ (a >>> 15)) + b
     this.#b = b ^ (b >>> 13) ^ ((a << 5) | (a >>> 27))
   }

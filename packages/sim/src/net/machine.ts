@@ -11,7 +11,7 @@ export interface Listener {
   readonly bound: Endpoint
   readonly handlers: ListenHandlers
   readonly reusePort: boolean
-  /** This listener refuses to share a port that is in use, but later ones may share its port. */
+  /** If true, this listener needs a free port. Later listeners may still share the port with it. */
   readonly isFirst: boolean
   /** Whether it accepts connections only from this machine. */
   readonly loopbackOnly: boolean
@@ -116,7 +116,7 @@ export class Machine {
   }
 }
 
-/** @returns the name of the machine that `host` means on machine `own` */
+/** Resolves `host` as seen from the machine `own`. A loopback or wildcard address means `own` itself. */
 export function machineName(host: string, own: string): string {
   return LOOPBACK.has(host) || ANY.has(host) ? own : host
 }

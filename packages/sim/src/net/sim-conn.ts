@@ -249,7 +249,7 @@ export class SimConn implements Conn {
   }
 
   #deliverNow(): void {
-    // The random split happens in `#read`, not here, so bytes that waited for a paused process are split too.
+    // `#read` splits the bytes at random. Splitting here would miss the bytes that waited for a paused process.
     if (this.#deliverDue || this.#paused || this.#events === null) return
     if (this.#scheduler.canEnter(this.owner)) {
       this.#scheduler.enter(this.owner)

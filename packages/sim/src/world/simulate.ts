@@ -12,9 +12,11 @@ export interface SimulateOptions extends WorldOptions {
   /** Whether errors capture stack traces, which costs about 5% of a run's time. Default true. */
   readonly stackTraces?: boolean
   /**
-   * Set this if the program runs applications that don't use `Env`. No call is banned, because the program makes the
-   * globals virtual. A `SimulatedStop` is never a violation, because a promise that two applications share can wake a
-   * dead one.
+   * Set this if the program runs applications that don't use `Env`. It has two effects:
+   *
+   * - No call is banned, because the program replaces the globals with virtual ones.
+   * - A `SimulatedStop` is never a violation, because a promise that two applications share can wake a dead
+   *   application.
    */
   readonly hasApplications?: boolean
 }
