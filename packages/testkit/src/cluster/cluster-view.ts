@@ -117,7 +117,7 @@ export class ClusterView {
     try {
       const reader = this.#consumer.read(topic, { from: 'beginning', signal: abort.signal })
       if (count > 0) for await (const message of reader) if (found.push(testRecord(message)) >= count) break
-      // More records may have arrived by now, and the test must see them.
+      // Read the topic again, because it may have more than `count` records by now, and the test must see them all.
       return await this.records(topic)
     } catch (error) {
       if (error !== timeUp) throw error

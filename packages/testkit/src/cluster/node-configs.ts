@@ -23,7 +23,7 @@ const DEFAULTS = {
   'group.initial.rebalance.delay.ms': 0,
 } as const
 
-/** Keys that a test can't set. That includes thread counts, because other threads would outlive a killed node. */
+/** Keys that a test can't set. They include the thread counts, because extra threads would outlive a killed node. */
 const OWN_KEYS: ReadonlySet<string> = new Set([
   ...Object.keys(ONE_THREAD_SETTINGS),
   'node.id',

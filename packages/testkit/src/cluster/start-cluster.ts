@@ -40,7 +40,7 @@ export interface TestCluster extends ClusterHelpers, AsyncDisposable {
 }
 
 const HOST = '127.0.0.1'
-/** Shorter than the 5 seconds after which test runners give up without an explanation. */
+/** The timeout is below 5 seconds, after which test runners fail a test without saying what it waited for. */
 const PACE: Pace = { timeoutMs: 4000, lookMs: 5 }
 
 /**

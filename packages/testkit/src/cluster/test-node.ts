@@ -49,7 +49,7 @@ export class TestNode {
   /** Like `kill -9`, also during the start. Does nothing if the node is down. */
   kill(): Promise<void> {
     return new Promise((resolve) => {
-      // Between two turns of the event loop, the process has no pending promise continuation.
+      // Kill between two turns of the event loop, when the process has no pending promise continuation.
       nodeTimers.endOfTurn(() => {
         this.#life?.onKilled(new Error(`node ${this.config.id} was killed`))
         this.#life = null

@@ -29,7 +29,10 @@ const PROBLEMS: ReadonlyMap<string, string> = new Map([
 /** Enough to get past Node's own frames. */
 const FRAMES_MAX = 40
 
-/** Work for Node's thread pool. Synchronous calls create these resources, too, so they can't be refused when they appear. */
+/**
+ * Resource types of work for Node's thread pool. Synchronous calls create these resources too, so creating one can't be
+ * treated as an error.
+ */
 const POOL_WORK =
   /^(?:ZLIB|(?:HASH|SIGN|CIPHER|DERIVEBITS|KEY\w+|PBKDF2|SCRYPT|ARGON2|RANDOM\w+|CHECKPRIME)REQUEST)$/
 const POOL_WORKS_MAX = 64
@@ -58,7 +61,8 @@ export function watchRealWorld(onUse: (error: Error) => void): RealWorldWatch {
     const problem = PROBLEMS.get(type)
     if (problem === undefined) return
     const frames = framesOf(stackAbove(init))
-    // Test runners set real timers for themselves, for example when a test prints something.
+    // Allow real timers that code in `node_modules` sets. Test runners set them, for example when a test prints
+    // something.
     if (problem === TIMER && (frames[0]?.includes('node_modules') ?? true)) return
     const error = new Error(`the code ${problem}`)
     error.stack = [String(error), ...frames].join('\n')

@@ -1,4 +1,7 @@
-/** Loggers such as pino write to standard output with `fs.write`, which would never finish in a simulation. Here it is synchronous. */
+/**
+ * Makes `fs.write` to stdout and stderr synchronous. Loggers such as pino use it, and an asynchronous write would never
+ * finish in a simulation.
+ */
 import fs from 'node:fs'
 import type { Replacement } from './caller.ts'
 
@@ -21,7 +24,10 @@ export function standardOutput(): Replacement[] {
   return [[fs, 'write', write]]
 }
 
-/** Waits in real time while a pipe is full: a logger's own retry would set a timer, and so change the run. */
+/**
+ * If the pipe is full, this waits in real time. Otherwise the logger would retry with a timer, which would change the
+ * simulated run.
+ */
 function writeNow(fd: number, args: readonly unknown[]): number {
   for (;;) {
     try {

@@ -90,7 +90,7 @@ function dateFromNow(): DateConstructor {
 
 /**
  * Versions of `nextTick` and `queueMicrotask` that also work under fake timers. An error in a callback becomes a
- * rejection, which fails the run. As an exception it would leave Node's tick queue half processed.
+ * rejection, which fails the run. Thrown as an exception, the error would leave Node's tick queue half processed.
  */
 function ticks(): Replacement[] {
   const tick = (callback: (...args: unknown[]) => void, ...args: unknown[]): void =>

@@ -6,7 +6,7 @@ import type { Caller, Replacement } from './caller.ts'
 
 type Callback = (...args: unknown[]) => void
 
-/** A turn of the event loop takes time, or a loop of `setImmediate` would stop the clock. */
+/** Virtual time that `setImmediate` takes. With 0, a loop of `setImmediate` calls would stop the clock. */
 const IMMEDIATE_MS = 0.1
 const DELAY_MS_MAX = 2 ** 31 - 1
 /** Ids begin far above those of real timers. */

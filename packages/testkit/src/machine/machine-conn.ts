@@ -55,8 +55,8 @@ export class MachineConn implements Conn {
   }
 
   /**
-   * @param connect hands the connection to the process, once it is not held. @returns the handlers for the real
-   * connection
+   * @param connect hands the connection to the process; called as soon as the connection is not held
+   * @returns the handlers for the real connection
    */
   accept(real: Conn, connect: (conn: Conn) => ConnEvents): ConnEvents {
     this.#real = real
@@ -164,7 +164,8 @@ export class MachineConn implements Conn {
         if (!this.#isLeft) this.#events!.onData(chunk)
         return
       }
-      // These bytes were read before the hold. Copy them if they are in the shared receive buffer.
+      // These bytes were read before the connection was held, and must wait. Copy them if they are in the shared
+      // receive buffer.
       const kept = this.#lent === undefined ? Buffer.from(chunk) : chunk
       this.#arrived.push(() => this.#events!.onData(kept))
     },

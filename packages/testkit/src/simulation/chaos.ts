@@ -15,11 +15,14 @@ interface ChaosParts {
   readonly sleep: (ms: number) => Promise<void>
 }
 
-/** Keeps any two clocks less than an hour apart, because brokers refuse records that are further in the future. */
+/**
+ * Limit on a clock jump. It keeps any two clocks less than an hour apart, because brokers refuse records with a
+ * timestamp more than an hour ahead.
+ */
 const JUMP_MS_MAX = 25 * 60_000
-/** Limits the final wait for restarted nodes, which never get ready if the test keeps the controllers down. */
+/** Limit on the final wait for restarted nodes. They never get ready if the test keeps the controllers down. */
 const READY_MS_MAX = 30_000
-/** A fault lasts up to one of these times: most are short, and some outlast a session. */
+/** Each fault picks one of these as its longest duration. Most are short, and some outlast a session timeout. */
 const LENGTHS_MS = [500, 500, 2000, 2000, 5000, 5000, 15_000, 90_000]
 
 const STRIKES: Readonly<Record<Fault, (machine: SimMachine, rng: Rng) => Repair>> = {

@@ -88,7 +88,7 @@ export class SimMachine {
     const { process, stop, killed } = this.#life
     if (process.isAlive && stop !== null) {
       await Promise.race([process.sleep(0).then(stop), killed.promise])
-      // The kill must not come in the middle of the process's last event.
+      // Let the process finish its last event before it is killed.
       await Promise.race([process.sleep(0), killed.promise])
     }
     const startAgain = this.kill(stop === null ? 'is killed' : 'has stopped')
@@ -115,7 +115,7 @@ export class SimMachine {
     const heal = this.#cut((other) => [[other, this.host]])
     return () => {
       this.#note('gets messages again')
-      // TCP would deliver the lost bytes after all, unless the connection breaks.
+      // Reset the connections. Otherwise TCP would retransmit the lost bytes, and nothing would be lost.
       for (const other of this.#otherHosts()) this.#options.world.network.reset(this.host, other)
       heal()
     }

@@ -71,7 +71,7 @@ export class SimMachines {
       try {
         await main()
       } catch (error) {
-        // A dead process stops here, because its sleep never resolves. Its error is thus ignored.
+        // If the process is dead, this sleep never resolves, and so the error is ignored.
         await process.sleep(0)
         if (!restartOnError) throw error
         this.test.after(RESTART_MS, machine.kill(`has failed: ${messageOf(error)}`))

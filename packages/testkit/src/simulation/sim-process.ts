@@ -5,8 +5,8 @@ import type { SimNode } from '@millrace/sim'
 import type { Caller } from '../globals/caller.ts'
 
 /**
- * The current event does not say which process runs: when an application resolves a promise that the test awaits, the test
- * goes on inside the application's event.
+ * Tracks which process the running code belongs to. The scheduler's current event can't tell: if an application
+ * resolves a promise that the test awaits, the test continues inside the application's event.
  */
 const running = new AsyncLocalStorage<SimProcess>()
 
@@ -16,7 +16,10 @@ export class SimProcess implements Caller {
   readonly rng: Rng
   readonly #node: SimNode
 
-  /** Undefined in a callback that comes straight from the network or from a client's timer. */
+  /**
+   * The process of the running code. Undefined in a callback that comes straight from the network or from a client's
+   * timer.
+   */
   static current(): SimProcess | undefined {
     return running.getStore()
   }

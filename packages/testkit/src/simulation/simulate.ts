@@ -92,7 +92,7 @@ function run(world: World, cluster: ClusterPlan, test: Test, timeLimitMs: number
     try {
       await test(new RunningSimulation({ ...cluster, seed }, machines, reading))
     } finally {
-      // If an application has failed at this same instant, report its error first.
+      // Wait a moment, so that if an application has failed at this same instant, its error is reported first.
       await machines.test.sleep(LAST_MOMENT_MS)
     }
     progress.hasPassed = true
