@@ -42,7 +42,8 @@ export function createBroker(env: Env, config: BrokerConfig, connections: Broker
       return (await loading).start()
     },
     async stop() {
-      // Wait for a supervisor that is still loading: only its `stop` leaves the data folder as it was found.
+      // Wait for a supervisor that is still loading, then stop it. Otherwise the data folder would not get its clean
+      // mark back.
       await (await loading)?.stop()
       await jobs.close()
     },

@@ -11,7 +11,7 @@ export interface ListenerConfig {
   readonly port: number
   /** The host that Metadata gives to clients; null: the address that the client connected to. */
   readonly advertisedHost: string | null
-  /** null: the bound port. */
+  /** The port that Metadata gives to clients; null to use the bound port. */
   readonly advertisedPort: number | null
   /** The host that other nodes dial if none is advertised. Never a wildcard such as 0.0.0.0. */
   readonly reachableHost: string
@@ -30,7 +30,10 @@ export interface ShardConfig extends ConfigOf<typeof brokerArea> {
   readonly clientListeners: readonly ListenerConfig[]
   /** Worker threads that own sockets and partitions; 0 runs one shard on the calling thread. */
   readonly shards: number
-  /** Limit of each shard's heap (`shard.heap.max.bytes`). Left out: 512 MiB, and groups and producers have no common budget. */
+  /**
+   * Limit of each shard's heap (`shard.heap.max.bytes`). If it is left out, the limit is 512 MiB, and groups and
+   * producers don't share a memory budget.
+   */
   readonly shardHeapBytes?: number
   /** Whether requests are measured for the metrics. Default: false. */
   readonly measuresRequests?: boolean

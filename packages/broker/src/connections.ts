@@ -10,11 +10,14 @@ export interface BrokerConnections {
   readonly dialNode: DialNode
   readonly metadata: MetadataPublisher
   readonly quorum: QuorumView
-  /** The controller of this process, asked directly while it is the active one; null in a process without one. */
+  /**
+   * The controller in this process; null if there is none. While it is the active controller, the broker calls it
+   * directly.
+   */
   readonly localController: ControllerChannel | null
   /** The data folder, open; the broker closes it when it stops. */
   readonly directory: LogDirectory
-  /** Left out: the disk never counts as full. */
+  /** Reports whether the disk is full. If it is left out, the disk never counts as full. */
   readonly space?: Pick<SpaceWatch, 'isFull' | 'onChange' | 'onRefused'>
   readonly identity: BrokerIdentity
 }

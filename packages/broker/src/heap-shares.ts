@@ -7,7 +7,10 @@ const BOTH_SHARE = 0.5
 const SHARE_MIN = 0.1
 const SHARE_MAX = BOTH_SHARE - SHARE_MIN
 
-/** @returns what groups may take when producers have `otherBytes`, or the other way round */
+/**
+ * @returns the bytes that groups may use while producers use `otherBytes`. The same limit applies with the roles
+ *   swapped
+ */
 export function stateBytesMax(heapBytes: number, otherBytes: number): number {
   const leftBytes = heapBytes * BOTH_SHARE - otherBytes
   return Math.floor(Math.min(heapBytes * SHARE_MAX, Math.max(heapBytes * SHARE_MIN, leftBytes)))

@@ -13,9 +13,12 @@ import type { Timers } from '@millrace/base'
 import type { Deadlines } from '@millrace/partition'
 
 const FULL_ANSWERS_MAX = 4
-/** One first batch may take a sixteenth of the memory that is left for first batches. */
+/**
+ * Once the budget is used up, first batches may use a second budget of the same size. Each may take a sixteenth of what
+ * is left of it.
+ */
 const FIRST_BATCH_SHARE = 16
-/** Clients usually time out after 30 seconds. An empty response before that is better than none. */
+/** The longest wait for room. Clients usually time out after 30 seconds, and an empty response is better than a timeout. */
 const WAIT_MS_MAX = 15_000
 const PRESSURE_INTERVAL_MS = 1000
 

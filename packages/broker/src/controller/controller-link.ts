@@ -24,7 +24,7 @@ export interface ControllerLinkOptions {
     'controllerRequestTimeoutMs' | 'controllerWaitMs' | 'controllerRetryBackoffMs'
   >
   readonly quorum: QuorumView
-  /** Closed with this link. */
+  /** The link closes this route when the link itself is closed. */
   readonly route: ControllerRoute
 }
 

@@ -27,7 +27,7 @@ export interface ControllerRouteOptions {
 export interface AskOptions {
   /** The request is sent in an API version no newer than the requester's. */
   readonly requester: Requester
-  /** Counted from now. */
+  /** How long to wait for the response, counted from the call. */
   readonly timeoutMs: number
 }
 

@@ -1,7 +1,7 @@
 /**
- * Client libraries that send heartbeats on time whatever their application does, and reconnect by themselves. If a member
- * that uses one of them stays silent after its connection has closed, it is dead. With other libraries it may only be busy:
- * kafkajs, for example, sends nothing while a handler runs.
+ * Client libraries that send heartbeats on time whatever their application does, and reconnect by themselves. A group
+ * member that uses such a library is dead if it stays silent after its connection has closed. With other libraries, a
+ * silent member may only be busy: kafkajs, for example, sends nothing while a handler runs.
  */
 import { NATIVE_CLIENT_NAME } from '@millrace/protocol'
 

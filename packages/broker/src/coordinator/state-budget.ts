@@ -58,8 +58,8 @@ export class StateBudget {
         'new groups and offsets are refused: delete unused groups, or raise shard.heap.max.bytes',
       )
     }
-    // Members of known groups may go beyond the limit. That margin is computed without the producers' memory, so that
-    // producers can't shrink it.
+    // Above 1, the result measures the extra margin that members of known groups may use. The margin is computed as if
+    // producers used no memory, so that they can't shrink it.
     return 1 + (use.usedBytes - use.maxBytes) / (stateBytesMax(heapBytes, 0) * this.#count().share)
   }
 

@@ -25,7 +25,7 @@ export function partitionSlices<N extends PartitionedApi>(
     const entry = find(topic, fields, table)
     const byShard = Map.groupBy(topic[fields.partitions] as Struct[], (partition) => {
       const shard = table.shardOf(entry, partition[fields.index] as number)
-      // Any shard can report an unknown partition, so keep it here.
+      // An unknown partition stays in this shard's slice, because any shard can report that it is unknown.
       return shard < 0 ? table.ownShard : shard
     })
     for (const [shard, partitions] of byShard) {

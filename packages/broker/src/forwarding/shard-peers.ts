@@ -57,7 +57,10 @@ export interface RemoteSlice<N extends SlicedApi> {
   hurry(): void
 }
 
-/** Counts unsent records that were handed to another shard. Only that shard knows when they have been written. */
+/**
+ * Counts the bytes of records that this shard has handed to a peer shard. They count as unsent until the peer reports
+ * that it has written them to its clients.
+ */
 class LentRecords {
   readonly #unsentRecords: UnsentRecords
   #bytes = 0
@@ -77,7 +80,7 @@ class LentRecords {
     this.#unsentRecords.remove(bytes)
   }
 
-  /** That shard died, which freed its memory. */
+  /** Called when the peer shard has died. The records that it held no longer use memory. */
   end(): void {
     this.#ended = true
     this.remove(this.#bytes)
@@ -89,7 +92,10 @@ export interface ShardPeersOptions {
   readonly handlers: HandlersOf<SlicedApi, RequestContext>
   readonly unsentRecords: UnsentRecords
   readonly coordinators: ShardCoordinators
-  /** Called after each slice, which may have staged appends outside of any connection's read. */
+  /**
+   * Called after each slice is handled. A slice may stage appends, and no connection's read is running that would write
+   * them.
+   */
   onStaged(): void
   /** Another shard needs the memory that this shard's stalled clients hold. */
   onPressure(): void

@@ -81,7 +81,7 @@ function shardedProduce(
   }
 }
 
-/** This shard owns the memory of records that came from other shards, and pools it once they are sent. */
+/** Records that come from other shards become this shard's memory. They go into its pool after the response is sent. */
 function shardedFetch(
   local: Handler<'Fetch', RequestContext>,
   shards: Shards,

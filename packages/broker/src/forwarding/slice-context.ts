@@ -31,7 +31,7 @@ export class SliceContext implements RequestContext {
     for (const release of this.#releases) release()
   }
 
-  /** Does nothing: the shard that has the connection calls `hurry` when the connection closes. */
+  /** Does nothing. When the client disconnects, the shard that has its connection calls `hurry` instead. */
   onClosed(_callback: () => void): void {}
 
   /** Runs `callback` when another slice is ready or the client is gone. The handler should then answer at once. */

@@ -6,8 +6,8 @@
  * - A topic that is only compacted keeps its records, and so does an internal topic, whatever its policy.
  * - Moving the start back, or to where it is, changes nothing.
  * - Answered once the new start is durable, here and in every in-sync replica's log.
- * - If a partition is named several times, the last offset wins, as in Kafka. Only that deletion runs, because each one
- *   writes a checkpoint and a request could hold hundreds of thousands.
+ * - If a partition is named several times, the last offset wins, as in Kafka. The earlier entries are skipped, because
+ *   each deletion writes a checkpoint and a request could hold hundreds of thousands of entries.
  */
 import { NO_OFFSET } from '@millrace/base'
 import { isInternalTopic } from '@millrace/metadata'
@@ -31,7 +31,8 @@ export function deleteRecordsHandler({
   readonly topics: TopicTable
 }): Handler<'DeleteRecords', RequestContext> {
   return async (request) => {
-    // Only partitions that this shard leads get a promise: a request may name tens of thousands of others.
+    // To save memory, create a promise only for partitions that this shard leads. A request may name tens of thousands
+    // of others.
     const deletions: Promise<unknown>[] = []
     const results: TopicResponse[] = []
     for (const [name, named] of partitionsByTopic(request.topics)) {

@@ -97,7 +97,8 @@ function describePartition(
 ): PartitionResponse {
   const { leader, leaderEpoch, replicas, isr, eligibleLeaderReplicas, lastKnownElr } = partition
   return {
-    // No error even without a leader: `leaderId` shows that, and clients don't route by this API.
+    // A partition without a leader gets no error. `leaderId` already shows that it has none, and clients don't use this
+    // API to route requests.
     errorCode: ErrorCode.NONE,
     partitionIndex,
     leaderId: leader,

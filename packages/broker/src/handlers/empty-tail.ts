@@ -2,11 +2,11 @@
  * What a consumer gets when only empty batches lie between its offset and the end of the log. The cleaner keeps a log's
  * last record, but a log that was compacted by an earlier release may end in empty batches until the next append.
  *
- * Clients of Fetch v12 and later get one empty batch, like the one that Kafka leaves after compaction. Older clients can't
- * handle that: kafka-go goes back to offset 1, kafkajs fetches without a pause, and kafka-python 2.0 throws. They get the
- * log's last record in a batch that is stretched to cover the offsets up to the log's end. They drop the record, because it
- * is before their offset, and move on to the end. If that can't be done, the response says that the log ends at their
- * offset.
+ * Clients of Fetch v12 and later get one empty batch, like the one that Kafka leaves after compaction. Older clients
+ * can't handle that: kafka-go goes back to offset 1, kafkajs fetches without a pause, and kafka-python 2.0 throws.
+ * These clients get the log's last record instead, in a batch that is stretched to cover the offsets up to the log's
+ * end. They drop the record, because it is before their offset, and move on to the end. If no such batch can be built,
+ * the response says that the log ends at their offset.
  */
 import type { BufferPool, Offset } from '@millrace/base'
 import type { Partition } from '@millrace/partition'
@@ -38,7 +38,7 @@ export function batchAcross(tail: EmptyTail): Buffer | null {
   const { partition, fetchOffset, endOffset, apiVersion } = tail
   if (apiVersion === STEPPING_VERSION && endOffset - fetchOffset > STEPS_MAX) return null
   const bytes = lastBatchWithRecords(tail)
-  // The new checksum must not cover up damage.
+  // Check the batch first. It gets a new checksum below, which would hide any damage.
   if (bytes === null || checkBatch(bytes, 0, bytes.length) !== null) return null
   const batch = new RecordBatchView(bytes)
   if (batch.isTransactional || endOffset - batch.baseOffset > OFFSET_DELTA_MAX) return null

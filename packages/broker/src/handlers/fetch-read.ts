@@ -35,7 +35,10 @@ const READ_COMMITTED = 1
 const DEBUGGING_CONSUMER = -2
 /** Before this version, Kafka's followers serve no consumers (KIP-392). */
 const FOLLOWERS_SINCE_VERSION = 11
-/** Earlier versions have no field for the leader's address, so its id would be useless to the client (KIP-951). */
+/**
+ * The first Fetch version that gets leader hints (KIP-951). Earlier versions have no field for the leader's address,
+ * and the leader's id alone is useless to a client.
+ */
 const LEADERS_SINCE_VERSION = 16
 
 export class FetchRead {
@@ -45,7 +48,10 @@ export class FetchRead {
   readonly partitions = new Set<Partition>()
   /** Bytes of records read. */
   bytes = 0
-  /** Waiting is pointless: a partition has an error or a diverging epoch, or more records than fit. */
+  /**
+   * Whether the response must be sent without waiting. True if a partition has an error, a diverging epoch, or more
+   * records than fit.
+   */
   mustAnswer: boolean
 
   readonly #dependencies: FetchReadDependencies
@@ -160,7 +166,8 @@ export class FetchRead {
   }
 
   #partitionFor(topic: TopicEntry, { partition, currentLeaderEpoch }: PartitionRequest): Partition | number {
-    // Our followers use the native wire and never get here.
+    // Refuse a request that claims to come from a replica. Millrace's own followers use the native wire and never get
+    // here.
     if (this.#isReplica) return ErrorCode.NOT_LEADER_OR_FOLLOWER
     const slot = topic.slots[partition]
     if (this.#isDebugging && slot instanceof Partition) return slot
@@ -181,7 +188,8 @@ export class FetchRead {
         return { ...this.#answered(partition, request, NO_RECORDS), divergingEpoch: { epoch, endOffset } }
       }
     }
-    // Checked after the epochs, so that a reader that is ahead of a truncated log learns where to continue.
+    // This check comes after the epoch check. A reader that is ahead of a truncated log then gets the diverging epoch,
+    // which tells it where to continue.
     if (fetchOffset > log.logEndOffset) return this.#failed(request, ErrorCode.OFFSET_OUT_OF_RANGE)
     return this.#readLog(partition, request)
   }

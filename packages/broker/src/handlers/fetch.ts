@@ -3,8 +3,8 @@
  *
  * - Waits until `minBytes` (1 MiB at most) can be read, `maxWaitMs` has passed, or a partition has an error. It does not
  *   wait if a partition has more records than fit, because no append would make the response larger.
- * - If records were acknowledged before the request arrived and only need a flush, the response waits for them. For
- *   acknowledged records that followers still lack (acks=1), it waits only if it would otherwise be empty.
+ * - If records were acknowledged before the request arrived and only need a flush, the response waits for them. Only an
+ *   otherwise empty response also waits for acknowledged records that followers still lack (acks=1).
  * - The limits are soft (KIP-74): the first batch of the first partition that has one is returned however large.
  * - Empty batches, which compaction leaves, are not sent to consumers; `empty-tail.ts` has the one exception.
  * - Sessions (KIP-227) are answered with session id 0, so that clients send complete requests; a request that relies on
@@ -32,14 +32,15 @@ interface FetchDependencies extends FetchReadDependencies {
 }
 
 /**
- * Cap on `minBytes`. A fetch finds out whether there is enough by reading it, and a parked fetch reads it all again. With a
- * large `minBytes` these repeated reads would hold up all other clients.
+ * Cap on `minBytes`. A fetch has to read the records to find out whether there are enough, and a parked fetch later
+ * reads them all again. With a large `minBytes` these repeated reads would hold up all other clients.
  */
 const MIN_BYTES_MAX = 1024 * 1024
 
 /**
- * How far the first partition to read moves between requests, as a fraction of all partitions. With the golden ratio, every
- * partition of every client soon comes first again, whatever the numbers of clients, topics and partitions.
+ * Each fetch starts reading at a different partition. This is how far that start moves between requests, as a fraction
+ * of the partition list. The golden ratio spreads the starts evenly, so each partition soon comes first again, whatever
+ * the numbers of clients, topics and partitions.
  */
 const ROTATION_STEP = (Math.sqrt(5) - 1) / 2
 
@@ -53,7 +54,7 @@ export function fetchHandler(
   dependencies: FetchDependencies,
   replicas: ReplicaServing,
 ): Handler<'Fetch', RequestContext> {
-  // Reading starts at a rotating position, so that one busy partition can't starve a client's others.
+  // Reading starts at a rotating position, so that one busy partition can't starve the client's other partitions.
   let rotation = 0
   let parkedPartitions = 0
 

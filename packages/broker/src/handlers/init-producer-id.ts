@@ -1,6 +1,7 @@
 /**
- * InitProducerId: gives an idempotent producer a new id, even if it had one. Such a producer bumps its epoch by itself
- * (KIP-360). A transactional id gets a fatal error, because transactions are not supported.
+ * InitProducerId: gives an idempotent producer a new id, even if it already had an id. An idempotent producer bumps its
+ * epoch without the broker's help (KIP-360). A transactional id gets a fatal error, because transactions are not
+ * supported.
  */
 import type { RequestContext } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'

@@ -42,7 +42,8 @@ export class LeaderHints {
     const { topics } = this.#cluster.image
     const partition = (topics.byName(topicName) ?? topics.byId(topicId))?.partitions[index]
     if (partition === undefined) return {}
-    // This broker is about to become the leader. With a hint, the client would retry too early.
+    // The metadata already names this broker as leader, but its replica is not serving yet. Give no hint, or the client
+    // would retry too early.
     const isOnItsWay =
       errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER && this.#cluster.isSelf(partition.leader)
     if (isOnItsWay) return {}

@@ -3,7 +3,8 @@
  *
  * - A lookup by time returns the exact offset of the first record at or after that time, not the offset of its batch. If
  *   there is none, offset and timestamp are −1, without an error.
- * - Consumers see nothing beyond the high watermark. The response waits until it covers all acknowledged records.
+ * - Consumers see nothing beyond the high watermark. The response waits until the high watermark covers all
+ *   acknowledged records.
  * - A partition that is named twice gets one error, as in Kafka. Otherwise one request could hold millions of lookups by
  *   time, each of which reads the log.
  */
@@ -116,7 +117,7 @@ function listOffset(
     return failed(asked, ErrorCode.UNSUPPORTED_VERSION)
   }
   if (!partition.isHighWatermarkCurrent && isBoundByHighWatermark(timestamp)) {
-    // Version 5 added a separate error for this (KIP-207).
+    // OFFSET_NOT_AVAILABLE exists only from version 5 on (KIP-207).
     return failed(asked, apiVersion < 5 ? ErrorCode.LEADER_NOT_AVAILABLE : ErrorCode.OFFSET_NOT_AVAILABLE)
   }
   const endOffset = committedOnly ? partition.lastStableOffset : partition.highWatermark

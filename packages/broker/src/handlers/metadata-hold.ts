@@ -1,7 +1,8 @@
 /**
- * Delays Metadata responses during a failover. librdkafka sends one request when a connection ends. If the response still
- * names the lost leader, it waits a second before it asks again; if it names no leader, it backs off exponentially. So
- * while a requested leader is most likely gone, the response waits for the election.
+ * Delays Metadata responses during a failover. librdkafka sends one request when a connection ends. If the response
+ * still names the lost leader, librdkafka waits a second before it asks again. If the response names no leader,
+ * librdkafka backs off exponentially. So while a requested leader is most likely gone, the response waits for the
+ * election.
  *
  * The client may notice the loss before this broker does, because a dying process closes its connections one by one. So
  * from a connection's second request on, a request about other brokers' partitions always waits a few milliseconds.
@@ -27,8 +28,8 @@ type TopicRequest = NonNullable<MetadataRequest['topics']>[number]
  */
 const ELECTION_MAX_MS = 300
 /**
- * How much later than the client this shard may notice a lost leader: the dying process closes our connection after the
- * client's, and then the other shards must be notified.
+ * How much later than the client this shard may notice that a leader is lost. The dying process may close our
+ * connection after the client's. The shard that notices the loss must then notify the other shards.
  */
 const NOTICE_MS = 10
 

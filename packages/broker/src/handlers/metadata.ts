@@ -106,7 +106,7 @@ class TopicAnswers {
     const name = askedName(asked)
     const { topics } = this.#dependencies.cluster.image
     if (name === null) {
-      // Ids came with version 10, but versions 10 and 11 could not look topics up by them.
+      // Versions 10 and 11 have a field for the topic id, but a lookup by id is supported only from version 12 on.
       if (this.#context.requester.apiVersion < 12) return failed('', ErrorCode.INVALID_REQUEST)
       const topic = topics.byId(topicId)
       return topic === undefined

@@ -1,6 +1,7 @@
 /**
- * OffsetForLeaderEpoch v2–4: where a leader epoch ended in this leader's log (KIP-101, KIP-320). For an epoch without
- * records it reports the largest earlier epoch with records; if there is none, epoch and offset are −1.
+ * OffsetForLeaderEpoch v2–4: where a leader epoch ended in this leader's log (KIP-101, KIP-320). If the requested epoch
+ * has no records, the response names the latest earlier epoch that has records. If there is no such epoch, both epoch
+ * and offset are −1.
  */
 import type { RequestContext } from '@millrace/net'
 import type { Handler, RequestOf, ResponseInputOf } from '@millrace/protocol'

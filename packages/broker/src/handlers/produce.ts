@@ -5,9 +5,11 @@
  *   after every in-sync replica has it, which under the flush policy `commit` means flushed.
  * - Batches with a producer id are stored once and in order, however often they are resent (`Log.checkProducers`).
  *   Transactional batches are refused, because no transaction can have been begun.
- * - Version 12 would add the partition to a transaction, but only if the cluster announces `transaction.version` 2
- *   (KIP-890), which we don't. From version 13 on topics are named by id; an unknown one is UNKNOWN_TOPIC_ID.
- * - A follower that can be elected holds batches for a moment, because the client may learn of the election first.
+ * - Version 12 would add the partition to a transaction, but only in a cluster that announces `transaction.version` 2
+ *   (KIP-890). Millrace does not announce it. From version 13 on topics are named by id; an unknown one is
+ *   UNKNOWN_TOPIC_ID.
+ * - A follower that can be elected holds batches for a moment instead of refusing them. The client may have learned of
+ *   this follower's election before the follower itself has.
  */
 import { NO_OFFSET } from '@millrace/base'
 import type { Uuid } from '@millrace/base'
@@ -218,7 +220,7 @@ interface Problem {
 function shapeProblem(view: RecordBatchView, records: Buffer | null, apiVersion: number): Problem | null {
   if (records === null || records.length < RECORD_BATCH_HEADER_BYTES) return NOT_ONE_BATCH
   const size = view.at(records, 0).sizeInBytes
-  // A size that is too small for a batch is left to the validation, which reports it as corrupt.
+  // A size that is too small for any batch passes here. The validation later reports it as corrupt.
   if (size > records.length || (size >= RECORD_BATCH_HEADER_BYTES && hasBatchAt(records, size)))
     return NOT_ONE_BATCH
   if (apiVersion < 7 && view.compression === CompressionType.zstd) return ZSTD_TOO_EARLY

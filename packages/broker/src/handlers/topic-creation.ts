@@ -46,7 +46,7 @@ export class TopicCreation {
     const waits: Promise<unknown>[] = []
     for (const name of names) {
       const outcome = this.#createOne(name, context.requester)
-      // No promise for a name that is refused at once: a request may have tens of thousands.
+      // Create no promise for a name that is refused at once, because a request may have tens of thousands of names.
       if (typeof outcome === 'number') refused.set(name, outcome)
       else waits.push(Promise.race([outcome, tooLate]).then((errorCode) => refused.set(name, errorCode)))
     }
@@ -88,8 +88,8 @@ export class TopicCreation {
 }
 
 /**
- * Results that mean that the topic exists or soon may, although this shard has not seen it yet. They are reported as
- * LEADER_NOT_AVAILABLE, the only error that clients expect for this in a Metadata response.
+ * CreateTopics results that mean the topic exists or may exist soon, although this shard has not seen it yet. The
+ * Metadata response reports them as LEADER_NOT_AVAILABLE, because clients expect no other error for such a topic.
  */
 const PASSING: ReadonlySet<number> = new Set([
   ErrorCode.NONE,

@@ -59,9 +59,9 @@ export interface BrokerLifecycleOptions {
   readonly space?: { readonly isFull: boolean }
   readonly controller: Pick<ControllerRoute, 'request' | 'close'>
   /**
-   * Called with true when no controller has answered for a whole session timeout. The controller has then ended the session
-   * too, unless a newly elected controller has restarted the session's timeout. Called with false when a controller answers
-   * again.
+   * Called with true when no controller has answered for a whole session timeout. By then the controller has usually
+   * ended the session too. The exception is a newly elected controller, which restarts the session's timeout. Called
+   * with false when a controller answers again.
    */
   readonly onSession: (isOver: boolean) => void
 }
@@ -74,11 +74,15 @@ const HEARTBEATS_PER_ANSWER = 3
 const SHUTDOWN_HEARTBEAT_MS = 50
 /** A controlled shutdown gives up after this long without a response: the controllers may be stopping, too. */
 const SHUTDOWN_SILENCE_MS = 1000
-/** How many session timeouts to wait for a predecessor's session to end: one, plus one if the controller changes. */
+/**
+ * How many session timeouts to wait until the session of the previous process with this node id has ended. One is
+ * normally enough. The second covers a change of controller, which restarts the session.
+ */
 const DUPLICATE_SESSIONS = 2
 /**
- * In a copied cluster, the metadata log may still name a controller of the original. So INCONSISTENT_CLUSTER_ID is retried
- * for this long, which is enough for the copy's own controllers, if it has any, to elect a leader.
+ * In a copied cluster, the metadata log may still name a controller of the original. That controller answers
+ * INCONSISTENT_CLUSTER_ID. The broker retries for this long, so that any controllers of the copy have time to elect a
+ * leader.
  */
 const STRANGER_MS = 3000
 
@@ -94,7 +98,7 @@ export class BrokerLifecycle {
   #listeners: readonly RegisteredListener[] = []
   /** Broker epoch of the newest registration; −1 before the first. */
   #brokerEpoch = -1
-  /** Whether the controller knows that epoch, according to its last response. */
+  /** Whether the controller knows `#brokerEpoch`, according to its last response. */
   #isRegistered = false
   #appliedOffset = -1 as Offset
   #timer: TimerId | null = null
@@ -105,9 +109,12 @@ export class BrokerLifecycle {
   #failures = 0
   /** When the controller first reported another process with this node id; null if there is none. */
   #duplicateSinceMs: number | null = null
-  /** When the controller last reported such a process. */
+  /** When the controller last reported another process with this node id. */
   #duplicateSaidMs = 0
-  /** Since when only controllers of another cluster have answered; otherwise null. */
+  /**
+   * When a controller of another cluster first refused this broker; null if none has, or if a request went unanswered
+   * since.
+   */
   #strangersSinceMs: number | null = null
   #lastAnswerMs = 0
   /** The last process that registered in place of this one. */
@@ -190,8 +197,8 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Another process has registered with this node id. It may be our dead predecessor, if that process's last request
-   * arrived late. We can tell it from a live process because it is never unfenced and never registers a second time.
+   * Another process has registered with this node id. That may be our dead predecessor, if its last request arrived
+   * late. Unlike a live process, a dead one is never unfenced and never registers a second time.
    */
   #onReplaced(successor: BrokerImage): void {
     const known = this.#successor
@@ -273,7 +280,8 @@ export class BrokerLifecycle {
     })
     if (this.#state === 'stopped') return null
     if (outcome.kind !== 'answered') {
-      // A new controller restarts all sessions, even that of a dead predecessor, so the wait starts again.
+      // No answer may mean that the controller is changing. A new controller restarts all sessions, including that of
+      // our dead predecessor. So the wait for that session to end starts again.
       this.#duplicateSinceMs = null
       this.#strangersSinceMs = null
       return outcome.reason
@@ -302,8 +310,8 @@ export class BrokerLifecycle {
     const reason = `the controller answers ${name}: ${text}`
     if (errorCode === ErrorCode.DUPLICATE_BROKER_REGISTRATION) {
       const nowMs = env.clock.monoMs()
-      // A long gap between two refusals means that this process was paused. A controller in the same process has then
-      // restarted all sessions, so the wait starts again.
+      // A long gap between two refusals means that this process was paused. A controller in this process restarts all
+      // sessions after a pause. So the wait for our predecessor's session to end starts again.
       if (nowMs - this.#duplicateSaidMs > config.sessionTimeoutMs / 2) this.#duplicateSinceMs = null
       this.#duplicateSaidMs = nowMs
       this.#duplicateSinceMs ??= nowMs
@@ -364,7 +372,8 @@ export class BrokerLifecycle {
     const { first, max } = config.controllerRetryBackoffMs
     const pauseMs = Math.min(max, first * 2 ** this.#failures)
     this.#failures++
-    // Retry at least once per heartbeat interval: our session must stay alive, or a predecessor's may end at any moment.
+    // Retry at least once per heartbeat interval in two cases. A registered broker must keep its session alive. A
+    // broker that waits for its predecessor's session should notice soon when that session ends.
     const isPressing = this.#isRegistered || this.#duplicateSinceMs !== null
     return isPressing ? Math.min(pauseMs, this.#heartbeatPauseMs()) : pauseMs
   }

@@ -61,7 +61,8 @@ export class PooledJobs implements JobRunner {
   }
 
   async #start(name: PoolName): Promise<Piscina> {
-    // Piscina's loader requests a process report, also in its threads: see `loadNativeModule` in base.
+    // Loading Piscina creates a process report, here and in its threads. Keep those reports off the network (see
+    // `loadNativeModule` in `@millrace/base`).
     keepReportsOffNetwork()
     // Imported lazily: most brokers never have to validate a large compressed batch.
     const { Piscina } = await import('piscina')
@@ -69,7 +70,7 @@ export class PooledJobs implements JobRunner {
       minThreads: 0,
       maxThreads: this.#options.threads[name],
       idleTimeout: IDLE_TIMEOUT_MS,
-      // The default blocks an idle thread's event loop.
+      // With Piscina's default setting, an idle thread would block its event loop.
       atomics: 'disabled',
       niceIncrement: NICE_INCREMENT[name],
       resourceLimits: { maxOldGenerationSizeMb: OLD_GENERATION_MB_MAX },

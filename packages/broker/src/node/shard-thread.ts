@@ -151,7 +151,7 @@ export class ShardThread implements LaunchedShard {
 
   #connectPeer(shard: number, port: MessagePort): void {
     this.#calls.call('connectPeer', { shard, port }, [port]).catch((error: unknown) => {
-      // A shard that died meanwhile is started again, and connected then.
+      // Ignore a closed port: the shard has died. It is connected again after its restart.
       if (!(error instanceof PortClosedError)) throw error
     })
   }

@@ -11,9 +11,9 @@ import { moduleBeside } from '@millrace/base'
 const HEAP_BYTES = 512 * 1024 * 1024
 
 /**
- * The young generation is small, because a shard's objects are short-lived and a large one only wastes memory. But V8 must
- * be able to grow it while thousands of partitions are opened. Without that room the start took a hundred collections, each
- * scanning the whole stack and half of the young generation.
+ * The young generation is small, because a shard's objects are short-lived and a large one only wastes memory. But V8
+ * must be able to grow it while thousands of partitions are opened. With a lower limit, a start took a hundred garbage
+ * collections. Each of them scanned the whole stack and half of the young generation.
  */
 const YOUNG_GENERATION_MB_MAX = 12
 

@@ -24,7 +24,10 @@ export interface Removal {
   /** Resolves after the first attempt: true if no retry is needed. */
   readonly tried: Promise<boolean>
   readonly ended: Promise<void>
-  /** The removal may have to wait for an attempt to open the log, which under some flush policies reads all of it. */
+  /**
+   * Whether the removal may first have to wait for an attempt to open the log. Under some flush policies, opening reads
+   * the whole log.
+   */
   readonly mayTakeLong: boolean
 }
 

@@ -22,7 +22,7 @@ export interface LogCleanerOptions {
 export interface CompactionState {
   /** Size of the segments that hold anything written since the last cleaning. */
   readonly dirtyBytes: number
-  /** `NO_TIMESTAMP`: never. */
+  /** When the last compaction ended; `NO_TIMESTAMP` if there was none. */
   readonly cleanedAt: TimestampMs
   /** Why the log can't be compacted; null if nothing prevents it. */
   readonly fault: string | null
@@ -47,8 +47,9 @@ interface Standing {
 }
 
 /**
- * A broker that lags this far behind the metadata has lost its session. So if the ISR has contained all replicas for this
- * long, each of them has the records that were committed at the start of that time.
+ * How long the ISR must contain all replicas before the cleaner trusts it. After this time, every replica has the
+ * records that were committed when the time began. A broker that lagged this far behind the metadata would have lost
+ * its session.
  */
 const SETTLED_MS = 10_000
 /** Pause after a failure; doubles with each further one. */
@@ -125,7 +126,7 @@ export class LogCleaner {
     }
   }
 
-  /** Resolves when the compaction has finished or failed. Failures are handled here. */
+  /** Resolves when the compaction has finished or failed. A failure is logged, and pauses the compaction of this log. */
   async clean({ topic, partition: index }: TopicPartition): Promise<void> {
     const { env, config } = this.#options
     const partition = [...this.#options.partitions()].find(

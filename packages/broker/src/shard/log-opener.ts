@@ -57,7 +57,8 @@ export class LogOpener {
     const directory = this.#directory(identity)
     // The folder is missing if a crash came after the topic was created but before its log was.
     const isThere = env.disk.exists(directory)
-    // Folders that lost their topic id in a power cut were already set aside.
+    // A missing topic id is damage here. Folders that only lost it in a power cut were set aside before the shard
+    // started.
     if (isThere && !point.isClaimed) requireClaimedRecords(env.disk, directory, identity.topicId)
     const { recoveryPoint, logStartOffset, cleanShutdown } = point
     if (cleanShutdown || !recoverInPool || !isThere) return this.#open(identity, config, point)
@@ -148,8 +149,8 @@ export class LogOpener {
   }
 
   /**
-   * The supervisor owns the checkpoint files. During a truncation the recovery point and the log start offset are saved
-   * separately, because their order on disk matters.
+   * Saves a log's checkpoints through the supervisor, which owns the files. During a truncation the recovery point and
+   * the log start offset are saved separately, because their order on disk matters.
    */
   #checkpointsFor(identity: LogIdentity): LogCheckpoints {
     const { topic, partition } = identity
@@ -163,10 +164,12 @@ export class LogOpener {
       )
     }
     return {
-      // Save the cleaned end too: records that replace truncated ones have not been compacted.
+      // Also save `cleanedEndOffset`. A truncation may have lowered it, because the records that replace truncated ones
+      // are not compacted.
       persistRecoveryPoint: ({ recoveryPoint, compaction: { cleanedEndOffset } }, done) =>
         persist({ recoveryPoint, cleanedEndOffset }, done),
-      // The producer state of deleted segments is in a snapshot, which is trusted only below the recovery point.
+      // Also save the recovery point. The producer state of the deleted segments is now only in a snapshot, and
+      // recovery ignores snapshots above the recovery point.
       persistLogStartOffset: ({ logStartOffset, recoveryPoint, isBeingCut }, done) =>
         persist(isBeingCut ? { logStartOffset } : { logStartOffset, recoveryPoint }, done),
     }

@@ -94,7 +94,7 @@ export class PartitionHost {
       openings.push(...this.#changeTopic(topic, isReconfigured(topic.name), created))
     }
     openings.push(this.#createAll(created))
-    // A broker that could take over the leadership may have come back.
+    // A broker that could take over the leadership may have come back. An unopened replica can then refuse to lead.
     if (!delta.brokers.isEmpty) {
       for (const replica of this.#unopened())
         replica.update(image.topics.byId(replica.topicId)!.partitions[replica.index]!)
@@ -240,7 +240,10 @@ export class PartitionHost {
     for (const index of entry.slots.keys()) this.#remove(entry, index, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
   }
 
-  /** Also removes the folder of a log that could not be opened, or it would block a new topic with the same name. */
+  /**
+   * Removes the replica and its folder, even if its log could not be opened. A leftover folder would block a new topic
+   * with the same name.
+   */
   #remove(entry: TopicEntry, index: number, errorCode: number): void {
     const slot = entry.slots[index]
     const identity = identityOf(entry, index)
@@ -373,8 +376,8 @@ export class PartitionHost {
   }
 
   /**
-   * Points to the other shard even if its replica is a follower: that shard knows the right error, and may be about to
-   * lead.
+   * Routes to the shard that has the replica, even if the replica is a follower. That shard knows which error to
+   * return, and the replica may be about to lead.
    */
   #slotElsewhere({ id }: TopicEntry, index: number, { replicas }: PartitionImage): Slot {
     const shard = this.#placements.get(id)?.[index]

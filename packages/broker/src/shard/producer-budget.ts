@@ -1,10 +1,11 @@
 /**
- * The memory that idempotent producers may use in all logs of one shard. Beyond this budget new producers are refused. No
- * producer is evicted to make room, because its next retry would be stored twice.
+ * The memory that idempotent producers may use in all logs of one shard. Beyond this budget new producers are refused.
+ * No producer is evicted to make room, because the log would then not recognize that producer's retry, and would store
+ * the batch twice.
  *
  * Followers keep the same state as their leader and count it, so a failover adds nothing. But followers can't refuse a
- * producer. So with a replication factor of three, a shard fills only a third of its budget with the partitions that it
- * leads, and leaves the rest for those that it follows.
+ * producer. So a shard must leave room for the partitions that it follows. With a replication factor of three, the
+ * partitions that it leads get only a third of its budget.
  */
 import type { Clock, Logger } from '@millrace/base'
 import type { PartitionImage } from '@millrace/metadata'
@@ -16,8 +17,8 @@ import { stateBytesMax } from '../heap-shares.ts'
  */
 const PRODUCER_BYTES = 1000
 /**
- * One request can bring a new producer to every partition, so the logs are recounted only at this interval, not for each
- * new producer.
+ * How often the producers in all logs are recounted. Recounting for each new producer would be too slow, because one
+ * request can bring a new producer to every partition.
  */
 const RECOUNT_PAUSE_MS = 100
 const WARNING_PAUSE_MS = 60_000

@@ -60,14 +60,14 @@ export interface ShardStart {
   readonly metadata: ShardUpdate
   /** Starting points of the partitions that already have a folder. */
   readonly startingPoints: readonly StartingPoint[]
-  /** The shard ran in this process before: nothing that it wrote is lost. */
+  /** Whether the shard has run in this process before. If so, nothing that it wrote has been lost. */
   readonly isRestart: boolean
   /** Memory of the replication quotas, which all shards of the broker share. */
   readonly quotaMemory: SharedArrayBuffer
 }
 
 export interface ShardListen {
-  /** The broker's own port; null when this shard does not listen on it. 0: the system chooses. */
+  /** The broker's port, or 0 to let the system choose; null if this shard does not listen on it. */
   readonly brokerPort: number | null
   /** Ports of the client listeners, in their order. A shard listens on them if it listens on the broker's port. */
   readonly clientPorts: readonly number[]

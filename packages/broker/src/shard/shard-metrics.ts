@@ -23,7 +23,7 @@ export interface ShardMetrics {
   readonly commits: CommitTable
   /** Estimated memory of the groups that are coordinated here, and the size at which new ones are refused. */
   readonly groupState?: MemoryUse
-  /** The same for idempotent producers. */
+  /** Estimated memory of idempotent producers, and the size at which new ones are refused. */
   readonly producerState?: MemoryUse
   /** The thread's heap; missing if the shard has no thread of its own. */
   readonly heap?: MemoryUse

@@ -223,7 +223,8 @@ export class Shard implements ShardControl {
     if (delta.configs.changedBrokers.size > 0) this.#configureQuotas()
     const applied = this.#partitions.apply(delta, image, placements)
     if (!delta.topics.isEmpty) this.#coordinators.onTopicsChanged()
-    // The replicas' throttle settings are up to date by now, and may release fetches that were held back.
+    // Do this after the replicas have their new throttle settings. The new settings may release fetches that were held
+    // back.
     this.#fetcher.onThrottlesChanged()
     this.#replicaServing.onThrottlesChanged()
     this.#metadataWaits.onChange()

@@ -1,9 +1,9 @@
 /**
  * A replica with a log that could not be opened. Clients get a storage error. If the replica is elected, it refuses the
- * leadership: its broker is alive, so the controller would not elect another replica by itself.
+ * leadership. Without a refusal the controller would not elect another replica, because this broker is alive.
  *
- * It refuses only while another replica could lead. A replica that has refused is no longer trusted to have every record,
- * so without a successor the partition would stay leaderless even after the log opens.
+ * It refuses only while another replica could lead. After a refusal, the controller no longer trusts this replica to
+ * have every record. Without a successor, the partition would then stay leaderless even after the log opens.
  *
  * Must not know: why the log failed, and whether it is opened later.
  */
@@ -52,7 +52,10 @@ export class UnopenedReplica implements Unavailable, ProposingReplica {
     if (leader === nodeId && hasSuccessor) proposals.refuseLeadership(this, leaderEpoch, 'log-failed')
   }
 
-  /** Another replica object has taken its slot, so an unsent refusal is obsolete. */
+  /**
+   * Called when another object has replaced this one in the topic table. A refusal that is still unsent is then
+   * obsolete.
+   */
   onReplaced(): void {
     this.#leaderEpoch = NO_LEADER_EPOCH
   }

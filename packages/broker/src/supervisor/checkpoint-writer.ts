@@ -26,7 +26,10 @@ export class CheckpointWriter implements Omit<
   readonly #directory: LogDirectory
   readonly #log: Logger
   readonly #written = new Map<string, PartitionCheckpoint>()
-  /** Partitions that were saved or forgotten since the shards were asked for reports. Their reports may be stale. */
+  /**
+   * Partitions that were saved or forgotten after the shards were asked for their reports. The reported offsets of
+   * these partitions may be stale.
+   */
   readonly #heardOf = new Set<string>()
   /** The latest write. It includes everything that was noted before it. */
   #writing: Promise<void> = Promise.resolve()
@@ -68,7 +71,7 @@ export class CheckpointWriter implements Omit<
         this.#directory.checkpoint((error) => (error === null ? resolve() : reject(error))),
       )
     } catch (error) {
-      // Everything counts as new again, so that the next round tries once more.
+      // Forget what was written, so that the next round writes the checkpoints again.
       this.#written.clear()
       throw error
     }

@@ -1,6 +1,6 @@
 /**
- * Tells whether a shard keeps dying. Between two deaths such a shard listens and looks healthy, so a health check that asks only
- * whether it is up would pass most of the time. Pure.
+ * Tells whether a shard keeps dying. Such a shard looks healthy between its deaths. A health check that only asks
+ * whether the shard is up would pass most of the time. Pure.
  */
 
 /** Deaths that are further apart than this count as unrelated. */
@@ -17,7 +17,8 @@ export class CrashLoop {
     const apartMs = nowMs - this.#lastDeathAtMs
     const isRepeated = apartMs <= DEATHS_APART_MAX_MS
     this.#deaths = isRepeated ? this.#deaths + 1 : 1
-    // The probation must clearly exceed the last lifetime: a shard that runs out of memory takes about as long each time.
+    // The probation must be clearly longer than the shard's last lifetime. A shard that keeps running out of memory
+    // lives about equally long each time.
     this.#probationMs = isRepeated ? Math.max(PROBATION_MIN_MS, 2 * apartMs) : 0
     this.#lastDeathAtMs = nowMs
   }

@@ -11,7 +11,7 @@ import type { LaunchedShard } from './shard-launcher.ts'
 
 export class ShardSlot {
   readonly index: number
-  /** Sets the restart backoff. The count is reset when the shard has stayed up for a while. */
+  /** Determines the restart backoff. It is reset when the shard has stayed up for a while. */
   deathsInARow = 0
   readonly crashLoop = new CrashLoop()
   startedAtMs = 0
@@ -63,14 +63,16 @@ export class ShardSlot {
   publish(update: ShardUpdate): Promise<unknown> {
     const published = this.ask((shard) => shard.publish(update))
     this.#lastPublished = published.catch(() => {
-      // The publisher gets the error and ends the shard, so there is nothing left to wait for.
+      // Ignore the error here. The caller of `publish` gets it and ends the shard, so `applied` has nothing to wait
+      // for.
     })
     return published
   }
 
   /**
-   * Resolves when every update published so far is applied. It must not wait for later calls: `drain` waits for the shard's
-   * requests, and one of those requests may be waiting for this promise.
+   * Resolves when every update published so far is applied. It must not wait for calls that were queued later, such as
+   * `drain`. That could deadlock: `drain` waits for the shard's requests, and a request may be waiting for this
+   * promise.
    */
   async applied(): Promise<void> {
     await this.#lastPublished

@@ -191,7 +191,7 @@ export class Supervisor {
     return this.#endpoint
   }
 
-  /** Afterwards the image has everything that was committed before this process was registered. */
+  /** Registers the broker. Afterwards the image has everything that was committed before the registration. */
   async #register(): Promise<void> {
     const { env, config } = this.#options
     const { listener, clientListeners } = config
@@ -245,8 +245,8 @@ export class Supervisor {
   async #drainAndClose(): Promise<void> {
     const { directory, env } = this.#options
     this.#state = 'stopping'
-    // Unsubscribe first to avoid a deadlock: updates queue behind `drain`, which waits for requests that may wait for
-    // updates.
+    // Unsubscribe first to avoid a deadlock. A metadata update would queue behind `drain`. But `drain` waits for
+    // requests, and a request may be waiting for that update.
     this.#unsubscribe()
     this.#housekeeping.stop()
     // Drain all shards before closing any, because they still forward requests to each other.
@@ -461,7 +461,8 @@ export class Supervisor {
       const image = this.#image
       const partitions = directory.partitions(unused())
       const claimed = await setStraysAside(env, { nodeId, path, partitions, forgetPartition }, image)
-      // If the image changed meanwhile, more partitions may have been deleted, and nothing else would remove their folders.
+      // Repeat if the image changed meanwhile. More partitions may have been deleted, and nothing else would remove
+      // their folders.
       if (image === this.#image) return claimed
     }
   }
@@ -497,9 +498,9 @@ const LIFECYCLE_OBSTACLES: Readonly<Record<Exclude<LifecycleState, 'running'>, s
 const NONE_CLAIMED: ReadonlySet<string> = new Set()
 
 /**
- * How long requests to the old controller may keep waiting once there is a new one. A live controller answers all of them
- * as soon as it loses leadership, usually before the election ends, so this only covers the network delay. A stopped or
- * cut-off controller never answers, and a longer wait would only delay clients.
+ * How long requests to the old controller may keep waiting once there is a new one. This only has to cover the network
+ * delay. A live controller answers all requests as soon as it loses leadership, usually before the election ends. A
+ * stopped or cut-off controller never answers, and a longer wait would only delay clients.
  */
 const OLD_LEADER_ANSWERS_MS = 150
 

@@ -1,6 +1,7 @@
 /**
- * Typed calls over a port, both ways: what one side calls, the other implements. Frames of one turn of the event loop
- * leave as one message, because a message costs microseconds and a frame in it almost nothing.
+ * Typed calls over a port, both ways: what one side calls, the other implements. All calls and answers of one turn of
+ * the event loop leave as one message. A message costs microseconds, but an extra frame in a message costs almost
+ * nothing.
  *
  * Owns: the calls that wait for an answer. Must not know: what is called.
  * Invariants: an answer settles its call exactly once; when the port closes, every waiting call rejects with

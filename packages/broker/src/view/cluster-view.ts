@@ -21,7 +21,8 @@ export interface AnnouncedPorts {
  *
  * - `session-over`: no controller has answered for a whole session timeout. As long as its followers stay, the broker
  *   keeps leading.
- * - `replaced`: in addition, a partition that it leads has lost its followers. They most likely have a new leader.
+ * - `replaced`: in addition, a partition that it leads has lost its followers. Those followers most likely have a new
+ *   leader.
  */
 export type BrokerStanding = 'in-session' | 'session-over' | 'replaced'
 
@@ -53,8 +54,8 @@ export class ClusterView {
   }
 
   /**
-   * The brokers that clients may use: all unfenced ones, this one first. If all are fenced it lists this one anyway,
-   * because a client needs some broker to ask again.
+   * The brokers that clients may use: all unfenced brokers, with this broker first. If all are fenced, this broker is
+   * listed anyway, because a client needs some broker for its next request.
    */
   brokers(cameIn: CameIn): BrokerAddress[] {
     const { nodeId } = this.#config
@@ -117,8 +118,9 @@ export class ClusterView {
   }
 
   /**
-   * The leader that clients are given; `NO_NODE` if it is most likely gone, even if it is this broker. Clients then ask
-   * again soon. If a stale leader refused them instead, many (librdkafka) would wait a second.
+   * The leader that clients are given. It is `NO_NODE` if the leader is most likely gone, or if this broker is the
+   * leader and has most likely been replaced. Clients then soon ask again. Naming a stale leader would be slower: after
+   * its refusal, many clients (librdkafka) wait a second.
    */
   shownLeader({ leader, replicas }: PartitionImage): NodeId {
     const isReplaced = this.standing === 'replaced' && this.isSelf(leader) && replicas.length > 1

@@ -16,8 +16,8 @@ export interface OwnLinks {
 }
 
 /**
- * The controller detects a dead broker sooner than this. So a broker that is still lost after this long must be alive, and
- * only unreachable from here.
+ * How long a broker may count as lost. The controller would have detected a dead broker by then. So a broker that is
+ * still lost must be alive, and only unreachable from here.
  */
 const LOST_MAX_MS = 2000
 

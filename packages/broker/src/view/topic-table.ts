@@ -55,7 +55,7 @@ export class TopicTable {
     return id === ZERO_UUID ? this.#byName.get(name) : this.#byId.get(id)
   }
 
-  /** @returns the shard of this broker that has a replica of a partition; −1: none */
+  /** @returns the shard that has this broker's replica of the partition; −1 if there is none */
   shardOf(topic: TopicEntry | undefined, index: number): number {
     const slot = topic?.slots[index]
     if (slot instanceof Partition) return this.#ownShard
@@ -67,7 +67,7 @@ export class TopicTable {
     this.#byId.set(topic.id, topic)
   }
 
-  /** Removes a topic. The entry for its name stays if that already belongs to a newer topic. */
+  /** Removes a topic. If a newer topic already has the same name, the lookup by name keeps that newer topic. */
   remove(topic: TopicEntry): void {
     this.#byId.delete(topic.id)
     if (this.#byName.get(topic.name) === topic) this.#byName.delete(topic.name)
@@ -117,7 +117,10 @@ export function ledPartition(
   return 'errorCode' in slot ? slot.errorCode : ErrorCode.NOT_LEADER_OR_FOLLOWER
 }
 
-/** Like `ledPartition`, but also returns followers: they refuse appends themselves, because they may be about to lead. */
+/**
+ * Like `ledPartition`, but also returns a follower's partition. A follower decides by itself whether to refuse an
+ * append, because it may be about to lead.
+ */
 export function appendedPartition(topic: TopicEntry | undefined, index: number): Partition | number {
   const slot = topic?.slots[index]
   return slot instanceof Partition ? slot : ledPartition(topic, index)

@@ -10,7 +10,7 @@ import type { ApiName, ErrorCode } from '@millrace/protocol'
 import type { RecordCodec } from './coordinator-records.ts'
 import type { TopicLayout } from './coordinator-topic.ts'
 
-/** The types of one kind, in a single type parameter. */
+/** Bundles the types of one kind of coordinator, so that generic code needs only one type parameter. */
 export interface CoordinatorTypes {
   /** A request, with what the core must know about its sender. Cloneable. */
   readonly call: {
@@ -33,7 +33,7 @@ export type Core<T extends CoordinatorTypes> = T['view'] & {
 }
 
 export interface CoordinatorKind<T extends CoordinatorTypes> {
-  /** What one key stands for, such as `group`. Used in log lines. */
+  /** What the coordinator's keys identify, such as `group`. Used in log lines. */
   readonly noun: string
   readonly topic: TopicLayout
   readonly codec: RecordCodec<T['record']>

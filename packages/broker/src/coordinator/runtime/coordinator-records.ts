@@ -49,7 +49,7 @@ export function recordBatchesOf<Stored>(
       builder = new RecordBatchBuilder({ maxBytes: maxBatchBytes })
       builder.tryAppend(nowWallMs, key, value)
     }
-    // A builder takes its first record whatever its size.
+    // The batch can be too large, because a builder accepts its first record whatever its size.
     if (builder.sizeInBytes > maxBatchBytes) return null
   }
   return [...batches, builder.build()]

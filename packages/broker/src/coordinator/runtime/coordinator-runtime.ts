@@ -20,7 +20,7 @@ export class CoordinatorRuntime<T extends CoordinatorTypes> {
     this.#dependencies = dependencies
   }
 
-  /** Call before a partition starts. Partitions of other topics are ignored. */
+  /** Call this before `partition` starts. It is ignored unless it belongs to this kind's topic. */
   onOpened(partition: Partition): void {
     if (partition.topic !== this.kind.topic.name) return
     const coordinator = new PartitionCoordinator(partition, this.kind, this.#dependencies)

@@ -81,7 +81,7 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
   }
 
   onConnectionClosed(connectionId: number): void {
-    // The client is gone, but another shard may be waiting for these responses.
+    // Answer the requests although the client is gone. Another shard may have forwarded them, and would keep waiting.
     for (const [requestId, { call }] of this.#waiting) {
       if (call.requester.connectionId === connectionId) this.#refuse(requestId, ErrorCode.NOT_COORDINATOR)
     }
@@ -199,7 +199,8 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
           isLast ? this.#onAppended(endOffset) : [],
         )
         if (failure === null) continue
-        // Once a batch is in the log, the write is no longer refused as a whole: the core has to load the log again.
+        // Only a failure of the first batch leaves the log unchanged (`isRefused`). After a later batch fails, part of
+        // the write is in the log, and the core has to load the log again.
         this.#step({
           kind: 'append-failed',
           errorCode: failure.errorCode,
@@ -246,7 +247,7 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     }
   }
 
-  /** Logs once a minute at most, because clients retry. */
+  /** Logs the warning at most once a minute, because clients keep retrying the failed write. */
   #warn(records: readonly T['record'][], fields: object, message: string): void {
     const { clock, logger } = this.#dependencies
     if (clock.monoMs() - this.#warnedAtMonoMs < WARNING_PAUSE_MS) return

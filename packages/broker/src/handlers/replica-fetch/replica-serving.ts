@@ -76,8 +76,8 @@ export class ReplicaServing {
   #sessionOf(connection: Connection): ReplicaSession {
     const existing = this.#sessions.get(connection)
     if (existing !== undefined) return existing
-    // When a follower stops sending requests, the session drops its fetches. Closing the connection makes the follower
-    // resend them, if it is still alive.
+    // When a follower stops sending requests, the session drops its fetches. If the follower is still alive, closing
+    // the connection makes it resend those fetches.
     const session = new ReplicaSession(this.#options, (waited) => {
       this.#sessions.delete(connection)
       if (waited) connection.close('a follower with pending fetches stopped sending requests')

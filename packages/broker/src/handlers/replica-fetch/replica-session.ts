@@ -60,21 +60,24 @@ interface Parked {
   readonly deadline: Deadline
 }
 
-/** Limit on parked requests: one to answer, and a spare, so that the next response need not wait for a new request. */
+/**
+ * Limit on parked requests. One is answered next. The other is a spare, so that the following response need not wait
+ * for a new request.
+ */
 const PARKED_MAX = 2
 /**
- * A follower sends a new request as soon as it is answered, and keep-alives while a response arrives. After this long
- * without either, it is gone or stalled.
+ * How long a follower may stay silent before it counts as gone or stalled. A healthy follower sends a new request as
+ * soon as it gets a response, and sends keep-alives while a response is arriving.
  */
 const ABSENCE_MAX_MS = 5000
 /**
- * The speed of the slowest network that we support. A connection with many unsent bytes reads no requests, so the absence
- * timeout is extended by the time that sending them takes at this speed.
+ * The speed of the slowest network that we support. While a connection has many unsent bytes, the server reads no
+ * requests from it. So `ABSENCE_MAX_MS` is extended by the time that those bytes take at this speed.
  */
 const SENT_BYTES_PER_MS_LEAST = 64
 /**
- * Replicas that catch up get a quarter of each response, because producers wait for the in-sync replicas. A quarter of
- * 8 MiB delays the follower by less than a millisecond.
+ * Replicas that are catching up get at most a quarter of each response. The rest is for in-sync replicas, because
+ * producers wait for those. A quarter of 8 MiB delays the follower by less than a millisecond.
  */
 const CATCH_UP_SHARE = 4
 const NO_RECORDS = Buffer.alloc(0)
@@ -345,7 +348,10 @@ function keyOf({ topicId, index }: SessionPartition): string {
   return `${topicId}-${index}`
 }
 
-/** In-sync replicas hold everything below the high watermark. */
+/**
+ * Whether the follower is catching up. It is if it fetches below the high watermark, because an in-sync replica already
+ * has those records.
+ */
 function isCatchUp(reply: FetchReply): boolean {
   return reply.kind === 'records' && reply.offset < reply.endOffset && reply.offset < reply.highWatermark
 }
@@ -355,7 +361,10 @@ function isThrottled(ready: Ready): boolean {
   return ready.kind === 'reply' && ready.fetch.replica.isThrottledAsLeader
 }
 
-/** The log start offset has moved since the reply was made. The next fetch learns the new start. */
+/**
+ * Makes OFFSET_OUT_OF_RANGE retriable. Here it means that the log start offset moved after the reply was made. The
+ * follower's next fetch learns the new start.
+ */
 function errorOfRead(errorCode: number): number {
   return errorCode === ErrorCode.OFFSET_OUT_OF_RANGE ? ErrorCode.NOT_LEADER_OR_FOLLOWER : errorCode
 }
