@@ -26,7 +26,7 @@ export class Append {
   baseOffset: Offset = NO_OFFSET
   /** The offset after the batch's last record. The high watermark must reach it. */
   endOffset: Offset = NO_OFFSET
-  /** −1 unless the topic stamps append times. */
+  /** The time that the broker stamped on the batch; −1 unless the topic uses LogAppendTime. */
   logAppendTimeMs: TimestampMs = NO_TIMESTAMP
   errorCode: number = ErrorCode.NONE
   errorMessage: string | null = null

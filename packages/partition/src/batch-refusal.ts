@@ -9,7 +9,7 @@ const CODES: Readonly<Record<BatchErrorKind, number>> = {
   'invalid-timestamp': ErrorCode.INVALID_TIMESTAMP,
   'too-large': ErrorCode.MESSAGE_TOO_LARGE,
   'unsupported-compression': ErrorCode.UNSUPPORTED_COMPRESSION_TYPE,
-  // Kafka, too, calls an old message set in a new request an invalid record.
+  // Kafka also answers INVALID_RECORD to a v0 or v1 message set in a request that requires v2 batches.
   'unsupported-format': ErrorCode.INVALID_RECORD,
 }
 

@@ -22,7 +22,11 @@ export class BatchValidator {
     this.#inlineBytesMax = inlineBytesMax
   }
 
-  /** Uncompressed batches are always quick: only their record lengths are read. @param batch has at least a header */
+  /**
+   * Whether the batch is quick enough to validate on the shard. An uncompressed batch always is, because only its
+   * record lengths are read.
+   * @param batch has at least a header
+   */
   isQuick(batch: Buffer): boolean {
     if (batch.length <= this.#inlineBytesMax) return true
     return this.#view.at(batch, 0).compression === CompressionType.none
@@ -36,7 +40,7 @@ export class BatchValidator {
     return this.#corrected(batch, await this.#jobs.run(batchValidation, { batch, limits }))
   }
 
-  /** The log relies on the header's max timestamp for searches and retention. */
+  /** Corrects the header's max timestamp if it is wrong, because the log relies on it for searches and retention. */
   #corrected(batch: Buffer, verdict: ReturnType<typeof validateBatch>): BatchError | null {
     if (typeof verdict !== 'number') return verdict
     this.#view.at(batch, 0).stampMaxTimestamp(verdict)

@@ -2,8 +2,8 @@
  * The deadlines of everything that waits on a shard, behind one timer.
  *
  * Owns: a binary heap by due time, and at most one armed timer. A cancelled deadline leaves the heap at once, but the
- * timer stays: each consumer may cancel a long poll in every turn, and re-arming the timer each time would cost more than
- * one needless wake-up.
+ * timer stays armed. Each consumer may cancel a long poll in every turn, and re-arming the timer each time would cost
+ * more than one needless wake-up.
  * Must not know: what waits.
  */
 import { type Clock, DueHeap, type TimerId, type Timers } from '@millrace/base'
@@ -51,7 +51,7 @@ export class Deadlines {
     this.#heap.remove(deadline)
   }
 
-  /** Drops all deadlines without running them. Later ones are ignored too, because work in flight may still set some. */
+  /** Drops all deadlines without running them. Work in flight may still set new deadlines, and those are ignored too. */
   close(): void {
     this.#isClosed = true
     if (this.#timer !== null) this.#timers.cancel(this.#timer)

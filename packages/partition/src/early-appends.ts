@@ -1,7 +1,7 @@
 /**
- * Holds appends that reach a follower that has not led recently. Most likely the client has learned of an election before
- * this broker. A refusal would make it back off and perhaps refresh its metadata, so the appends wait briefly for the
- * election's result.
+ * Holds appends that arrive at a follower, unless the follower was the leader a moment ago. Most likely the follower
+ * has just been elected, and the client has learned of it first. A refusal would make the client back off and perhaps
+ * refresh its metadata. So the appends wait briefly for the election's result.
  *
  * Owns: copies of the waiting batches, and one deadline. Must not know: the log, the leader.
  * Invariants: appends are released all at once, in order of arrival. After one timeout, no append is held again until
@@ -21,7 +21,7 @@ interface EarlyAppend {
  * How long an append is held. Committed metadata reaches all brokers within milliseconds, unless a machine is overloaded.
  */
 const WAIT_MAX_MS = 250
-/** A producer usually has up to five requests of 1 MiB in flight. */
+/** Limit on the held bytes. A producer usually has up to five requests of 1 MiB in flight. */
 const BYTES_MAX = 8 * 1024 * 1024
 
 export class EarlyAppends {

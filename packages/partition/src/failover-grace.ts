@@ -35,8 +35,8 @@ export class FailoverGrace {
   }
 
   /**
-   * Whether this replica led a moment ago. If so, clients send appends here because their metadata is stale, not because
-   * they know of a new election, so the appends should not be held.
+   * Whether this replica led a moment ago. If so, appends that arrive here should not be held. Their clients have stale
+   * metadata, rather than news of an election.
    */
   get hasLedRecently(): boolean {
     return this.#clock.monoMs() - this.#ledUntilMs <= FORMER_LEADER_MS
@@ -59,8 +59,8 @@ export class FailoverGrace {
     const { refusal, message } = verdict
     const nowMs = this.#clock.monoMs()
     if (refusal === 'no-room') this.#noRoomAtMs = nowMs
-    // The producer may be unknown because we refused its first batch for lack of memory. Such a refusal can't cause a gap
-    // for a known producer, so it is tracked separately.
+    // The producer may be unknown because we refused its first batch for lack of memory. That kind of refusal never
+    // affects a known producer, so it has its own time, `#noRoomAtMs`.
     if (refusal === 'unknown-producer-id' && nowMs - this.#noRoomAtMs < PIPELINE_MS)
       append.fail(RETRY_HERE, message)
     else if (refusal !== 'invalid-producer-epoch' && nowMs - this.#refusedAtMs < PIPELINE_MS)

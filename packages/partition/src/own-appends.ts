@@ -81,7 +81,7 @@ export class OwnAppends {
 
   #awaitCommit(waiters: readonly CommitWaiter[]): void {
     const { replica } = this.#partition
-    // Waits must be in log order, so each waits for the log's end.
+    // The replica needs its waits in log order, so every waiter waits for the current end of the log.
     const endOffset = replica.log.logEndOffset
     replica.appended(
       waiters.map((waiter) => ({

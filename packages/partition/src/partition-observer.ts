@@ -4,7 +4,10 @@ import type { Offset } from '@millrace/base'
 export interface PartitionObserver {
   /** A leader epoch has begun here, and the partition takes appends. */
   onLed?(): void
-  /** The leader epoch has ended, or another is about to begin. May be called without an earlier `onLed`. */
+  /**
+   * This replica's leadership has ended, or it is about to lead in a new epoch. May be called without an earlier
+   * `onLed`.
+   */
   onLedNoMore?(): void
   /**
    * The high watermark moved, on a leader or a follower. Never use this to acknowledge a write: after a truncation the same

@@ -56,7 +56,7 @@ export interface PartitionOptions {
   readonly image: PartitionImage
   readonly settings: TopicSettings
   readonly checkpoint: ReplicaCheckpoint
-  /** The log was in use by this process before: see `ReplicaOptions`. */
+  /** Whether this process has used the log before (see `ReplicaOptions`). */
   readonly resumesEpochs: boolean
   readonly dependencies: PartitionDependencies
   /** Counters shared by the topic's partitions on this shard. Default: its own. */
@@ -115,7 +115,8 @@ export class Partition implements ReplicaEvents {
     this.#grace = new FailoverGrace(clock)
     this.#validationQueue = new ValidationQueue(waitingBytes, (append, batch, verdict) => {
       this.#onVerdict(append, batch, verdict)
-      // This runs outside of a connection's read, so nothing else would write the batch.
+      // Staged batches are normally written after a connection's read. This callback runs outside of any read, so it
+      // must schedule the write.
       stagedWrites.writeSoon()
     })
     this.#early = new EarlyAppends(replicas.deadlines, waitingBytes, (append) =>
@@ -390,8 +391,8 @@ export class Partition implements ReplicaEvents {
   }
 
   /**
-   * Whether this replica can be elected or just was. False if it led so recently that clients may still be using stale
-   * metadata.
+   * Whether this replica can be elected or was just elected. False if it led a moment ago, because appends then most
+   * likely come from clients with stale metadata.
    */
   get #mayLeadSoon(): boolean {
     if (this.#closed || this.log.failure !== null || !this.#image.isr.includes(this.#nodeId)) return false
@@ -439,8 +440,8 @@ export class Partition implements ReplicaEvents {
   }
 
   /**
-   * Answers with the original batch's offset once that is committed. Waits must be in log order, so it waits for the log's
-   * end.
+   * Answers a duplicate with the offset of the original batch, once that batch is committed. The append waits for the
+   * log's end, because the replica needs its waits in log order.
    */
   #stageDuplicate(append: Append, { baseOffset, lastOffset, timestamp }: Duplicate): void {
     append.baseOffset = baseOffset

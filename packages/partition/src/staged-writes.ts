@@ -29,7 +29,7 @@ export class StagedWrites {
   writeAll(): void {
     if (this.#partitions.length === 0) return
     const partitions = this.#partitions
-    // An answer may cause further appends; they belong to the next round.
+    // Answering an append may stage further appends. Collect those in a fresh list, for the next round.
     this.#partitions = this.#spare
     for (const partition of partitions) partition.writeStaged()
     partitions.length = 0

@@ -2,8 +2,9 @@
  * Tracks the bytes written above the high watermark, by end offset. From this, a fetch that waits for `minBytes` learns how
  * many bytes a new high watermark makes readable.
  *
- * Invariant: at most `WRITES_MAX` writes are tracked; further ones are merged into the last. The limit is needed because,
- * while the ISR is too small, nothing becomes readable, perhaps for hours, but acks=1 producers keep writing.
+ * Invariant: at most `WRITES_MAX` writes are tracked; further ones are merged into the last. Without the limit, the
+ * list could grow for hours while the ISR is too small. Nothing becomes readable then, but acks=1 producers keep
+ * writing.
  */
 import type { Offset } from '@millrace/base'
 

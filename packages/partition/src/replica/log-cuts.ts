@@ -81,8 +81,9 @@ export class LogCuts {
   }
 
   /**
-   * Drops only epochs without records, as in most partitions when a cluster starts. This needs no flush. If a crash brings
-   * them back they are dropped again, and later records are flushed together with the epochs.
+   * A cut that removes no records, only leader epochs at the log's end. Most partitions make such a cut when a cluster
+   * starts. It needs no flush. If a crash brings the epochs back, they are dropped again. When later records are
+   * flushed, the epochs are flushed with them.
    */
   #dropEpochsAtEnd(generation: number, offset: Offset): void {
     const { log, onCut } = this.#options

@@ -5,7 +5,8 @@ import type { Log } from '@millrace/storage'
 import type { ReplicaCheckpoint } from './replica-dependencies.ts'
 
 /**
- * @param hasPeers without peers, lost records can't be fetched again, so the intact part of a damaged log is all there is
+ * @param hasPeers whether other replicas exist. Without them, lost records can't be fetched again, so the summary
+ *   reports no damage
  */
 export function summaryOf(log: Log, checkpoint: ReplicaCheckpoint, hasPeers: boolean): LogSummary {
   const { logStartOffset, logEndOffset, recoveryPoint, corruption } = log
@@ -16,7 +17,7 @@ export function summaryOf(log: Log, checkpoint: ReplicaCheckpoint, hasPeers: boo
     logStartOffset,
     logEndOffset,
     flushedEndOffset: recoveryPoint,
-    // Damage may have destroyed the epochs along with their batches.
+    // If damage has destroyed all epochs along with their batches, assume epoch 0.
     epochs: isUnknown ? [{ epoch: 0 as LeaderEpoch, startOffset: logStartOffset }] : found,
     highWatermark,
     owedEndOffset: hasPeers ? owedEndOffset : null,

@@ -8,13 +8,13 @@ import type { TimerId, Timers } from '@millrace/base'
 import type { ReplicaTicks, TickedReplica } from './replica-dependencies.ts'
 
 /**
- * A failed fetch is retried within this time. Once the dead leader is detected, this wait is most of the time that a
- * failover takes.
+ * A failed fetch is retried within this time. This wait makes up most of a failover, not counting the time to detect
+ * the dead leader.
  */
 const TICK_MS = 20
 /**
- * A new high watermark reaches the followers with the next records, or by itself after at most this many ticks. Sending it
- * at once would cost each append to a quiet partition a second round trip.
+ * Followers learn a new high watermark with the next records. If no records follow, it is sent alone after at most this
+ * many ticks. Sending it at once would add a second round trip to each append on a quiet partition.
  */
 const TELL_TICKS = 5
 

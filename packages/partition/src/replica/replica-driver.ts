@@ -60,7 +60,8 @@ const NO_TOMBSTONES = 0 as Offset
 /** Pause before a follower retries after a full disk. */
 const REOPEN_PAUSE_MS = 1000
 /**
- * Fetch ids must keep rising within a process, even across shard restarts. So they start from the clock, times this factor.
+ * Fetch ids must keep rising within a process, even across shard restarts. So the first id is the monotonic time in
+ * milliseconds, multiplied by this factor.
  */
 const FETCH_IDS_PER_MS = 1000
 
@@ -111,7 +112,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
 
   /** Becomes leader or follower, as the metadata says. */
   start(): void {
-    // A replacement core does not know of an earlier log failure.
+    // After `reopen` the core is new, so tell it about an earlier failure of the log.
     if (this.log.failure !== null) this.logFailed()
     this.#step({ kind: 'metadata', partition: this.#image })
   }
@@ -125,8 +126,8 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   }
 
   /**
-   * Whether clients are served: this replica leads and its epoch has begun, or it `isStranded` and still serves the intact
-   * part of its log.
+   * Whether clients are served. They are if this replica leads and its epoch has begun. A replica that `isStranded`
+   * also serves them, from the intact part of its log.
    */
   get isServing(): boolean {
     return this.#core.leaderRefusal(NO_LEADER_EPOCH) === null || this.isStranded
@@ -220,7 +221,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
   logStartAdvanced(waits: readonly AckWait[] = []): void {
     const { logStartOffset } = this.log
     this.#step({ kind: 'log-start-advanced', logStartOffset, waits })
-    // The new start is already being saved. This call only reports when it is on disk.
+    // The caller has already moved the log's start. This call only tells the core when the new start is on disk.
     this.#advanceLogStart(logStartOffset)
   }
 
@@ -276,7 +277,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
         return { kind: 'ok', records: read.records, droppedTombstonesEnd, release: () => read.release() }
       }
       if (read.kind === 'out-of-range') return { kind: 'failed', errorCode: ErrorCode.OFFSET_OUT_OF_RANGE }
-      // Log it only once: a new replica keeps fetching the same damaged range.
+      // Log the damage only once, because a new replica keeps fetching the same damaged range.
       if (read.corruption !== known)
         this.#dependencies.logger.error({ ...read.corruption }, 'corrupt batch, not replicated')
       this.damaged(read.corruption.offset)
@@ -435,7 +436,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
         return this.#events.onRole(effect.role)
       case 'refuse-leadership':
         if (this.isStranded) return
-        // The node reports a full disk once, for all its partitions.
+        // Don't log a full disk here. The node logs it once for all partitions.
         if (effect.reason !== 'disk-full')
           logger.error({ ...this.#name, reason: effect.reason }, 'this replica must not lead')
         return proposals.refuseLeadership(this, effect.leaderEpoch, effect.reason)
@@ -490,14 +491,14 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
     this.#flushByPolicy()
   }
 
-  /** Flushes for `interval` and `os`. Under `commit` the core asks for them itself. */
+  /** Flushes as the policies `interval` and `os` require. Under the policy `commit`, the core asks for flushes itself. */
   #flushByPolicy(): void {
     const { flushPolicy, flushMs } = this.#settings
     if (flushPolicy === 'interval') this.#flusher.flushWithin(flushMs)
     if (flushPolicy !== 'os' || (this.#isClaimed && !this.log.hasUnflushedSegments)) return
-    // Even `os` flushes in two cases. It flushes after the first write, because after a power cut records are not trusted
-    // without a durable topic id. And it flushes after each full segment, because a killed broker must scan everything that
-    // was not flushed.
+    // Even the policy `os` flushes in two cases. The flush after the first write makes the topic id durable; without
+    // it, the records would not be trusted after a power cut. The flush after each full segment shortens recovery,
+    // which must scan everything that was not flushed.
     this.#isClaimed = true
     this.#flusher.flush()
   }
@@ -512,7 +513,7 @@ export class ReplicaDriver implements FetchingReplica, ServingReplica {
         return this.#step({ kind: 'log-start-flushed', logStartOffset })
       }
       this.#dependencies.deadlines.after(REOPEN_PAUSE_MS, () => {
-        // Read the start again: the log may have been restarted meanwhile.
+        // Read the start offset again, because the log may have been emptied and started over meanwhile.
         if (isLatest()) this.#advanceLogStart(this.log.logStartOffset)
       })
     })

@@ -11,11 +11,14 @@
 import { assert } from '@millrace/base'
 import type { Clock } from '@millrace/base'
 
-/** Unused time is credited up to this limit (`replication.quota.window.size.seconds`, Kafka's default). */
+/**
+ * Quota that goes unused can be saved up for at most this long (Kafka's default for
+ * `replication.quota.window.size.seconds`).
+ */
 const WINDOW_MS = 1000
 /**
- * Traffic of in-sync replicas delays the replicas that catch up by at most this, so the effect of a burst ends soon after
- * it.
+ * The longest that traffic of in-sync replicas can delay the replicas that are catching up. With this cap, the delay
+ * ends soon after a burst of such traffic.
  */
 const COUNTED_AHEAD_MS = 1000
 const US_PER_MS = 1000
@@ -33,7 +36,10 @@ export class ReplicationQuota {
     this.#freeAtUs = shared
   }
 
-  /** @param bytesPerSecond Infinity for no limit, 0 to block everything. A new rate cancels the old rate's overdraft. */
+  /**
+   * @param bytesPerSecond Infinity for no limit, 0 to block everything. A new rate cancels any wait that is left from
+   *   the old rate.
+   */
   setRate(bytesPerSecond: number): void {
     if (bytesPerSecond === this.#bytesPerSecond) return
     this.#bytesPerSecond = bytesPerSecond

@@ -35,7 +35,11 @@ export class SharedReads {
     this.#log = log
   }
 
-  /** Reads whole batches of the range: at least one of any size, but perhaps fewer than would fit. @throws DiskError */
+  /**
+   * Reads whole batches of the range. It returns at least one batch, however large, but may return fewer than would
+   * fit.
+   * @throws DiskError
+   */
   read(leaderEpoch: LeaderEpoch, range: ReadRange, pool: BufferPool): LogRead {
     const last = this.#last
     if (last !== null && this.#serves(last, leaderEpoch, range)) return this.#hold(last)
@@ -50,7 +54,7 @@ export class SharedReads {
   #serves(held: HeldRead, leaderEpoch: LeaderEpoch, { offset, endOffset, maxBytes }: ReadRange): boolean {
     const { nextOffset, records } = held.read
     const fits = held.offset === offset && nextOffset <= endOffset && records.length <= maxBytes
-    // A slow follower may hold a read while retention and compaction go on.
+    // The read may be outdated, because retention and compaction go on while a slow follower holds it.
     const isCurrent =
       offset >= this.#log.logStartOffset &&
       held.droppedTombstonesEnd === this.#log.compaction.droppedTombstonesEnd

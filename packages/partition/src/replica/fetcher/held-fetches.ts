@@ -50,7 +50,8 @@ export class HeldFetches {
    * time has passed.
    */
   reconsider(): void {
-    // An in-sync replica's fetch may wait at the leader for hours and is exempt from the quota, so free its reservation.
+    // Free the quota that is reserved for replicas that are no longer held back. An in-sync replica's fetch may wait at
+    // the leader for hours, and would keep its reservation all that time.
     for (const replica of this.#taken.keys()) if (!this.#keepsToQuota(replica)) this.#giveBack(replica)
     if (this.#held.size === 0) return
     if (this.#timer !== null) this.#options.timers.cancel(this.#timer)

@@ -53,8 +53,8 @@ const BACKOFF_MAX_MS = 500
  * Response limits for one partition (`replica.fetch.max.bytes`) and in total. A MiB takes the leader 0.1 ms to read and
  * send, and the follower 0.35 ms to check and write, so a response blocks the event loop for 3 ms at most.
  *
- * The partition limit fits several of the largest batches. Otherwise each batch would cost a round trip, and the leader
- * would read the start of the next one for nothing.
+ * The partition limit has room for several of the largest batches. With room for only one, each batch would cost a
+ * round trip. The leader would also read the start of the next batch and then discard it.
  */
 const PARTITION_BYTES_MAX = 4 * 1024 * 1024
 const RESPONSE_BYTES_MAX = 8 * 1024 * 1024
@@ -94,8 +94,8 @@ export class LeaderLink {
   }
 
   /**
-   * When the leader closed the connection, provided that all dials since were refused; otherwise null. Its process is then
-   * most likely dead, and the metadata will soon say so.
+   * When the leader closed the connection; null unless every dial since then was refused. If it is set, the leader's
+   * process is most likely dead, and the metadata will soon say so.
    */
   get lostAtMs(): number | null {
     return this.#lostAtMs

@@ -141,7 +141,8 @@ export class ReplicaFetcher implements ReplicaFetches {
       return this.#send({ ...sent, isRedirected: true }, there)
     }
     if (response === null || isElsewhere) {
-      // Forget the route: the leader may have restarted with other shards. The replica's retry pause stops redirect loops.
+      // Forget the route: the leader may have restarted with other shards. The replica pauses before it retries, so
+      // repeated redirects can't become a busy loop.
       this.#routes.delete(replica)
       return this.#tell(sent, null)
     }
