@@ -1,7 +1,8 @@
 /** Errors that end a compaction early. Some segments may already be cleaned, and the next run continues from there. */
 
 /**
- * Damaged data is not copied, because the copy would get a valid checksum. Another replica may still have it intact.
+ * A segment to be compacted is damaged. Its data is not copied, because the copy would get a valid checksum. Another
+ * replica may still have the data intact.
  */
 export class DamagedSourceError extends Error {
   override readonly name = 'DamagedSourceError'

@@ -4,7 +4,7 @@
  *
  * Must not know: when the file is written (`Flusher`), how a log is compacted or replicated.
  * Invariants: every dropped tombstone lies below `droppedTombstonesEnd`, and the log has no value that a tombstone
- * below that offset deletes. A follower's log may end below that offset; the invariant then covers the records that it
+ * below that offset deletes. If a follower's log ends below `droppedTombstonesEnd`, this holds for the records that it
  * has copied so far.
  */
 import { NO_TIMESTAMP } from '@millrace/base'
@@ -108,8 +108,8 @@ export class CompactionHistory {
     const own = this.droppedTombstonesEnd
     const isBehind = log.endOffset < leadersEnd
     if (!log.isEmpty && isBehind && own < leadersEnd) return false
-    // `own` may come from an earlier leader and lie past the log's end. The log can't have missed a tombstone there,
-    // because it has not copied those offsets yet.
+    // `own` may come from an earlier leader and lie past the log's end. It is safe to lower it: the log has not copied
+    // the offsets past its end, so it can't have missed a tombstone among them.
     if (log.isEmpty || isBehind) this.#change({ droppedTombstonesEnd: leadersEnd })
     else if (own > log.endOffset) this.#change({ droppedTombstonesEnd: log.endOffset })
     return true

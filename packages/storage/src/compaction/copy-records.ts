@@ -28,7 +28,8 @@ export interface CopyRecordsTask {
   /** Records below this offset were cleaned before, so none of them is aborted. */
   readonly cleanedEndOffset: Offset
   /**
-   * Last offset of each known producer's last batch. That batch keeps its header, to validate the producer's next one.
+   * Last offset of each known producer's last batch. Compaction keeps the header of that batch, because it is needed to
+   * validate the producer's next batch.
    */
   readonly lastOffsets: ReadonlySet<Offset>
   readonly nowWallMs: number
@@ -168,7 +169,8 @@ class RecordCopy {
         if (record.keyLength < 0) return false
         if (map.isReplaced(record.bytes, record.keyStart, record.keyLength, offset)) return false
         if (record.valueLength >= 0) return true
-        // A tombstone that is not in the key map must stay, because its key's older records are not removed yet.
+        // Drop a tombstone only if the key map covers its offset. Otherwise the older records of its key are still in
+        // the log.
         if (isPastHorizon && offset < tombstonesEndOffset && offset < mapped.endOffset) {
           this.#droppedTombstonesEnd = (offset + 1) as Offset
           return false

@@ -36,8 +36,8 @@ export class KeyMap {
   /** A slot's last two words hold its offset plus one, low word first. Both are 0 in a free slot. */
   readonly #words: Int32Array
   /**
-   * One bit for each offset from `#firstOffset` on, set if a later record has the same key. It saves the second pass a
-   * hash and a cache miss.
+   * One bit for each offset from `#firstOffset` on, set if a later record has the same key. With this bit, the second
+   * pass avoids a hash and a cache miss for each record.
    */
   readonly #replaced: Uint8Array
   readonly #firstOffset: number

@@ -24,8 +24,8 @@ export interface CleaningLimits {
   readonly nowWallMs: number
   readonly highWatermark: Offset
   /**
-   * Every replica has the records below this offset. Later tombstones stay, or a replica that lacks them would keep the
-   * deleted values.
+   * Every replica has the records below this offset. Tombstones from here on must stay. A replica that never received
+   * them would keep the deleted values.
    */
   readonly replicatedEndOffset: Offset
 }
@@ -65,8 +65,9 @@ export class LogCompaction {
   #chosenEndOffset = 0 as Offset
   #wasKeyMapFull = false
   /**
-   * Set if the last run kept a tombstone because it is the last committed record. It can't be dropped until the high
-   * watermark passes `endOffset`, so until then only the delete horizon of the other tombstones makes a run due.
+   * Set if the last run kept a tombstone because it is the last committed record. That tombstone can't be dropped until
+   * the high watermark passes `endOffset`. Until then its delete horizon is ignored, and only `otherHorizonMs`, the
+   * horizon of the other tombstones, can make a run due.
    */
   #keptTail: { readonly endOffset: Offset; readonly otherHorizonMs: number } | null = null
   /** Key map of the current run. */
@@ -104,7 +105,10 @@ export class LogCompaction {
     return this.#parts.compactions.compactedAt
   }
 
-  /** All dropped tombstones lie below this offset. A replica that ends below it may have to start over. */
+  /**
+   * All dropped tombstones lie below this offset. A follower with a log that ends below it may have to empty that log
+   * and copy it again.
+   */
   get droppedTombstonesEnd(): Offset {
     return this.#parts.compactions.droppedTombstonesEnd
   }
@@ -132,7 +136,8 @@ export class LogCompaction {
   onTruncated(endOffset: Offset): void {
     if (endOffset < this.#cleanedEndOffset) this.#cleanedEndOffset = endOffset
     if (endOffset >= this.#chosenEndOffset) return
-    // Stop the run: its key map may hold truncated records, and it would then drop the older records of their keys.
+    // Stop the current run. Its key map may hold truncated records, and the run would wrongly drop the older records
+    // with the same keys.
     this.abandon()
     this.#wasKeyMapFull = false
   }

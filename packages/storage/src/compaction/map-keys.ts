@@ -66,7 +66,8 @@ export function* mapKeys(disk: Disk, task: MapKeysTask): Generator<number, Mappe
           const offset = (baseOffset + records.offsetDelta) as Offset
           if (records.keyLength < 0 || offset < from) continue
           if (map.put(bytes, records.keyStart, records.keyLength, offset)) continue
-          // The next run goes on inside this batch: one batch may have more keys than the map holds.
+          // The map is full. The next run continues at this record, even in the middle of a batch, because one batch
+          // may have more keys than the map holds.
           fullAt = offset
           return true
         }

@@ -42,7 +42,7 @@ export function* eachBatch(
       const { end, problem } = scanBatches(scan, (batch) => {
         if (left <= 0) return PAUSE
         const { baseOffset, lastOffset } = batch
-        // The checksum does not cover the base offset.
+        // Check the offsets separately, because the checksum does not cover the base offset.
         if (baseOffset < expected || lastOffset >= segment.endOffset)
           return `offset ${baseOffset} is out of order`
         expected = lastOffset + 1

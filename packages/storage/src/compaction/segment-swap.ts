@@ -74,9 +74,9 @@ export async function syncCleaned(disk: Disk, directory: string, base: Offset): 
 }
 
 /**
- * Deletes the `.cleaned` files of an unwanted or abandoned copy. If they stayed and the next compaction crashed during
- * its swap, recovery would see them and treat that compaction as incomplete. It would then delete the `.swap` files
- * although the old segments are gone.
+ * Deletes the `.cleaned` files of an unwanted or abandoned copy. Leaving them could lose data if the next compaction
+ * crashes during its swap. Recovery would see the old `.cleaned` files and treat that compaction as incomplete. It
+ * would then delete the `.swap` files, although the old segments are gone.
  * @throws DiskError
  */
 export function removeCleaned(disk: Disk, directory: string): void {

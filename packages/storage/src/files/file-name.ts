@@ -12,9 +12,7 @@ export const FileSuffix = {
   cleaned: '.cleaned',
   /** Finished output of a compaction that is about to replace the old segments. */
   swap: '.swap',
-  /**
-   * A temporary name. The file is renamed back at once, so that its real name is written to disk again (`renewal.ts`).
-   */
+  /** A temporary name. Renaming a file to it and back makes the kernel write the real name to disk again (`renewal.ts`). */
   renamed: '.renamed',
 } as const
 

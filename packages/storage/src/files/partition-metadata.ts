@@ -46,8 +46,8 @@ export function hasUnclaimedRecords(disk: Disk, directory: string): boolean {
 }
 
 /**
- * Throws if a folder with flushed records has no `partition.metadata`. The records belong to `topicId` unless the topic
- * was deleted and recreated since, which only an operator can know. @throws DamagedFileError, DiskError
+ * Throws if a folder with flushed records has no `partition.metadata`. The records may belong to `topicId`, or to an
+ * older, deleted topic of the same name. Only an operator can know which. @throws DamagedFileError, DiskError
  */
 export function requireClaimedRecords(disk: Disk, directory: string, topicId: Uuid): void {
   if (readPartitionMetadata(disk, directory) !== null || !hasUnclaimedRecords(disk, directory)) return

@@ -3,8 +3,8 @@
  *
  * After a failed sync the kernel treats the affected pages and names as clean. They stay visible and later syncs
  * succeed, but a power cut loses them. The process that saw the failure can stop. The next process learns of it only
- * from the mark, and first rewrites everything in doubt (`renewal.ts`). The mark need not be durable, because a power
- * cut that loses the mark also loses the data that only looked stored.
+ * from the mark, and first rewrites everything in doubt (`renewal.ts`). The mark need not be durable. A power cut may
+ * lose it, but then also loses the affected pages, so the next process sees what is really on disk.
  *
  * Invariants: each failure appends a line with the names of deleted files that may still be on disk. A create, rename
  * or unlink from before a failure is never reported as durable after that failure.

@@ -67,9 +67,9 @@ export class Flusher {
   #savedEpochsVersion: number
   #savedCompactionsVersion = 0
   /**
-   * True while the log has never had records, as far as this process knows. The leader epoch checkpoint is then not
-   * saved until the first records are flushed, so a start with thousands of empty logs writes nothing. This is safe
-   * because such a log has no records that could be assigned to an earlier epoch.
+   * True while the log has never had records, as far as this process knows. While it is true, the leader epoch
+   * checkpoint is not saved, so a start with thousands of empty logs writes nothing. The checkpoint is saved with the
+   * first records. Losing it before then is harmless, because no record could be attributed to the wrong epoch.
    */
   #isUntouched = true
   #hasFlushed = false
@@ -80,7 +80,7 @@ export class Flusher {
   #waiting: DiskDone[] = []
   #failure: DiskError | null = null
   #isAbandoned = false
-  /** Number of running `hold` calls: other writes that must be durable before the next round. */
+  /** Number of running `hold` calls. Each is a write that must be durable before the next round may start. */
   #holds = 0
   /** Holds that ran out of space and wait for a retry. */
   #stalledHolds: (() => void)[] = []
@@ -169,8 +169,8 @@ export class Flusher {
   }
 
   /**
-   * Blocks new rounds until `run` calls back, so the next round includes its changes. If `run` finds no space, the next
-   * request runs it again.
+   * Blocks new rounds until `run` calls back, so that the next round includes the changes made by `run`. If `run` fails
+   * for lack of space, the next flush request calls it again.
    */
   hold(run: (done: DiskDone) => void): void {
     this.#holds++
@@ -310,7 +310,8 @@ export class Flusher {
     this.#dirtySegments.clear()
     this.#dirtyFiles.clear()
     this.#dirtyDirectories.clear()
-    // Even with nothing to sync, the callback must run later and not inside the request.
+    // If there is nothing to sync, sync the active segment anyway. The callback then runs later, never inside
+    // `request`.
     if (steps.length === 0) steps.push((done) => disk.sync(this.#options.active().file, done))
     return steps
   }
@@ -332,7 +333,7 @@ export class Flusher {
 
   #writeIndexes(segment: Segment, steps: ((done: DiskDone) => void)[]): void {
     const error = diskErrorOf(() => segment.writeIndexes())
-    // Without space the entries stay in memory for now. They only speed up recovery.
+    // A lack of space is no failure here. The index entries only speed up recovery, so they can stay in memory for now.
     if (error !== null && !isOutOfSpace(error)) steps.push((done) => queueMicrotask(() => done(error)))
   }
 

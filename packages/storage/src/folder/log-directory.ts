@@ -3,8 +3,8 @@
  * separate durable data from torn tails.
  *
  * Owns: `meta.properties`, the clean mark, the checkpoints, the names of partition folders, and the logs it opened.
- * Must not know: what is in a log, leadership. There is one instance per folder, so logs opened by other threads get
- * `LogCheckpoints` that forward to `setOffsets` and `checkpoint` here.
+ * Must not know: what is in a log, leadership. There is only one instance per folder. Logs in other threads reach it
+ * through a `LogCheckpoints` that forwards to `setOffsets` and `checkpoint`.
  * Invariants: the clean mark is durably removed before anything is written, and is restored only after everything was
  * flushed. A partition leaves all checkpoints before its folder is renamed, so a later partition of that name starts
  * fresh.
@@ -80,7 +80,7 @@ type Opened = (error: Error | null, directory: LogDirectory | null) => void
 const CLEAN_MARK = '.kafka_cleanshutdown'
 /** `#renew` overwrites the clean mark with this before it removes the mark. A mark with this content doesn't count. */
 const UNCLEAN = Buffer.from('unclean')
-/** The quorum's log keeps its own recovery point. */
+/** The topic of the quorum's log. It is left out of the checkpoints, because that log stores its own recovery point. */
 const METADATA_TOPIC = '__cluster_metadata'
 
 export class LogDirectory implements LogCheckpoints {
@@ -208,7 +208,8 @@ export class LogDirectory implements LogCheckpoints {
       const folder = `${this.path}/${name}`
       const ownWord = readPartitionMetadata(this.#disk, folder)
       const wasFlushed = this.#wasFlushed(parsed)
-      // From the next start on, a folder that is not in `topic-id-checkpoint` counts as never flushed.
+      // Add a flushed folder to `topic-id-checkpoint` now. From the next start on, an unlisted folder counts as never
+      // flushed.
       if (ownWord !== null && wasFlushed) this.#topicIds.set(parsed, ownWord)
       const topicId = ownWord ?? this.#restoreTopicId(parsed)
       const isUnclaimed = topicId === null && !wasFlushed && hasUnclaimedRecords(this.#disk, folder)
@@ -218,8 +219,8 @@ export class LogDirectory implements LogCheckpoints {
   }
 
   /**
-   * Rewrites a lost `partition.metadata` from `topic-id-checkpoint`. A folder is listed there only once that file is
-   * durable, so the file was not lost in a power cut and the listed id is right.
+   * Rewrites a lost `partition.metadata` from `topic-id-checkpoint`. A folder is listed in the checkpoint only after
+   * its `partition.metadata` is durable. So a power cut can't have caused the loss, and the listed id is right.
    */
   #restoreTopicId(partition: TopicPartition): Uuid | null {
     const topicId = this.#topicIds.get(partition)
@@ -326,7 +327,8 @@ export class LogDirectory implements LogCheckpoints {
       this.#recoveryPoints.set(partition, log.recoveryPoint)
       this.#setCleaned(partition, log.compaction.cleanedEndOffset)
     }
-    // Also save the cleaned offset, because the records that replace truncated ones are not compacted.
+    // Also save `cleanedEndOffset`. A truncation may have lowered it, because the records that replace truncated ones
+    // are not compacted.
     const files = [this.#recoveryPoints, this.#cleanedEndOffsets].filter(({ isInUse }) => isInUse)
     runAll(
       files.map((file) => (saved: DiskDone) => file.save(saved)),
@@ -423,7 +425,7 @@ export class LogDirectory implements LogCheckpoints {
     )
   }
 
-  /** Most logs are never compacted. The checkpoint file is created only when the first one is. */
+  /** Most logs are never compacted, so the checkpoint file is created only after the first compaction. */
   #setCleaned(partition: TopicPartition, offset: Offset): void {
     if (offset > 0 || this.#cleanedEndOffsets.get(partition) !== undefined)
       this.#cleanedEndOffsets.set(partition, offset)

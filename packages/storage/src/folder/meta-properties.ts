@@ -1,6 +1,6 @@
 /**
- * `meta.properties` records the cluster and the node that a data folder belongs to, in Kafka's format. The folder can't
- * be served without it and it can't be reconstructed, so we keep a copy, which Kafka does not read.
+ * `meta.properties` records the cluster and the node that a data folder belongs to, in Kafka's format. A node needs
+ * this file and can't reconstruct it, so we keep a copy. Kafka does not read the copy.
  */
 import { parseUuid } from '@millrace/base'
 import type { Disk, NodeId, Uuid } from '@millrace/base'
@@ -10,7 +10,10 @@ import { readFile } from '../files/transfer.ts'
 
 const META_PROPERTIES = 'meta.properties'
 const COPY = 'meta.properties.copy'
-/** In write order. The original comes last, because a folder without it counts as new. */
+/**
+ * The files in the order in which they are written. `meta.properties` comes last, because a folder without it counts as
+ * new.
+ */
 export const IDENTITY_FILES: readonly string[] = [COPY, META_PROPERTIES]
 /** A node creates this folder after it has written its identity. */
 const METADATA_FOLDER = '__cluster_metadata-0'

@@ -17,8 +17,8 @@ const NAME = 'topic-id-checkpoint'
 
 export class TopicIds {
   /**
-   * False in a folder written by Kafka or an older release. A missing entry then doesn't show that the partition was
-   * never flushed.
+   * Whether the data folder had a valid `topic-id-checkpoint`. Folders written by Kafka or an older release have none.
+   * If this is false, a partition without an entry may still have been flushed.
    */
   readonly isKnown: boolean
   readonly #file: ReplacedFile

@@ -25,7 +25,7 @@ export interface BatchExtent {
   readonly nextOffset: Offset
   /** True if the walk stopped at `endOffset` or `maxBytes`, and not because the window ran out of bytes. */
   readonly isComplete: boolean
-  /** The smallest window from `start` that the walk needs in order to continue. */
+  /** The walk can continue only with a window of at least this many bytes, counted from `start`. */
   readonly neededBytes: number
   /** A batch between `start` and `end` has no records. */
   readonly hasEmpty: boolean
@@ -43,7 +43,7 @@ export interface OffsetSpan {
   readonly startOffset: Offset
   /** End of the segment. */
   readonly endOffset: Offset
-  /** Compaction leaves gaps between batches. */
+  /** Whether offsets may be missing between batches, as they are after compaction. */
   readonly gapsAllowed: boolean
 }
 
@@ -104,9 +104,9 @@ interface GoodRun {
 }
 
 /**
- * Fast path that skips batches that are certainly part of the answer: right format, right offset, not empty, and below
- * `limit` and `endOffset`. Any other batch is left to the main walk, which can report the problem. A megabyte may hold
- * a thousand batches, so each header costs only four reads here.
+ * Fast path over the batches that certainly belong to the result. Such a batch has the right format and offset, is not
+ * empty, and lies below `limit` and `endOffset`. Any other batch is left to the main walk, which can report the
+ * problem. A megabyte may hold a thousand batches, so each header costs only four reads here.
  */
 function goodRun(
   bytes: Buffer,

@@ -50,12 +50,12 @@ export class LogAppender {
   readonly #segments: SegmentList
   readonly #staged: StagedBatches
   readonly #view = new RecordBatchView(NO_BYTES)
-  /** The error that voided everything appended since the last `writeStaged`. */
+  /** The error of a failed write that discarded all appends since the last `writeStaged`. */
   #voided: Error | null = null
   /** Offset count and largest timestamp of the batches being appended, set by `#measure`. */
   #offsetSpan = 0
   #largestTimestamp: TimestampMs = NO_TIMESTAMP
-  /** When the active segment was started. Rolling by time uses it if the first batch has no timestamp. */
+  /** When the active segment was started. If its first batch has no timestamp, `segment.ms` is counted from this time. */
   #activeSinceMs: number
 
   constructor(options: LogAppenderOptions) {
@@ -112,7 +112,10 @@ export class LogAppender {
     return this.#stage(batches, baseOffset, NO_TIMESTAMP)
   }
 
-  /** @throws DiskError if this write or one before a roll failed; all appends since the last call are then void */
+  /**
+   * @throws DiskError if this write failed, or an earlier write before a segment roll did. All appends since the last
+   *   call are then discarded
+   */
   writeStaged(): void {
     const { active } = this.#segments
     const { flusher, producers } = this.#options
@@ -140,7 +143,7 @@ export class LogAppender {
 
   /**
    * Starts a new segment at the log's end, unless the active one is empty.
-   * @throws DiskError with the active segment still active
+   * @throws DiskError; the old segment then stays active
    */
   roll(): void {
     const { directory, flusher, clock, recentBatches } = this.#options

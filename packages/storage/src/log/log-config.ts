@@ -12,9 +12,9 @@ export interface LogConfig {
   readonly segmentIndexBytes: number
   /** Bytes of log between two index entries (`index.interval.bytes`). */
   readonly indexIntervalBytes: number
-  /** −1: no limit (`retention.ms`). */
+  /** How long records are kept (`retention.ms`); −1 for no limit. */
   readonly retentionMs: number
-  /** −1: no limit (`retention.bytes`). */
+  /** Size above which the oldest segments are deleted (`retention.bytes`); −1 for no limit. */
   readonly retentionBytes: number
   /** Delay between renaming a dropped segment and unlinking it (`file.delete.delay.ms`). */
   readonly fileDeleteDelayMs: number

@@ -15,7 +15,7 @@ export interface LogOptions {
   readonly config: LogConfig
   /** Everything below this offset was durable. Missing or damaged data there is a loss, not a torn tail. */
   readonly recoveryPoint: Offset
-  /** The data folder had the clean mark: nothing is scanned. */
+  /** Whether the data folder had the mark of a clean shutdown. If so, nothing is scanned. */
   readonly cleanShutdown: boolean
   /** The checkpointed log start offset. */
   readonly logStartOffset?: Offset

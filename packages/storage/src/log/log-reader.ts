@@ -96,7 +96,7 @@ interface ReadStart {
 export interface ReadRange {
   readonly logStartOffset: Offset
   readonly logEndOffset: Offset
-  /** Compaction leaves gaps between batches; elsewhere they are damage. */
+  /** Whether offsets may be missing between batches, as they are after compaction. In other logs a gap is damage. */
   readonly gapsAllowed: boolean
 }
 
@@ -137,7 +137,8 @@ export class LogReader {
       const segment = all[index]!
       if (offset >= endOffset || segment.baseOffset >= endOffset) break
       const read = this.#readSegment(segment, options, range.gapsAllowed)
-      // Compaction may have taken the last batches of a segment: the offset is then in the next one.
+      // If the segment had nothing to read, try the next segment. Compaction may have removed the batches from the
+      // offset on.
       if (read !== null) return read
     }
     return NOTHING_READ
@@ -182,7 +183,10 @@ export class LogReader {
     return this.#hints.find(offset, segment)
   }
 
-  /** @returns where the batch that holds `endOffset` starts; Infinity when that is not known, or it is the log's end */
+  /**
+   * @returns the position of the batch that holds `endOffset`; Infinity if the position is unknown, or `endOffset` is
+   *   the log's end
+   */
   #endPosition(segment: Segment, endOffset: Offset): number {
     if (segment !== this.#segments.active || endOffset >= segment.writtenEndOffset) return Infinity
     const position = this.recentBatches.find(endOffset)
@@ -220,7 +224,8 @@ export class LogReader {
       if (extent.problem !== null) return bad(position + end, offset, extent.problem)
       if (extent.isComplete) return NOTHING_READ
       position += first
-      // A skipped batch may extend past the window, but a batch to be returned must fit into the next window.
+      // The window did not hold the next wanted batch. That batch is cut off if the segment or its file ends too early
+      // for it.
       const left = segment.writtenBytes - position
       if (left !== 0 && (left < extent.neededBytes || length < wanted))
         return bad(position, offset, 'a batch is cut off')

@@ -79,8 +79,8 @@ export class LogStart {
       flusher.orFail(() => producers.onFirstDropped(segments.first.baseOffset))
     }
     // The producer state of the dropped segments survives only in the snapshot at the first remaining segment. So flush
-    // first, unless an earlier flush has passed that offset and made the snapshot durable. Continue even if the flush
-    // fails: on a full disk the snapshot may be missing, and that must not keep us from freeing space.
+    // first, unless an earlier flush has made that snapshot durable. Continue even if the flush fails. On a full disk,
+    // freeing space matters more than the snapshot.
     const isTold = log.recoveryPoint > segments.first.baseOffset || log.producers.length === 0
     if (count === 0 || isTold) return this.#persist(done)
     flusher.request((error) => {

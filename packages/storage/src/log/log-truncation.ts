@@ -50,7 +50,7 @@ export class LogTruncation {
     const isDamaged = corruption !== null
     cutSegment(active, offset, { disk, log: options.log, config: log.config, isDamaged })
     active.unseal()
-    // The segment is damaged below the log start offset.
+    // The cut ended below the log start offset, because the segment is damaged there. Empty the log instead.
     if (active.endOffset < start.offset) {
       flusher.orFail(() => dropped.unlink(removed))
       return this.restartAt(start.offset)
@@ -102,8 +102,8 @@ export class LogTruncation {
   }
 
   /**
-   * Saves the log start offset and the recovery point. The order is chosen so that a crash in between leaves the old
-   * log or an empty one, never one that looks damaged.
+   * Saves the log start offset and the recovery point. The order matters. A crash between the two writes must leave the
+   * old log or an empty log, never a log that looks damaged.
    */
   #persistStartAndRecoveryPoint(startFirst: boolean, then: () => void): void {
     const { log, options, flusher, isAbandoned } = this.#parts

@@ -53,7 +53,7 @@ export class Log {
   readonly #start: LogStart
   readonly #truncation: LogTruncation
   #config: LogConfig
-  /** Lower bound of the end offset of a damaged log, because its segments may end before the data that was durable. */
+  /** A damaged log reports at least this end offset. Its segments may end earlier, because durable data is missing. */
   #leastEndOffset: Offset
   #corruption: Corruption | null
   #failure: DiskError | null = null
@@ -69,7 +69,8 @@ export class Log {
     this.#config = options.config
     this.#corruption = recovery.corruption
     this.#leastEndOffset = recovery.corruption === null ? NO_OFFSET : recovery.logEndOffset
-    // Do this before opening any file. It throws on a full disk, and each retry would leak the open files.
+    // Claim the folder before opening any file. The claim throws on a full disk, and files that were already open would
+    // leak with each retry.
     const claim = options.isClaimed === true ? null : claimFolder(disk, directory, options.topicId)
     this.#segments = SegmentList.open(disk, directory, recovery)
     this.#epochs = new LeaderEpochCache(recovery.epochs)
@@ -239,7 +240,8 @@ export class Log {
   /* ------------------------------------------------------------ appending and flushing */
 
   /**
-   * Whether a leader may append these validated batches (KIP-98), given the staged ones. Call it right before `append`.
+   * Whether a leader may append these validated batches (KIP-98). The check takes staged batches into account. Call it
+   * right before `append`.
    * @param admit is called only for a producer that is new to this log
    */
   checkProducers(batches: Buffer, admit?: () => boolean): ProducerVerdict {
@@ -297,8 +299,8 @@ export class Log {
   }
 
   /**
-   * Starts a new segment so that the active one can be compacted, if the active one is larger than `leastBytes` and
-   * more than three times as large as all other segments together. @throws DiskError
+   * Starts a new segment so that the active segment can be compacted. This happens only if the active segment exceeds
+   * both `leastBytes` and three times the size of all other segments together. @throws DiskError
    */
   rollIfMostlyNew(leastBytes: number): boolean {
     const { sizeBytes } = this.#segments.active
@@ -378,8 +380,8 @@ export class Log {
   }
 
   /**
-   * Drops whole segments by time, size and log start offset, none above the high watermark, and unlinks those that were
-   * dropped `file.delete.delay.ms` ago. A log that failed or is damaged keeps everything.
+   * Drops whole segments by time, size and log start offset, but never above the high watermark. It also unlinks the
+   * segments that were dropped `file.delete.delay.ms` ago. A log that failed or is damaged keeps everything.
    * @returns segments dropped. @throws DiskError
    */
   applyRetention(nowWallMs: number, highWatermark: Offset): number {
@@ -428,8 +430,8 @@ export class Log {
 
   /**
    * Stops the log because its partition was removed. Running operations, such as a truncation, no longer touch
-   * checkpoints or files, which may belong to a new log of this name by then. Waiting flushes get an error. Call this
-   * before removing the log from the checkpoints.
+   * checkpoints or files, because a new log may reuse the folder's name. Waiting flushes get an error. Call this before
+   * removing the log from the checkpoints.
    */
   abandon(): void {
     this.#compaction.abandon()

@@ -13,7 +13,8 @@ export const NEW_LOG: RecoveryReport = {
   logStartOffset: 0 as Offset,
   logEndOffset: 0 as Offset,
   epochs: [],
-  // The first flush then writes the checkpoint, which tells later recoveries that the log was flushed.
+  // This makes the first flush write the leader epoch checkpoint. That file tells later recoveries that the log was
+  // flushed.
   epochsSaved: false,
   producers: NO_PRODUCERS,
   compactions: NEVER_COMPACTED,

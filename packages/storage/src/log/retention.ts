@@ -22,9 +22,10 @@ export interface RetentionLimits {
 export type RetentionRule = 'retention.ms' | 'retention.bytes' | 'log start offset'
 
 /**
- * Returns one rule for each leading segment that can be deleted: it lies below the log start offset, is entirely older
- * than `retention.ms`, or exceeds `retention.bytes`. Segments above the high watermark stay. The active segment is
- * included if it has records and all have expired, or with `retention.bytes=0`.
+ * Returns the rule that removes each deletable segment at the log's start. A segment is deletable if it lies below the
+ * log start offset, is entirely older than `retention.ms`, or exceeds `retention.bytes`. Segments above the high
+ * watermark stay. An active segment with records is deletable too, if they have all expired or if `retention.bytes` is
+ * 0.
  */
 export function deletableSegments(
   segments: readonly RetainedSegment[],
@@ -80,8 +81,9 @@ function isExpired(segment: RetainedSegment, { config, nowWallMs }: RetentionLim
 }
 
 /**
- * A segment emptied by compaction has no timestamp, and its file is new, so it looks young. It must not keep the
- * expired segments after it from being deleted.
+ * Whether compaction has emptied this segment, and the next segment with timestamps has expired. An emptied segment has
+ * no timestamp and a new file, so it looks young. It would otherwise block the deletion of the expired segments after
+ * it.
  */
 function isEmptiedBeforeExpired(
   segments: readonly RetainedSegment[],

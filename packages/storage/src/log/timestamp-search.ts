@@ -73,7 +73,8 @@ export function findMaxTimestamp(
   const { logStartOffset } = range
   return (
     find(({ maxTimestamp }) => maxTimestamp) ??
-    // The maximum of the segment that holds the log start may be a deleted record's, so scan the rest of that segment.
+    // The first search finds nothing if the greatest timestamp belongs to a record below the log start. Search again
+    // with only the remaining records of the segment that holds the start.
     find((segment) =>
       segment.baseOffset < logStartOffset
         ? maxTimestampFrom(disk, segment, logStartOffset)
@@ -172,7 +173,10 @@ function scanForTimestamp(
   return start > 0 && !(isSound && beforeIsConfirmed) ? LYING_INDEX : found
 }
 
-/** If the records can't be read, returns the batch's first offset. Starting too early skips no records. */
+/**
+ * If the records can't be read, returns the batch's first offset. That offset may be too early, but the consumer then
+ * misses no records.
+ */
 function findInBatch(
   disk: Disk,
   segment: Segment,

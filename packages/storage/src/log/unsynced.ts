@@ -35,7 +35,8 @@ export function markUnsynced(
   if (!cleanShutdown) flusher.markSegment(segments.active)
   if (cleanShutdown && !wasInDoubt) return
   flusher.markFile(`${directory}/${PARTITION_METADATA}`)
-  // No snapshot is above the recovery point, but the latest may be exactly at it and written after the last flush.
+  // The latest snapshot may be unsynced, because it can lie exactly at the recovery point and be newer than the last
+  // flush. No snapshot lies above the recovery point.
   const snapshots = wasInDoubt ? producers.snapshots : producers.snapshots.slice(-1)
   for (const offset of snapshots) flusher.markFile(snapshotPath(directory, offset))
 }

@@ -31,11 +31,14 @@ export interface LogProducersOptions {
  * the shard.
  */
 const SNAPSHOTS_PER_SEGMENT = 8
-/** Snapshots kept besides those at segment starts. A truncation may go back just past the newest, so keep two. */
+/**
+ * How many of the latest snapshots are kept, besides those at segment starts. Two are needed, because a truncation may
+ * cut the log to just before the newest snapshot.
+ */
 const LATEST_KEPT = 2
 /**
- * Approximate size of a producer in a snapshot. It is used to delay a snapshot until more bytes were appended since the
- * last one than the snapshot would take.
+ * Approximate size of one producer in a snapshot, used to estimate the snapshot's size. A new snapshot is taken only
+ * after the log has grown by more than that size.
  */
 const PRODUCER_BYTES = 128
 

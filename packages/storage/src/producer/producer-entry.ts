@@ -26,7 +26,7 @@ export interface ProducerEntry {
   readonly lastTimestamp: TimestampMs
   /** Coordinator epoch of the last transaction marker, as read from a snapshot; −1 if there is none. */
   readonly coordinatorEpoch: number
-  /** Where the open transaction began; −1: none is open. */
+  /** Offset at which the open transaction began; −1 if none is open. */
   readonly currentTxnFirstOffset: Offset
   /**
    * Time of the last append on this process's monotonic clock. −1 if the append happened before this process started;

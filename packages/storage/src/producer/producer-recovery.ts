@@ -1,7 +1,7 @@
 /**
- * Recovers a log's producers after a stop. It deletes the snapshots that don't match the log, and replays from the
- * rest. It also rewrites missing snapshots at segment starts, because they are the only record of the producers once
- * the earlier segments are deleted.
+ * Recovers a log's producers after a stop. It deletes the snapshots that don't match the log, and replays the batches
+ * after the latest remaining snapshot. It also rewrites missing snapshots at segment starts. Once the earlier segments
+ * are deleted, such a snapshot is the only record of their producers.
  */
 import type { BufferPool, Disk, Offset } from '@millrace/base'
 import { FileSuffix, parseSegmentFileName } from '../files/file-name.ts'
@@ -82,8 +82,8 @@ export function recoverProducers(input: ProducerRecoveryInput): RecoveredProduce
 }
 
 /**
- * A snapshot above the recovery point may predate a truncation, if its removal was not durable. The snapshot at the end
- * of a log that was emptied may be stale for the same reason.
+ * Whether the snapshot at `offset` matches the log. After an unclean stop, a snapshot that a truncation removed may be
+ * back. So a snapshot is then not trusted if it lies above the recovery point, or if the log is empty.
  */
 function isUsable(offset: Offset, input: ProducerRecoveryInput): boolean {
   const { segments, logEndOffset, cleanShutdown, recoveryPoint } = input

@@ -22,8 +22,8 @@ export interface ProducerReplayOptions {
   /** Offsets of the snapshots that match this log. Those below its first segment are ignored. */
   readonly snapshots: readonly Offset[]
   /**
-   * The current monotonic time; −1 if unknown. It becomes the last-seen time of producers that are known only from
-   * batches, or from a snapshot that an earlier process wrote with another clock.
+   * The current monotonic time; −1 if unknown. It becomes the last-seen time of producers that have no usable one.
+   * These are producers known only from batches, or from a snapshot that an earlier process wrote with another clock.
    */
   readonly nowMs: number
   /** Called with the producer state at the start of each segment after the snapshot that was used. */

@@ -76,8 +76,8 @@ export class ProducerTable {
   /**
    * Whether a leader may append these validated batches. Changes nothing.
    *
-   * It applies Kafka's rules, plus one from before Kafka 2.5: an unknown producer must begin at sequence 0. Otherwise
-   * the second of two requests in flight could be stored although the first was refused.
+   * It applies Kafka's rules, plus one from before Kafka 2.5: an unknown producer must begin at sequence 0. Without
+   * that rule, a producer's second request could be stored although its first was refused.
    *
    * @param admit is called only for a producer that is new to this log
    */

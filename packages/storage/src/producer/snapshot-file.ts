@@ -27,7 +27,7 @@ export function writeSnapshot(
   const path = snapshotPath(directory, offset)
   const error = diskErrorOf(() => writeFile(disk, path, formatProducerSnapshot(entries)))
   if (error === null) return true
-  // The checksum would expose a partial file, but there is no reason to keep it.
+  // Remove the partial file. Readers would detect it by its checksum, but it is of no use.
   if (disk.exists(path)) disk.unlink(path)
   if (isOutOfSpace(error)) return false
   throw error

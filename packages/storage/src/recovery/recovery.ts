@@ -2,9 +2,10 @@
  * Brings a partition's folder to a state that can be appended to, after a clean or unclean stop.
  *
  * A bad batch at or above the recovery point is a torn tail, and is cut off with everything after it. A bad batch below
- * it is damage to durable data: nothing is changed, and the report gives its position. Checksums are verified only
- * above the recovery point. Below it, only the headers after each segment's last index entry are read, to confirm its
- * end. If a sync had failed, the folder is rewritten first, because its data may only look stored.
+ * the recovery point is damage to durable data: nothing is changed, and the report gives its position. Checksums are
+ * verified only above the recovery point. Below that point, recovery only confirms where each segment ends, by reading
+ * the headers after the last index entry. If a sync had failed, the folder is rewritten first, because its data may be
+ * only in the page cache.
  *
  * Must not know: open logs, replicas. Runs inline or in the maintenance pool (`recover-segments.job.ts`).
  */
@@ -43,7 +44,7 @@ export interface RecoveryInput {
   /** The checkpointed log start offset. If null, the log starts with its first segment. */
   readonly logStartOffset: Offset | null
   readonly indexIntervalBytes: number
-  /** Compacted topics have gaps between offsets. */
+  /** Whether offsets may be missing between batches, as they are in compacted topics. */
   readonly gapsAllowed: boolean
   /** False for a log that no producer appends to. Default true. */
   readonly tracksProducers?: boolean
@@ -186,7 +187,7 @@ class Recovery {
       const reason = `it ends at offset ${foundEnd}, but everything below ${recoveryPoint} was durable: its end or the file ${logName(foundEnd)} is missing`
       this.#reportDamage(last?.baseOffset ?? logStartOffset, last?.sizeBytes ?? 0, foundEnd, reason)
     }
-    // If all segments end below the log start offset, the log is empty. They can be removed without writing a
+    // If all segments end below the log start offset, the log is empty. The segments can be removed without writing a
     // checkpoint first.
     if (this.#segments.length > 0 && foundEnd < logStartOffset && this.#corruption === null) {
       this.#removeSegments(this.#segments.splice(0).map(({ baseOffset }) => baseOffset))
@@ -230,9 +231,9 @@ class Recovery {
   }
 
   /**
-   * Whether a flush has certainly made the leader epoch checkpoint durable. A sync may have failed without leaving a
-   * `sync-failed` mark. A power cut would then lose the file's epochs for good, because recovery reads epochs from the
-   * batches only above the recovery point. An epoch without records doesn't matter.
+   * Whether a flush has certainly made the leader epoch checkpoint durable. If not, it must be saved again, because a
+   * sync may have failed without leaving a `sync-failed` mark. A power cut would then lose the file's epochs for good:
+   * recovery rebuilds epochs from the batches only above the recovery point. Epochs without records are ignored.
    */
   #areEpochsFlushed(logEndOffset: Offset): boolean {
     const { cleanShutdown, recoveryPoint } = this.#input
@@ -300,8 +301,9 @@ class Recovery {
 
   #replay(segment: Segment, nextBase: Offset | null, fileBytes: number): string | null {
     const { cleanShutdown, recoveryPoint, indexIntervalBytes, gapsAllowed } = this.#input
-    // A flush that reached into the next segment has synced this one's indexes. A flush that only reached this
-    // segment's end may have begun while it was still active, and then did not sync them.
+    // This segment's indexes are certainly synced only if the recovery point lies beyond the start of the next segment.
+    // A flush that ended exactly at the boundary may have begun while this segment was active, and would not have
+    // synced them.
     const allDurable = cleanShutdown || (nextBase !== null && nextBase < recoveryPoint)
     const indexes = this.#savedEpochs === null ? 'rebuild' : allDurable ? 'trust' : 'distrust'
     const epochsBefore = this.#epochs.entries

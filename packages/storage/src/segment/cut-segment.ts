@@ -23,8 +23,8 @@ export function cutSegment(
 ): void {
   if (segment.endOffset <= offset) return
   const { offsetIndex, timeIndex } = segment
-  // Indexes in memory are current and can be trusted. Otherwise the replay starts at the last time index entry, which
-  // may be far back if a clock ran ahead.
+  // Indexes in memory are current, so the replay can trust them. With other indexes, the replay must start at the last
+  // time index entry. That entry may be far back if a producer's clock ran ahead.
   const areCurrent = !isDamaged && offsetIndex.file.inMemory && timeIndex.file.inMemory
   if (areCurrent) {
     offsetIndex.truncateTo(offset)

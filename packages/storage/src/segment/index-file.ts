@@ -92,8 +92,8 @@ export class IndexFile {
     this.#scratch ??= Buffer.alloc(this.entryBytes)
     this.bytes = this.#scratch
     const read = readFully(this.#disk, this.#openFile(), this.#scratch, entry * this.entryBytes)
-    // The file may have been shortened externally. Zeros point to the segment's start, which is a safe place to search
-    // from.
+    // If something else has shortened the file, fill the entry with zeros. They point to the segment's start, which is
+    // a safe place to search from.
     this.#scratch.fill(0, read)
     return 0
   }
@@ -123,7 +123,7 @@ export class IndexFile {
     }
   }
 
-  /** Drops all entries but those that `isKept` chooses. */
+  /** Keeps only the entries for which `isKept` returns true. */
   retain(isKept: (entry: number) => boolean): void {
     const memory = this.#memory
     assert(memory !== null, `thinning of a closed index: ${this.path}`)

@@ -25,9 +25,9 @@ export interface ReplayOptions {
   readonly indexesBelow: number
   /** Batches that end at or above this offset have their checksums compared. */
   readonly verifyFrom: number
-  /** A batch that ends at or above this offset ends the replay, without being a problem. */
+  /** The replay stops at the first batch that ends at or above this offset. That is not reported as a problem. */
   readonly stopOffset: number
-  /** Compaction leaves gaps between batches. */
+  /** Whether offsets may be missing between batches, as they are after compaction. */
   readonly gapsAllowed: boolean
   /** Bytes of the file to look at. */
   readonly fileBytes: number

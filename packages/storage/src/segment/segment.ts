@@ -51,7 +51,10 @@ export class Segment {
   maxTimestamp: TimestampMs = NO_TIMESTAMP
   maxTimestampOffset: Offset
   bytesSinceIndexEntry = 0
-  /** The `written` fields describe only the bytes in the file. A failed write rolls back to them. */
+  /**
+   * The `written…` fields leave out the staged batches. After a failed write, the segment is rolled back to these
+   * values.
+   */
   writtenBytes = 0
   writtenEndOffset: Offset
   #writtenMaxTimestamp: TimestampMs = NO_TIMESTAMP
@@ -96,8 +99,8 @@ export class Segment {
 
   static open(disk: Disk, directory: string, baseOffset: Offset, known: KnownSegment = {}): Segment {
     const { state } = known
-    // An empty segment has no index entries, so skip those files. Opening empty partitions dominates a large cluster's
-    // start.
+    // An empty segment has no index entries, so don't look for its index files. This matters because a large cluster
+    // spends most of its start on opening empty partitions.
     const indexes = state?.sizeBytes === 0 ? 'new' : known
     const segment = new Segment(disk, directory, baseOffset, indexes)
     if (state !== undefined) {

@@ -77,9 +77,9 @@ export class TimeIndex {
   }
 
   /**
-   * Drops entries to match a thinned offset index. It keeps the last entry, and the last one before each entry of
-   * `offsets`. A replay that starts at an entry of `offsets` reads the largest earlier timestamp from the entry kept
-   * before it.
+   * Drops entries to match `offsets`, an offset index that was thinned. It keeps the last entry of this index, and the
+   * entry just before each entry of `offsets`. A replay that starts at an entry of `offsets` needs that preceding
+   * entry, to know the largest timestamp so far.
    */
   thinLike(offsets: OffsetIndex): void {
     const last = this.file.entries - 1

@@ -8,7 +8,10 @@ import { withFile, writeFully } from '../files/transfer.ts'
 
 const RESERVE_FILE = '.reserve'
 const PROBE_FILE = '.reserve.probe'
-/** File systems free whole blocks, and a write may need some for their own bookkeeping. */
+/**
+ * The least that is freed at a time. File systems free whole blocks, and a write may need extra blocks for the file
+ * system's bookkeeping.
+ */
 const DRAW_BYTES_LEAST = 16 * 1024
 const FILLER_BYTES = 256 * 1024
 
@@ -38,7 +41,9 @@ export function fillReserve(disk: Disk, folder: string, bytes: number): void {
 }
 
 /**
- * Tests for space by writing `bytes` and removing them, because a disk's free space ignores quotas. @throws DiskError
+ * Tests for space by writing `bytes` and removing them again. The free space that a disk reports is not enough, because
+ * it ignores quotas.
+ * @throws DiskError
  */
 export function probeSpace(disk: Disk, folder: string, bytes: number): void {
   const path = `${folder}/${PROBE_FILE}`

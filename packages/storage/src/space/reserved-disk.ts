@@ -75,7 +75,7 @@ export function reservedDisk(
 function keptFrom(path: string, folder: string): number {
   const name = path.slice(folder.length + 1)
   if (!name.includes('/')) return 0
-  // Snapshots of the metadata can be larger than the whole reserve.
+  // A metadata snapshot must leave `NODE_SHARE_BYTES`, because one snapshot can be larger than the whole reserve.
   if (name.startsWith('__cluster_metadata-0/')) return /\d\.checkpoint/.test(name) ? NODE_SHARE_BYTES : 0
   const holdsRecords = name.endsWith(FileSuffix.log) || name.endsWith(FileSuffix.cleaned)
   return holdsRecords ? Infinity : NODE_SHARE_BYTES

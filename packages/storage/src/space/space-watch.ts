@@ -24,7 +24,7 @@ export class SpaceWatch {
   readonly #reserveBytesMax: number
   readonly #listeners: (() => void)[] = []
   #reserveBytes = 0
-  /** The largest write that was refused since the disk last had room; null: none. */
+  /** The largest write that was refused since the disk last had room; null if none was refused. */
   #refusedBytes: number | null = null
   #isFull = false
   #timer: TimerId | null = null
@@ -40,7 +40,7 @@ export class SpaceWatch {
     return this.#isFull
   }
 
-  /** Why the node takes no records, in one line; null: the disk has room. */
+  /** Why the node takes no records, in one line; null while the disk has room. */
   get obstacle(): string | null {
     return this.#isFull ? `the disk of ${this.#folder} is full` : null
   }
