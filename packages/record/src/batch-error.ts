@@ -22,7 +22,7 @@ export interface BatchError {
   readonly message: string
   /** Zero-based index of the first bad record, if the problem is in a record. */
   readonly recordIndex?: number
-  /** All bad records, if the others are known to be good. A client may send the good ones again. */
+  /** All bad records, if the others are known to be good. A client may then resend the batch without the bad records. */
   readonly recordErrors?: readonly RecordError[]
 }
 

@@ -3,7 +3,7 @@
  * be readable by every consumer.
  *
  * Uncompressed records are walked by their lengths alone, a few nanoseconds each. Compressed records, and those that
- * must have keys, are walked field by field. If that takes long, it runs as the `batchValidation` job.
+ * must have keys, are walked field by field. A validation that would take long runs as the `batchValidation` job.
  * Must not know: the partition, its log, the clock.
  */
 import type { TimestampMs } from '@millrace/base'
@@ -121,7 +121,8 @@ function checkRecords(limits: BatchLimits): BatchError | number {
   }
   const cursor = openRecords(view, limits.maxDecompressedBytes, 'refused')
   if (!isBatchError(cursor)) return walkFields(cursor, limits)
-  // The checksum is right, so the client meant to send these bytes and a retry would not help.
+  // Report an invalid record instead of corruption, which clients would retry. The checksum is right, so a retry would
+  // bring the same bytes.
   return cursor.kind === 'corrupt' ? invalid(cursor.message) : cursor
 }
 

@@ -77,7 +77,10 @@ export function cleanBatch(batch: RecordBatchView, cleaning: Cleaning): CleanedB
 }
 
 const JOINED_BYTES_MAX = 2 ** 20
-/** Reused by each call. A buffer for each of a log's many batches would pile up before garbage collection. */
+/**
+ * All calls reuse this buffer. With one buffer per batch, a log's many buffers would pile up until the next garbage
+ * collection.
+ */
 let joined = Buffer.alloc(0)
 
 function join(runs: readonly Buffer[]): Buffer {
@@ -127,8 +130,8 @@ function moveTimestamps(records: Buffer, recordCount: number, shiftMs: number): 
 }
 
 /**
- * Returns a batch with only the last record of `batch` and an offset range that extends to `lastOffset`. It is
- * uncompressed, because kafka-go skips missing offsets at the end of a batch only in that case.
+ * Returns a batch with only the last record of `batch` and an offset range that extends to `lastOffset`. The result is
+ * uncompressed, because kafka-go skips missing offsets at the end of a batch only if the batch is uncompressed.
  * @param batch must have been checked, and must not be empty
  */
 export function stretchedBatch(
@@ -156,7 +159,10 @@ export function stretchedBatch(
   return { bytes: stampCrc(bytes), recordOffset: (batch.baseOffset + offsetDelta) as Offset }
 }
 
-/** An empty batch that keeps the producer's id, epoch and sequence, to validate the producer's next batch. */
+/**
+ * An empty batch that keeps the producer's id, epoch and sequence. The log needs them to validate the producer's next
+ * batch.
+ */
 export function emptiedBatch(batch: RecordBatchView): Buffer {
   const empty = emptyBatch(batch.baseOffset, batch.lastOffset, batch.partitionLeaderEpoch)
   empty.writeInt16BE(batch.attributes & Attribute.transactional, Position.attributes)
@@ -187,8 +193,8 @@ export function emptyBatch(baseOffset: Offset, lastOffset: Offset, leaderEpoch: 
 
 /**
  * Moves the start of a gap-filling empty batch up to `offset`, in place. Such a batch may begin below the end of a
- * follower's log, and the follower could then not append it. Other batches don't need this: they keep their original
- * offsets, so a follower's log never ends in the middle of one.
+ * follower's log, and the follower could then not append it. Other batches keep their original offsets, so a follower's
+ * log never ends inside them.
  */
 export function beginEmptyBatchAt(batch: RecordBatchView, offset: Offset): void {
   const { bytes, position, baseOffset, lastOffset } = batch

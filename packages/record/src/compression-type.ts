@@ -12,7 +12,7 @@ export type CompressionType = (typeof CompressionType)[CompressionName]
 
 /**
  * What to do with bytes after the compressed records. Readers ignore them, as Kafka's reader does. A broker refuses
- * them, because the consumers of other clients would stop there.
+ * them, because consumers that use other client libraries would get stuck at such a batch.
  */
 export type Surplus = 'ignored' | 'refused'
 

@@ -12,8 +12,8 @@ import { compressionProblem, zlib } from './optional-codec.ts'
 import { compressSnappy, decompressSnappy } from './snappy-framing.ts'
 
 /**
- * A zstd frame may ask for a window of this size regardless of the output cap. The Java client's frames ask for it at
- * level 22, however small they are. The window takes address space, and memory only as it is filled.
+ * The largest window that a zstd frame may ask for, as a power of two. It does not depend on the output cap, because at
+ * level 22 the Java client asks for this window even for tiny frames. The window uses memory only as it is filled.
  */
 const ZSTD_WINDOW_LOG_MAX = 27
 /**
@@ -135,7 +135,10 @@ function frameOf(result: unknown): Frame {
   return { output: buffer, length: engine.bytesWritten }
 }
 
-/** Size of Node's output chunks: one or two hold the usual output, and a decompression bomb wastes little. */
+/**
+ * Size of the chunks in which Node returns output. The usual output fits into one or two chunks, and a decompression
+ * bomb wastes little memory.
+ */
 function chunkBytes(input: Buffer): number {
   return Math.min(Math.max(16 * 1024, 4 * input.length), 1024 * 1024)
 }

@@ -1,10 +1,13 @@
 /** CRC-32 (reflected polynomial 0xedb88320), the checksum of messages v0 and v1. Record batches have CRC-32C. */
 const POLYNOMIAL = 0xedb88320
 
-/** The entries are signed. Built on first use. */
+/** Lookup table of signed 32-bit values, built on first use. */
 let table: Int32Array | undefined
 
-/** Not `zlib.crc32`, which Node before 20.15 lacks. @returns the checksum of `bytes[start, end)`, unsigned */
+/**
+ * Our own implementation, because Node before 20.15 has no `zlib.crc32`.
+ * @returns the checksum of `bytes[start, end)`, unsigned
+ */
 export function crc32(bytes: Uint8Array, start = 0, end = bytes.length): number {
   const t = (table ??= buildTable())
   let crc = -1

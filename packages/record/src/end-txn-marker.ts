@@ -7,7 +7,7 @@ import { RecordBatchBuilder } from './record-batch-builder.ts'
 
 export interface EndTxnMarker {
   readonly type: 'abort' | 'commit'
-  /** −1 where the marker has none. */
+  /** −1 if the marker has no coordinator epoch. */
   readonly coordinatorEpoch: number
 }
 

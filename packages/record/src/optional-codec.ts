@@ -26,7 +26,7 @@ export function codecSources(): Readonly<Record<'snappy' | 'lz4', string>> {
   }
 }
 
-/** Not an import, because bundlers and test runners would load it eagerly. */
+/** Loads `node:zlib` on first use. With an `import`, bundlers and test runners would load it eagerly. */
 export const zlib = (): typeof import('node:zlib') => process.getBuiltinModule('node:zlib')
 
 /** @returns null if batches of this type can be written and read here; otherwise a message that explains why not */
@@ -43,7 +43,7 @@ function nativeOr<Library>(name: string, ours: Library): Library {
     try {
       library = loadNativeModule(name, import.meta.url) as Library
     } catch {
-      // It is not installed, or has no binary for this platform.
+      // The package is not installed, or has no binary for this platform. Use our own implementation.
       library = ours
     }
     loaded.set(name, library)

@@ -28,7 +28,8 @@ import {
 
 export interface RecordBatchBuilderOptions {
   /**
-   * Size limit of the uncompressed batch with its header. The first record may exceed it, so any record fits somewhere.
+   * Size limit of the uncompressed batch with its header. The first record may exceed it, so that every record fits
+   * into some batch.
    */
   readonly maxBytes: number
   /** The pool to take buffers from; `release` gives them back. Without a pool they are allocated. */
@@ -50,14 +51,14 @@ export interface BuildOptions {
   readonly compression?: CompressionType
   /** For gzip and zstd. */
   readonly compressionLevel?: number
-  /** With `producerEpoch` and `baseSequence` for idempotent producers; −1 each when left out. */
+  /** Idempotent producers set this together with `producerEpoch` and `baseSequence`. Each defaults to −1. */
   readonly producerId?: ProducerId
   readonly producerEpoch?: ProducerEpoch
   /** Sequence number of the first record. */
   readonly baseSequence?: number
   readonly isTransactional?: boolean
   readonly isControl?: boolean
-  /** 0 when left out: the leader chooses. */
+  /** Default 0. The partition leader assigns the real offset. */
   readonly baseOffset?: Offset
   /** −1 when left out. */
   readonly partitionLeaderEpoch?: LeaderEpoch
@@ -71,9 +72,12 @@ type EncodingBuffer = Buffer & {
 }
 
 const INITIAL_BYTES = 16 * 1024
-/** The most that a record takes beside its data and headers: varints of 5 bytes, one of 10, one byte of attributes. */
+/**
+ * The most bytes that a record needs besides its data and headers. That is five varints of 5 bytes, a timestamp of 10
+ * bytes, and one byte of attributes.
+ */
 const RECORD_OVERHEAD_MAX = 36
-/** The most that the two lengths of a header take. */
+/** The most bytes that the two length fields of a record header need. */
 const FIELD_OVERHEAD_MAX = 10
 /** A UTF-16 unit takes up to three bytes. */
 const BYTES_PER_UNIT_MAX = 3
@@ -128,7 +132,8 @@ export class RecordBatchBuilder {
     if (room > this.#buffer.length - this.#end && !this.#makeRoom(key, value, headers)) return false
     if (index === 0) this.#baseTimestamp = this.#maxTimestamp = timestamp
 
-    // The leading length is known only after the fields are written, but its width can nearly always be guessed.
+    // A record starts with its length, which is known only after the fields are written. So guess how many bytes the
+    // length needs; the guess is nearly always right.
     const bytes = this.#buffer
     const start = this.#end
     const bodyStart = start + varintSize(USUAL_OVERHEAD + dataLength)
@@ -264,7 +269,8 @@ function writeBytes(bytes: Buffer, data: Uint8Array, position: number): number {
 }
 
 /**
- * Assumes that the text is ASCII, so that it need not be measured first. Otherwise the length is corrected afterwards.
+ * Assumes that the text is ASCII, so that it need not be measured first. If it is not ASCII, the length is corrected
+ * afterwards.
  */
 function writeText(bytes: EncodingBuffer, text: string, position: number): number {
   const { length } = text

@@ -24,10 +24,10 @@ export class RecordCursor {
   timestampDelta = 0
   offsetDelta = -1
   keyStart = 0
-  /** −1: null */
+  /** −1 if the key is null. */
   keyLength = -1
   valueStart = 0
-  /** −1: null */
+  /** −1 if the value is null. */
   valueLength = -1
   headerCount = 0
   headersStart = 0
@@ -175,7 +175,7 @@ export class RecordCursor {
 
   #fail(problem: string): false {
     this.error = batchError('invalid-record', `record ${this.index}: ${problem}`, this.index)
-    // So that no further call reads anything.
+    // Move to the end, so that later calls of `next` read nothing.
     this.index = this.recordCount
     return false
   }

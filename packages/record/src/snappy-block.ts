@@ -73,7 +73,8 @@ function writeLiteral(output: Buffer, at: number, input: Buffer, start: number, 
 
 function writeCopy(output: Buffer, at: number, offset: number, length: number): number {
   while (length > 0) {
-    // Leave at least a minimal match for the next element, so that each element saves space.
+    // When a long match is split, leave at least `MATCH_BYTES_MIN` bytes for the next copy. A shorter copy would save
+    // no space.
     const size = length <= COPY_BYTES_MAX ? length : Math.min(COPY_BYTES_MAX, length - MATCH_BYTES_MIN)
     output[at++] = Tag.copy2 | ((size - 1) << 2)
     at = output.writeUInt16LE(offset, at)
