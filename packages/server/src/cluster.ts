@@ -96,7 +96,8 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
       ...TEST_SETTINGS,
       ...settings,
       ...(typeof http === 'string' && { 'http.listeners': listenersAtPlace(http, place, taken) }),
-      // If the cluster has no controllers, a node must refuse to start instead of running standalone.
+      // Always set the role. In a cluster without controllers, a broker then refuses to start instead of running
+      // standalone.
       'process.roles': role,
       ...nodeSettings(plan, id),
       'cluster.id': clusterId,

@@ -72,7 +72,10 @@ function haltWithoutFolder({ dataDirectory }: RunningNode, log: Logger): void {
   watchDataFolder(dataDirectory, () => nodeHost(log).halt(reason))
 }
 
-/** Reports a disk error, such as a full disk, as a StartupError: it is not a defect of ours. */
+/**
+ * Closes the node. A disk error, such as a full disk, becomes a StartupError, so that it is not reported as a bug in
+ * Millrace.
+ */
 async function closeNode(node: RunningNode): Promise<void> {
   try {
     await node.close()

@@ -6,16 +6,16 @@ const PREFIX = 'MILLRACE_'
 /** Variables that configure the CLI, not a broker. */
 const NOT_SETTINGS: ReadonlySet<string> = new Set(['MILLRACE_BOOTSTRAP', 'MILLRACE_WIRE', 'MILLRACE_DEBUG'])
 /**
- * The CLI's TLS and login settings, which a broker ignores. Kafka's broker-side security keys are not listed here: they
- * are refused, because ignoring them would make this broker look secured when it is not.
+ * The CLI's TLS and login settings, which a broker ignores. Kafka's security keys for brokers are refused instead of
+ * ignored. Otherwise an operator could believe that this broker is secured.
  */
 const CLIENT_SECURITY =
   /^MILLRACE_(?:COMMAND_CONFIG|SECURITY_PROTOCOL|SASL_(?:MECHANISMS?|USERNAME|PASSWORD|OAUTHBEARER_\w+)|SSL_(?:SERVERNAME|(?:CA|CERTIFICATE|KEY|ENDPOINT)_\w+)|ENABLE_SSL_CERTIFICATE_VERIFICATION)$/
 
 /**
  * Variables that Kubernetes sets in every container for a service named `millrace…`, such as
- * `MILLRACE_PORT_9092_TCP_ADDR`. `MILLRACE_PORT` counts as one only if its value is an address; otherwise it is read as
- * a config key.
+ * `MILLRACE_PORT_9092_TCP_ADDR`. `MILLRACE_PORT` counts as such a variable only if its value is an address; otherwise
+ * it is read as a config key.
  */
 const OF_A_SERVICE = /_SERVICE_(?:HOST|PORT(?:_\w+)?)$|_PORT_\d+_(?:TCP|UDP|SCTP)(?:_(?:PROTO|PORT|ADDR))?$/
 const ADDRESS_OF_A_SERVICE = /^\w+_PORT=(?:tcp|udp|sctp):\/\//

@@ -6,7 +6,7 @@ import { requireSecure } from './node-listeners.ts'
 
 export interface HttpListenerConfig {
   readonly host: string
-  /** The first free port from here to `portMax` is taken; 0: any free one. */
+  /** The listener takes the first free port from `port` to `portMax`. With 0, the system chooses any free port. */
   readonly port: number
   readonly portMax: number
   /** Lower-case host names that a browser may use for this node, besides IP addresses and `localhost`. */

@@ -17,7 +17,7 @@ export interface ConfigSources {
   /** Variables that begin with MILLRACE_ are read, others ignored. */
   readonly environment?: Readonly<Record<string, string | undefined>>
   readonly flags?: readonly Setting[]
-  /** Replace the keys' own defaults; every other source overrides them. */
+  /** Settings that replace the keys' built-in defaults. Every other source overrides them. */
   readonly defaults?: readonly Setting[]
 }
 

@@ -15,7 +15,7 @@ import { configTable } from './server-config.ts'
 
 export interface NodeConfig {
   readonly nodeId: NodeId
-  /** `cluster.id`; null: use the id in the data folder, or make a new one. */
+  /** `cluster.id`. If it is null, the node uses the id in the data folder, or makes a new id. */
   readonly clusterId: string | null
   /** Absolute path. */
   readonly dataDirectory: string

@@ -107,7 +107,10 @@ function roleProblem(bound: Named, { explicit }: LoadedConfig, roles: NodeRoles)
   return null
 }
 
-/** Other nodes dial a voter at its address in `controller.quorum.voters`, so another port makes it unreachable. */
+/**
+ * Checks that the controller listens on its port in `controller.quorum.voters`. Other nodes dial that port, and could
+ * not reach it on any other.
+ */
 function voterProblem(bound: Named, advertised: Named, { ownVoter }: NodeRoles): string | null {
   const listener = bound.get(CONTROLLER)
   if (listener === undefined) return null

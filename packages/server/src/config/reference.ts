@@ -11,7 +11,7 @@ export interface ConfigKeyDescription {
   readonly section: string
   readonly type: string
   readonly unit: string | null
-  /** Text form; null: not set. */
+  /** The default value as text; null if the key has no default. */
   readonly default: string | null
   readonly valid: string
   readonly environmentVariable: string

@@ -5,7 +5,7 @@ const HEAP_BYTES_MIN = 512 * 1024 * 1024
 
 /**
  * The shards share half of the memory. The other half is for buffers and the page cache.
- * @param shards negative: one less than the machine has cores
+ * @param shards a negative number means one shard per core, minus one
  * @param memoryBytes default: the container's limit, or the machine's memory
  */
 export function defaultShardHeapBytes(shards = -1, memoryBytes = availableMemoryBytes()): number {
@@ -14,6 +14,6 @@ export function defaultShardHeapBytes(shards = -1, memoryBytes = availableMemory
 }
 
 function availableMemoryBytes(): number {
-  // Without a limit this is 0 or a huge number, depending on the system.
+  // Without a memory limit, `constrainedMemory` returns 0 or a huge number, depending on the system.
   return Math.min(totalmem(), process.constrainedMemory() || Infinity)
 }

@@ -1,13 +1,13 @@
 /**
  * The controller of this node. While the node leads the quorum, it decides each request on the newest image and appends
- * the records. It answers once they are committed and, for changes that clients will look for, applied by every live
- * broker. While the node does not lead, it refuses at once.
+ * the records. It answers once the records are committed. If clients will look for the change, it also waits until
+ * every live broker has applied it. While the node does not lead, it refuses at once.
  *
  * Owns: the randomness of decisions, the sessions of brokers.
  * Must not know: where a request comes from, where the metadata log is stored.
- * Invariants: nothing else runs between reading the newest image and appending the decision, so decisions are made one
- * after another while their records are flushed together. NOT_CONTROLLER means that nothing was appended; if the
- * outcome is unknown, the answer is REQUEST_TIMED_OUT.
+ * Invariants: nothing else runs between reading the newest image and appending the decision. So decisions are made one
+ * at a time, although the records of several may be flushed together. NOT_CONTROLLER means that nothing was appended;
+ * if the outcome is unknown, the answer is REQUEST_TIMED_OUT.
  */
 import { assert, DiskError, type Env, type NodeId, type Offset, randomUuid, type Rng } from '@millrace/base'
 import type { ControllerApi, ControllerChannel } from '@millrace/broker'
@@ -202,7 +202,7 @@ export class ActiveController implements ControllerChannel {
     return {
       // The compiler can't tell that each handler belongs to the API that it was made for.
       ...(declared as unknown as Handlers),
-      // These need more than a decision: fresh ids, or a change of the brokers' sessions.
+      // These APIs need more than a decision: they draw fresh ids, or change the brokers' sessions.
       CreateTopics: (request) => this.#createTopics(request),
       UnregisterBroker: (request) => this.#unregisterBroker(request),
       BrokerRegistration: (request) => this.#registerBroker(request),
@@ -244,7 +244,8 @@ export class ActiveController implements ControllerChannel {
     const decision = controllerHandlers.BrokerRegistration(request, this.#context())
     const { brokerEpoch = -1 } = decision.response
     const answer = this.#commit('BrokerRegistration', request, decision, null)
-    // If the registration could not be appended, the previous process keeps its session and may still need fencing.
+    // Start the new session only if the registration was appended. Otherwise the broker's previous process keeps its
+    // session, and may still need fencing.
     const registered = this.#options.quorum.latestImage.brokers.get(request.brokerId)
     if (registered?.epoch === brokerEpoch) {
       this.#watch.onRegistered({ brokerId: request.brokerId, brokerEpoch })
@@ -258,7 +259,8 @@ export class ActiveController implements ControllerChannel {
     if (!this.#mayDecide) return refuse('BrokerHeartbeat', request, NOT_ACTIVE)
     const decision = controllerHandlers.BrokerHeartbeat(request, this.#context())
     const { records, response } = decision
-    // A heartbeat without records is answered at once, so that slow commits of other changes can't end the session.
+    // A heartbeat that causes no records is answered at once. If it waited for other changes to commit, a slow commit
+    // could end the broker's session.
     const { lastOffset } = this.#options.quorum.latestImage.position
     const decidedOffset = records.length === 0 ? null : ((lastOffset + records.length) as Offset)
     const answer = records.length === 0 ? response : this.#commit('BrokerHeartbeat', request, decision, null)
@@ -368,7 +370,8 @@ export class ActiveController implements ControllerChannel {
     const { quorum, env } = this.#options
     const { records, response } = decision
     try {
-      // The answer ("already exists") may rest on records that are not committed yet.
+      // Wait even without records of our own. An answer such as "already exists" may depend on records that are not
+      // committed yet.
       if (records.length === 0) await quorum.settled()
       else {
         const lastOffset = await this.#append(decision)

@@ -56,10 +56,10 @@ export class BrokerWatch {
   }
 
   /**
-   * Called when this node becomes the active controller. Brokers that died with the previous controller have no
-   * connection here that could close, so brokers that stay silent for half a session are dialled. Dialling sooner is
-   * unsafe: from this node, a broker's advertised address may lead to a different host, which refuses the connection
-   * although the broker is healthy.
+   * Called when this node becomes the active controller. A broker that died together with the previous controller never
+   * connects to this node, so no closing connection reveals its death. Therefore brokers that stay silent for half a
+   * session are dialled. Dialling sooner could fence a healthy broker: from this node, its advertised address may lead
+   * to a different host, which refuses the connection.
    */
   start(): void {
     const { env, image, sessionTimeoutMs } = this.#options
@@ -93,7 +93,7 @@ export class BrokerWatch {
   onHeartbeat(heartbeat: RequestOf<'BrokerHeartbeat'>, decidedOffset: Offset | null): void {
     const nowMs = this.#options.env.clock.monoMs()
     this.#sessions.heard(heartbeat, decidedOffset, nowMs)
-    // A broker that was taken for dead has a session again.
+    // Arm the timer, because this heartbeat may have revived the session of a broker that was presumed dead.
     this.#armForWholeSession(nowMs)
   }
 
@@ -165,8 +165,8 @@ export class BrokerWatch {
   }
 
   /**
-   * Only ever moves the timer earlier. If heartbeats have postponed the deadline, the timer fires, finds nothing
-   * expired, and is armed again.
+   * Only ever moves the timer earlier. If heartbeats postpone the deadline, the timer fires too early and is simply
+   * armed again.
    */
   #armFor(dueMs: number): void {
     if (!this.#isActive || dueMs >= this.#timerDueMs) return

@@ -1,6 +1,7 @@
 /**
- * Raises the cluster's feature level when the last node is updated, and keeps out controllers that are too old for it.
- * Brokers report the level they can read when they register, controllers in every fetch of the metadata log.
+ * Raises the cluster's feature level when the last node is updated, and keeps out controllers that are too old for that
+ * level. A broker reports the level that it can read when it registers. A controller reports it in every fetch of the
+ * metadata log.
  *
  * Owns: the last level that each replica reported.
  * Must not know: what a level allows.
@@ -35,8 +36,8 @@ export class LevelKeeper {
   }
 
   /**
-   * A broker that is too old may still fetch. It must get as far as registering, where the refusal ends its process
-   * with the reason.
+   * A broker that is too old may still fetch. It is refused later, when it registers, because that refusal makes its
+   * process exit with a clear reason.
    * @returns whether the fetch may be served
    */
   onFetch({ replicaId, replicaState, readableFeatureLevel }: RequestOf<'Fetch'>): boolean {
@@ -49,7 +50,7 @@ export class LevelKeeper {
     return !isVoter || this.#refusal(id, readableFeatureLevel) === null
   }
 
-  /** Logs why the controller is going to refuse a broker: the answer has no room for a reason. */
+  /** Logs why the controller is going to refuse a broker, because the response has no field for the reason. */
   onRegistration({ brokerId, features }: RequestOf<'BrokerRegistration'>): void {
     if (this.#isActive()) this.#refusal(brokerId, readableLevel(features))
   }
@@ -60,7 +61,7 @@ export class LevelKeeper {
     return readable === undefined ? null : this.#refusal(id, readable)
   }
 
-  /** Cheap once the level is at its maximum. */
+  /** Raises the feature level if all nodes can read a higher one. It returns at once if the level is at its maximum. */
   async maybeRaise(): Promise<void> {
     const { quorum, nodeId, log } = this.#options
     if (!this.#isActive()) return
@@ -88,7 +89,10 @@ export class LevelKeeper {
     }
   }
 
-  /** Also forgets the levels reported in earlier epochs. */
+  /**
+   * Whether this node is the active controller. In a new quorum epoch it also forgets the levels that were reported
+   * earlier.
+   */
   #isActive(): boolean {
     const { isActive, leader } = this.#options.quorum
     if (leader.epoch !== this.#epoch) {

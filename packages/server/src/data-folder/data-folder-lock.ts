@@ -1,8 +1,8 @@
 /**
  * Allows one process per data folder. The file `.lock` names its holder by pid, process start time and boot id. The
  * start time distinguishes the holder from a later process with the same pid: a container's broker is pid 1 before and
- * after a crash. The file also records its own location, because a folder may be copied with its lock while the broker
- * runs, and the copy is free to use.
+ * after a crash. The file also records its own location. So if a running broker's folder is copied with its lock, the
+ * copy does not count as locked.
  *
  * Owns: `.lock` in the data folder.
  * Invariant: the file appears complete (written under another name, then linked), so it is never read half written.
@@ -50,8 +50,8 @@ export interface DataFolderLock {
 
 /**
  * Locks the folder for this process. A lock left by a dead process is replaced.
- * @param isServed whether a process listens on the folder's socket. If one does, the folder is in use even if the
- * lock's holder can't be found (it runs in another container) or there is no lock (it was removed).
+ * @param isServed whether a process listens on the folder's socket. If true, the folder counts as in use whatever the
+ *   lock says. The holder may run in another container, or the lock may have been removed.
  * @throws StartupError DATA_FOLDER_IN_USE while the holder lives
  */
 export function lockDataFolder(dataDir: string, isServed = false): DataFolderLock {

@@ -1,10 +1,10 @@
 /**
  * A socket in the data folder, on which a process listens while it serves the folder. Each container has its own pids,
- * so the pid in the lock says nothing about a process in another container. The kernel knows whether a socket has a
- * listener, however its process ended.
+ * so the pid in the lock says nothing about a process in another container. A socket works across containers, and the
+ * kernel stops its listener however the process ends.
  *
- * Owns: `.lock.socket` in the data folder. If it can't be created, only the lock protects the folder: some file systems
- * have no sockets, and socket paths must be short.
+ * Owns: `.lock.socket` in the data folder. It can't be created if the file system has no sockets, or if the path is too
+ * long. Then only the lock protects the folder.
  */
 import { unlink } from 'node:fs/promises'
 import { connect, createServer } from 'node:net'

@@ -1,6 +1,6 @@
 /**
- * Notices when the data folder is removed, renamed or unmounted while the process runs. All would seem well otherwise:
- * open files still accept writes, and new files are created where no later start will look.
+ * Notices when the data folder is removed, renamed or unmounted while the process runs. Nothing else would notice. Open
+ * files still accept writes, and new files end up in a place where the next start does not look.
  */
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -47,7 +47,7 @@ function lockWithReserve(path: string, isServed: boolean): DataFolderLock {
       const { code } = error as NodeJS.ErrnoException
       if (code !== 'ENOSPC' && code !== 'EDQUOT') throw error
       if (isFirstTry) {
-        // This throws if a node runs here, before any of its files is touched.
+        // If another node runs in this folder, this call throws before any of that node's files is touched.
         removeStaleLock(path, isServed)
         if (existsSync(join(path, 'meta.properties'))) secureStartReserve(disk, path)
       }
@@ -75,7 +75,10 @@ export function renameCluster(path: string, from: string, to: string): void {
   }
 }
 
-/** Avoids `recursive`, which never returns if a parent exists but allows no new entries, as in /proc. */
+/**
+ * Creates the folder and its parents without the `recursive` option of `mkdirSync`. With that option, the call never
+ * returns if a parent allows no new entries, as in /proc.
+ */
 function makeFolder(path: string): void {
   if (existsSync(path)) return
   const parent = dirname(path)

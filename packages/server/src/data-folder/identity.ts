@@ -19,8 +19,8 @@ export function newIdentity({ clusterId, nodeId, roles }: NodeConfig, entropy: E
 }
 
 /**
- * The cluster id is compared only if `cluster.id` is set. An id derived from the voters would change with the voter
- * list, but the cluster keeps its original id.
+ * The cluster id is compared only if `cluster.id` is set. The id derived from the voters can't be used for this check,
+ * because it changes with the voter list while the cluster keeps its original id.
  * @throws StartupError DATA_FOLDER_FOREIGN when the folder belongs to another node or cluster
  */
 export function requireIdentity(

@@ -30,7 +30,7 @@ const CHECK_DISK =
 /** @throws StartupError DATA_FOLDER_FOREIGN; DamagedFileError, DiskError */
 export async function openNodeFolder(env: Env, config: NodeConfig): Promise<NodeFolder> {
   const { dataDirectory: path } = config
-  // Check the identity first: opening removes the clean mark, which another node's folder must keep.
+  // Check the identity first. Opening the folder removes its clean mark, and another node's folder must stay untouched.
   const known = readMetaProperties(env.disk, path)
   if (known !== null) {
     requireIdentity(known, config)

@@ -22,8 +22,8 @@ import type { HttpListenerConfig } from '../config/http-listeners.ts'
 import { StartupError } from '../startup/startup-error.ts'
 import { crossSiteRefusalOf, refusalOf } from './request-guard.ts'
 
-// Not an `import`: that would evaluate every export, and `WebSocket` loads Node's whole HTTP client, which costs 14 MB
-// and 50 ms at each start.
+// An `import` would evaluate every export of `node:http`. Its `WebSocket` export loads Node's whole HTTP client, which
+// costs 14 MB and 50 ms at each start.
 const { createServer } = process.getBuiltinModule('node:http')
 
 export interface HttpAnswer {
@@ -44,7 +44,10 @@ export interface HttpServerOptions {
   readonly log: Logger
   /** The node's own routes, served under any host name. */
   readonly routes: readonly HttpRoute[]
-  /** Loads the pages for all other paths, at the first request for one. Null: there are none yet. */
+  /**
+   * Loads the pages that serve all other paths. It is called on the first request for such a path, and resolves to null
+   * if the pages are not available yet.
+   */
   readonly pages: () => Promise<HttpPages | null>
 }
 
@@ -84,7 +87,7 @@ export class HttpServer {
     return { host, port: (server.address() as AddressInfo).port }
   }
 
-  /** Closes connections at once: a scraper loses nothing by it. */
+  /** Closes all connections at once, without draining them. A metrics scraper simply asks again. */
   async close(): Promise<void> {
     const closed = this.#servers.splice(0).map(async (server) => {
       const isClosed = once(server, 'close')

@@ -15,7 +15,7 @@ export interface RequestHead {
 export function refusalOf(request: RequestHead, names: ReadonlySet<string>): string | null {
   const called = calledHost(request)
   if (called === null) return 'the Host header is missing or malformed'
-  // DNS rebinding needs a name that the other site controls, so a call by address is safe.
+  // A request to an IP address is safe, because DNS rebinding needs a host name that the other site controls.
   if (called.hostname !== 'localhost' && !isAddress(called.hostname) && !names.has(called.hostname)) {
     return `this node is not called ${called.hostname}: use its address, or add the name to advertised.listeners`
   }
@@ -48,7 +48,10 @@ function isSameHost(origin: string, called: URL | null): boolean {
   return called !== null && URL.parse(origin)?.host === called.host
 }
 
-/** Browsers send no Origin with images, scripts and frames. Following a link is allowed. */
+/**
+ * Uses `Sec-Fetch-Site`, because browsers send no `Origin` header for images, scripts and frames. Following a link from
+ * another site is allowed.
+ */
 function isFromOtherSite({ method, headers }: RequestHead): boolean {
   const site = headers['sec-fetch-site']
   if (site !== 'cross-site' && site !== 'same-site') return false

@@ -66,14 +66,16 @@ export class BrokerRole {
     const { env, signal } = this.#options
     const onAbort = (): void => this.giveUp(signal!.reason as Error)
     signal?.addEventListener('abort', onAbort, { once: true })
-    // The broker starts even after an abort, so that its own cleanup runs and leaves the folder as it was.
+    // Start the broker even if the signal is already aborted. Its own cleanup then runs, and leaves the data folder as
+    // it was.
     if (signal?.aborted === true) onAbort()
     this.#armTimeout()
     const starting = this.#broker.start()
     try {
       return await Promise.race([starting, this.#givenUp.promise])
     } catch (error) {
-      // A broker that failed to start has cleaned up. One that we gave up on is still starting, so stop it.
+      // A broker that failed to start has already cleaned up. If we gave up on the start instead, the broker is still
+      // starting and must be stopped.
       if (this.#isGivenUp) {
         starting.catch(() => {})
         await this.#stopAfterFailure()
@@ -95,7 +97,10 @@ export class BrokerRole {
     return this.#broker.stop()
   }
 
-  /** Only logs a failure: the caller needs the reason why the start was given up. */
+  /**
+   * Stops the broker. An error from stopping is only logged, because the caller needs to see why the start was given
+   * up.
+   */
   async #stopAfterFailure(): Promise<void> {
     try {
       await this.#broker.stop()
@@ -107,8 +112,8 @@ export class BrokerRole {
   #armTimeout(): void {
     const { env, quorum, registrationTimeoutMs } = this.#options
     this.#timer = env.timers.after(registrationTimeoutMs, () => {
-      // If there is a controller, keep waiting: either recovery is slow, or the controller refuses the broker, which
-      // then fails with its own error.
+      // Keep waiting if there is a controller. Either recovery is slow, or the controller refuses the broker. In the
+      // second case the broker fails with its own error.
       if (quorum.leader.id === NO_NODE) this.giveUp(controllerUnavailable(registrationTimeoutMs))
       else this.#armTimeout()
     })

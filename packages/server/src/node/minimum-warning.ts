@@ -1,7 +1,8 @@
 /**
- * Warns if `min.insync.replicas` in a broker's own configuration is not in force. The value that the cluster's first
- * active controller started with is stored for all brokers (`controller/src/first-records.ts`) and holds until it is
- * changed at run time. An operator raising it in a file must not believe that records are now safer.
+ * Warns if `min.insync.replicas` in a broker's own configuration is not in force. The cluster's first active controller
+ * stores its own value for all brokers (`controller/src/first-records.ts`). That value applies until it is changed at
+ * run time. Without the warning, raising the value in a file would give the false impression that records are now
+ * safer.
  */
 import type { NodeId } from '@millrace/base'
 import type { ConfigEntries, MetadataImage } from '@millrace/metadata'

@@ -32,7 +32,7 @@ export interface RunningNode extends AsyncDisposable {
   readonly controllerListener: string | null
   /** Where it serves HTTP, as `host:port`; null if it does not. */
   readonly httpListener: string | null
-  /** Worker threads; 0: all on the main thread. */
+  /** Number of worker threads; 0 if everything runs on the main thread. */
   readonly shards: number
   readonly quorum: MetadataQuorum
   /**
@@ -172,7 +172,8 @@ function watchQuorum(
     onForeignCluster: (id) => {
       const error = foreignCluster(clusterId, id)
       broker?.giveUp(error)
-      // If our log already names its voters, this node is in the right cluster and the others are wrong.
+      // Give up only if our metadata log names no voters yet. If it names some, this node is in the right cluster and
+      // the other nodes are misconfigured.
       if (!quorum.voters.isResolved) refuse(error)
     },
   })
@@ -181,7 +182,10 @@ function watchQuorum(
   return refused
 }
 
-/** Only logs a failure: the caller needs the reason why the node did not start, not the errors that followed. */
+/**
+ * Closes the parts that were opened. An error from closing is only logged, because the caller needs to see why the node
+ * did not start.
+ */
 async function closeAfterFailure(env: Env, opened: AsyncDisposableStack): Promise<void> {
   try {
     await opened.disposeAsync()
@@ -204,14 +208,15 @@ async function closeAll(env: Env, opened: AsyncDisposableStack): Promise<void> {
 
 /**
  * Refuses to start if another controller answers at this node's address in the voter list. Two controllers with the
- * same id would keep taking the voter's seat from each other, each as if it replaced a lost disk. The check runs before
- * this node listens, so it can't get an answer from itself.
+ * same id would keep replacing each other as the voter, because each looks like the other with a new disk. The check
+ * runs before this node listens, so it can't get an answer from itself.
  */
 async function refuseTwin(dialNode: DialNode, { controllerListener, roles }: NodeConfig): Promise<void> {
   const { ownVoter } = roles
   if (ownVoter === null || controllerListener === null) return
   const { host, port } = controllerListener
-  // If this node is about to listen at that address, a twin shows up as an address in use.
+  // No check is needed if this node is about to listen at that address. If another controller is there, listening fails
+  // with "address in use".
   if (host === ownVoter.host && port === ownVoter.port) return
   if ((await askForCluster(dialNode, ownVoter, `controller-${ownVoter.id}`)) === null) return
   const address = formatEndpoint(ownVoter)

@@ -1,6 +1,6 @@
 /**
- * Keeps the last minute or two of cumulative histograms. Quantiles since the start would hide a bad minute in a good
- * week. Costs nothing between two scrapes.
+ * Extracts the last minute or two from cumulative histograms. Quantiles over the whole uptime would hide a short slow
+ * period. It does no work between two scrapes.
  */
 import { DurationHistogram } from '@millrace/base'
 
