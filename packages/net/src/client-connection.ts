@@ -32,7 +32,10 @@ import { NATIVE_WIRE, type Wire, type WireName } from './wire.ts'
 const CORRELATION_ID_MAX = 2 ** 31 - 1
 
 export interface RequestOptions {
-  /** Counted from now, or from the end of the throttling if the broker throttles this connection. */
+  /**
+   * How long to wait for the response. If the broker throttles this connection, the time counts from the end of the
+   * throttling.
+   */
   readonly timeoutMs: number
   /**
    * If set, the request does not time out while bytes keep arriving on the connection: the timeout restarts, and this
@@ -42,7 +45,7 @@ export interface RequestOptions {
   readonly signal?: AbortSignal | undefined
   /** Default: the highest version that both sides support. */
   readonly version?: number | undefined
-  /** Runs once the memory under the request may be reused, also when the request fails. */
+  /** Runs once the request's memory may be reused, even if the request fails. */
   readonly onWritten?: (() => void) | undefined
 }
 

@@ -49,7 +49,7 @@ export async function connect(options: ConnectOptions): Promise<ClientConnection
 
 /** One call of `connect`. Its deadline and signal abort whichever step is running. */
 class Attempt {
-  /** Version of the native wire that the server offered; 0: none. */
+  /** Version of the native wire that the server offered; 0 if it offered none. */
   nativeWire = 0
   readonly #options: ConnectOptions
   readonly #dialOptions: DialOptions
@@ -133,8 +133,8 @@ class Attempt {
   }
 
   #explained(error: unknown, wire: Wire): unknown {
-    // The request timeout and the connect timeout expire together, so report both as a connection timeout. This happens
-    // with a suspended server, which accepts connections but never answers.
+    // The request timeout and the connect timeout expire together, so report both as a connection timeout. The request
+    // times out if the server is suspended, because such a server accepts connections but never answers.
     if (error instanceof RequestTimeoutError) return new ConnectionError('timeout', error.endpoint)
     if (!(error instanceof ConnectionError) || (error.reason !== 'eof' && error.reason !== 'reset'))
       return error

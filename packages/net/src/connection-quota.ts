@@ -47,7 +47,8 @@ export class ConnectionQuota {
     const seat: Seat = { ip, kind: this.#hasRoom(ip) ? 'client' : 'guest', onEvicted }
     if (seat.kind === 'guest' && this.#guests.size >= GUESTS_MAX) {
       const longest = this.#guests.values().next().value!
-      // Remove it now: it closes only later, and the next guest in this turn must evict a different one.
+      // Remove the evicted guest now, although its connection closes later. Otherwise the next guest in this turn would
+      // evict the same connection again.
       this.#guests.delete(longest)
       longest.onEvicted()
     }

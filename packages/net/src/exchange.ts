@@ -18,7 +18,7 @@ export class Exchange implements ConnectedContext {
   readonly receivedAtMs: number
   /** The encoded answer, while it waits for earlier ones; empty when there is none to send. */
   chunks: readonly Uint8Array[] | null = null
-  /** Null: nothing is measured. */
+  /** Null if requests are not measured. */
   metrics: ApiMetrics | null = null
   /** When the handler returned, and when the response was ready. Set only with `metrics`. */
   handledAtMs = 0

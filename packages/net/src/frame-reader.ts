@@ -19,8 +19,8 @@ const FIRST_BUFFER_BYTES = 64 * 1024
 /** With at least this many bytes missing, a separate read straight into the frame's buffer pays off. */
 const RECEIVE_IN_PLACE_BYTES = 32 * 1024
 /**
- * Frames in this size range are cheapest to read several at a time, because they share a round's system calls. Smaller ones
- * already do that in the normal buffer; larger ones would need too much copying.
+ * Frames in this size range are read several at a time, into one large buffer, so that they share a round's system
+ * calls. Smaller frames already share a read in the normal buffer. Larger frames would need too much copying.
  */
 const AHEAD_FRAME_BYTES_MIN = 16 * 1024
 const AHEAD_FRAME_BYTES_MAX = 256 * 1024
@@ -215,7 +215,10 @@ export class FrameReader {
     this.#position += bytes
   }
 
-  /** Caps a declared size at twice the current buffer or at this peer's largest frame so far, whichever is larger. */
+  /**
+   * How much to allocate for a frame that declares `frameBytes`. The result is capped at the larger of two sizes: twice
+   * the current buffer, and this peer's largest frame so far.
+   */
   #roomFor(frameBytes: number): number {
     const have = this.#held === null ? 0 : this.#held.length
     return Math.min(frameBytes, Math.max(2 * have, this.#trustedBytes))

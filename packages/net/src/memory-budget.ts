@@ -8,8 +8,8 @@
 import { RECEIVE_AHEAD_BYTES } from '@millrace/base'
 
 /**
- * How many connections may have a large read pending. Such a read is granted before its bytes arrive, perhaps long before,
- * so each one can push the budget over its limit by its size.
+ * How many connections may have a large read pending. A large read is granted before its bytes arrive, perhaps long
+ * before. So each pending read can exceed the budget by the size of that read.
  */
 const AHEAD_ACCOUNTS_MAX = 64
 

@@ -1,12 +1,12 @@
 /**
- * Limits the bytes of Produce requests that are read but not yet answered. They are already in the log and wait for the
- * followers. Without a limit, a pipelining producer runs ahead of replication until its requests time out and are stored
- * twice.
+ * Limits the bytes of Produce requests that are read but not yet answered. Their records are already in the log, and
+ * wait for the followers. Without a limit, a pipelining producer would run ahead of replication until its requests time
+ * out. It would then resend them, and they would be stored twice.
  *
  * Invariant: a connection with no unanswered bytes is never paused, so followers and other producers always get their turn.
  */
 
-/** This many connections can use their whole window at once. */
+/** The server counts as crowded once its unanswered bytes fill this many windows. */
 const FULL_WINDOWS = 4
 /**
  * Once the server has `FULL_WINDOWS` windows of unanswered bytes, each connection may use only this share of its

@@ -5,7 +5,7 @@ import type { WireName } from './wire.ts'
 
 /**
  * Answers a request; returning a promise or a `LateAnswer` parks it. The request's bytes are views of receive memory.
- * They are valid until the server's `beforeReuse` has run, which happens after this call returns and before any promise
+ * They are valid until the server's `beforeReuse` has run. That happens after this call returns, and before any promise
  * callback runs. A throw or a rejection is a bug: it is logged, and the connection closed without an answer.
  */
 export type Dispatch = (
@@ -66,7 +66,10 @@ export interface Connection {
   readonly id: number
   /** Response bytes that the operating system has not taken yet. */
   readonly unsentBytes: number
-  /** The client library's name, from its ApiVersions request (KIP-511). Empty or missing: it gave none. */
+  /**
+   * The client library's name, from its ApiVersions request (KIP-511). It is empty or missing if the client gave no
+   * name.
+   */
   readonly clientSoftwareName?: string
   /** Whether the peer may send frames of full length. */
   authenticated: boolean

@@ -180,7 +180,8 @@ export class ServerConnection implements Connection, ConnEvents {
     const pendingBytes = this.#output.pendingBytes
     if (pendingBytes !== this.#lastPendingBytes) this.#lastActivityMs = nowMs
     this.#lastPendingBytes = pendingBytes
-    // A parked request has its own deadline, so it does not count as idle, unless the peer has stopped reading.
+    // A connection with a parked request is not idle, because that request has its own deadline. The exception is a
+    // peer that has stopped reading.
     const idle = this.#inFlight.size === 0 || pendingBytes > 0
     return idle && nowMs - this.#lastActivityMs > idleTimeoutMs ? `idle for ${idleTimeoutMs} ms` : null
   }
@@ -188,7 +189,8 @@ export class ServerConnection implements Connection, ConnEvents {
   /** How long the peer has read none of its pending responses; 0 if none are pending. */
   stalledMs(nowMs: number): number {
     const { pendingBytes } = this.#output
-    // A change since the last sweep means that the peer has read, or that a late response was just sent.
+    // If the pending bytes changed since the last sweep, the peer is not stalled. Either it has read some, or a late
+    // response was just added.
     return pendingBytes === 0 || pendingBytes !== this.#lastPendingBytes ? 0 : nowMs - this.#lastActivityMs
   }
 
@@ -271,8 +273,8 @@ export class ServerConnection implements Connection, ConnEvents {
     this.#output.flush()
     this.#processing = false
     if (!this.#closing) this.#steer(nowMs, frames > 0)
-    // Sending this round's responses made room for more requests. No other event would trigger the remaining frames, so
-    // schedule them now.
+    // Sending this round's responses made room for more requests. Schedule the remaining frames now, because no other
+    // event would process them.
     if (wasFull && this.#mayDispatch()) this.#processAtTurnEnd()
   }
 
@@ -336,7 +338,8 @@ export class ServerConnection implements Connection, ConnEvents {
     const holdsBytes = this.#reader.holdsBytes
     const arriving = holdsBytes || this.#oversized !== null
     const isFull = !this.#mayDispatch()
-    // A connection that waits for its own responses must not block others from the memory budget.
+    // A connection that waits for its own responses gives up its right to exceed the memory budget. Otherwise it would
+    // block the other connections.
     if (!holdsBytes || isFull) this.#memory.finish(false)
     const paused = isFull || (holdsBytes && !this.#memory.admits())
     if (!arriving || paused) this.#frameStartedAtMs = null
@@ -361,7 +364,7 @@ export class ServerConnection implements Connection, ConnEvents {
       this.clientSoftwareName = (request.body as RequestOf<'ApiVersions'>).clientSoftwareName.slice(0, 100)
     this.#hasPlace ||= this.#host.mayStay(this, request.clientId)
     if (!this.#hasPlace && !isOwnClient(request)) {
-      // Close without a response, as Kafka does. Some clients give up on an error here, but retry after a closed
+      // Close without a response, as Kafka does. Some clients give up after an error response, but retry after a closed
       // connection.
       this.destroy()
       return
@@ -436,7 +439,10 @@ export class ServerConnection implements Connection, ConnEvents {
     }
   }
 
-  /** Answers with the supported versions, because clients call ApiVersions before they know them (KIP-511). */
+  /**
+   * Refuses an unsupported version of ApiVersions, and lists the supported versions in the response. Clients must send
+   * this request before they know which versions the server has (KIP-511).
+   */
   #refuseApiVersions(version: number, correlationId: number, nowMs: number): void {
     const request = { api: 'ApiVersions', version, clientId: null, correlationId } as const
     const exchange = new Exchange(this, this.#requesterOf(request), request, nowMs)

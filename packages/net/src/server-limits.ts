@@ -87,7 +87,8 @@ export const serverLimitsArea = configArea(
 export type ServerLimits = ConfigOf<typeof serverLimitsArea>
 
 /**
- * A request's deadline is extended by one millisecond for every this many bytes. So large requests get through slow
- * uplinks, but a peer can hold memory only by continuing to send.
+ * The slowest rate at which a request may arrive. Each received chunk extends the request's deadline by its transfer
+ * time at this rate. So large requests get through slow uplinks, but a peer that stops sending can't keep holding
+ * memory.
  */
 export const FRAME_BYTES_PER_MS_LEAST = 64
