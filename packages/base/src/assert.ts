@@ -1,6 +1,7 @@
 /**
- * Assertions that stay on in production. A failed one means that an invariant of our own code is broken: the
- * partition or the process stops rather than go on with wrong data. Never used for input from outside.
+ * Assertions that stay on in production. A failed assertion means that an invariant of our own code is broken. The
+ * partition or the process then stops, so that it does not continue with wrong data. Never use assertions to check
+ * input from outside.
  */
 export class AssertionError extends Error {
   override readonly name = 'AssertionError'

@@ -12,7 +12,10 @@ import { assert } from './assert.ts'
 const MIN_POOLED_BYTES = 16 * 1024
 
 export interface BufferPoolOptions {
-  /** Buffers given back beyond this are left to the garbage collector. */
+  /**
+   * Limit on the total size of the free buffers. Buffers that are given back beyond it are left to the garbage
+   * collector.
+   */
   readonly maxPooledBytes: number
 }
 

@@ -57,9 +57,9 @@ export type ConfigValues<Keys extends ConfigKeys> = {
 }
 
 /**
- * The keys of one area, together with their mapping to the settings that the area's code reads. The type of the
- * settings is inferred from the mapping (`ConfigOf`), and the settings travel to that code as a whole. So adding a key
- * takes only an entry in its area and the code that reads the setting.
+ * A group of related keys (an "area"), with the function that turns their values into a settings object. The type of
+ * that object is inferred from the function (`ConfigOf`), and the object is passed whole to the code that uses it. So a
+ * new key needs only an entry in its area, and the code that reads the setting.
  */
 export interface ConfigArea<Keys extends ConfigKeys, Config> {
   readonly keys: Keys
@@ -146,7 +146,7 @@ export type ParsedConfig<Value = unknown> =
   | { readonly ok: false; readonly reason: string }
 
 export function parseConfigValue<Value>(key: ConfigKey<Value>, text: string): ParsedConfig<Value> {
-  // The compiler can't see that `Value` follows from `key.type`. This is the only cast that relies on it.
+  // The compiler can't see that `key.type` determines `Value`. This is the only cast that relies on that relation.
   return parseByType(key, text) as ParsedConfig<Value>
 }
 

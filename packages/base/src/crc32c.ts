@@ -11,7 +11,10 @@ const POLYNOMIAL = 0x82f63b78
 /** Below this size a native call is never worth its cost, so the addon is not even loaded. */
 const NATIVE_MIN_BYTES = 48
 
-/** Eight tables of 256, in one array; signed so that no entry becomes a double. Built on first use. */
+/**
+ * Eight tables of 256 entries, in one array. Entries are signed, so that V8 never has to store one as a double. Built
+ * on first use.
+ */
 let tables: Int32Array | undefined
 /** Undefined until first use, so that importing this module loads nothing. */
 let native: NativeCrc32c | null | undefined

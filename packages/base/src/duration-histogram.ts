@@ -68,7 +68,7 @@ export class DurationHistogram implements DurationCounts {
   }
 }
 
-/** The smallest durations have a bucket for each microsecond. */
+/** Returns the bucket index for a duration. The smallest durations have one bucket for each microsecond. */
 function bucketOf(durationMs: number, precisionBits: number): number {
   const microseconds = Math.min(Math.max(0, durationMs * 1000 + 0.5), MICROSECONDS_MAX) >>> 0
   const shift = Math.max(0, 31 - Math.clz32(microseconds) - precisionBits)

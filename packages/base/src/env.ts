@@ -38,17 +38,20 @@ export interface Pulse {
 
 export interface PulseTask {
   readonly endpoint: Endpoint
-  /** The request to send every `intervalMs`, once `beat` has not been called for two intervals. */
+  /** The request to send every `intervalMs`. Sending starts once `beat` has not been called for two intervals. */
   readonly frame: Uint8Array
   readonly intervalMs: number
-  /** If the thread is busy for longer than this, it counts as stuck and the heartbeats stop. */
+  /** If the application's thread is busy for longer than this many ms, it counts as stuck and the heartbeats stop. */
   readonly lastsMs: number
   /** TLS options for the connection, as returned by `TlsDialler.options`. */
   readonly tls?: TlsOptions | undefined
   readonly login?: SaslSecret | undefined
 }
 
-/** SASL credentials: Kafka's name of the mechanism, with either its single message or the inputs for SCRAM. */
+/**
+ * SASL credentials: Kafka's name of the mechanism, plus the one message to send (PLAIN, OAUTHBEARER) or the inputs for
+ * SCRAM.
+ */
 export type SaslSecret = { readonly mechanism: string } & ({ readonly message: string } | ScramSecret)
 
 export interface ScramSecret {
@@ -133,7 +136,10 @@ export interface Net {
 export type Dialler = Pick<Net, 'dial'>
 
 export interface TlsDialler extends Dialler {
-  /** The options with the contents of files in place of their paths. It is the same object until a file changes. */
+  /**
+   * Returns the options, with each file path replaced by the file's contents. Returns the same object until a file
+   * changes.
+   */
   options(): TlsOptions
 }
 

@@ -1,6 +1,7 @@
 /**
- * Gives each node of a cluster on one machine its own port, from one setting shared by all of them. Port 0 and port
- * ranges find a free port by themselves and stay unchanged. So does an invalid listener, which the node then reports.
+ * Derives a node's own ports from a `listeners` setting that all nodes on one machine share. Port 0 and port ranges are
+ * left unchanged, because they find a free port by themselves. An invalid listener is left unchanged too, and the node
+ * reports it.
  *
  * @param listeners `HOST:PORT,…`
  * @param place 0 for the node that gets PORT, 1 for the node that gets the next port, and so on

@@ -1,4 +1,7 @@
-/** A login can't succeed. The clients' `logIn` adds the address and makes an `AuthenticationError` of it. */
+/**
+ * A login can't succeed. The clients' `logIn` turns this error into an `AuthenticationError` that names the broker's
+ * address.
+ */
 export class LoginRefusal extends Error {
   override readonly name = 'LoginRefusal'
 }

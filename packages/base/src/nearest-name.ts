@@ -17,7 +17,7 @@ export function nearestName(name: string, candidates: Iterable<string>): string 
   return nearest
 }
 
-/** Insertions, deletions, substitutions and swaps of neighbours that turn one into the other. */
+/** Counts the insertions, deletions, substitutions and swaps of adjacent characters that turn `a` into `b`. */
 function editDistance(a: string, b: string): number {
   let beforeLast: number[] = []
   let last = Array.from({ length: b.length + 1 }, (_, column) => column)

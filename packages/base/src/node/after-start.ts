@@ -1,7 +1,7 @@
 /**
  * Cleans up after a thread has started: saves V8's compile cache for the next start, and frees the memory that starting
- * took (module sources, parse trees, half-empty heap pages). By itself, Node writes the cache only when a thread ends,
- * and a server runs until it is killed. V8 collects garbage only when the heap grows.
+ * took (module sources, parse trees, half-empty heap pages). Neither would happen by itself. Node writes the cache only
+ * when a thread ends, but a server runs until it is killed. V8 collects garbage only when the heap grows.
  */
 import { flushCompileCache } from 'node:module'
 import { performance } from 'node:perf_hooks'
@@ -12,7 +12,10 @@ import { silentLog } from './log.ts'
 /** The thread counts as calm if it was busy for at most `CALM_UTILIZATION_MAX` of the last `CALM_MS`. */
 const CALM_MS = 2000
 const CALM_UTILIZATION_MAX = 0.05
-/** A larger heap is not collected: the pause would be noticeable, and the start accounts for little of it. */
+/**
+ * A larger heap is not collected. The pause would be noticeable, and little of such a heap is garbage from the
+ * start-up.
+ */
 const HEAP_BYTES_MAX = 256 * 2 ** 20
 
 /**

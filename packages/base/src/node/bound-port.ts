@@ -33,10 +33,10 @@ export async function bindPort(
   // Not `isIPv6`: its pattern takes 5 ms to compile.
   const handle = createHandle(address, port, address.includes(':') ? 6 : 4)
   if (typeof handle === 'number') throw errnoError(handle)
-  // A port that is in use is reported only by this call.
+  // If the port is in use, `createHandle` still succeeds. Only `getsockname` reports the error.
   const bound: Partial<AddressInfo> = {}
   const errno = handle.getsockname(bound)
-  // On other platforms a bound port blocks every listener, even one of this process.
+  // Keep the port bound only on Linux. On other platforms a bound port blocks every listener, even one of this process.
   const mayHold = errno === 0 && process.platform === 'linux'
   if (!mayHold) handle.close()
   if (errno !== 0) throw errnoError(errno)

@@ -46,7 +46,7 @@ export class NodeConn implements Conn {
     this.#remote = dialled
     this.#open = dialled === null
     this.onRead = {
-      // Node calls this at once and after each read, for the read that follows.
+      // Node calls `buffer` once at the start and again after each read, to get the memory for the next read.
       buffer: () => this.#nextBuffer(),
       callback: (bytes, buffer) => this.#received(bytes, buffer),
     }
@@ -112,7 +112,7 @@ export class NodeConn implements Conn {
 
   end(): void {
     this.#reason ??= 'local'
-    // Not `end()`: that would wait for the peer to close its side too.
+    // Use `destroySoon`, because `end()` would wait for the peer to close its side too.
     this.#socket.destroySoon()
   }
 
@@ -134,7 +134,8 @@ export class NodeConn implements Conn {
     scratch ??= Buffer.allocUnsafeSlow(MERGE_BYTES_MAX)
     join(chunks, 0, chunks.length, scratch)
     const ready = this.#socket.write(scratch.subarray(0, bytes), onWritten)
-    // The socket still refers to the buffer until the operating system has taken all bytes, also while it connects.
+    // The socket refers to `scratch` until the operating system has taken all bytes, even while it is still connecting.
+    // So the next write needs a new buffer.
     if (this.#socket.writableLength > 0) scratch = null
     return ready
   }
@@ -213,7 +214,7 @@ function reasonOf(error: NodeJS.ErrnoException, open: boolean): CloseReason {
     case 'EPIPE':
       return 'reset'
     default:
-      // Before it is open: no route, unknown host, no free port, too many descriptors.
+      // A connection that never opened is `unreachable`: no route, unknown host, no free port, or too many descriptors.
       return open ? 'reset' : 'unreachable'
   }
 }

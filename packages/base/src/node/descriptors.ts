@@ -12,7 +12,7 @@ import fs from 'node:fs'
 import { dirname } from 'node:path'
 import type { FileRemoval } from './file-removal.ts'
 
-/** To be used through `Descriptors` only. */
+/** Use this class only through `Descriptors`. */
 export class OpenFile {
   path: string
   /** Flags for reopening the file. */
@@ -41,7 +41,10 @@ export class Descriptors {
   #max: number
   /** The eviction queue. The search for a descriptor to evict moves each file that it passes to the end. */
   readonly #held = new Set<OpenFile>()
-  /** The front of that queue; a new iterator would first have to skip all deleted entries. */
+  /**
+   * An iterator at the front of `#held`. It is kept, because a new iterator would first have to skip all deleted
+   * entries.
+   */
   #hand: Iterator<OpenFile, undefined> | null = null
   /** All open files, by folder. */
   readonly #folders = new Map<string, Set<OpenFile>>()
@@ -86,7 +89,8 @@ export class Descriptors {
     const { descriptor } = file
     if (descriptor === null) return
     this.#held.delete(file)
-    // An idle iterator keeps all old tables of its set alive, and with them the closed files.
+    // Drop the iterator. While unused, it keeps the set's old internal hash tables alive, and those refer to closed
+    // files.
     this.#hand = null
     file.descriptor = null
     if (file.hasName || removal === undefined) fs.closeSync(descriptor)
@@ -152,7 +156,8 @@ export class Descriptors {
   }
 
   /**
-   * Evicts roughly the least recently used descriptors (the clock algorithm): a use protects a file for a round or two.
+   * Evicts `count` descriptors, roughly the least recently used ones (the clock algorithm). After a file is used, the
+   * search skips it once or twice.
    */
   #giveUp(count: number): void {
     let left = count

@@ -152,7 +152,7 @@ class NodeDisk implements Disk {
     const waiters = [done]
     this.#directorySyncs.set(path, waiters)
     this.#turns.enter((end) => {
-      // A later call may refer to a new folder with the same name, so it needs its own sync.
+      // The sync starts now, so later calls must not join it: they may refer to a new folder with the same name.
       this.#directorySyncs.delete(path)
       this.#openDirectory(path, (openError, descriptor) => {
         const finish: SyncDone = (error) => {

@@ -1,7 +1,7 @@
 /**
  * Deletes files without waiting for their space to be freed. Freeing a large cached file takes 100 ms or more, and the
- * kernel does it in the last `close`. So that `close` runs on the thread pool, one file at a time, because syncs need
- * the pool too.
+ * kernel does it in the last `close`. This module therefore runs the last `close` on the thread pool. It closes one
+ * file at a time, because syncs need the pool too.
  *
  * Owns: the descriptors of large unlinked files.
  */

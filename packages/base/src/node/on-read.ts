@@ -21,7 +21,8 @@ export function acceptedSocket(accepted: Socket, onRead: OnReadOpts): Socket {
   holder._handle = null
   const options = { handle, onread: onRead }
   const socket = new Socket(options as ConstructorParameters<typeof Socket>[0])
-  // Without a handle this closes nothing, but the server stops counting the emptied socket as a connection.
+  // `accepted` has no handle any more, so this closes nothing. It only stops the server from counting `accepted` as a
+  // connection.
   accepted.destroy()
   return socket
 }

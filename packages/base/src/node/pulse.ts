@@ -18,7 +18,8 @@ function post(message: PulseMessage): void {
       resourceLimits: { maxOldGenerationSizeMb: 16, maxYoungGenerationSizeMb: 2 },
     })
     started.on('error', () => {
-      // Without the thread, members still send heartbeats as long as their event loop runs.
+      // The heartbeat thread has failed. Group members still send their own heartbeats as long as their event loop
+      // runs.
       if (thread === started) thread = null
     })
     started.unref()

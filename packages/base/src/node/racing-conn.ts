@@ -14,7 +14,7 @@ export class RacingConn implements Conn {
   readonly #open: Open
   readonly #events: ConnEvents
   readonly #racers = new Set<Conn>()
-  /** The winner, or Node's own attempt while the race is open. */
+  /** The connection that won the race. Until there is a winner, it is the attempt in which Node chooses the address. */
   #conn: Conn
   /** Calls that wait for the winner; null once the race is over. */
   #early: ((winner: Conn) => void)[] | null = []
@@ -84,7 +84,7 @@ export class RacingConn implements Conn {
       choice,
     )
     this.#racers.add(conn)
-    // The TCP connect decides the race, so that a later TLS error is reported at once.
+    // The first TCP connect wins, without waiting for TLS. A TLS error is then reported at once.
     socket.once('connect', () => this.#decide(conn))
     socket.on('connectionAttemptTimeout', (address: string) => {
       if (this.#early === null) return

@@ -4,7 +4,7 @@ import type { TlsOptions } from '../env.ts'
 
 /**
  * The names that a client may send in TLS's server name indication (RFC 6066): labels of letters, digits and hyphens, without a
- * trailing dot, and no address. Java's servers end the handshake at any other, such as `kafka_1`.
+ * trailing dot, and no address. Java's servers abort the handshake if they get any other name, such as `kafka_1`.
  */
 const SERVER_NAME = /^(?![\d.]+$)(?:(?!-)[a-z\d-]{1,63}(?<!-)(?:\.(?!$)|$))+$/i
 
@@ -16,7 +16,7 @@ export function serverCheck(options: TlsOptions, host: string): ConnectionOption
   return {
     rejectUnauthorized,
     servername: SERVER_NAME.test(name) ? name : undefined,
-    // The certificate is checked against the name even if the name must not be sent.
+    // Check the certificate against `name`, even if `name` is not valid for the server name indication.
     checkServerIdentity: (_host, certificate) =>
       options.checkHostname === false ? undefined : tls.checkServerIdentity(name, certificate),
   }

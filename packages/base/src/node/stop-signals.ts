@@ -2,8 +2,8 @@
  * Signals that ask this process to stop: Ctrl-C, SIGTERM, and SIGHUP, which arrives when its terminal is closed.
  *
  * SIGHUP is ignored if no standard stream is a terminal or a pipe, because that indicates `nohup`. `nohup` sets SIGHUP
- * to be ignored, but Node resets that at start and would be killed. A pipe counts like a terminal: it means that a
- * parent process started this one, and the parent also ends when the terminal is closed.
+ * to be ignored, but Node resets that at start and would be killed. A pipe counts like a terminal, because it means
+ * that another program started this process. That program also ends when the terminal is closed.
  */
 import { fstatSync } from 'node:fs'
 import { isatty } from 'node:tty'

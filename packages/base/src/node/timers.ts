@@ -15,6 +15,7 @@ export const nodeTimers: Timers = {
   after: (delayMs, callback) =>
     real.setTimeout(callback, Math.max(0, Math.min(delayMs, DELAY_MS_MAX))) as unknown as TimerId,
   cancel: (timer) => real.clearTimeout(timer as unknown as NodeJS.Timeout),
-  // The check phase follows the poll phase in which all sockets that were ready have been read.
+  // Node runs `setImmediate` callbacks right after its poll phase, so all sockets that were ready have been read by
+  // then.
   endOfTurn: (callback) => void real.setImmediate(callback),
 }

@@ -7,7 +7,7 @@ import { TlsOptionsError, type TlsMaterial } from '../env.ts'
 import { decodeText, TextEncodingError } from '../text-encoding.ts'
 
 const PEM_BEGIN = '-----BEGIN '
-/** A value that looks like this and is not a file name is a pasted key, which must not appear in a message. */
+/** Matches base64 text. If such a value is not a file name, it is a pasted key, and must not appear in a message. */
 const ENCODED = /^[A-Za-z0-9+/=\s]{40,}$/
 
 /** Returns the bytes of the file, or of the inline value. @throws TlsOptionsError naming the option */

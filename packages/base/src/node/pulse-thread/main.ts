@@ -1,6 +1,7 @@
 /**
- * The heartbeat thread. For each pulse it watches a counter that the main thread raises, and sends the pulse's frame while the
- * counter stands still. It runs as the text in `../pulse-program.ts`, which is generated from this folder.
+ * The heartbeat thread. A "pulse" is one task of sending heartbeats, and has a counter that the main thread keeps
+ * raising. While that counter stands still, this thread sends the pulse's frame. The thread runs the text in
+ * `../pulse-program.ts`, which is generated from this folder.
  */
 import { connect, type Socket } from 'node:net'
 import type { SecureContextOptions } from 'node:tls'
@@ -46,7 +47,7 @@ class RunningPulse {
     const beats = Atomics.load(this.#beats, 0)
     this.#quietMs = beats === this.#seenBeats ? this.#quietMs + intervalMs : 0
     this.#seenBeats = beats
-    // One quiet interval means nothing: it may fall between two beats.
+    // Start sending only after two intervals without a beat: a single interval may simply fall between two beats.
     if (this.#quietMs < 2 * intervalMs || this.#quietMs > lastsMs) this.#socket?.destroy()
     else if (this.#socket === null) this.#open()
     else if (this.#isReady) this.#socket.write(frame)
