@@ -1,6 +1,6 @@
 /**
- * Thrown inside the decoders when a peer's bytes are not what the schema says, and caught by the few functions that
- * decode a whole frame: it never leaves this package.
+ * Thrown inside the decoders when a peer's bytes don't match the schema. The few functions that decode a whole frame
+ * catch it, so it never leaves this package.
  */
 import type { CorruptFrame } from './message.ts'
 

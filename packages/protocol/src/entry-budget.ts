@@ -1,8 +1,9 @@
 /**
- * Limits the total number of list entries in one request. A one-byte entry becomes objects of several hundred bytes in
- * the decoder, the handler and the answer, and all other clients of the thread wait meanwhile. So beyond a free
- * allowance, the number of entries is limited in proportion to the request's size, which requests with real names and
- * partitions satisfy. There is also an absolute maximum. An API's declaration can change both limits.
+ * Limits the total number of list entries in one request. A one-byte entry grows to several hundred bytes of objects in
+ * the decoder, the handler and the answer. While they are built, all other clients of the thread wait.
+ *
+ * So a request gets a fixed number of entries, plus more in proportion to its size. Requests with real names and
+ * partitions stay within that limit. There is also an absolute maximum. An API's declaration can change both limits.
  */
 import { type ApiName, apiOf } from './apis.ts'
 import { DecodeError } from './decode-error.ts'
@@ -13,7 +14,7 @@ const BYTES_PER_ENTRY = 16
 const ENTRIES_MAX = 50_000
 /** Entries of replica lists count for less, because the response has no entry for each of them. */
 const REPLICA_LISTS = /^(brokerIds|replicas|newIsr|newIsrWithEpochs)$/
-/** Entries of config lists count for less too, for the same reason. */
+/** Entries of config lists also count for less, because the response has no entry for each of them. */
 const CONFIG_LISTS = /^(configs|configurationKeys)$/
 
 /** @returns how much of the budget one entry of this list uses */

@@ -1,6 +1,7 @@
 /**
- * A deferred answer without a promise: the waiting callback runs inside `give`. With a promise, a produce request that
- * is answered at the end of the same read callback would need a microtask turn and a write of its own.
+ * A deferred answer without a promise: the waiting callback runs inside `give`. A produce request is often answered at
+ * the end of the read callback that received it. With a promise, that answer would need an extra microtask turn and a
+ * separate write.
  *
  * Invariant: `give` is called once, and the callback runs once.
  */

@@ -1,6 +1,6 @@
 /**
- * AlterConfigs: replaces all configs of topics and brokers; what is not named goes back to its default. Deprecated since
- * IncrementalAlterConfigs (KIP-339), and still the only one that kafkajs and older clients know.
+ * AlterConfigs: replaces all configs of topics and brokers; configs that the request omits return to their defaults.
+ * IncrementalAlterConfigs (KIP-339) supersedes it, but kafkajs and older clients know only this API.
  * Resource types: 2 topic, 4 broker.
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
@@ -15,7 +15,7 @@ export const alterConfigs = defineApi({
   flexible: '2+',
   served: '0-2',
   clientThrottlesFrom: 1,
-  // Brokers forward the request, so each entry and its error message are encoded twice.
+  // A lower entry limit: brokers forward the request, so each entry and its error message are encoded twice.
   entries: { share: 1 / 2 },
   request: {
     resources: array(

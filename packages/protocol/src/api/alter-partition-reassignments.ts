@@ -12,7 +12,7 @@ export const alterPartitionReassignments = defineApi({
   versions: '0-1',
   flexible: '0+',
   served: '0-1',
-  // Brokers forward the request, so each entry and its error message are encoded twice.
+  // A lower entry limit: brokers forward the request, so each entry and its error message are encoded twice.
   entries: { share: 3 / 4 },
   request: {
     timeoutMs: int32({ default: 60_000 }),

@@ -14,7 +14,7 @@ export const apiVersions = defineApi({
   served: '0-4',
   clientThrottlesFrom: 2,
   request: {
-    /** `NATIVE_CLIENT_NAME` asks whether the broker speaks the native wire. */
+    /** A client sends `NATIVE_CLIENT_NAME` here to ask whether the broker speaks the native wire. */
     clientSoftwareName: string({ versions: '3+', default: '', ignorable: true }),
     clientSoftwareVersion: string({ versions: '3+', default: '', ignorable: true }),
   },

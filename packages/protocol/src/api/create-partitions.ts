@@ -13,7 +13,7 @@ export const createPartitions = defineApi({
   flexible: '2+',
   served: '0-3',
   clientThrottlesFrom: 1,
-  // Brokers forward the request, so each entry and its error message are encoded twice.
+  // A lower entry limit: brokers forward the request, so each entry and its error message are encoded twice.
   entries: { share: 1 / 2 },
   request: {
     topics: array(

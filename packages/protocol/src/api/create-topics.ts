@@ -12,7 +12,7 @@ export const createTopics = defineApi({
   flexible: '5+',
   served: '2-7',
   clientThrottlesFrom: 3,
-  // Brokers forward the request, so each entry and its error message are encoded twice.
+  // A lower entry limit: brokers forward the request, so each entry and its error message are encoded twice.
   entries: { share: 3 / 4 },
   request: {
     topics: array(
@@ -20,7 +20,7 @@ export const createTopics = defineApi({
         name: string(),
         /** −1: the broker's default, or as many as `assignments` has. */
         numPartitions: int32({ default: -1 }),
-        /** −1: the broker's default, or as `assignments` has it. */
+        /** −1 means the broker's default, or the number of replicas in `assignments`. */
         replicationFactor: int16({ default: -1 }),
         assignments: array(struct({ partitionIndex: int32(), brokerIds: array(nodeId()) }), { default: [] }),
         configs: array(struct({ name: string(), value: string({ nullable: '0+' }) }), { default: [] }),
@@ -37,7 +37,7 @@ export const createTopics = defineApi({
         topicId: uuid({ versions: '7+', default: ZERO_UUID, ignorable: true }),
         errorCode: int16(),
         errorMessage: string({ versions: '1+', nullable: '0+', default: null, ignorable: true }),
-        /** Why `configs` is not shown, for a topic that was created. */
+        /** If the topic was created but `configs` is left out, this code says why. */
         topicConfigErrorCode: int16({ versions: '5+', tag: 0, default: 0, ignorable: true }),
         numPartitions: int32({ versions: '5+', default: -1, ignorable: true }),
         replicationFactor: int16({ versions: '5+', default: -1, ignorable: true }),

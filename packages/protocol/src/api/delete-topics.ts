@@ -14,7 +14,7 @@ export const deleteTopics = defineApi({
   flexible: '4+',
   served: '1-6',
   clientThrottlesFrom: 2,
-  // Brokers forward the request, so each entry and its error message are encoded twice.
+  // A lower entry limit: brokers forward the request, so each entry and its error message are encoded twice.
   entries: { share: 3 / 4 },
   request: {
     /** Each with either a name or an id. */

@@ -21,7 +21,7 @@ export const describeConfigs = defineApi({
       struct({
         resourceType: int8(),
         resourceName: string(),
-        /** Null: all. */
+        /** The config names to describe; null for all. */
         configurationKeys: array(string(), { nullable: '0+', default: null }),
       }),
     ),

@@ -16,7 +16,7 @@ export const describeLogDirs = defineApi({
   served: '1-4',
   clientThrottlesFrom: 1,
   request: {
-    /** Null: all. */
+    /** The partitions to describe; null for all. */
     topics: array(struct({ topic: string(), partitions: array(int32()) }), { nullable: '0+' }),
   },
   response: {
@@ -56,9 +56,9 @@ export const describeLogDirs = defineApi({
                   {
                     /** Size of the segments that hold anything written since the last cleaning. */
                     dirtyBytes: int64(),
-                    /** −1: never. */
+                    /** When the log was last cleaned; −1 if it never was. */
                     cleanedAt: timestampMs(),
-                    /** Why the log can't be cleaned; null: it can. */
+                    /** Why the log can't be cleaned; null if cleaning works. */
                     fault: string({ nullable: '0+' }),
                   },
                   { nullable: '0+', default: null, nativeOnly: true },

@@ -36,7 +36,7 @@ export const describeQuorum = defineApi({
   versions: '0-2',
   flexible: '0+',
   served: '0-2',
-  // There is only one quorum.
+  // A low entry limit is enough, because there is only one quorum to ask about.
   entries: { max: 1000 },
   request: {
     topics: array(struct({ topicName: string(), partitions: array(struct({ partitionIndex: int32() })) })),

@@ -36,7 +36,7 @@ export const fetchSnapshot = defineApi({
         partitions: array(
           struct({
             partition: int32(),
-            /** −1: don't check. */
+            /** The leader epoch that the sender knows; −1 skips the check. */
             currentLeaderEpoch: leaderEpoch(),
             snapshotId: struct({ endOffset: offset(), epoch: leaderEpoch() }),
             position: int64(),

@@ -30,7 +30,7 @@ export const fetch = defineApi({
   flexible: '12+',
   served: '4-18',
   clientThrottlesFrom: 8,
-  // A request may name every partition of a large broker or group, and each costs little.
+  // A higher entry limit: a request may name every partition of a large broker or group, and each entry is cheap.
   entries: { max: 150_000 },
   request: {
     clusterId: string({ versions: '12+', nullable: '12+', default: null, tag: 0, ignorable: true }),
@@ -42,7 +42,7 @@ export const fetch = defineApi({
     ),
     maxWaitMs: int32(),
     minBytes: int32(),
-    /** Soft: the first batch is returned whole however large (KIP-74). */
+    /** A soft limit: the first batch is returned whole, however large it is (KIP-74). */
     maxBytes: int32({ versions: '3+', default: 0x7fffffff, ignorable: true }),
     /** 0: everything below the high watermark; 1: only below the last stable offset. */
     isolationLevel: int8({ versions: '4+', default: 0, ignorable: true }),
@@ -55,7 +55,7 @@ export const fetch = defineApi({
         partitions: array(
           struct({
             partition: int32(),
-            /** −1: don't check (KIP-320). */
+            /** The leader epoch that the sender knows; −1 skips the check (KIP-320). */
             currentLeaderEpoch: leaderEpoch({ versions: '9+', default: NO_LEADER_EPOCH, ignorable: true }),
             fetchOffset: offset(),
             lastFetchedEpoch: leaderEpoch({ versions: '12+', default: NO_LEADER_EPOCH }),
@@ -174,8 +174,8 @@ export const fetch = defineApi({
     slice: (slice, sliceCount) => ({
       ...slice,
       maxBytes: Math.ceil(slice.maxBytes / sliceCount),
-      // If all slices together have `minBytes`, at least one slice has its share. So a response may be early, but never
-      // late.
+      // Each slice (the part of the request for one shard) waits for an equal share of `minBytes`. Once the slices
+      // together have `minBytes`, at least one of them has its share. So a response may be early, but never late.
       minBytes: Math.ceil(slice.minBytes / sliceCount),
     }),
     merge: (answers) => ({

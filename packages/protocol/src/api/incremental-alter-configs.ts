@@ -14,7 +14,7 @@ export const incrementalAlterConfigs = defineApi({
   versions: '0-1',
   flexible: '1+',
   served: '0-1',
-  // Brokers forward the request, so each entry and its error message are encoded twice.
+  // A lower entry limit: brokers forward the request, so each entry and its error message are encoded twice.
   entries: { share: 1 / 2 },
   request: {
     resources: array(

@@ -21,7 +21,7 @@ export const joinGroup = defineApi({
     sessionTimeoutMs: int32(),
     /** Zero or negative: use the session timeout. */
     rebalanceTimeoutMs: int32({ versions: '1+', default: -1, ignorable: true }),
-    /** Empty: the member has none yet. */
+    /** Empty if the member has no id yet. */
     memberId: string(),
     groupInstanceId: string({ versions: '5+', nullable: '5+', default: null }),
     protocolType: string(),

@@ -19,7 +19,7 @@ export const leaveGroup = defineApi({
     memberId: string({ versions: '0-2', default: '', ignorable: true }),
     members: array(
       struct({
-        /** Empty: whichever member has the group.instance.id. */
+        /** If empty, the member is identified by `groupInstanceId` alone. */
         memberId: string(),
         groupInstanceId: string({ nullable: '3+', default: null }),
         reason: string({ versions: '5+', nullable: '5+', default: null, ignorable: true }),

@@ -27,7 +27,7 @@ export const listOffsets = defineApi({
   flexible: '6+',
   served: '1-11',
   clientThrottlesFrom: 3,
-  // A request may name every partition of a large broker or group, and each costs little.
+  // A higher entry limit: a request may name every partition of a large broker or group, and each entry is cheap.
   entries: { max: 150_000 },
   request: {
     replicaId: nodeId({ default: NO_NODE }),

@@ -14,7 +14,7 @@ export const listPartitionReassignments = defineApi({
   served: '0',
   request: {
     timeoutMs: int32({ default: 60_000 }),
-    /** Null: all. */
+    /** The partitions to list; null for all. */
     topics: array(struct({ name: string(), partitionIndexes: array(int32()) }), {
       nullable: '0+',
       default: null,

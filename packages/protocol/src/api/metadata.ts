@@ -84,7 +84,8 @@ export const metadata = defineApi({
     errorCode,
     brokers: [],
     topics: (topics ?? []).map(({ name, topicId }) => ({
-      // A request by id has no name, but versions 10 and 11 can't answer with null.
+      // A topic that was requested by id has no name. Use the empty string, because versions 10 and 11 don't allow
+      // null.
       name: name ?? '',
       topicId,
       errorCode,

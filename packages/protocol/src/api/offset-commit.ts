@@ -26,7 +26,7 @@ export const offsetCommit = defineApi({
   flexible: '8+',
   served: '2-10',
   clientThrottlesFrom: 4,
-  // A request may name every partition of a large broker or group, and each costs little.
+  // A higher entry limit: a request may name every partition of a large group, and each entry is cheap.
   entries: { max: 150_000 },
   request: {
     groupId: string(),

@@ -16,7 +16,7 @@ export const offsetFetch = defineApi({
   flexible: '6+',
   served: '1-10',
   clientThrottlesFrom: 4,
-  // The default entry budget per byte is too low for many topics with short names and one partition each.
+  // A higher entry limit: the default would refuse a request for many topics with short names and one partition each.
   entries: { max: 150_000, share: 5 / 4 },
   request: {
     groupId: string({ versions: '0-7', default: '', ignorable: true }),
@@ -55,7 +55,7 @@ export const offsetFetch = defineApi({
         partitions: array(
           struct({
             partitionIndex: int32(),
-            /** −1: none. */
+            /** −1 if the group has no committed offset for the partition. */
             committedOffset: offset(),
             committedLeaderEpoch: leaderEpoch({
               versions: '5-7',
@@ -80,7 +80,7 @@ export const offsetFetch = defineApi({
             partitions: array(
               struct({
                 partitionIndex: int32(),
-                /** −1: none. */
+                /** −1 if the group has no committed offset for the partition. */
                 committedOffset: offset(),
                 committedLeaderEpoch: leaderEpoch({ default: NO_LEADER_EPOCH }),
                 metadata: string({ nullable: '8+' }),

@@ -14,7 +14,7 @@ export const offsetForLeaderEpoch = defineApi({
   versions: '0-4',
   flexible: '4+',
   served: '2-4',
-  // A request may name every partition of a large broker or group, and each costs little.
+  // A higher entry limit: a request may name every partition of a large broker or group, and each entry is cheap.
   entries: { max: 150_000 },
   request: {
     /** −1 for consumers, −2 for debugging. */

@@ -29,7 +29,7 @@ export const produce = defineApi({
   served: '3-13',
   advertised: '0-13',
   clientThrottlesFrom: 6,
-  // A request may name every partition of a large broker or group, and each costs little.
+  // A higher entry limit: a request may name every partition of a large broker, and each entry is cheap.
   entries: { max: 150_000 },
   request: {
     transactionalId: string({ versions: '3+', nullable: '3+', default: null }),
@@ -92,7 +92,8 @@ export const produce = defineApi({
   },
   route: {
     partitions: { topics: 'topicData', name: 'name', partitions: 'partitionData', index: 'index' },
-    // With acks=0 an error closes the connection. Only the connection's shard can do that, so it needs a response.
+    // With acks=0, an error must close the connection, and only the shard that holds the connection can close it. So
+    // that shard asks the other shards with acks=1, to learn of their errors.
     slice: (slice) => (slice.acks === 0 ? { ...slice, acks: 1 } : slice),
     merge: (answers) => ({
       responses: joinTopics(

@@ -17,7 +17,7 @@ export const saslAuthenticate = defineApi({
     errorCode: int16(),
     errorMessage: string({ nullable: '0+', default: null }),
     authBytes: bytes(),
-    /** Time until the client must have logged in again on this connection (KIP-368); 0: never. */
+    /** Time within which the client must log in again on this connection (KIP-368); 0 if the session never expires. */
     sessionLifetimeMs: clampedInt64({ versions: '1+', default: 0, ignorable: true }),
   },
   resources: () => [],

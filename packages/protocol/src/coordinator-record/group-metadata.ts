@@ -23,7 +23,7 @@ export const groupMetadata = defineRecord({
         groupInstanceId: string({ versions: '3+', nullable: '3+', default: null, ignorable: true }),
         clientId: string(),
         clientHost: string(),
-        /** −1: the session timeout. */
+        /** −1 means that the session timeout applies. */
         rebalanceTimeout: int32({ versions: '1+', default: -1, ignorable: true }),
         sessionTimeout: int32(),
         /** The member's metadata for the chosen protocol. */

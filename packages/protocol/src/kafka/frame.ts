@@ -1,8 +1,8 @@
 /**
  * Whole messages on Kafka's wire. Decoders take a frame without its four length bytes, encoders return chunks that
  * start with them. Request headers are version 1, or 2 in flexible versions; response headers 0 or 1, except that
- * ApiVersions responses always have 0. Bytes behind a body are ignored, as Kafka does: librdkafka 2.15 sends three
- * of them when it asks for the metadata of all topics.
+ * ApiVersions responses always have 0. Extra bytes after a body are ignored, as in Kafka: librdkafka 2.15 sends three
+ * extra bytes when it asks for the metadata of all topics.
  */
 import {
   apiNameOf,
@@ -151,8 +151,8 @@ function isRefusal(frame: Buffer): boolean {
 }
 
 /**
- * Makes the refusal readable as version 0. Some brokers send another shape after the error code; their list of versions
- * is then dropped.
+ * Makes a refusal of ApiVersions decodable as version 0. Some brokers use another layout after the error code; their
+ * list of versions is then dropped.
  */
 function readableRefusal(frame: Buffer): Buffer {
   const listStart = REFUSAL_HEAD_BYTES + 4

@@ -12,8 +12,8 @@ import { CACHED_TEXT_BYTES, cachedAscii, cachedUuid } from './text-cache.ts'
 
 const TWO_32 = 2 ** 32
 /**
- * Appended to a cut-off frame: three empty tag sections, which end the partition, its topic and the request. They are
- * too short to be misread as another partition.
+ * Three zero bytes that are appended to a cut-off frame. They read as the empty tag sections that end the partition,
+ * its topic and the request. Three bytes are too few to be misread as another partition.
  */
 const ENDS_AFTER_RECORDS = Buffer.alloc(3)
 
@@ -34,8 +34,8 @@ export class KafkaReader {
   }
 
   /**
-   * A reader for a frame that was cut off. The first incomplete byte field reads as empty, and only the ends of the
-   * enclosing structs may follow it.
+   * Creates a reader for a frame that was cut off. The first incomplete `bytes` or `records` field reads as empty.
+   * After that field, only the ends of the enclosing structs may follow.
    */
   static ofHead(head: Buffer): KafkaReader {
     const reader = new KafkaReader(Buffer.concat([head, ENDS_AFTER_RECORDS]))

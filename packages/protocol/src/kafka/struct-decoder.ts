@@ -16,8 +16,8 @@ export type Decoder = (reader: KafkaReader) => unknown
 type Struct = Record<string, unknown>
 
 /**
- * Applies in every version: a string received in the compact encoding must also fit the plain encoding of records and
- * answers.
+ * The limit of an int16 length. It also applies to compact strings, because they may be copied into records and answers
+ * that use int16 lengths.
  */
 const STRING_BYTES_MAX = 0x7fff
 
@@ -42,7 +42,7 @@ export function structDecoder(fields: readonly FieldSpec[], format: WireFormat):
   }
 }
 
-/** Whether the field is written in line in this version; else it is tagged or absent. */
+/** Whether the field is written at its fixed position in this version. If not, it is tagged or absent. */
 function isPlain(field: FieldSpec, { version }: WireFormat): boolean {
   return field.tag === null && includesVersion(field.versions, version)
 }

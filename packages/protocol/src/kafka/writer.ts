@@ -23,8 +23,8 @@ export class KafkaWriter {
   private chunks: Uint8Array[] = []
   private chunkBytes = 0
   /**
-   * The message's first chunk, which holds its four length bytes. Null until a chunk is cut off; until then they are at
-   * `start`.
+   * The message's first chunk, which holds its four length bytes. Null while the whole message is in one chunk; the
+   * length bytes are then at `start`.
    */
   private first: Buffer | null = null
 
@@ -205,7 +205,8 @@ export class KafkaWriter {
   /** Writes a tagged field. Its size is known only after `write` has produced the content, which must not be a blob. */
   tagged(tag: number, write: () => void): void {
     this.uvarint(tag)
-    // Relative to `start`, because growing moves the message. One byte is nearly always enough for the size.
+    // Keep the position relative to `start`, because the message moves if the buffer grows. Reserve one byte for the
+    // size, which is nearly always enough.
     const before = this.position - this.start
     this.byte(0)
     write()

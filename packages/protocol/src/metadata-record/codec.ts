@@ -29,7 +29,8 @@ export function encodeMetadataRecord(record: MetadataRecord): Uint8Array {
   writer.uvarint(schema.key)
   writer.uvarint(schema.versions.max)
   recordCodec(schema, schema.versions.max)!.encode(writer, record)
-  // No field is large enough to become a chunk of its own; the length prefix is dropped because only requests need it.
+  // The record is a single chunk, because no field is large enough to get its own. Drop the length prefix, which only
+  // requests need.
   return writer.finish()[0]!.subarray(LENGTH_BYTES)
 }
 

@@ -1,7 +1,10 @@
 import { int16, string } from '../schema/field.ts'
 import { defineRecord } from '../schema/define-record.ts'
 
-/** The level of a feature that the cluster has settled on. `metadata.version` opens every metadata log. */
+/**
+ * The level of a feature that the cluster has settled on. Every metadata log begins with the record for
+ * `metadata.version`.
+ */
 export const featureLevelRecord = defineRecord({
   key: 12,
   name: 'FeatureLevelRecord',

@@ -2,7 +2,7 @@ import type { NodeId } from '@millrace/base'
 import { array, int32, int8, nodeId, uuid } from '../schema/field.ts'
 import { defineRecord } from '../schema/define-record.ts'
 
-/** `leader` of a change that leaves the leader and its epoch as they are. */
+/** The value of `leader` in a record that keeps the current leader and leader epoch. */
 export const NO_LEADER_CHANGE = -2 as NodeId
 
 /** Some fields of a partition changed; the unchanged ones are null. Naming a leader raises the leader epoch. */

@@ -51,8 +51,8 @@ export function encodeNativeRequest<N extends ApiName>(
 /** High, because a broker may list all its partitions in one request, each with an array of replicas. */
 const REQUEST_ARRAYS_MAX = 1_000_000
 /**
- * The header is unpacked before `EntryBudget` can count. So beyond a free allowance, the frame's size limits its
- * arrays.
+ * `EntryBudget` can count entries only after the header is unpacked, so the header needs its own limit on arrays. It
+ * may have `FREE_ARRAYS`, plus more in proportion to the frame's size.
  */
 const FREE_ARRAYS = 100_000
 const BYTES_PER_ARRAY = 3

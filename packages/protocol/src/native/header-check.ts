@@ -2,7 +2,7 @@
  * Walks a msgpack header before it is unpacked and admits only what our own encoders write: nil, booleans, integers,
  * doubles, UTF-8 strings and arrays. Maps, extensions, binaries and the reserved byte 0xc1 are refused. Array lengths
  * are checked against the remaining bytes, and nesting against a limit. So a peer can't make the unpacker run msgpackr
- * record definitions, or allocate memory for a length that it merely claims.
+ * record definitions. Nor can a false length make the unpacker allocate memory.
  */
 import { isUtf8 } from 'node:buffer'
 import { DecodeError } from '../decode-error.ts'
@@ -29,7 +29,8 @@ let arraysLeft = 0
 let valuesLeft = 0
 
 /**
- * Values allowed for each allowed array. Otherwise a header could evade the array limit with a few very long arrays.
+ * A header may have this many values for each array that it may have. Otherwise it could evade the array limit with a
+ * few very long arrays.
  */
 const VALUES_PER_ARRAY = 3
 

@@ -1,7 +1,8 @@
 /**
- * Loads msgpackr in its build without `new Function`. That build has no native addon, which would take twice as long to
- * load as the rest and gains nothing for our messages. Published packages defer the import to the first native frame
- * (see scripts/bundling), because it is a third of this package's import time.
+ * Loads the build of msgpackr that does not use `new Function`. This build also lacks msgpackr's native addon, which is
+ * no loss: the addon takes twice as long to load as the rest, and does not speed up our messages. Our published
+ * packages import msgpackr only at the first native frame (see scripts/bundling), because it takes a third of this
+ * package's import time.
  */
 import msgpackr from '../../vendor/msgpackr.cjs'
 

@@ -1,8 +1,8 @@
 /**
  * Compiles the fields of a message into closures that turn it into nested arrays for msgpack. A struct is an array
  * with each field at its position, whatever the API version; optional fields at the end are left out while they hold
- * their defaults. A uuid is its text, the zero uuid the empty one. Bytes and records travel beside the header as
- * attachments: the array has their length, or null.
+ * their defaults. A uuid is packed as its text, and the zero uuid as the empty string. Bytes and records follow the
+ * header as attachments; the array holds only their length, or null.
  */
 import { isBytes, ZERO_UUID } from '@millrace/base'
 import { EncodeError } from '../message.ts'
@@ -23,7 +23,7 @@ export function byPosition(fields: readonly FieldSpec[]): FieldSpec[] {
   return [...fields].sort((a, b) => a.position - b.position)
 }
 
-/** How many fields an array must have at least: up to the last one that can't be left out. */
+/** The minimum length of a struct's array. It must reach the last required field. */
 export function leastArity(fields: readonly FieldSpec[]): number {
   return fields.reduce((least, field) => (field.optional ? least : Math.max(least, field.position + 1)), 0)
 }

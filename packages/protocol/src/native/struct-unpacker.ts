@@ -115,7 +115,7 @@ function arrayUnpacker(element: TypeSpec, name: string): Unpacker {
   return (value, attachments) => {
     const packed = expectArray(value, name)
     attachments.entries.take(packed.length * weight)
-    // In place, because nothing else reads what msgpack has made, and a copy would double the arrays of a message.
+    // Convert the array in place. Nothing else reads msgpack's output, and a copy would double a message's arrays.
     for (let i = 0; i < packed.length; i++) packed[i] = unpack(packed[i], attachments)
     return packed
   }

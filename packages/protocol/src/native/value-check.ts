@@ -26,7 +26,10 @@ export function valueCheck(kind: InlineKind): (value: unknown) => boolean {
 
 const LAST_UUID_CHARS = 'AQgw'
 
-/** 22 characters of URL-safe base64, of which the last one has only two bits. A loop takes half as long as a pattern. */
+/**
+ * A uuid is 22 characters of URL-safe base64, and the last character carries only two bits. This loop takes half as
+ * long as a regular expression.
+ */
 export function isUuid(value: unknown): boolean {
   if (typeof value !== 'string' || value.length !== 22) return false
   for (let i = 0; i < 22; i++) if (!isBase64Url(value.charCodeAt(i))) return false

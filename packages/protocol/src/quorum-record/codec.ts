@@ -1,6 +1,6 @@
 /**
- * Quorum records as key and value of a control record. The key is an int16 version, 0, and an int16 type; the value is
- * the fields in the compact encoding of the version that its first field names, without a frame around them.
+ * Encodes quorum records as the key and value of a control record. The key is an int16 version (always 0) and an int16
+ * type. The value is the record's fields in the compact encoding, without a frame. Its first field gives its version.
  */
 import { asBuffer } from '@millrace/base'
 import { DecodeError } from '../decode-error.ts'
@@ -40,7 +40,8 @@ export function encodeQuorumRecord(record: QuorumRecord): EncodedQuorumRecord {
   key.writeInt16BE(schema.key, 2)
   writer.begin()
   codec.encode(writer, record)
-  // No field is large enough to become a chunk of its own; the length prefix is dropped because only requests need it.
+  // The record is a single chunk, because no field is large enough to get its own. Drop the length prefix, which only
+  // requests need.
   return { key, value: writer.finish()[0]!.subarray(LENGTH_BYTES) }
 }
 

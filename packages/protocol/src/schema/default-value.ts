@@ -1,7 +1,7 @@
 /** Creates the default values of fields, and checks whether a value to be encoded equals its default. */
 import { isNullable, type FieldSpec } from './field.ts'
 
-/** @returns a maker of the field's default; arrays are fresh each time, structs shared and frozen */
+/** @returns a function that creates the field's default. Arrays are new each time; structs are shared and frozen */
 export function defaultMaker(field: FieldSpec): () => unknown {
   const value = field.default
   if (field.type.kind === 'struct' && !isNullable(field)) {
@@ -15,7 +15,9 @@ function defaultStruct(fields: readonly FieldSpec[]): object {
   return Object.freeze(Object.fromEntries(fields.map((field) => [field.name, defaultMaker(field)()])))
 }
 
-/** @returns a test whether a value, as given for encoding, is the field's default; undefined always is */
+/**
+ * @returns a function that tests whether a value to encode equals the field's default; undefined counts as the default
+ */
 export function defaultTest(field: FieldSpec): (value: unknown) => boolean {
   const expected = field.default
   if (field.type.kind === 'struct' && !isNullable(field)) {

@@ -52,7 +52,10 @@ interface ApiDeclaration<
   readonly served: VersionsText
   /** The versions that ApiVersions lists. Default: `served`. Set it if clients need to see more than is served. */
   readonly advertised?: VersionsText
-  /** From this version on, a throttled client waits by itself; before it, the broker delays the answer (KIP-219). Default: 0. */
+  /**
+   * From this version on, a throttled client waits by itself. In earlier versions, the broker delays the answer
+   * (KIP-219). Default: 0.
+   */
   readonly clientThrottlesFrom?: number
   readonly entries?: EntryLimits
   readonly request: Request
@@ -80,7 +83,7 @@ export interface Api<Name extends string = string, Bodies = unknown, By extends 
   readonly entries: EntryLimits
   readonly request: readonly FieldSpec[]
   readonly response: readonly FieldSpec[]
-  // `apis.ts` gives these three the types of the API's messages.
+  // `route`, `resources` and `refuse` are loosely typed here. `apis.ts` gives them the types of the API's messages.
   readonly route: object
   readonly resources: (request: never, arrival: Arrival) => ResourceUse[]
   readonly refuse: (request: never, refusal: Refusal) => unknown

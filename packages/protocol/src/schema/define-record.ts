@@ -21,7 +21,7 @@ export interface RecordSchema<
   Input = unknown,
   KeyFields = unknown,
 > {
-  /** Key of a metadata record, type of a control record or of a coordinator's. */
+  /** The record's number: the key of a metadata record, or the type of a control record or coordinator record. */
   readonly key: number
   readonly name: Name
   readonly versions: VersionRange
@@ -53,7 +53,7 @@ export function defineRecord<
   readonly key: number
   readonly name: Name
   readonly versions: VersionsText
-  /** All when left out. */
+  /** The flexible versions. Default: all. */
   readonly flexible?: VersionsText
   readonly keyFields?: K
   readonly fields: F

@@ -1,7 +1,7 @@
 /**
- * The field language: what a message consists of, said once. A builder such as `int32({ versions: '3+' })` yields a
- * `Field` that carries two things: a specification for the codecs and, for the compiler only, the TypeScript types
- * of the value as decoded and as accepted for encoding.
+ * The language in which the fields of a message are declared. A builder such as `int32({ versions: '3+' })` yields a
+ * `Field` that carries two things: a specification for the codecs and, for the compiler only, the TypeScript types of
+ * the value as decoded and as accepted for encoding.
  *
  * Meanings follow Kafka's message definitions: `versions` in which a field exists, versions in which it may be null,
  * its default where it is absent, `tag` for tagged fields (KIP-482), `ignorable` when a value that an old version
@@ -154,10 +154,12 @@ export const bytes = <const O extends Options<Uint8Array>>(options?: O) =>
 export const records = <const O extends Options<Uint8Array>>(options?: O) =>
   scalar<Buffer, Uint8Array, O>('records', options)
 
-/** Int64, clamped to ±(2^53 − 1) when decoded. Such an offset is outside every log, clamped or not. */
+/**
+ * Int64, clamped to ±(2^53 − 1) when decoded. Clamping is harmless: so large an offset is outside every log either way.
+ */
 export const offset = <const O extends Options<Offset>>(options?: O) =>
   scalar<Offset, Offset, O>('clampedInt64', options)
-/** Int64, clamped like an offset. A timestamp that is later than every record remains so. */
+/** Int64, clamped like an offset. Clamping is harmless: the timestamp is still later than every record. */
 export const timestampMs = <const O extends Options<TimestampMs>>(options?: O) =>
   scalar<TimestampMs, TimestampMs, O>('clampedInt64', options)
 export const leaderEpoch = <const O extends Options<LeaderEpoch>>(options?: O) =>

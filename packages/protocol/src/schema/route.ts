@@ -16,9 +16,9 @@ export interface ServedBy {
   readonly controller?:
     /** The controller that received the request. */
     | 'any-controller'
-    /** Its replica of the metadata log. */
+    /** The controller's replica of the metadata log. */
     | 'quorum'
-    /** Decided on the newest metadata. Other controllers answer NOT_CONTROLLER. */
+    /** The active controller, which decides on the newest metadata. Other controllers answer NOT_CONTROLLER. */
     | 'active-controller'
 }
 
@@ -49,11 +49,16 @@ export type PartitionFieldsOf<Request> = {
 
 export interface Route<Request, Response, Partitions = PartitionFields> {
   readonly partitions?: Partitions
-  /** Adjusts one of `sliceCount` slices by partition, for example to divide a limit among them. */
+  /**
+   * Adjusts a slice, which is the part of the request that goes to one shard. For example, it can divide a limit by
+   * `sliceCount`.
+   */
   readonly slice?: (slice: Request, sliceCount: number) => Request
   /** A slice may wait for data, and stops waiting once another slice is ready. */
   readonly parks?: true
-  /** The one key that selects a coordinator; null if this version has several, for `split`. */
+  /**
+   * Returns the key that selects the coordinator. Returns null if this version has several keys; `split` is used then.
+   */
   readonly key?: (request: Request, version: number) => string | null
   /** Divides a request with several keys into one slice for each partition of the coordinators' topic. */
   readonly split?: (request: Request, partitionOf: (key: string) => number) => Map<number, Request>
