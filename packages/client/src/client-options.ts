@@ -65,7 +65,7 @@ export interface ClientOptions {
   readonly dial?: Dial | undefined
 }
 
-/** `ClientOptions` with the defaults filled in, and without secrets: clients can be printed. */
+/** `ClientOptions` with the defaults filled in. Secrets are left out, because applications may print a client. */
 export type ResolvedClientOptions = {
   readonly [
     Key in Exclude<keyof ClientOptions, 'bootstrap' | 'env' | 'dial' | 'tls' | 'ssl' | 'sasl' | 'log'>
@@ -102,8 +102,8 @@ export const CLIENT_OPTION_NAMES: readonly string[] = Object.keys({
 } satisfies Record<keyof ClientOptions, unknown>)
 
 /**
- * The fraction of the request timeout that the broker may use. Its answer then arrives before the client times out,
- * which would close the connection and fail all other requests on it.
+ * The fraction of the request timeout that the broker may use, so that its answer arrives before the client times out.
+ * A client-side timeout would close the connection and fail all other requests on it.
  */
 const BROKER_SHARE = 0.9
 

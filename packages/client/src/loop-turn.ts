@@ -30,8 +30,8 @@ export class LoopTurn {
   }
 
   /**
-   * Whether the clock will be read after the next item: it is read every few items while items are quick, else after
-   * each item.
+   * Whether the clock will be read after the next item. It is read every few items while items are quick, and after
+   * each item while they are slow.
    */
   get willLook(): boolean {
     return this.#itemsUntilLook <= 0

@@ -42,7 +42,10 @@ export interface ValidateOptions extends CallOptions {
 }
 
 export interface CreateTopicsOptions extends ValidateOptions {
-  /** A topic that exists is no error. It stays as it is, and is left out of the result. Default false. */
+  /**
+   * If true, a topic that already exists causes no error. It stays unchanged, and is left out of the result. Default
+   * false.
+   */
   readonly ifNotExists?: boolean | undefined
 }
 

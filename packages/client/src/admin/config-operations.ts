@@ -128,7 +128,8 @@ export async function alterConfigs(
       const outcomes = new Map<string, Outcome<true>>()
       for (const [target, group] of byTarget(pending.map((key) => byKey.get(key)!))) {
         const request = { resources: group.map(alterRequest), validateOnly }
-        // A Kafka broker only changes its own configs. Millrace also changes those of a broker that is gone.
+        // Ask the broker itself if it runs, because a Kafka broker changes only its own configs. Otherwise ask the
+        // controller: Millrace can also change the configs of a broker that is gone.
         const own = target === null ? undefined : await findBroker(cluster, target)
         const ask = <Name extends 'IncrementalAlterConfigs' | 'AlterConfigs'>(
           api: Name,
@@ -195,7 +196,7 @@ async function replacements(
       ({ resourceType, resourceName }) =>
         resourceType === resource.resourceType && resourceName === resource.resourceName,
     )
-    // If the read failed, as for an unknown topic, AlterConfigs reports the same error and changes nothing.
+    // The read may have failed, as for an unknown topic. AlterConfigs then reports the same error and changes nothing.
     return replacementOf(resource, found?.configs ?? [])
   })
 }
@@ -231,7 +232,10 @@ async function findBroker(cluster: Cluster, id: string): Promise<Endpoint | unde
   return find()
 }
 
-/** Groups resources by the broker to ask. A broker's configs need that broker; any broker (null) can answer the rest. */
+/**
+ * Groups resources by the broker to ask. A broker's configs must be requested from that broker. All other resources go
+ * under null, which means any broker.
+ */
 function byTarget<Resource extends ConfigResource>(
   resources: readonly Resource[],
 ): Map<string | null, Resource[]> {

@@ -26,7 +26,7 @@ export async function deleteRecords(
   targets: readonly DeleteRecordsTarget[],
   scope: CallScope,
 ): Promise<DeletedRecords[]> {
-  // On the wire −1 means the end, so an off-by-one offset would delete everything.
+  // Refuse negative offsets: on the wire −1 means the end, so an off-by-one mistake would delete all records.
   for (const { before } of targets)
     if (before !== 'end') requireBetween('before', before, 0, Number.MAX_SAFE_INTEGER)
   return await requestByLeader(cluster, 'delete records', scope, targets, async (leader, asked, signal) => {

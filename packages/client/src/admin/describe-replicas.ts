@@ -27,7 +27,7 @@ export interface ReplicaDescription extends TopicPartition {
 export interface ReplicaCompaction {
   /** Size of the segments that hold anything written since the last compaction. The last segment is never compacted. */
   readonly dirtyBytes: number
-  /** When it was last compacted, in ms since 1970; null: never. */
+  /** When the replica was last compacted, in ms since 1970; null if it never was. */
   readonly compactedAt: number | null
   /** Why compaction fails, such as a damaged segment or a full disk; null if it works. */
   readonly fault: string | null
@@ -44,7 +44,7 @@ const BROKER_TIMEOUT_MS = 5000
 
 type Answer = ResponseOf<'DescribeLogDirs'>
 
-/** @param topics null: all */
+/** @param topics null for all topics */
 export async function describeReplicas(
   cluster: Cluster,
   topics: readonly string[] | null,

@@ -160,7 +160,7 @@ export function requireSuccess(
   if (errorCode !== 0) throw new BrokerError(errorCode, what, errorMessage)
 }
 
-/** The cluster id to send with a change, so that another cluster that has taken over the address refuses it. */
+/** The cluster id to send with a change. If another cluster now has this address, the id makes it refuse the change. */
 async function clusterId(cluster: Cluster): Promise<string | null> {
   if (cluster.metadata.clusterId === null) await cluster.refresh()
   return cluster.metadata.clusterId

@@ -80,7 +80,7 @@ export async function alterPartitionReassignments(
   await settle(cluster, { what, keys: [...byName.keys()] }, scope, ask)
 }
 
-/** @param partitions null: all */
+/** @param partitions null for all partitions */
 export async function listPartitionReassignments(
   cluster: Cluster,
   partitions: readonly TopicPartition[] | null,

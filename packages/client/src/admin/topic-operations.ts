@@ -49,7 +49,10 @@ export interface NewPartitions {
 
 const CHOSEN_BY_CLUSTER = -1
 
-/** The error that a retry gets if an earlier, unanswered try succeeded, and the words that explain it. */
+/**
+ * The error that a retry gets if an earlier, unanswered try has succeeded. `found` and `earlierTry` are parts of the
+ * message for the user.
+ */
 interface Trace {
   readonly errorCode: number
   readonly found: string
@@ -90,7 +93,7 @@ class Unanswered {
   }
 
   /**
-   * Awaits a try's request, and forgets the topics that this try added if it certainly had no effect.
+   * Awaits the request of one try. If the request certainly had no effect, forgets the topics that this try added.
    * @param earlier the result of `add`
    */
   async during<Answer>(earlier: ReadonlySet<string>, request: Promise<Answer>): Promise<Answer> {
@@ -150,7 +153,10 @@ export async function createTopics(
   return results.filter((result) => result !== null)
 }
 
-/** We can't tell which request changed a topic, so a retry that finds its change already made still fails, with a hint. */
+/**
+ * Returns the error message for a topic. A retry may find its change already made, by our earlier try or by another
+ * client. We can't tell which, so the call still fails, and the message mentions the earlier try.
+ */
 function explained(
   { name, errorCode, errorMessage }: TopicAnswer,
   unsure: ReadonlySet<string>,

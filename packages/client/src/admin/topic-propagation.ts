@@ -28,7 +28,7 @@ export async function topicPropagation(
   partitionCounts: ReadonlyMap<string, number>,
   scope: CallScope,
 ): Promise<void> {
-  // Millrace has waited for its brokers before it answered.
+  // No wait is needed with Millrace: it answers only after it has waited for its brokers.
   if (cluster.wire === 'native' || partitionCounts.size === 0) return
   const { env, options, metadata } = cluster
   const deadlineMs = Math.min(scope.deadlineMs, env.clock.monoMs() + options.requestTimeoutMs)

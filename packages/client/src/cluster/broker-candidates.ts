@@ -14,14 +14,14 @@ export interface BrokerCandidatesOptions {
   readonly bootstrap: readonly Endpoint[]
   readonly metadata: Pick<MetadataCache, 'brokers' | 'clusterId'>
   readonly pool: Pick<ConnectionPool, 'isSilent' | 'peek'>
-  /** The lane in which open connections are preferred. */
+  /** Brokers that have an open connection in this lane of the `ConnectionPool` are preferred. */
   readonly lane: string
   readonly rng: ClientEnv['rng']
 }
 
 /**
- * How many brokers can be marked as unhelpful at once. With a higher limit, a client that keeps doubting answers would
- * open more connections.
+ * How many brokers can be marked as unhelpful at once. Each mark sends requests to another broker, so a higher limit
+ * would open more connections.
  */
 const UNHELPFUL_MAX = 3
 /** How many addresses from past metadata are remembered. */

@@ -50,23 +50,26 @@ export interface ClusterRequestOptions {
 
 const SHARED_LANE = 'shared'
 /**
- * Carries metadata requests while the shared lane is held up: a timeout on the shared connection would close it and
- * fail its other requests.
+ * The lane (separate connection) for metadata requests while the shared lane is blocked. On the shared lane they could
+ * time out, which would close its connection and fail the other requests on it.
  */
 const METADATA_LANE = 'metadata'
-/** Used to ask whether a port needs a login, because that question ends its connection. */
+/** The lane for checking whether a port needs a login. It is separate because the check ends its connection. */
 const PROBE_LANE = 'probe'
-/** How long an unreachable direct port is avoided after the first failure; doubles with each failure. */
+/**
+ * How long to avoid an unreachable direct port (the port of one broker thread) after the first failure. Doubles with
+ * each failure.
+ */
 const AVOID_MS = 60_000
 const AVOID_MS_MAX = 3_600_000
 /**
- * Connect timeout for a direct port. It is short because a firewall may drop the packets silently while records wait,
- * and the broker's main port works too.
+ * Connect timeout for a direct port. A firewall may drop the packets silently, and records wait meanwhile. The timeout
+ * can be short, because the broker's main port serves as a fallback.
  */
 const DIRECT_CONNECT_TIMEOUT_MS = 1000
 /** Any broker can answer Metadata, so a slow one is not worth waiting for. */
 const METADATA_TIMEOUT_MS = 3000
-/** A timer that fires this late shows that the process was stalled. */
+/** If a timer fires this late, the process was stalled. */
 const STALL_MS = 500
 
 export class Cluster {
@@ -202,7 +205,8 @@ export class Cluster {
     const broker = known === undefined ? undefined : this.metadata.broker(known.leader)
     if (known === undefined || broker === undefined) return undefined
     const direct = { host: broker.host, port: known.shardPort }
-    // Our brokers have no TLS. A proxy in front of them terminates it, and exposes only the advertised ports.
+    // With TLS, don't use the direct port. Our brokers have no TLS, so a proxy terminates it, and that proxy exposes
+    // only the advertised ports.
     return known.shardPort === 0 || this.#security.hasTls || this.#isAvoided(direct) ? broker : direct
   }
 
@@ -329,7 +333,7 @@ export class Cluster {
     const arm = (): TimerId => {
       const dueAtMs = this.env.clock.monoMs() + noBrokerTimeoutMs
       return timers.after(noBrokerTimeoutMs, () => {
-        // If the process was stalled, it has not really tried for that long: start over.
+        // A late timer means that the process was stalled, and had less time to reach a broker. Start the wait again.
         if (this.env.clock.monoMs() - dueAtMs > STALL_MS) timer = arm()
         else
           timers.endOfTurn(() => {
@@ -393,8 +397,8 @@ export class Cluster {
   }
 
   /**
-   * A broker that the cluster has dropped may keep its connections open without answering. Closing them lets the
-   * waiting requests retry elsewhere, long before they time out.
+   * Closes the connections to a silent broker if the cluster no longer lists it. Such a broker may keep them open
+   * without answering. The waiting requests can then retry elsewhere, long before they time out.
    */
   async #onSilent(endpoint: Endpoint): Promise<void> {
     if (this.#closed) return
@@ -404,7 +408,7 @@ export class Cluster {
       this.env.log.debug({ error }, 'metadata refresh failed')
       return
     }
-    // The cluster may list a live broker under another address.
+    // An address that has just answered is alive, even if the cluster lists its broker under another address.
     const isAlive = this.metadata.isAt(endpoint) || this.#candidates.hasAnsweredLast(endpoint)
     if (!isAlive) this.#pool.drop(endpoint)
   }

@@ -168,7 +168,7 @@ export class ConnectionPool {
       events.onOpen(link)
       return slot.link
     } catch (error) {
-      // The negotiated wire may no longer apply, after an upgrade or at another address.
+      // Negotiate the wire again: the broker may have been upgraded, or the next dial may go to another address.
       this.#wire = null
       slot.failures++
       slot.retryAtMs = env.clock.monoMs() + backoffMs(reconnectBackoff, slot.failures, env.rng.u32())

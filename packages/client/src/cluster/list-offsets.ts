@@ -39,8 +39,8 @@ const LATEST = -1
 const EARLIEST = -2
 const MAX_TIMESTAMP = -3
 /**
- * The first version with `MAX_TIMESTAMP`. In earlier ones, brokers read −3 as a time and return the first record
- * (KIP-734).
+ * The first version that knows `MAX_TIMESTAMP` (KIP-734). In earlier versions, brokers read −3 as a time and return the
+ * first record.
  */
 const MAX_TIMESTAMP_VERSION = 7
 const NO_MAX_TIMESTAMP =

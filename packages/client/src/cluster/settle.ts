@@ -31,8 +31,8 @@ export interface Batch {
   /** The items, by the keys that identify their outcomes. */
   readonly keys: readonly string[]
   /**
-   * How long to wait for an unknown topic to appear on a broker. Default 0, which suits the controller: a topic that it
-   * does not know does not exist.
+   * How long to wait for an unknown topic to appear on a broker. The default of 0 suits requests to the controller,
+   * because the controller knows every topic that exists.
    */
   readonly unknownTopicTimeoutMs?: number
 }

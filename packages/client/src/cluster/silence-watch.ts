@@ -1,6 +1,6 @@
 /**
- * Notices when the peer has gone silent: an answer is due, and nothing at all comes back. This happens with a stalled
- * process or a network that drops all packets, and the connection then stays open for minutes.
+ * Notices when the peer has gone silent: an answer is due, and nothing at all comes back. The cause may be a stalled
+ * process, or a network that drops all packets. In both cases the connection stays open for minutes.
  *
  * Must not know: what is awaited, or how the caller reacts to silence.
  */

@@ -46,7 +46,7 @@ export class WatchedLink implements Link {
     return answer
   }
 
-  /** Watched too: if the peer stops reading, the operating system stops accepting data. */
+  /** `send` is watched too, although it gets no answer: if the peer stops reading, the write never completes. */
   send<Name extends ApiName>(api: Name, body: RequestInputOf<Name>, options: SendOptions): Promise<void> {
     const sending = this.#watch.during(() => this.#link.send(api, body, options))
     this.#events?.onRequest(api, sending)

@@ -82,8 +82,8 @@ export class MessagingTracer {
   }
 
   /**
-   * The parent is the span that the headers name. It is never the active span, or a consumer loop would extend that
-   * trace for days.
+   * The parent is the span that the headers name. The active span is never used as the parent, because a consumer loop
+   * would then extend one trace for days.
    * @param linked the headers of a batch's messages; the new span links to the spans that they name
    */
   startProcess(

@@ -36,8 +36,8 @@ export function isRetriable(error: unknown): boolean {
 }
 
 /**
- * Whether a change may have been made despite this error. False only for NOT_CONTROLLER and for a connection that never
- * opened.
+ * Whether the request may have taken effect despite this error. False only for NOT_CONTROLLER and for a connection that
+ * never opened.
  */
 export function mayBeDone(error: unknown): boolean {
   if (error instanceof ConnectionError) return error.wasOpen

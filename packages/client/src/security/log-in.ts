@@ -81,8 +81,8 @@ async function authenticate({ link, endpoint, entropy, credential, limits }: Log
 }
 
 /**
- * Replaces the whole text if it contains the secret. Masking only the match would reveal a secret like "password",
- * because a reader could guess the missing word.
+ * Replaces the whole text if it contains the secret. Masking only the match is not enough: if the secret is a word like
+ * "password", a reader could guess it from the rest of the sentence.
  */
 function withoutSecret(text: string, secret: string): string {
   return text.includes(secret) ? errorInfo(ErrorCode.SASL_AUTHENTICATION_FAILED).text : text

@@ -1,6 +1,6 @@
 /**
- * A port that needs a login closes the connection on the first request, as does a restarting broker. A second
- * connection tells them apart.
+ * Detects that a port needs a login. Such a port closes the connection on the first request, but so does a restarting
+ * broker. A second connection tells the two cases apart.
  */
 import { type Endpoint, formatEndpoint } from '@millrace/base'
 import { ConnectionError as NetConnectionError } from '@millrace/net'

@@ -71,7 +71,8 @@ export class Security {
   securedEnv(): ClientEnv {
     const { pulse } = this.#env
     if (pulse === undefined || (!this.hasTls && !this.hasLogin)) return this.#env
-    // The heartbeat thread can't use the application's own dial, and must not bypass it with secrets.
+    // No heartbeat thread if the application has its own `dial`. The thread can't call that function, and must not send
+    // secrets over another route.
     return { ...this.#env, pulse: this.#hasOwnDial ? undefined : () => this.#secured(pulse()) }
   }
 
@@ -108,7 +109,10 @@ export class Security {
     }
   }
 
-  /** If the token callback has worked before, its failure is retriable: a short outage of the issuer must not end a consumer. */
+  /**
+   * Gets the credential for a login. If the token callback has worked before, its failure is retriable, so that a short
+   * outage of the issuer does not end a consumer.
+   */
   async #nextCredential(credentials: Credentials, signal: AbortSignal | undefined): Promise<Credential> {
     try {
       return await credentials.next(signal)
@@ -119,8 +123,8 @@ export class Security {
   }
 
   /**
-   * Gives the heartbeat thread the TLS options and login. That thread can't ask for them while this one is busy, so
-   * each beat passes on a renewed token or certificate.
+   * Gives the heartbeat thread the TLS options and the login. The heartbeat thread can't ask for them while the
+   * application's thread is busy. So each `beat` passes on a renewed token or certificate.
    */
   #secured(pulse: Pulse): Pulse {
     let running: PulseTask | null = null

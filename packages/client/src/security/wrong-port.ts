@@ -1,6 +1,6 @@
 /**
- * Detects a mix-up of TLS and plaintext ports. Servers close the connection on a client that speaks the wrong one,
- * which looks like a restart. So this dials once more the other way, and sends nothing secret.
+ * Detects a mix-up of TLS and plaintext ports. A server closes the connection if the client uses the wrong protocol,
+ * and that looks like a restart. So this module dials once more with the other protocol. It sends nothing secret.
  */
 import type { ClientEnv, Endpoint } from '@millrace/base'
 import { connect, ConnectionError } from '@millrace/net'

@@ -10,8 +10,8 @@ import type { SchemaInput, SchemaOutput, SchemaResult, StandardSchema } from './
 
 export interface JsonOptions {
   /**
-   * Consumers always wait for the validator. Set it for a schema that is asynchronous for some values only. Default: consumers
-   * find out from their first batch with a valid record.
+   * If true, consumers always await the validator. Set it for a schema that is asynchronous for only some values. By
+   * default, consumers detect an asynchronous schema from their first batch with a valid record.
    */
   readonly async?: boolean | undefined
 }

@@ -38,8 +38,8 @@ export interface SerdeValidation<Out, In = Out> {
 }
 
 /**
- * Adds `validation` as a property that a spread does not copy. Otherwise clients would bypass the overriding functions
- * in `{ ...json(schema), encode, decode }`.
+ * Adds `validation` as a non-enumerable property, so that a spread does not copy it. If `{ ...json(schema), encode,
+ * decode }` copied it, clients would call `validation` and ignore the new `encode` and `decode`.
  */
 export function withValidation<Out, In>(
   serde: Serde<Out, In>,

@@ -43,7 +43,8 @@ export function topic<
   name: Name,
   serdes: TopicSerdes<Key, Value, KeyInput, ValueInput> = {},
 ): Topic<Key, Value, KeyInput, ValueInput, Name> {
-  // A left-out serde leaves its type parameters at their defaults, which are exactly those of raw().
+  // The casts are safe: if a serde is left out, its type parameters keep their defaults, which are the types of
+  // `raw()`.
   const key = serdes.key ?? (raw() as unknown as Serde<Key, KeyInput>)
   const value = serdes.value ?? (raw() as unknown as Serde<Value, ValueInput>)
   return { name, key, value }
