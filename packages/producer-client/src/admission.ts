@@ -1,7 +1,7 @@
 /**
- * Records that cannot enter the accumulator yet, because their topic's partitions are unknown, memory is full or a
- * validator is running. Keeps one line per topic, in the order of sending. Pure: the caller passes the times, and the
- * function that moves a record into the accumulator.
+ * Holds records that cannot enter the accumulator yet. A record waits if its topic's partitions are unknown, if memory
+ * is full, or while a validator runs. Keeps one line per topic, in the order of sending. Pure: the caller passes the
+ * times, and the function that moves a record into the accumulator.
  *
  * Invariant: a record enters only when no earlier record of its topic is waiting.
  */
@@ -14,7 +14,7 @@ export interface PendingRecord {
   readonly key: RecordData
   readonly value: RecordData
   readonly headers: readonly RecordHeaderInput[] | undefined
-  /** Chosen by the application; −1: by the partitioner. */
+  /** The partition that the application chose; −1 lets the partitioner choose. */
   readonly partition: number
   readonly timestamp: number
   readonly sink: DeliverySink

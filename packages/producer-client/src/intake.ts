@@ -28,7 +28,7 @@ export interface IntakeOptions {
 }
 
 interface FlushWaiter {
-  /** The flush waits for the records in line with a lower sequence than this. */
+  /** The flush waits for all records in `Admission` with a lower sequence number than this. */
   readonly sequence: number
   readonly resolve: () => void
 }
@@ -219,7 +219,8 @@ export class Intake {
       }
       if (isCurrent) return noPartition(topic, partition, partitions)
     }
-    // The partition may be new. A producer that sends only to that partition would not learn of it otherwise.
+    // The partition may have been added recently, so refresh the metadata. If the producer sends only to that
+    // partition, nothing else would trigger a refresh.
     this.#lookUp(topic)
     return false
   }
@@ -240,8 +241,8 @@ export class Intake {
   }
 
   /**
-   * Lets waiting records in after the first record of a line was validated or removed. All calls in one turn share one
-   * pass.
+   * Schedules `#advance` for the end of this turn; several calls share one pass. Called after the first waiting record
+   * of a topic was validated or removed.
    */
   #advanceSoon(): void {
     if (this.#willAdvance || this.#admission.size === 0) return
@@ -278,7 +279,8 @@ export class Intake {
         (error: unknown) => error as Error,
       )
       .then((error) => {
-        // Each record has its own deadline, so after a timeout the look-up is retried for the later ones.
+        // After a timeout, don't fail the waiting records: each has its own deadline, and the look-up is retried for
+        // those that remain.
         if (error instanceof TimeoutError) this.#lookupErrors.set(topic, error)
         else if (error !== undefined) this.#admission.fail(error, topic)
         this.#lookups.delete(topic)

@@ -38,9 +38,9 @@ export interface ProducerOptions extends ClientOptions, TracingOptions {
   /** Requests in flight per broker. Default 5. One partition has at most 5 in flight, and 1 without idempotence. */
   readonly inFlightMax?: number | undefined
   /**
-   * Time from a batch's first record to giving up on the batch, retries included, so its later records get less, as in
-   * Kafka. No try starts after that, but a try in flight
-   * gets up to `requestTimeoutMs` to finish. Default 120,000.
+   * Time limit for delivering a batch, retries included. As in Kafka, it counts from the batch's first record, so later
+   * records get less time. No try starts after the limit, but a try in flight gets up to `requestTimeoutMs` to finish.
+   * Default 120,000.
    */
   readonly deliveryTimeoutMs?: number | undefined
   /** `none` (default), `gzip`, `snappy`, `lz4` or `zstd`. `zstd` is the best choice for text and JSON. */

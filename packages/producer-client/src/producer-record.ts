@@ -21,10 +21,12 @@ interface RecordFields<Value> {
   /** Overrules the partitioner. */
   readonly partition?: number | undefined
   /**
-   * Milliseconds since 1970 or a `Date`. Topics may store the broker's time instead. Default: now. Records in quick
-   * succession share one clock reading: up to 17 from a synchronous iterable in `sendMany`, and up to 16 after more
-   * than 128 `send` calls in a millisecond. So after slow synchronous work, a few records can carry the time from
-   * before it. No reading outlives an `await`.
+   * Milliseconds since 1970 or a `Date`. Topics may store the broker's time instead. Default: now.
+   *
+   * Records that are sent in quick succession share one clock reading. In `sendMany`, up to 17 records of a synchronous
+   * iterable share one. With `send`, up to 16 records do, once there were more than 128 calls in a millisecond. So
+   * after slow synchronous work, a few records can carry a time from before that work. The clock is always read again
+   * after an `await`.
    */
   readonly timestamp?: number | Date | undefined
 }

@@ -121,7 +121,7 @@ export class Producer {
       : this.#sendTraced(this.#tracer, topicOf(topic), record, options)
   }
 
-  /** Kept out of `send`, where the closure would cost every call an allocation. */
+  /** This is a separate method, because a closure inside `send` would cost every call an allocation. */
   #sendTraced<Key, Value>(
     tracer: MessagingTracer,
     topic: ProducedTopic<Key, Value>,
@@ -280,7 +280,7 @@ export class Producer {
         check === null ? this.#intake.tryAppend(name, partition, timestamp, key, value, headers) : null
       if (batch !== null) return batch
     } catch (error) {
-      // The partitioner threw. Fail the record through its sink, the same way as a record that had to wait.
+      // The partitioner threw. Report the error through the record's sink, as for a record that had to wait.
       check = { verdict: error as Error, settled: Promise.resolve() }
     }
     return { check, key, value, headers, partition, timestamp }
@@ -294,7 +294,8 @@ export class Producer {
   ): Promise<void> {
     const { clock, timers } = this.#cluster.env
     const turn = new LoopTurn(clock)
-    // Also yield after a batch's worth of bytes: an answer may be waiting, and the broker is idle until it is read.
+    // Besides yielding by time, yield after `batchBytesMax` bytes. An answer may have arrived, and the broker stays
+    // idle until we read it.
     let turnEndBytes = this.bufferedBytes + this.#options.batchBytesMax
     const nextTurn = (): Promise<void> =>
       new Promise((resolve) =>

@@ -1,6 +1,7 @@
 /**
- * Reads each topic's first valid record back as a consumer would. A schema may accept a value that JSON changes: `z.date()`
- * takes a `Date`, which is stored as text, which the same schema refuses.
+ * Reads each topic's first valid record back as a consumer would. A schema may accept a value that JSON changes. For
+ * example, `z.date()` accepts a `Date`, but JSON stores it as text. The same schema then refuses that text in the
+ * consumer.
  */
 import { messageOf } from '@millrace/base'
 import type { Serde, Topic, Warnings } from '@millrace/client'
@@ -34,7 +35,7 @@ export class ReadBackCheck {
   ): Promise<void> {
     if (check !== null) {
       await check.settled
-      // That record is not stored, so the next one is checked.
+      // An invalid record is not stored, so check the topic's next record instead.
       if (check.verdict !== true) return void this.#checked.delete(topic.name)
     }
     for (const field of ['key', 'value'] as const) {

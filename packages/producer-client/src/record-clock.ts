@@ -2,7 +2,8 @@
  * Timestamps for records that `send` gets without one. Reading the clock is a tenth of a record's cost, so the records
  * of a burst share readings.
  *
- * Invariant: a burst ends in a microtask queued at its start, so no reading outlives an `await` in the sending code.
+ * Invariant: a burst ends in a microtask queued at its start, so the clock is always read again after an `await` in the
+ * sending code.
  */
 import { type Clock, queueMicrotask } from '@millrace/base'
 

@@ -23,7 +23,10 @@ export async function tracedSend<Key, Value>(
   }
 }
 
-/** One span covers the call. A record that has a context keeps it, so that copying a topic does not cut its traces. */
+/**
+ * One span covers the whole call. A record that already has a trace context keeps it, so that copying a topic does not
+ * break its traces.
+ */
 export async function tracedSendMany<Key, Value>(
   tracer: MessagingTracer,
   topic: string,

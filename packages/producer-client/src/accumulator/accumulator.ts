@@ -91,8 +91,8 @@ export class Accumulator {
   }
 
   /**
-   * Takes the queue's next batch for sending. The queue moves to the back, because a busy one never empties and would
-   * stay first.
+   * Takes the queue's next batch for sending, and moves the queue to the end of `#active`. Otherwise a busy queue,
+   * which never empties, would always be served first.
    */
   take(queue: PartitionQueue, identity: ProducerIdentity | null): ProducerBatch {
     this.#active.delete(queue)
@@ -100,13 +100,13 @@ export class Accumulator {
     return queue.take(identity)
   }
 
-  /** A batch in flight of this queue was stored. */
+  /** Called when one of the queue's in-flight batches was stored. */
   deliver(queue: PartitionQueue, batch: ProducerBatch, delivered: Delivered): void {
     this.#onDone(queue, batch)
     batch.deliver(delivered)
   }
 
-  /** A batch in flight of this queue failed for good. */
+  /** Called when one of the queue's in-flight batches has failed for good. */
   fail(queue: PartitionQueue, batch: ProducerBatch, errorOf: Error | ((index: number) => Error)): void {
     this.#onDone(queue, batch)
     batch.fail(errorOf)
@@ -135,7 +135,7 @@ export class Accumulator {
 
   /**
    * Drops all state of a deleted topic.
-   * @returns the producer identities that its partitions used; null if records still wait, so nothing was dropped
+   * @returns the producer identities that its partitions used; null if the topic was kept because records still wait
    */
   forget(topic: string): ProducerIdentity[] | null {
     const queues = Object.values(this.#queues.get(topic) ?? [])
@@ -206,8 +206,9 @@ export class Accumulator {
   }
 
   /**
-   * The size to allocate for a new batch: that of the previous one. Unless that batch has just filled up, returns 0
-   * when such allocations could take half of `bufferBytes`.
+   * The size to allocate for a new batch, which is normally the size of the previous batch. Returns 0 if full batches
+   * for all active queues could take half of `bufferBytes`. That limit does not apply if the previous batch has just
+   * filled up.
    */
   #expectedBytes({ open, lastTakenBytes }: PartitionQueue): number {
     if (open !== null) return open.sizeInBytes
@@ -229,13 +230,16 @@ export class Accumulator {
   }
 }
 
-/** The parts replace a batch that was not stored, so together they take over its sequence numbers (as in Kafka's client). */
+/**
+ * Divides the sequence numbers of a split batch among its parts, as Kafka's client does. The numbers are unused,
+ * because the batch was not stored.
+ */
 function giveSequences({ sequence }: ProducerBatch, parts: readonly ProducerBatch[]): void {
   if (sequence === null) return
   let { baseSequence } = sequence
   for (const part of parts) {
     part.sequence = { ...sequence, baseSequence }
-    // They count as sent, so that later batches don't overtake them.
+    // The parts count as sent, so that later batches don't overtake them.
     part.attempts = 1
     baseSequence = addToSequence(baseSequence, part.recordCount)
   }

@@ -15,8 +15,9 @@ export interface QueueLimits {
   /** An open batch of this size does not wait for more. */
   readonly batchBytes: number
   /**
-   * Maximum number of sent batches, counted from the oldest unfinished one. A leader remembers only a producer's last
-   * five batches, as in Kafka, and would not recognize the retry of an older one. A value above 1 needs idempotence.
+   * Maximum number of sent batches, counted from the oldest unfinished one. As in Kafka, a leader remembers only a
+   * producer's last five batches. It would not recognize the retry of an older batch. A value above 1 needs
+   * idempotence.
    */
   readonly partitionInFlightMax: number
 }
@@ -150,7 +151,7 @@ export class PartitionQueue {
     if (batch.leaderEpoch === this.#leaderEpoch) this.#retryAtMs = atMs
   }
 
-  /** A batch in flight was too large: `parts` take its place, and its sequence. */
+  /** Replaces an in-flight batch that was too large by `parts`, which take over its sequence numbers. */
   onSplit(batch: ProducerBatch, parts: readonly ProducerBatch[]): void {
     this.#inFlight.delete(batch)
     this.#batches.splice(this.#batches.indexOf(batch), 1, ...parts)
@@ -164,7 +165,8 @@ export class PartitionQueue {
     if (expired.length === 0) return expired
     if (expired.at(-1) === this.#batches.at(-1)) this.#isOpen = false
     for (const batch of this.#batches.splice(0)) if (!isExpired(batch)) this.#batches.push(batch)
-    // A batch that was sent either leaves a gap or was stored, and we can't tell which.
+    // We can't tell whether an expired batch that was sent is stored. Assume that it leaves a gap in the sequence
+    // numbers.
     if (expired.some((batch) => batch.sequence !== null)) this.sequence.onGap()
     return expired
   }
@@ -192,7 +194,8 @@ export class PartitionQueue {
   #prepare(batch: ProducerBatch, identity: ProducerIdentity): void {
     if (batch.sequence !== null && !(this.sequence.hasGap && !batch.isUncertain)) return
     if (this.sequence.hasGap) {
-      // This batch is not stored, so no later one is either. All get new sequence numbers.
+      // This batch is not stored, so the leader cannot have stored any later batch. All of them get new sequence
+      // numbers.
       for (const later of this.#batches) later.sequence = null
     }
     batch.sequence = this.sequence.assign(batch.recordCount, identity)

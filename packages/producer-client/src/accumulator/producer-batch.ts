@@ -35,7 +35,9 @@ export class ProducerBatch {
   readonly deadlineMs: number
   /** Tries so far. */
   attempts = 0
-  /** Its number among the partition's batches when it was first sent, from 1; 0 if not sent yet. */
+  /**
+   * The batch's number in the order in which the partition's batches were first sent, starting at 1; 0 if not sent yet.
+   */
   turn = 0
   /** Why the last try failed. */
   lastError: Error | null = null
@@ -87,7 +89,10 @@ export class ProducerBatch {
     return this.#sequence
   }
 
-  /** Change the sequence only if the batch is known not to be stored, because only then no connection still uses its bytes. */
+  /**
+   * Set this only if the batch is known not to be stored. The setter rewrites the encoded bytes, and a connection might
+   * otherwise still be sending them.
+   */
   set sequence(sequence: BatchSequence | null) {
     this.#sequence = sequence
     if (sequence === null || this.#encoded === null) return
@@ -184,8 +189,8 @@ export class ProducerBatch {
       const start = this.#starts[run]!
       tell(this.#sinks[run]!, start, (this.#starts[run + 1] ?? recordCount) - start)
     }
-    // Drop the sinks. A batch in V8's old generation would keep them alive until the next full collection, and minor
-    // collections would copy them.
+    // Drop the references to the sinks. If this batch is in V8's old generation, it keeps them alive until the next
+    // full collection, and minor collections keep copying them.
     this.#sinks.length = 0
     this.#sink = null
     this.#finished?.resolve()

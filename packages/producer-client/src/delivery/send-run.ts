@@ -1,6 +1,7 @@
 /**
- * The promises of `send` calls with adjacent records in one batch, or of one call with a record waiting in line. They
- * all derive from one promise and share one handler, which takes a third of the memory of independent promises.
+ * A "run" holds the promises of `send` calls with adjacent records in one batch. A record that waits to enter a batch
+ * has a run of its own. All promises of a run derive from one promise and share one handler. That takes a third of the
+ * memory of independent promises.
  *
  * Invariants: reactions run in the order of `add`, so the n-th call of the handler belongs to the n-th record. Every
  * promise settles one microtask after its sink was notified, so those of a partition resolve in the order of their
@@ -56,7 +57,7 @@ export class SendRun implements DeliverySink {
     for (let left = count; left > 0; left--) this.#addOutcome(fail)
   }
 
-  /** The parts of a split batch can finish in any order, so each record's promise now follows a promise of its own. */
+  /** The parts of a split batch can finish in any order, so each record gets a separate sink with its own promise. */
   onSplit(): DeliverySink {
     const timestamp = this.#timestamps[this.#outcomes?.length ?? 0]!
     const { promise, resolve, reject } = Promise.withResolvers<RecordResult>()
@@ -78,8 +79,8 @@ function recordResult(
   index: number,
   timestamp: number,
 ): RecordResult {
-  // Avoid an object literal: thousands of results survive a collection, so V8 would allocate all later ones in the old
-  // generation.
+  // Don't use an object literal with these fields. Thousands of results survive a garbage collection, and V8 would then
+  // allocate all later objects of that literal in the old generation.
   const result = {} as { -readonly [Field in keyof RecordResult]: RecordResult[Field] }
   result.topic = topic
   result.partition = partition

@@ -21,15 +21,16 @@ export class PartitionSequence {
   #isProven = false
 
   /**
-   * Whether the next batch needs a new epoch, because a batch with a sequence number will presumably never be stored.
+   * Whether the next batch needs a new epoch, because an earlier batch got sequence numbers but will presumably never
+   * be stored.
    */
   get hasGap(): boolean {
     return this.#hasGap
   }
 
   /**
-   * Whether the leader has stored a batch of this epoch. Until then only one batch may be in flight, because a leader
-   * may accept any sequence as the first from an unknown producer (Kafka's does).
+   * Whether the leader has stored a batch of this epoch. Until then, only one batch may be in flight. A leader may let
+   * an unknown producer start at any sequence number, as Kafka does, so a second batch could overtake the first.
    */
   get isProven(): boolean {
     return this.#isProven

@@ -1,6 +1,6 @@
 /**
- * The producer id that the cluster gave this producer (KIP-98). It is requested on first use, and again when its epochs
- * run out or another producer takes it over.
+ * The producer id that the cluster gave this producer (KIP-98). An id is requested on first use. A new id is requested
+ * when the epochs run out, or when another producer takes the id over.
  *
  * Owns: the id in use, the one request that asks for another. Must not know: partitions, batches, sequences.
  */
@@ -55,8 +55,9 @@ export class ProducerIds {
   }
 
   /**
-   * Called when a partition that used this identity is forgotten. If the partition comes back, its leader may remember
-   * the epoch and drop new records as duplicates. So partitions start at a higher epoch from now on.
+   * Called when the producer drops the state of a partition that used this identity. If that partition is used again,
+   * its leader may still remember the epoch, and discard new records as duplicates. So from now on, partitions start at
+   * a higher epoch.
    */
   retire({ producerId, producerEpoch }: ProducerIdentity): void {
     const current = this.#current

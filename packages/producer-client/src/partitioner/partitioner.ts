@@ -93,7 +93,10 @@ class DefaultPartitioner implements Partitioner {
     if (partition === this.#stickyPartition) this.#bytesSince += bytes
   }
 
-  /** Always picks a different partition, so that two partitions share the load evenly even in short runs. */
+  /**
+   * Picks a new sticky partition, never the previous one. So a topic with two partitions is loaded evenly, even in
+   * short runs.
+   */
   #moveOn(partitionCount: number): void {
     this.#bytesSince = 0
     const before = this.#stickyPartition

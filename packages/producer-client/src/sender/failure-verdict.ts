@@ -33,8 +33,8 @@ const IDENTITY_LOST: ReadonlySet<number> = new Set([
 export interface SequencedFailure {
   readonly error: Error
   /**
-   * Whether all earlier batches were finished when it was sent. The queue may have changed since, so its current state
-   * can't be used.
+   * Whether all earlier batches were finished when this batch was sent. The queue may have changed since then, so it
+   * can't answer that question.
    */
   readonly wasFirst: boolean
   /** Whether an earlier try may have stored the batch. */
@@ -64,7 +64,7 @@ export function judgeSequenced({ error, wasFirst, isUncertain }: SequencedFailur
   if (!wasFirst) return 'again'
   // The leader has no records from this producer, so it has not stored an earlier try of this batch either.
   if (isUnknown) return 'anew'
-  // The previous batch failed, or the log has lost its last records. If an earlier try may have stored this batch, fail
-  // it: a new epoch would duplicate it.
+  // The leader found a gap: the previous batch failed, or the log has lost its last records. Renumber this batch in a
+  // new epoch. But fail it if an earlier try may have stored it, because a new epoch would then duplicate it.
   return isUncertain ? 'fail' : 'anew'
 }

@@ -64,8 +64,8 @@ export type BatchVerdict =
 /** What an answer means for a batch. The sender decides whether to retry a failed one. */
 export function judgeAnswer(batch: ProducerBatch, answer: PartitionAnswer): BatchVerdict {
   const { topic, partition, recordCount } = batch
-  // DUPLICATE_SEQUENCE_NUMBER means stored so long ago that the broker lacks the offset. Kafka's clients count it as
-  // success.
+  // DUPLICATE_SEQUENCE_NUMBER means that the batch was stored so long ago that the broker no longer knows its offset.
+  // Kafka's clients count it as success.
   const isStored =
     answer.errorCode === ErrorCode.NONE || answer.errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER
   if (isStored) {

@@ -5,15 +5,15 @@ import type { ResolvedProducerOptions } from '../producer-options.ts'
 /** Azure Event Hubs closes the connection at a request above 1,046,528 bytes. The difference is for the request's header. */
 const WIRE_BYTES_MAX = 1_040_000
 /**
- * Extra bytes per batch: the request's fields except the topic name, plus a codec's framing if the records don't
- * compress.
+ * Extra bytes per batch. They cover the request's fields other than the topic name, and the codec's framing around
+ * records that don't compress.
  */
 const BATCH_OVERHEAD_BYTES = 64
 
 /**
- * Size limit of a request to an idle leader. The rest follows at once in a second request, which the leader handles
- * while the application reacts to the first answer. With a single request, leader and application would wait for each
- * other.
+ * Size limit of a request to an idle leader. The remaining batches follow at once in a second request. The leader can
+ * then handle the second request while the application reacts to the first answer. With a single request, leader and
+ * application would wait for each other.
  */
 const FIRST_REQUEST_BYTES = 128 * 1024
 

@@ -69,7 +69,10 @@ interface Failure {
   readonly answer?: PartitionAnswer
 }
 
-/** A separate lane, because on Kafka's wire metadata requests would wait behind a slow produce. */
+/**
+ * The connection lane for produce requests. It is separate, because on Kafka's wire metadata requests would otherwise
+ * wait behind a slow produce.
+ */
 const LANE = 'produce'
 
 export class Sender {
@@ -152,7 +155,8 @@ export class Sender {
     const nowMs = this.#env.clock.monoMs()
     this.#expire(nowMs)
     this.#cluster.refreshIfStale()
-    // Read once per pass: a partition that runs out of epochs abandons the identity, but the others can still use it.
+    // Read the identity once per pass. A partition that runs out of epochs abandons it, but the other partitions can
+    // still use it in this pass.
     const identity = this.#producerIds?.current() ?? null
     for (const group of this.#groups(nowMs, identity).values()) this.#sendGroup(group, identity)
   }
@@ -313,7 +317,8 @@ export class Sender {
   }
 
   /**
-   * With `acks: 0`, refreshes metadata if the broker closed the last connection, because it may no longer lead.
+   * With `acks: 0`, checks whether the broker has closed the last connection. If so, refreshes metadata, because that
+   * broker may no longer be the leader.
    * @throws ConnectionError after such a refresh, so that the batches are retried at the current leader
    */
   async #requireUnrefused(endpoint: Endpoint): Promise<void> {
@@ -383,7 +388,7 @@ export class Sender {
         this.#cluster.events.publish('retry', retry)
         return queue.onRetry(batch, retryAtMs)
       }
-      // No other batch reuses its sequence, so the following batches start a new epoch.
+      // The failed batch leaves a gap in the sequence numbers, so the following batches start a new epoch.
       if (batch.sequence !== null) queue.sequence.onGap()
       if (isTriedAgain) this.#accumulator.fail(queue, batch, expiredError(batch, nowMs))
       else this.#accumulator.fail(queue, batch, recordErrors(batch, error, failure.answer))
@@ -402,7 +407,8 @@ export class Sender {
         const cause = `lost:${topic}-${partition}`
         const message = `the leader of ${topic}-${partition} has lost acknowledged records: going on in a new epoch`
         this.#cluster.warnings.warn(cause, message, { topic, partition })
-        // Clear the warning at once, so that a logger is warned of every loss.
+        // Each cause is reported only once until it is cleared. Clear it now, so that the logger also hears of the next
+        // loss.
         this.#cluster.warnings.clear(cause)
       }
       batch.isUncertain = false
