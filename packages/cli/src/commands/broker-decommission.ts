@@ -57,8 +57,8 @@ export default defineCommand<Options>({
         const hasMoved = await drain(admin, id, { concurrency, output, signal })
         const address = await runningAt(admin, id)
         if (address !== null) {
-          // A running broker can't be unregistered, only drained. If it had no replicas to move, the command
-          // did nothing and fails.
+          // A running broker can be drained, but not unregistered. If it had no replicas to move, the command has done
+          // nothing, so it fails.
           if (!hasMoved) throw stillRunning(id, address)
           output.result(
             { nodeId: id, decommissioned: false, drained: true },

@@ -69,7 +69,8 @@ export default defineCommand<Options>({
   },
 
   async run({ options, output, signal }) {
-    // Like a broker, keep running if the reader goes away (`millrace dev | head`), and clean up if the terminal closes.
+    // Keep running if the reader of standard output goes away (`millrace dev | head`), as a broker does. This also lets
+    // the command clean up after the terminal has closed.
     process.stdout.removeAllListeners('error').on('error', () => {})
     using folder = await DevFolder.claim(options.data === true ? DEFAULT_FOLDER : (options.data ?? null))
     const { state, moved, settings } = await prepare(folder, options)
@@ -91,8 +92,8 @@ export default defineCommand<Options>({
       mayRestart: isFolderThere,
     })
     try {
-      // Import these while the nodes start. They load the client library, which would otherwise delay the
-      // start.
+      // Import these modules only now, while the nodes start. They load the client library, which would otherwise delay
+      // the start.
       const [{ DevScreen: Screen }, { whenReady }, { watchCluster }] = await Promise.all([
         import('../dev/dev-screen.ts'),
         import('../dev/readiness.ts'),

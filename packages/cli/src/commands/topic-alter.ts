@@ -10,7 +10,7 @@ import {
 } from '../options/options.ts'
 import { plural } from '../terminal/units.ts'
 
-/** Apache Kafka behaves the same way. */
+/** A note for users who turn compaction on. It is true of Apache Kafka too. */
 const KEYLESS_GO = 'a compacted topic refuses records without keys, and compaction removes the existing ones'
 
 interface Options extends ConnectionOptions {

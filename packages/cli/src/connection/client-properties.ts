@@ -128,7 +128,7 @@ function readText(file: string): string {
     return decodeText(bytes)
   } catch (error) {
     if (!(error instanceof TextEncodingError)) throw error
-    // Java's own encoding for these files.
+    // The file is not valid UTF-8. Read it as Latin-1, which is Java's own encoding for .properties files.
     if (textEncodingOf(bytes) === 'utf-8') return bytes.toString('latin1')
     throw configError(`${file}:${error.line}: the file's encoding can't be read`, SAVE_AS_UTF8)
   }

@@ -7,10 +7,14 @@ import type { ConnectionOptions } from '../options/options.ts'
 
 const CONNECT_TIMEOUT_MS = 5000
 /**
- * Short, so that a mistyped name fails quickly. A topic that was just created appears on all brokers within this time.
+ * How long to wait for an unknown topic. It is short, so that a mistyped name fails quickly. A new topic still reaches
+ * all brokers within this time.
  */
 const UNKNOWN_TOPIC_TIMEOUT_MS = 1000
-/** Longer than an election, but short enough that the command does not look stuck. */
+/**
+ * How long to wait for an active controller. It is longer than an election, but short enough that the command does not
+ * look stuck.
+ */
 const NO_CONTROLLER_TIMEOUT_MS = 5000
 
 export function clientOptions({ bootstrap, wire, timeout, tls, sasl }: ConnectionOptions) {
@@ -41,7 +45,9 @@ export async function withAdmin<Result>(
   return await withClusterErrors(options, () => work(admin))
 }
 
-/** Like `withClientErrors`, for calls after connecting. A timeout is then not blamed on the address. */
+/**
+ * Like `withClientErrors`, but for calls after connecting. The error for a timeout does not suggest a wrong address.
+ */
 export async function withClusterErrors<Result>(
   options: ConnectionOptions,
   work: () => Promise<Result>,
@@ -152,7 +158,9 @@ function isLeaderless({ code, cause }: MillraceError): boolean {
   return code === 'TIMEOUT' && cause instanceof BrokerError && cause.code === 'NOT_CONTROLLER'
 }
 
-/** Whether a broker could not write, including on all retries. */
+/**
+ * Whether the error says that a broker could not write to its storage, either at once or until the retries timed out.
+ */
 function isStorageFailure(error: unknown): boolean {
   if (!(error instanceof MillraceError)) return false
   return error.code === 'KAFKA_STORAGE_ERROR' || isStorageFailure(error.cause)

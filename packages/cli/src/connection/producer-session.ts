@@ -76,6 +76,6 @@ export async function withProducer<Result>(
 /** Flushes and closes the producer. After Ctrl-C it waits only briefly. */
 async function close(producer: Producer): Promise<void> {
   if (interruptSignalIfAny()?.aborted !== true) return await producer.close()
-  // The exit code says already that the command was interrupted.
+  // Ignore a failure to close: the exit code already says that the command was interrupted.
   await producer.close({ timeoutMs: INTERRUPTED_CLOSE_MS }).catch(() => undefined)
 }

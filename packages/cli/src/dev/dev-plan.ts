@@ -20,7 +20,7 @@ const NODE_ROLES = ['controller', 'broker'] as const
 
 export const DEV_HOST = '127.0.0.1'
 export const DEFAULT_BASE_PORT = 9092
-/** The highest base port. It leaves room above it for the ports of all nodes. */
+/** The highest allowed base port. It leaves room for the ports of all nodes above it. */
 export const BASE_PORT_MAX = 65_000
 export const DEFAULT_NODES = 3
 

@@ -84,7 +84,7 @@ export class NodeProcess {
     child.kill('SIGTERM')
     const [code, signal] = (await exited) as [number | null, NodeJS.Signals | null]
     clearTimeout(deadline)
-    // Dying of SIGTERM itself is clean too: the node was still loading and had nothing to shut down.
+    // An exit by the SIGTERM signal also counts as clean: the node was still loading, and had nothing to shut down.
     return code === 0 || signal === 'SIGTERM'
   }
 

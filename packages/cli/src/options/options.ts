@@ -16,8 +16,8 @@ export interface ConnectionOptions extends Pick<ClientOptions, 'tls' | 'sasl'> {
 export function addConnectionOptions(command: Command): Command {
   const hasOwnConfig = command.options.some(({ long }) => long === '--config')
   const about = 'address, TLS and login, from a Kafka or librdkafka .properties file'
-  // Kafka's tools call the option --command-config. This name also works in commands that use --config for a
-  // topic's configuration.
+  // Kafka's tools call this option --command-config. We accept that name everywhere, including in commands where
+  // --config means a topic's configuration.
   const commandConfig = new Option('--command-config <file>', about).env('MILLRACE_COMMAND_CONFIG')
   command.optionsGroup('Connection:').addOption(commandConfig.hideHelp(!hasOwnConfig))
   if (!hasOwnConfig) command.option('--config <file>', `${about} (env: MILLRACE_COMMAND_CONFIG)`)
@@ -54,8 +54,8 @@ async function applySettings(command: Command): Promise<void> {
   const { connectionSettings } = await import('../connection/connection-settings.ts')
   const { bootstrap, tls, sasl } = connectionSettings(file, variables)
   command.setOptionValue('tls', tls).setOptionValue('sasl', sasl)
-  // The credentials in the file are for the cluster in the file, so the file's address overrides a
-  // MILLRACE_BOOTSTRAP left in the shell.
+  // The file's address overrides MILLRACE_BOOTSTRAP, which may be left over in the shell. The file's credentials are
+  // meant for the cluster that the file names.
   if (bootstrap !== undefined && command.getOptionValueSource('bootstrap') !== 'cli')
     command.setOptionValue('bootstrap', bootstrap)
 }

@@ -4,7 +4,7 @@ import { table } from '../terminal/table.ts'
 import { formatBytes } from '../terminal/units.ts'
 import type { PartitionRow } from './partition-row.ts'
 
-/** @returns null: nothing is known, or the topic is not compacted */
+/** @returns null if the topic is not compacted, or if no replica has reported its compaction state */
 export function compactionTable(
   partitions: readonly Pick<PartitionRow, 'partition' | 'compactions'>[],
 ): string | null {

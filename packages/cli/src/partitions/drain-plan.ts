@@ -26,7 +26,7 @@ interface Hosted {
   readonly partition: number
   /** Its replicas once any ongoing reassignment is done. */
   readonly target: readonly number[]
-  /** An ongoing reassignment already removes it from the leaving broker. */
+  /** Whether an ongoing reassignment already removes this partition from the leaving broker. */
   readonly isLeaving: boolean
   readonly bytes: number
 }
@@ -35,7 +35,7 @@ interface Load {
   readonly nodeId: number
   readonly rack: string | null
   replicas: number
-  /** Partitions of which it is the preferred leader. */
+  /** Number of partitions that have this broker as their preferred leader. */
   preferred: number
   bytes: number
 }

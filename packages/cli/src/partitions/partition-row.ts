@@ -67,7 +67,7 @@ async function ongoingIfAnswered(admin: Admin): Promise<OngoingReassignment[] | 
   }
 }
 
-/** @param ongoing null: not known */
+/** @param ongoing the reassignments in progress; null if they are not known */
 export function rowsOf(
   topics: readonly TopicDescription[],
   ongoing: readonly OngoingReassignment[] | null,

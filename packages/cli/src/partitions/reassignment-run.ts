@@ -19,7 +19,7 @@ export interface RunProgress {
 }
 
 export interface RunOptions {
-  /** Most partitions that move at a time. */
+  /** Maximum number of partitions that move at the same time. */
   readonly concurrency: number
   readonly signal: AbortSignal
   readonly onProgress: (progress: RunProgress) => void

@@ -21,13 +21,13 @@ export type ThrottleAdmin = Pick<
 >
 
 export interface ClearedThrottles {
-  /** Topics that had their lists removed. */
+  /** Topics that had their lists of throttled replicas removed. */
   readonly topics: readonly string[]
-  /** Brokers that had their rates removed. */
+  /** Brokers that had their throttle rates removed. */
   readonly brokers: readonly number[]
   /**
-   * Number of partitions still moving in the whole cluster. While any moves, the brokers keep their rates,
-   * and the topics of those partitions keep their lists.
+   * Number of partitions that are still moving in the whole cluster. While it is above 0, brokers keep their throttle
+   * rates, and topics with a moving partition keep their lists of throttled replicas.
    */
   readonly moving: number
 }

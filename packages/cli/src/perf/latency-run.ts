@@ -1,6 +1,6 @@
 /**
  * Records sent at a steady rate and consumed in the same process, so that one clock times both ends. Each value begins
- * with the moment when it was due: a sender that falls behind shows as latency instead of hiding it.
+ * with the time when it was due to be sent. So if the sender falls behind, that delay counts as latency.
  */
 import type { Assignment, Consumer } from '@millrace/consumer-client'
 import type { Producer } from '@millrace/producer-client'
@@ -8,7 +8,7 @@ import { CliError } from '../program/cli-error.ts'
 import { LatencyHistogram } from './latency-histogram.ts'
 import { payloads } from './payload.ts'
 
-/** The due time, as a double. */
+/** Size of the due time at the start of each value, which is stored as a double. */
 export const STAMP_BYTES = 8
 const TICK_MS = 1
 /** How long to wait for the remaining records after the last one was sent. */
@@ -28,9 +28,9 @@ export interface LatencyRunOptions {
 
 export class LatencyRun {
   readonly #options: LatencyRunOptions
-  /** From being due to being consumed. */
+  /** Latency from a record's due time until it is consumed. */
   readonly endToEnd = new LatencyHistogram()
-  /** From being due to being acknowledged. */
+  /** Latency from a record's due time until it is acknowledged. */
   readonly acknowledged = new LatencyHistogram()
 
   constructor(options: LatencyRunOptions) {

@@ -20,7 +20,7 @@ export function cpuOfProcess(pid: number): CpuSeconds | null {
   try {
     stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
   } catch {
-    // Gone, or not Linux: the figure is left out.
+    // The process is gone, or this is not Linux. The report then omits its CPU time.
     return null
   }
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')

@@ -22,8 +22,7 @@ export interface CommandSpec<Options> {
   /** Throws a `CliError` on failure. */
   readonly run: (invocation: Invocation<Options>) => Promise<void>
   /**
-   * Ctrl-C and SIGTERM abort `signal`, and the command finishes what it prints. Without this, they end the
-   * process.
+   * If set, Ctrl-C and SIGTERM abort `signal`, and the command can finish its output. Otherwise they end the process.
    */
   readonly interruptible?: true
 }

@@ -55,7 +55,10 @@ class Program {
     return command
   }
 
-  /** Errors are thrown, not printed; subcommands declare themselves when it is their turn. */
+  /**
+   * Makes commander throw its errors instead of printing them. A subcommand declares its options only when it is about
+   * to be parsed.
+   */
   #prepare(command: Command): Command {
     return command
       .helpCommand(false)
@@ -153,7 +156,7 @@ function reportDefect(error: unknown, output: Output): ExitCode {
   return ExitCode.failure
 }
 
-/** Read before parsing, because errors of parsing are printed in this format as well. */
+/** Finds `--output` before the command line is parsed, because parse errors are printed in that format too. */
 function outputFormatOf(argv: readonly string[]): OutputFormat {
   const at = argv.lastIndexOf('--output')
   return argv.includes('--output=json') || (at >= 0 && argv[at + 1] === 'json') ? 'json' : 'text'

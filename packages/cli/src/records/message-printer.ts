@@ -95,8 +95,9 @@ function jsonValueLine(message: RawMessage): string {
 }
 
 /**
- * @returns the value's text if it is a JSON object, list, number or boolean. Other values stay strings. So do `null`
- * and objects that look like base64 bytes, because `produce --json` would misread them.
+ * @returns the value's text if it is a JSON object, list, number or boolean; otherwise null, and the value is printed
+ * as a string.
+ * JSON `null` and objects like `{ "base64": … }` stay strings too, because `produce --json` would misread them.
  */
 function valueText(value: PrintedRecord['value']): string | null {
   if (typeof value !== 'string' || !/^\s*[[{\d\-tf]/.test(value)) return null

@@ -1,6 +1,6 @@
 /**
- * Keys, values and headers as printed. In JSON, bytes that are UTF-8 become a string and others
- * `{ "base64": "…" }`, so that nothing is lost; in text, control characters are made visible.
+ * Keys, values and headers as printed. In JSON, valid UTF-8 becomes a string. Other bytes become `{ "base64": "…" }`,
+ * so that nothing is lost. In text, control characters are made visible.
  */
 import { isUtf8 } from 'node:buffer'
 

@@ -1,6 +1,6 @@
 /**
- * The input of `produce`: lines of a file or of standard input as records. A file is read to its end before its first
- * record is sent, so that a bad line stores nothing; a stream is taken line by line.
+ * The input of `produce`: lines of a file or of standard input as records. A file is checked to its end before its
+ * first record is sent, so nothing is stored if any line is bad. A stream is sent line by line.
  */
 import { isUtf8 } from 'node:buffer'
 import { createReadStream, statSync } from 'node:fs'
@@ -160,7 +160,7 @@ async function endsLinesWithReturns(path: string): Promise<boolean> {
   return hasReturns
 }
 
-/** Checked here, because the producer's error would seem to blame the topic. */
+/** Checks the record's size. The producer would refuse it too, but its error would seem to blame the topic's limit. */
 function requireSendable({ key, value }: LineRecord, lineNumber: number): void {
   const bytes = (key?.length ?? 0) + (value?.length ?? 0)
   if (bytes <= RECORD_BYTES_MAX) return

@@ -17,7 +17,8 @@ const UNIT_MS: ReadonlyMap<string, number> = new Map([
   ['d', 86_400_000],
 ])
 /**
- * Numbers from here on are timestamps (September 2001, in milliseconds). No partition has that many records.
+ * Numbers from this value up are read as timestamps, not offsets. In milliseconds it is September 2001, and no
+ * partition has that many records.
  */
 const TIMESTAMP_MIN = 1e12
 
