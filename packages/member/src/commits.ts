@@ -29,7 +29,7 @@ interface CommitCall {
 type Sent = ReadonlyMap<OwnedPartition, OffsetToCommit>
 
 export class Commits {
-  /** When the group last stored offsets of this member; null: never. */
+  /** When the group last stored offsets of this member; null before the first commit. */
   storedAtMs: number | null = null
   /** Since when commits have been failing, and why; null if the last commit succeeded. */
   trouble: { readonly sinceMs: number; readonly problem: Problem } | null = null
@@ -144,8 +144,8 @@ export class Commits {
   }
 
   /**
-   * A message from an earlier ownership can be committed if the member has the partition again, and no earlier message
-   * was left unfinished.
+   * Returns the partition if the member may commit `upTo`. A message may date from before the member gave the partition
+   * up and got it back. It can then be committed only if no earlier message was left unfinished.
    */
   #ownerOf(upTo: CommitPoint): OwnedPartition | undefined {
     const partition = this.#owned.get(nameOf(upTo))
@@ -165,8 +165,8 @@ export class Commits {
     if (isTime) outbox.isDue((this.#periodicAtMs = outbox.nowMs + commitIntervalMs))
     for (const partition of this.#owned.values()) {
       if (partition.state !== 'reading' && partition.state !== 'draining') continue
-      // Commit the start offset only if the application has called `commit`. An application that never commits wants to
-      // start at the end each time.
+      // Commit the start offset only if the application has called `commit`. With `from: 'end'`, an application that
+      // never commits expects to start at the end each time.
       if (this.#wasAsked) partition.askForStart()
       const isStart = partition.mustCommitStart && partition.position >= 0
       if (isStart) partition.mustCommitStart = false
@@ -247,7 +247,8 @@ export class Commits {
   #fail(partition: OwnedPartition, due: OffsetToCommit, problem: Problem): void {
     const outbox = this.#outbox
     partition.settle(due, false)
-    // Report a partition that is going away as lost. Any other error would tell the application that it still has it.
+    // If the partition is being released or was deleted, report it as lost. Any other error would suggest that the
+    // member still has the partition.
     const isGone = partition.state === 'releasing' || !this.#topics.exists(partition)
     const lost: Problem = { kind: 'partition-lost', partition: placeOf(partition), cause: problem }
     if (this.#rejectCalls(partition, due.sequence, isGone ? lost : problem)) return

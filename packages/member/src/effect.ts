@@ -43,9 +43,12 @@ export type MemberEffect =
       readonly topics: readonly string[]
       readonly withPattern: boolean
     }
-  /** The next request looks for the coordinator again. With `distrust`, it asks another broker first. */
+  /**
+   * The next request looks for the coordinator again. With `distrust`, the driver first asks a different broker than
+   * last time.
+   */
   | { readonly kind: 'forget-coordinator'; readonly distrust: boolean }
-  /** The held request is no longer needed: close its connection. */
+  /** The pending JoinGroup or SyncGroup is no longer needed: close its connection. */
   | { readonly kind: 'hang-up' }
   /** Replaces the previous timer; Infinity cancels it. */
   | { readonly kind: 'timer'; readonly atMs: number }
@@ -72,7 +75,7 @@ export type MemberEffect =
   | { readonly kind: 'ready' }
   /** The identity for the heartbeat thread, which sends while this thread is busy; null stops it. */
   | { readonly kind: 'pulse'; readonly identity: MemberIdentity | null }
-  /** Loops throw this. If it is not final, a new loop can continue. */
+  /** The application's loops throw this problem. Unless `isFinal` is set, a new loop can continue reading. */
   | { readonly kind: 'throw'; readonly problem: Problem; readonly isFinal: boolean }
   /** The last effect, except for `settle`. `thrown` is what a callback threw while the member was closing. */
   | { readonly kind: 'closed'; readonly thrown: Problem | null }

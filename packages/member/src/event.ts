@@ -27,8 +27,8 @@ export type MemberEvent =
   /** A fetch found that a topic has a new id. */
   | { readonly kind: 'metadata-changed' }
   /**
-   * The application's progress. The driver sends it before every other event, after a `stop`, and when a loop finishes
-   * a stopped partition's message.
+   * Reports the application's progress. The driver sends it before any other event, and after a `stop` effect. It also
+   * sends it when a loop finishes a message of a stopped partition.
    */
   | {
       readonly kind: 'progress'
@@ -44,7 +44,10 @@ export type MemberEvent =
       readonly callId: number
       readonly thrown: { readonly error: unknown } | null
     }
-  /** `waitMs` is how long messages in hand may still take. A later event may shorten it. */
+  /**
+   * `waitMs` is how long the application may still take for the messages that it is working on. A later event may
+   * shorten it.
+   */
   | { readonly kind: 'close'; readonly waitMs: number }
 
 export interface TopicState {
@@ -78,6 +81,6 @@ export interface EpochStart {
 
 export interface CommitPoint extends TopicPartition {
   readonly endOffset: number
-  /** How the ownership that delivered this message ended; null if it still lasts. */
+  /** How the member's ownership of the partition ended after this message was delivered; null if it has not ended. */
   readonly ending: Ending | null
 }

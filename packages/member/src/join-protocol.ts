@@ -25,7 +25,10 @@ export interface JoinProtocol {
   leave(reason: string, isUnreachable: boolean): void
   /** The member considers its partitions lost, and needs a new assignment. */
   onExpired(): void
-  /** @returns whether the error is about the membership, which means that the commit waits or its partition is lost */
+  /**
+   * @returns whether the error is about group membership. If so, the commit waits for the rebalance, or its partition
+   * is lost
+   */
   onCommitRefused(errorCode: number, sentAs: MemberIdentity): boolean
 }
 

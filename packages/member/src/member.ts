@@ -1,6 +1,7 @@
 /**
- * One member of a consumer group. An event changes a few facts, and then every part looks at the state and does what is
- * due. So no part waits for another, and no order of events needs special handling.
+ * One member of a consumer group. Each event only updates the state. Then every component (join protocol, ownership,
+ * commits) looks at the state and does what is due. So no component waits for another, and no order of events needs
+ * special handling.
  *
  * Owns: the member's life from `subscribe` to `closed`, and the decision that its partitions are lost.
  * Must not know: sockets, messages, promises, wall time.
@@ -50,7 +51,7 @@ const PATIENCE_MS = 5_000
 const REBALANCE_PATIENCE_MS = 30_000
 /** A closing member gives up when its coordinator has not answered for this long. */
 const CLOSING_SILENCE_MS = 10_000
-/** A timer that fires this late shows that the process was stalled. */
+/** If a timer fires this late, the process was stalled. */
 const STALL_MS = 1_000
 
 export class Member {
@@ -163,8 +164,8 @@ export class Member {
     this.#commits.resumeDeferred()
     const unreachable = this.#unreachable() ?? this.#silence()
     const ownership = this.#ownership
-    // Two rounds, so that each part sees what the other did: the protocol may release all partitions, and joins once
-    // they are gone.
+    // Run twice, so that ownership and protocol each see what the other did. For example, the protocol asks to release
+    // all partitions, and can join only once they are gone.
     for (let round = 0; round < 2; round++) {
       ownership.advance(unreachable)
       if (this.#phase === 'closing' && ownership.isSettled)
@@ -235,7 +236,7 @@ export class Member {
 
   /* ------------------------------------------------ deadlines */
 
-  /** An application that is stuck must not keep partitions from members that work. */
+  /** Gives up the partitions if a callback or the application's loop is stuck, so that working members get them. */
   #checkApplication(): void {
     const outbox = this.#outbox
     const { group, maxPollIntervalMs, heartbeatIntervalMs } = outbox.config
@@ -261,9 +262,11 @@ export class Member {
   }
 
   /**
-   * After a whole session without an answer, other members may have the partitions. But a stalled process could not
-   * send heartbeats, and the heartbeat thread may have kept its session. So after a stall, the member pauses delivery
-   * and asks the coordinator before it gives up its partitions.
+   * Checks whether the session has expired. After a whole session without an answer, other members may have the
+   * partitions.
+   *
+   * If the process was stalled, the heartbeat thread may have kept the session alive. So after a stall, the member
+   * pauses delivery and asks the coordinator before it gives up its partitions.
    */
   #checkSession(): void {
     const outbox = this.#outbox
@@ -313,7 +316,10 @@ export class Member {
     return this.#topics.failedLook >= this.#probe ? { kind: 'unreachable', last: outage.problem } : null
   }
 
-  /** A closing member also waits only briefly on a silent network, because the process is likely to be killed soon. */
+  /**
+   * A closing member waits only briefly for a coordinator that doesn't answer, because the process is likely to be
+   * killed soon.
+   */
   #silence(): Problem | null {
     const sinceMs = Math.max(this.#closingSinceMs, this.#outbox.answeredAtMs ?? 0, this.#stalledAtMs)
     const afterMs = CLOSING_SILENCE_MS + this.#outbox.config.heartbeatIntervalMs

@@ -102,7 +102,8 @@ export class OwnedPartition implements TopicPartition {
   onProgress(progress: Progress): void {
     this.isInHand = progress.isInHand
     this.isSeeking = progress.position < 0 && progress.seekCount > 0
-    // While the target of a seek is looked up, what was finished before the seek still counts.
+    // The position is unknown while a seek's target is looked up. Keep the earlier progress, so that it can still be
+    // committed.
     if (progress.position < 0) return
     if (progress.seekCount !== this.#seekCount) this.#askedOffset = -1
     this.#seekCount = progress.seekCount
@@ -110,8 +111,8 @@ export class OwnedPartition implements TopicPartition {
   }
 
   /**
-   * Asks to commit the start offset. Without a commit, the next owner would start at the log's end at that later time,
-   * and skip records.
+   * Asks to commit the offset at which reading began with `from: 'end'`. Without a commit, the next owner would start
+   * at a later end of the log, and skip the records in between.
    */
   askForStart(): void {
     const { startOffset = -1, seekCount = 0 } = this.#progress ?? {}
@@ -149,7 +150,7 @@ export class OwnedPartition implements TopicPartition {
     return first
   }
 
-  /** The epoch of the message before the offset, by which the next owner notices a truncated log (KIP-320). */
+  /** The leader epoch of the message before `offset`. The next owner uses it to detect a truncated log (KIP-320). */
   #epochAt(offset: number): LeaderEpoch {
     if (offset > this.position) return NO_LEADER_EPOCH
     return this.#progress?.epochs.findLast((start) => start.offset <= offset)?.leaderEpoch ?? NO_LEADER_EPOCH

@@ -94,7 +94,8 @@ export class StartOffsets {
       partition.mustCommitStart = commit === 'processed'
     } else if (marksOtherTopic(committed.metadata, this.#topics.clusterId, topicId)) {
       at = 'beginning'
-      // Overwrite the old offset, because other clients would trust it.
+      // Overwrite the offset of the earlier topic. Other clients don't check the topic id, and would resume at that
+      // offset.
       partition.mustCommitStart = true
       const message = `group ${group} has offsets of an earlier topic ${topic}, and reads the new one from its beginning`
       this.#outbox.warn(`replaced:${topicId}`, message)

@@ -21,9 +21,9 @@ export class TopicWatch {
   /** The topics of the subscription, in a stable order. */
   subscribed: readonly string[]
   clusterId: string | null = null
-  /** The number of the last look that was answered; 0: none. */
+  /** Number of the last metadata refresh ("look") that was answered; 0 before the first answer. */
   answeredLook = 0
-  /** The number of the last look that no broker answered. */
+  /** Number of the last metadata refresh ("look") that no broker answered. */
   failedLook = 0
   /** Since when each named topic has been missing. */
   readonly missingSinceMs = new Map<string, number>()
@@ -33,7 +33,7 @@ export class TopicWatch {
   /** The topics of other members, which the leader needs for the assignment. */
   #others: readonly string[] = []
   #states = new Map<string, TopicState>()
-  /** The topics as the first look found them. */
+  /** The topics as the first metadata refresh found them. */
   #first: Map<string, TopicState> | null = null
   /** The partitions that the group's leader marked as new in the assignment. */
   #toldNew: ReadonlySet<string> = new Set()
@@ -87,7 +87,10 @@ export class TopicWatch {
     this.#toldNew = new Set(partitions.map(nameOf))
   }
 
-  /** Requests a look at once. @returns its number; once `answeredLook` reaches it, the metadata is newer than this call */
+  /**
+   * Requests a metadata refresh ("look") at once.
+   * @returns the look's number; once `answeredLook` reaches it, the metadata is newer than this call
+   */
   lookSoon(others: readonly string[] = this.#others): number {
     this.#others = others
     this.#isUrgent = true
@@ -129,7 +132,8 @@ export class TopicWatch {
     for (const [topic, state] of topics) states.set(topic, this.#newer(this.#states.get(topic), state))
     this.#states = states
     this.#first ??= new Map(states)
-    // Another member's topic may be missing from the first look only because it was not requested, so it is not new.
+    // Another member's topic may be missing from `#first` only because the first refresh did not request it. Add it
+    // now, so that its partitions don't count as new.
     for (const [topic, state] of states)
       if (!this.#first.has(topic) && config.pattern?.(topic) !== true) this.#first.set(topic, state)
     this.clusterId = clusterId

@@ -18,7 +18,7 @@ export const cooperativeStickyAssignor: Assignor = {
         else unowned.push([topic, partition])
       })
     }
-    // Assign topics with few subscribers first, while those subscribers still have room.
+    // Assign topics with few subscribers first, before those subscribers fill up with partitions of other topics.
     unowned.sort(([one], [other]) => shares.subscribers(one).length - shares.subscribers(other).length)
     for (const [topic, partition] of unowned) {
       const [receiver] = shares.leastLoaded(topic)
@@ -31,7 +31,7 @@ export const cooperativeStickyAssignor: Assignor = {
 
 /**
  * The current owner of each partition, by topic; null if it has none. If two members claim a partition, the newer
- * generation wins. Two claims of the same generation cancel out.
+ * generation wins. If both claims are of the same generation, the partition has no owner.
  */
 function currentOwners(
   members: readonly GroupMember[],
@@ -64,7 +64,10 @@ function currentOwners(
   return owners
 }
 
-/** A pass ends when no member can give a partition away. Its moves may enable further ones, so there are several passes. */
+/**
+ * Limit on balancing passes. A pass ends when no member can give a partition away, but its moves may allow more moves
+ * in the next pass.
+ */
 const PASSES_MAX = 16
 
 /** The assignment while it is being built. */

@@ -31,7 +31,7 @@ type Round =
   /** No round is in progress. */
   | { readonly step: 'none' }
   | { readonly step: 'joining' | 'syncing'; readonly requestId: number }
-  /** The leader waits for metadata. */
+  /** The leader waits for metadata before it computes the assignment. */
   | {
       readonly step: 'dealing'
       readonly joined: Joined
@@ -50,9 +50,9 @@ const PROTOCOL_TYPE = 'consumer'
 const NO_GENERATION = -1
 /** Extra time beyond the rebalance timeout, for the broker to finish the generation. */
 const JOIN_GRACE_MS = 5_000
-/** After this time, a member that could not leave lets its session expire. */
+/** How long a member tries to leave the group. After that, it lets its session expire. */
 const LEAVE_TIMEOUT_MS = 5_000
-/** How long a leaving member waits for the answer that carries its id. */
+/** How long a leaving member waits for a pending JoinGroup answer, which carries its member id. */
 const LAST_ANSWER_MS = 2_000
 /** The leader starts the second round of a cooperative rebalance if no member has started it within this time. */
 const SECOND_ROUND_MS = 5_000
@@ -82,7 +82,7 @@ export class ClassicProtocol implements JoinProtocol {
   #joinedTopics: readonly string[] = []
   /** The partition counts that the assignment was made for, as far as this member knows. */
   #dealtCounts: ReadonlyMap<string, number> = new Map()
-  /** Number of the metadata refresh ("look") from which a follower takes `#dealtCounts`. */
+  /** Number of the metadata refresh ("look") that a follower is waiting for. Its answer sets `#dealtCounts`. */
   #countsLook: number | null = null
   #secondRoundAtMs = Infinity
   /** A coordinator has said that another member took this one's place, and no join has succeeded since. */
@@ -93,12 +93,14 @@ export class ClassicProtocol implements JoinProtocol {
     this.#topics = topics
     this.#host = host
     this.#retry = new Retry(outbox, `join group ${outbox.config.group}`)
-    // If the group chose an eager assignor, the leader could reassign partitions that this member still holds.
+    // Keep partitions during a rebalance only if all our assignors are cooperative. If the group chose an eager
+    // assignor, the leader could reassign partitions that this member still holds.
     this.#isCooperative = outbox.config.assignors.every((name) => assignors[name].rebalance === 'cooperative')
     this.#heartbeats = new Heartbeats(outbox, {
       onAnswer: (errorCode, sentAs) => this.#onHeartbeat(errorCode, sentAs),
       onFailure: (problem, isRetriable) => {
-        // Abandon the round too: its JoinGroup or SyncGroup would wait for minutes at a coordinator that is gone.
+        // Also abandon a join that is in progress. Its JoinGroup or SyncGroup would wait for minutes at a coordinator
+        // that is gone.
         if (!isRetriable || this.#round.step !== 'none') this.#onRoundFailure(problem, isRetriable)
       },
     })
@@ -250,8 +252,8 @@ export class ClassicProtocol implements JoinProtocol {
   }
 
   /**
-   * A static leader restarted, and the group keeps its assignment (KIP-814). Reads that assignment to detect partitions
-   * added since.
+   * Called when a static leader has restarted, and the group keeps its assignment (KIP-814). Reads that assignment, to
+   * detect partitions that were added since it was made.
    */
   #describe(joined: Joined, topics: readonly string[]): void {
     const completion = this.#inRound((response: ResponseOf<'DescribeGroups'>) => {
@@ -339,7 +341,10 @@ export class ClassicProtocol implements JoinProtocol {
 
   /* ------------------------------------------------ what the coordinator says */
 
-  /** Whether an answer is about the current membership. It is not during a round, or if a round has ended since the request. */
+  /**
+   * Whether an answer is about the current membership. False while a join is in progress, and if the member id or
+   * generation has changed since the request.
+   */
   #isCurrent({ memberId, generationId }: MemberIdentity): boolean {
     const isSame = memberId === this.#memberId && generationId === this.#generationId
     return isSame && generationId !== NO_GENERATION && this.#round.step === 'none' && this.#leaving === null
@@ -379,11 +384,12 @@ export class ClassicProtocol implements JoinProtocol {
     if (leaving.requestId !== null) return
     const memberId = this.#memberId
     const isInRound = this.#round.step !== 'none'
-    // Wait for the round's answer. It may carry a new member id, and Kafka would wait a whole session for that member
-    // to join. Also, a static member must finish the round to keep its place.
+    // Wait for the answer to the pending join. It may carry a new member id, which we need in order to leave; otherwise
+    // Kafka waits a whole session for that member. A static member must also finish the join, to keep its place.
     const needsAnswer = isInRound && (memberId === '' || groupInstanceId !== null)
     if (needsAnswer && !outbox.isDue(leaving.deadlineMs - LEAVE_TIMEOUT_MS + LAST_ANSWER_MS)) return
-    // A static member stays registered for its successor, unless the group would wait for it to join.
+    // A static member does not send LeaveGroup, so that its restarted process can take its place. The exception is a
+    // member that must rejoin, because the group would wait for it.
     const stays = groupInstanceId !== null && !this.#mustJoin
     if (stays || (memberId === '' && (groupInstanceId === null || !isInRound))) return this.#onLeft()
     if (!this.#retry.isDue) return
@@ -405,7 +411,8 @@ export class ClassicProtocol implements JoinProtocol {
     this.onExpired()
     const requestId = this.#leaving?.requestId ?? null
     if (requestId !== null) this.#outbox.cancel(requestId)
-    // A static member keeps its id, so that it is fenced instead of replacing a successor if it returns after a pause.
+    // A static member keeps its id. If it returns after another process has taken its place, the old id gets it fenced.
+    // Without the id, it would displace that process.
     if (this.#outbox.config.groupInstanceId === null) this.#memberId = ''
     this.#leaving = null
     this.rebalancingSinceMs = null

@@ -45,7 +45,7 @@ export class Heartbeats {
     const outbox = this.#outbox
     if (this.#isSending || identity.memberId === '' || !outbox.isDue(this.#atMs)) return
     const { group: groupId, requestTimeoutMs, sessionTimeoutMs } = outbox.config
-    // Time out early enough to reach a silent coordinator's successor within the session.
+    // Use a short timeout. If the coordinator is silent, there must be time left in the session to reach its successor.
     const timeoutMs = Math.min(requestTimeoutMs, Math.max(TIMEOUT_MS_MIN, Math.ceil(sessionTimeoutMs / 3)))
     const sentAtMs = outbox.nowMs
     this.#isSending = true
