@@ -65,8 +65,9 @@ export interface ReadOptions {
   readonly from: Position | PartitionOffsets
   /**
    * Where each partition stops, looked up when reading starts. Iteration ends once all partitions have stopped.
-   * Default: never; the reader waits for new records. If a partition loses its last records meanwhile, as an
-   * unreplicated one can with `log.flush.policy=os`, it stops at its new end. An explicit offset is still waited for.
+   * Default: never; the reader waits for new records. If a partition loses its last records meanwhile, reading stops at
+   * its new end. That can happen to an unreplicated partition with `log.flush.policy=os`. If `until` is an explicit
+   * offset, the reader still waits for that offset.
    */
   readonly until?: Position | undefined
   /** Reads only these partitions, of a single topic. Default: all; partitions added later are read from their beginning. */
@@ -76,7 +77,10 @@ export interface ReadOptions {
    * beginning unless `from` is an offset or a time. `error`: iteration throws after `unknownTopicTimeoutMs`.
    */
   readonly missingTopic?: MissingTopic | undefined
-  /** If a loop exits during a message: with `done`, the default, a new loop continues after it; `again` redelivers it. */
+  /**
+   * What happens to the current message if a loop exits. `done`, the default: a new loop continues after that message.
+   * `again`: the message is delivered again.
+   */
   readonly unfinished?: Unfinished | undefined
   /** Aborting makes iteration throw the signal's reason. */
   readonly signal?: AbortSignal | undefined
@@ -95,7 +99,8 @@ export interface Assignment {
 const DEFAULTS: ResolvedConsumerOptions = {
   minBytes: 1,
   maxWaitMs: 500,
-  // With its header, an answer fits a buffer of 2 MiB; larger ones measured slower on the same machine.
+  // With its header, an answer of this size fits a buffer of 2 MiB. Larger answers were slower in benchmarks with
+  // client and broker on one machine.
   maxBytes: 2 * 1024 * 1024 - 64 * 1024,
   partitionMaxBytes: 1024 * 1024,
   prefetchBytes: 8 * 1024 * 1024,

@@ -60,7 +60,10 @@ export class Consumer {
   readonly #members = new Map<{ close(): Promise<void> }, MemberDriver>()
   readonly #group: ResolvedGroupOptions | null
   readonly #spans: ProcessSpans | null
-  /** Options as the application gave them, for cases in which a default differs from an explicit value. */
+  /**
+   * These options as the application gave them. They are kept because an omitted option behaves differently from an
+   * explicit value.
+   */
   readonly #given: {
     readonly apiTimeoutMs: number | undefined
     readonly offsetReset: OffsetReset | undefined
@@ -135,7 +138,8 @@ export class Consumer {
   ): Table<Key, Value, KeyInput> {
     const signal = AbortSignal.any([this.#closing.signal, ...(options.signal ? [options.signal] : [])])
     this.#checkNames('table', options, ['signal'])
-    // The application does not await a table's updates, so it could not react to a timeout.
+    // A table waits forever for brokers. The application does not await its updates, so it could not react to a
+    // timeout.
     const open = <K, V>(stored: ConsumedTopic<K, V>, readOptions: ReadOptions): Reader<K, V> =>
       this.#open(planOfRead(stored, { ...readOptions, tracing: false }, new Patience(Infinity)), {
         offsetReset: 'error',

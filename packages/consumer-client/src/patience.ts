@@ -1,4 +1,7 @@
-/** How long a reader waits when brokers don't answer. An endless reader waits forever, with a warning. */
+/**
+ * How long a reader waits when brokers don't answer. By default, a reader without `until` waits forever, with a
+ * warning.
+ */
 import { messageOf } from '@millrace/base'
 import { TimeoutError } from '@millrace/client'
 import type { CallScope, Cluster } from '@millrace/client'

@@ -57,7 +57,10 @@ export class ReaderPartitions {
     }
   }
 
-  /** @returns false if the seek is dropped. Applying it at some later time could skip records that no member has read. */
+  /**
+   * @returns false if the seek is dropped, because the member does not have the partition. The seek is not kept for
+   * later, since it could then skip records that no member has read.
+   */
   seek(partition: TopicPartition, to: Position): boolean {
     const cursor = this.get(partition)
     if (cursor === undefined) this.#earlySeeks?.set(partitionName(partition), to)

@@ -30,7 +30,10 @@ import type { ReaderStatus } from './reader-status.ts'
 import type { PartitionOffset, Starts } from './start-offsets.ts'
 import { topicArrival } from './topic-arrival.ts'
 
-/** A busy reader of whole topics looks for new partitions this often. An idle one does so more often anyway. */
+/**
+ * How often a busy reader of whole topics looks for new partitions. An idle reader refreshes its metadata more often
+ * than this anyway.
+ */
 const NEW_PARTITIONS_MS = 10_000
 
 /** A partition: its number if the reader has one topic, else topic and number. */
@@ -142,7 +145,8 @@ export class Reader<
       cluster,
       isolationLevel: options.isolationLevel,
       cursors: () => this.#cursors.values(),
-      // A reader that the application has dropped without closing must not keep the process running.
+      // Watch the ends only while the reader is in use. Otherwise the watch would keep the process running for a reader
+      // that the application dropped without closing.
       isNeeded: () =>
         source === undefined
           ? this.#fetcher.isWanted && (this.#wasAskedForLag || this.#delivery.isAwaited)
@@ -336,7 +340,7 @@ export class Reader<
     return error
   }
 
-  /** Closing the reader ends iteration, it does not make it fail. */
+  /** Connects, but ignores the error if the reader was closed meanwhile. A close ends iteration without an error. */
   async #connectUnlessClosed(): Promise<void> {
     try {
       await this.connect()

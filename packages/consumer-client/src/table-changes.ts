@@ -12,8 +12,8 @@ class Follower<Key, Value> implements AsyncIterableIterator<TableChange<Key, Val
   readonly #pending = new Map<string, TableChange<Key, Value>>()
   readonly #onLeft: () => void
   /**
-   * Iterator at the oldest change. It is kept between calls, because a new one would first step over every entry that
-   * was taken, in quadratic time.
+   * Iterator at the oldest change. It is kept between calls. A new iterator would first step over all deleted entries,
+   * which would take quadratic time overall.
    */
   #oldest: MapIterator<[string, TableChange<Key, Value>]> | null = null
   #addedSinceNext = 0

@@ -190,7 +190,11 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
     this.#changes.end(null)
   }
 
-  /** After a lost position the table may no longer match its topic, so it is read again. @throws any other error */
+  /**
+   * Handles a position that is no longer in the log. The table may then differ from its topic, so the topic is read
+   * again.
+   * @throws any other error
+   */
   #onPositionGone(error: unknown): void {
     const isNewTopic = error instanceof MillraceError && error.code === 'INCONSISTENT_TOPIC_ID'
     if (!isNewTopic && !(error instanceof OffsetOutOfRangeError)) throw error
@@ -267,7 +271,8 @@ export class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>
 
   #bytesOf(key: KeyInput): string {
     const serde = this.#topic.key
-    // Skip an asynchronous validator: a look-up cannot wait for it, and a key that it would refuse is not in the table.
+    // Skip an asynchronous validator, because a look-up cannot wait for it. That is safe: an invalid key is not in the
+    // table anyway.
     const encoded = (serde.validation?.mayBeAsync() === true ? serde.validation : serde).encode(key)
     return encoded === null ? '' : textOf(typeof encoded === 'string' ? Buffer.from(encoded) : encoded)
   }

@@ -24,7 +24,8 @@ export interface DeliveryOptions<Key, Value> extends OpenOptions {
   /** Called when the prefetch queue has freed memory. */
   readonly onDelivered: () => void
   /**
-   * Called when a time slice ends, so that the other partitions get their turn, even those that had no room to fetch.
+   * Called when a partition's time slice ends. The other partitions then get their turn, even those that had no memory
+   * to fetch into.
    */
   readonly onSliceEnd: () => void
   /** Whether nothing more will arrive. */
@@ -187,7 +188,7 @@ export class Delivery<Key, Value> {
         continue
       }
       const batch = this.#nextOf(entry)
-      // Frees the chunk before the batch is read: the batch is a copy that belongs to the application.
+      // Free a chunk as soon as its last batch is opened. That is safe, because the opened batch is a copy.
       if (entry.at >= entry.end) {
         queue.shift()
         onDelivered()

@@ -125,7 +125,7 @@ class DeliveryIterator<Key, Value, Item> implements AsyncIterableIterator<Item> 
         const preparing = this.#hooks.prepare()
         if (preparing !== null) {
           await preparing
-          // This loop or another one may have exited in the meantime.
+          // Check again: this loop or another one may have exited during the wait.
           continue
         }
         const item = this.#takeNow()

@@ -12,7 +12,10 @@ const PASSED_ON_MAX = 1_000
 
 type AnyBatch = OpenBatch<unknown, unknown>
 
-/** One loop's message or batch. It is written for each message, so it has plain fields and no methods. */
+/**
+ * The message or batch that one loop is working on. It is updated for each message, so it has plain fields and no
+ * methods.
+ */
 export interface Hand {
   /** The batch of the message that the loop is working on; null if it has none. */
   batch: AnyBatch | null
@@ -44,7 +47,7 @@ export interface InHandOptions {
 export class MessagesInHand {
   readonly #options: InHandOptions
   readonly #hands = new Set<Hand>()
-  /** The hands of loops that exited. */
+  /** The messages or batches that loops were working on when they exited. */
   #left: Hand[] = []
   /** Offsets of the messages that an exiting loop has passed on to another loop. */
   readonly #passedOn = new WeakMap<PartitionCursor, Set<number>>()
@@ -64,7 +67,10 @@ export class MessagesInHand {
     return this.#hands.size === 0 && this.#wasOpened
   }
 
-  /** The position of the message or batch in hand; null if the loop holds nothing, or if there are several loops. */
+  /**
+   * The position of the message or batch that the only loop is working on; null if it has none, or if there are several
+   * loops.
+   */
   get only():
     | (TopicPartition & { readonly endOffset: number; readonly signal: AbortSignal | undefined })
     | null {
@@ -138,7 +144,7 @@ export class MessagesInHand {
   confirmAll(): void {
     const [hand, other] = [...this.#hands, ...this.#left]
     if (hand === undefined || hand.batch === null || other !== undefined) return
-    // The rest of a batch that is being read, or was left, has not been given to the application yet.
+    // If a loop has begun or abandoned the batch, confirm only the messages that were taken out of it.
     const isPartial = this.#left.length > 0 || hand.batch.nextOffset > hand.batch.firstOffset
     hand.offset = Math.max(
       hand.offset,
@@ -191,7 +197,10 @@ export class MessagesInHand {
     repeat(batch, from, endOffset)
   }
 
-  /** With `done`, a message goes to a second loop but not to a third. Otherwise a bad message would end all loops in turn. */
+  /**
+   * Whether this is the second loop to exit on this message. With `unfinished: 'done'`, the message then goes to no
+   * third loop. Otherwise one bad message would end all loops in turn.
+   */
   #isLeftTwice(hand: Hand): boolean {
     const { batch, offset } = hand
     if (this.#options.unfinished === 'again') return false

@@ -1,6 +1,7 @@
 /**
  * Keeps `lag()` accurate. Fetches report where a partition ends, but a partition that is paused or prefetched far ahead
- * of the application is not fetched. Its leader is asked for the end every few seconds instead.
+ * of the application is not fetched. For such a partition, this class asks the leader for the end offset every few
+ * seconds.
  */
 import type { TimerId } from '@millrace/base'
 import { formatEndpoint, listOffsets } from '@millrace/client'

@@ -20,7 +20,7 @@ type FetchLimits = Pick<
 >
 export type FetchedPartition = ResponseOf<'Fetch'>['responses'][number]['partitions'][number]
 
-/** A partition of a request, with the generation under which it was asked for. */
+/** A partition in a request, with its cursor's `generation` at the time of the request. */
 export interface FetchTarget {
   readonly cursor: PartitionCursor
   readonly generation: number
@@ -49,7 +49,8 @@ export function fetchRequest(
   versionMax: number,
 ): VersionedFetch {
   const byTopic = Map.groupBy(targets, ({ cursor }) => cursor.topic)
-  // Kafka 3.1 to 3.9 accept topic ids, but have none while their inter.broker.protocol.version is an old one.
+  // Kafka 3.1 to 3.9 accept Fetch versions with topic ids. But their topics have no ids while
+  // inter.broker.protocol.version is old.
   const haveIds = [...byTopic.keys()].every(
     (topic) => (metadata.topic(topic)?.topicId ?? ZERO_UUID) !== ZERO_UUID,
   )

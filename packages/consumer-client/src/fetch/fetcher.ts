@@ -55,7 +55,10 @@ interface LeaderGroup {
   readonly endpoint: Endpoint
   readonly requests: LeaderRequests
   readonly targets: FetchTarget[]
-  /** The broker must answer at once, because other partitions may need the connection soon. */
+  /**
+   * Set if the broker must answer at once instead of waiting for records, because other partitions may need the
+   * connection soon.
+   */
   readonly isStarved?: true
 }
 
@@ -70,7 +73,10 @@ interface LeaderRequests {
   quietSinceMs: number
 }
 
-/** On the native wire answers can overtake each other, so newly eligible partitions need not wait for a parked fetch. */
+/**
+ * Fetches in flight per leader. On the native wire answers can overtake each other. So a partition that becomes ready
+ * can be fetched at once, while an earlier fetch still waits at the broker.
+ */
 const IN_FLIGHT_PER_LEADER = { native: 4, kafka: 1 } as const
 
 const NOBODY = { leader: NO_NODE, leaderEpoch: NO_LEADER_EPOCH }
@@ -166,7 +172,7 @@ export class Fetcher {
     this.#armTimer(nowMs)
   }
 
-  /** If a backlog fills the queue, gives the remaining room to the partitions that have nothing in it. */
+  /** If a backlog fills the queue, gives the remaining memory to the partitions that have no records in the queue. */
   fetchStarved(): void {
     if (!this.#isWanted || this.#roomForAnswer() > 0) return
     const nowMs = this.#env.clock.monoMs()
@@ -201,7 +207,8 @@ export class Fetcher {
       requests.lookups--
     }
     this.#onArrival()
-    // A stop or a pause in between may have invalidated the answer, so look up again.
+    // In a group, a stop or a pause during the look-up may have made its answer obsolete. Look up the seek's target
+    // again.
     if (this.#policy.onOtherTopic !== null && cursors.some(({ seekCount }) => seekCount > 0))
       this.lookUpSeeks()
     this.pump()
@@ -212,7 +219,10 @@ export class Fetcher {
     if (isBeyondEnd) this.#onOutOfRange(cursor)
   }
 
-  /** The look-up has already retried, so only a reader that waits without a time limit tries again. */
+  /**
+   * Handles a look-up that failed despite its own retries. Only a reader without a time limit tries again; others
+   * report the error.
+   */
   #onLookupFailed(cursor: PartitionCursor, error: Error, askedAtMs: number): void {
     const { giveUpMs, waitsForTopics } = this.#policy
     const isMissing = this.#cluster.metadata.isMissing(cursor.topic, cursor.partition)
@@ -288,7 +298,8 @@ export class Fetcher {
   /** Size limit for the next answer. 0: wait for more room, because a small answer costs as much as a large one. */
   #roomForAnswer(): number {
     const { maxBytes, partitionMaxBytes, prefetchBytes } = this.#options
-    // A parked fetch keeps its memory, so split it: one share per leader, and one for the records being read.
+    // A fetch that waits at the broker keeps its memory reserved. So divide the memory: one share per leader, and one
+    // for the records being read.
     const share = Math.max(1, Math.floor(prefetchBytes / (this.#leaders.size + 1)))
     const largest = Math.min(maxBytes, share)
     const room = prefetchBytes - this.#queue.bytes - this.#reservedBytes
@@ -384,7 +395,8 @@ export class Fetcher {
     if (records === null || records.length === 0) return cursor.askForEndAgain()
     const whole = wholeBatches(records)
     if (whole === null) {
-      // Partitions after the first may get only part of a batch (KIP-74). They will get their turn at being first.
+      // A partition that is not first in the answer may get only part of a batch (KIP-74). It will come first in a
+      // later request, and get the whole batch then.
       if (!isFirst) return
       const reason = `the answer of ${records.length} bytes holds no whole batch`
       const { fetchOffset } = cursor
@@ -425,7 +437,8 @@ export class Fetcher {
     const { topic, partition, readReplica } = cursor
     const nowMs = this.#env.clock.monoMs()
     this.#env.log.debug({ topic, partition, error }, 'the follower cannot be read: asking the leader')
-    // Followers hear of the high watermark a moment after the leader has moved it.
+    // A follower learns of a new high watermark a moment after the leader. That delay is no reason to avoid the
+    // follower.
     const isBehind = error instanceof BrokerError && error.errorCode === ErrorCode.OFFSET_NOT_AVAILABLE
     if (!isBehind) return readReplica.avoid(nowMs)
     readReplica.forget()
@@ -451,7 +464,8 @@ export class Fetcher {
   #onParted(cursor: PartitionCursor, { epoch, endOffset }: FetchedPartition['divergingEpoch']): void {
     if (cursor.readReplica.isFollower) return this.#onError(cursor, ErrorCode.OFFSET_OUT_OF_RANGE)
     if (this.#options.offsetReset === 'error') return this.#onOutOfRange(cursor)
-    // Everything from `endOffset` on is new. A reset would skip it, or repeat earlier records (KIP-320).
+    // Continue at the truncation point, because everything from `endOffset` on is new. A reset to `latest` would skip
+    // those records, and `earliest` would repeat older ones (KIP-320).
     this.#troubles.onReset(
       cursor,
       Math.min(cursor.position, endOffset),
@@ -471,7 +485,9 @@ export class Fetcher {
     else this.#report(cursor, new OffsetOutOfRangeError(cursor, cursor.fetchOffset))
   }
 
-  /** Queues the reset after the fetched records, because they may be the last copy and must be delivered first. */
+  /**
+   * Queues the reset behind the fetched records, so that those are delivered first. The broker may no longer have them.
+   */
   #reset(cursor: PartitionCursor, to: keyof typeof RESET_POSITION): void {
     this.#troubles.onReset(cursor, to, `has no offset ${cursor.fetchOffset} (any more)`)
     cursor.fail()
@@ -516,7 +532,8 @@ export class Fetcher {
     }
     const hasNoLeader = error instanceof BrokerError && error.errorCode === ErrorCode.LEADER_NOT_AVAILABLE
     if (hasNoLeader) this.#refresh([cursor.topic])
-    // No growing backoff: an election can end at any moment, and metadata requests put no load on a leader.
+    // Without a leader, the backoff does not grow: the election can end at any moment, and metadata requests put no
+    // load on a leader.
     const failures = hasNoLeader ? 1 : cursor.failures
     const delayMs = isGone ? MISSING_MS : backoffMs({ initialMs, maxMs }, failures, this.#env.rng.u32())
     cursor.retryAtMs = nowMs + Math.max(1, delayMs)
@@ -525,7 +542,10 @@ export class Fetcher {
     this.#cluster.events.publish('retry', { operation: fetchFrom(cursor), ...retry })
   }
 
-  /** True once the partition was missing for `unknownTopicTimeoutMs`: a new or cut-off broker may not know it yet. */
+  /**
+   * Whether the partition has been missing for `unknownTopicTimeoutMs`. The wait is needed because a new or cut-off
+   * broker may not know the partition yet.
+   */
   #isGone(cursor: PartitionCursor, nowMs: number): boolean {
     const { metadata, options } = this.#cluster
     const isMissing = metadata.isMissing(cursor.topic, cursor.partition)
@@ -542,7 +562,8 @@ export class Fetcher {
       cursor.retryAtMs = this.#env.clock.monoMs() + MISSING_MS
       onOtherTopic()
     } else if (this.#policy.waitsForTopics && this.#options.offsetReset !== 'error') {
-      // All its records are newer than the reader, so start at the beginning even with `latest`.
+      // All records of the recreated topic were written after the reader started, so start at the beginning even with
+      // `latest`.
       this.#troubles.onReset(cursor, 'earliest', 'was deleted and created again')
       cursor.topicId = topicId
       cursor.seek('beginning')

@@ -54,7 +54,7 @@ export class PartitionCursor {
   leaderEpoch: LeaderEpoch = NO_LEADER_EPOCH
   /** A token for the look-up or fetch in flight; null if another may start. */
   request: object | null = null
-  /** A shared look-up with this partition timed out, so its start is looked up separately. */
+  /** True if a look-up of several partitions, including this one, timed out. Its start is then looked up separately. */
   isSlow = false
   /** Sequence number of the last fetch in which this partition came first. */
   lastTurn = 0
@@ -165,8 +165,9 @@ export class PartitionCursor {
   }
 
   /**
-   * Looks up the end again if everything was fetched without reaching it: the log may have lost records since the first
-   * look-up. An end given as an offset may lie ahead of the log, so it is waited for instead.
+   * Schedules a new look-up of the stop offset if all records were fetched without reaching it. The log may have lost
+   * records since the first look-up. If `until` is an explicit offset, the log may not have reached it yet, so the
+   * reader waits instead.
    */
   askForEndAgain(): void {
     const until = this.#askedUntil
@@ -275,14 +276,16 @@ export class PartitionCursor {
 
   /** Cancels the backoff if the leader has changed since the failed fetch. */
   onLeader(leader: NodeId, leaderEpoch: LeaderEpoch, nowMs: number): void {
-    // Keep a look-up's backoff. This pass has already sent its look-ups, so cancelling the backoff would leave this one
-    // with no timer, and it would never be sent.
+    // Keep the backoff if the cursor still needs a look-up. The fetcher has already sent the look-ups of this pass, and
+    // only the backoff's timer makes it send this one later.
     if (this.start !== null || this.#until !== null) return
     if (leader !== this.leader || leaderEpoch !== this.leaderEpoch)
       this.retryAtMs = Math.min(this.retryAtMs, nowMs)
   }
 
-  /** Called before a retry. Time in which no retry was attempted does not count as time spent failing. */
+  /**
+   * Called before a retry. Time without any retry, such as a pause, does not count toward the time limit for failures.
+   */
   onRetry(nowMs: number): void {
     if (this.failures === 0) return
     const restedMs = nowMs - this.retryAtMs
@@ -336,7 +339,10 @@ export class PartitionCursor {
     this.#maybeAskForEnd()
   }
 
-  /** A position beyond the known end may be outside the log. Only a new look-up of the end can detect that. */
+  /**
+   * Schedules a new look-up of the end if the position is past the known end. Only that look-up can tell whether the
+   * position is outside the log.
+   */
   #maybeAskForEnd(): void {
     if (this.#askedUntil === 'end' && this.position > this.endOffset) this.#until = this.#askedUntil
   }

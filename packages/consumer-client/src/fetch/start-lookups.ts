@@ -21,7 +21,10 @@ export interface StartLookupsOptions {
 
 /** Time limit for a look-up of several partitions. Longer than most elections take. */
 const TOGETHER_MS = 3000
-/** Time limit per try for an endless reader's single look-up, so that it can report that it is waiting. */
+/**
+ * Time limit for each try of a single partition's look-up, if the reader never gives up. It lets the reader report that
+ * it is waiting.
+ */
 const ALONE_MS = 5000
 
 export class StartLookups {
@@ -79,7 +82,10 @@ export class StartLookups {
     }
   }
 
-  /** A shared look-up gets little time: one partition may hold up the others, which are then looked up separately. */
+  /**
+   * A look-up of several partitions gets a short time limit, because one of them may hold up the rest. After a timeout,
+   * each is looked up separately.
+   */
   #lookupScope(cursors: readonly PartitionCursor[]): CallScope {
     const { giveUpMs } = this.#options
     const isBrief = cursors.length > 1 || giveUpMs === Infinity

@@ -15,8 +15,8 @@ export async function findPositions(
   isolationLevel: IsolationLevel,
 ): Promise<number[]> {
   const open = queries.flatMap(({ at, ...place }) => (isOffset(at) ? [] : [{ ...place, at }]))
-  // The end is the fallback for a time after the last record. Ask for it first, so that a record appended in between is
-  // read.
+  // A time after the last record falls back to the end offset. Look up the end before the time, so that a record
+  // appended between the two requests is not skipped.
   const byTime = open.filter(({ at }) => typeof at === 'object')
   const ends = await listOffsets(
     cluster,

@@ -14,7 +14,10 @@ import { withCause } from './member-errors.ts'
 /** What `commit` commits up to: a message, or a batch, which stands for its last message. */
 type Processed<Key, Value> = Message<Key, Value> | MessageBatch<Key, Value>
 
-/** `close` waits only this long for the current message, because its caller may be the loop that holds that message. */
+/**
+ * `close` waits only this long for the current message. The caller may be the very loop that holds the message, which
+ * would then never finish.
+ */
 const CLOSE_WAIT_MS = 5_000
 
 interface GroupReaderOptions {
@@ -27,7 +30,7 @@ interface GroupReaderOptions {
  * Iterate over it for messages, or over `batches()`; several loops share the work. A message counts as processed when
  * its loop asks for the next one. If a loop exits by `break` or an error, its message goes to another loop if there is
  * one. Otherwise it stays uncommitted, and `unfinished` says whether a later loop gets it again. The member keeps its
- * partitions until it is closed, or until its consumer subscribes to the topic again.
+ * partitions until it is closed, or until the same consumer subscribes to the topic again.
  *
  * Joining happens with the first request for a message. Iteration ends when the reader is closed or its signal aborts.
  *
@@ -91,9 +94,9 @@ export class GroupReader<
 
   /**
    * Commits everything handed out so far, including the current message. With `upTo`, commits only that partition, up
-   * to and including that message or batch. Resolves when the group has stored the commit. With several loops, it never
-   * passes a message that another loop has not finished: the rest follows when that loop is done. Without `upTo`, a
-   * batch that is being read counts up to the last message taken out of it.
+   * to and including that message or batch. Resolves when the group has stored the commit. With several loops, the
+   * commit stops before a message that another loop has not finished. The rest is committed when that loop is done.
+   * Without `upTo`, a batch that is being read counts up to the last message taken out of it.
    *
    * @throws MillraceError `PARTITION_LOST` if this member no longer has the partition; after any other error, the
    * member still has the partition

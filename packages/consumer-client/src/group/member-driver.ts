@@ -31,7 +31,10 @@ export interface MemberDriverOptions {
   readonly lane: string
 }
 
-/** A position to commit. `signal` identifies the ownership under which the message was delivered, if known. */
+/**
+ * A position to commit. `signal` is the message's own signal, if known. It identifies the period in which the member
+ * owned the partition.
+ */
 export interface CommitTarget extends TopicPartition {
   readonly endOffset: number
   readonly signal: AbortSignal | undefined
@@ -55,9 +58,12 @@ export class MemberDriver implements PartitionSource {
   readonly #link: CoordinatorLink
   readonly #pulse: MemberPulse
   readonly #holdings = new Map<string, Holding>()
-  /** How earlier ownerships ended, by the signal of their messages. */
+  /** How each earlier period of owning a partition ended. The key is the `signal` of the messages from that period. */
   readonly #endings = new WeakMap<AbortSignal, Ending>()
-  /** The position of a partition that was released during the close while it had delivered, uncommitted messages. */
+  /**
+   * The position of a partition that was released during the close, although some of its delivered messages were not
+   * committed.
+   */
   #uncommitted: CommitTarget | null = null
   readonly #commits = new Map<number, PromiseWithResolvers<void>>()
   readonly #events: MemberEvent[] = []
@@ -132,8 +138,8 @@ export class MemberDriver implements PartitionSource {
   /* ------------------------------------------------ for the application */
 
   /**
-   * Yields to a later subscription of the same consumer if the loop here has exited. Otherwise the later one would wait
-   * forever for these partitions.
+   * Gives way to a later subscription to the same topics by the same consumer, if this reader's loops have exited.
+   * Otherwise the later subscription would wait forever for this member's partitions.
    * @returns whether the caller should close this member; if so, iterating again throws
    */
   giveWay(later: MemberDriver): boolean {
@@ -265,7 +271,8 @@ export class MemberDriver implements PartitionSource {
         return this.#reader.go(this.#holdings.get(partitionName(effect.partition))!.cursor)
       case 'stop':
         this.#reader.stop(this.#holdings.get(partitionName(effect.partition))!.cursor)
-        // The next step reports whether a message is in hand.
+        // Queue an event, so that the member takes another step and learns whether a loop still works on this
+        // partition.
         if (this.#events.length === 0) this.#events.push({ kind: 'timer' })
         return
       case 'drop':
@@ -331,8 +338,8 @@ export class MemberDriver implements PartitionSource {
   #start({ partition, topicId, at }: Effect<'start'>): void {
     const lost = new AbortController()
     const { from = 'beginning' } = this.#options.subscribe
-    // An offset or a time also applies to a new partition. `end` does not: it would skip records written since
-    // subscribing.
+    // A newly created partition also starts at `from`, unless `from` is `end`. Starting at the end would skip the
+    // records written since the subscription began.
     const start = at === 'default' || (at === 'beginning' && from !== 'end') ? from : at
     if (start === 'end' && this.#options.subscription.commit === 'manual') this.#warnOfLooseEnd(partition)
     const cursor = this.#reader.add(partition, { start, topicId, lost: lost.signal })

@@ -43,7 +43,8 @@ export class MemberPulse {
     const frame = Buffer.concat(
       encodeKafkaRequest('Heartbeat', version, { correlationId: 1, clientId }, body),
     )
-    // Once the main connection closes, a coordinator waits little more than one interval for the next heartbeat.
+    // Send as often as the main thread does. Once the member's main connection closes, a coordinator waits little more
+    // than one interval for the next heartbeat.
     const intervalMs = heartbeatIntervalMs
     this.#pulse.begin({ endpoint, frame, intervalMs, lastsMs: maxPollIntervalMs })
   }

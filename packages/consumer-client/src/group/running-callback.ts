@@ -19,7 +19,7 @@ export class RunningCallback {
     } finally {
       if (this.#current === call) {
         this.#current = null
-        // Before Node 24, a storage that is in use slows down every promise of the process.
+        // Before Node 24, an enabled `AsyncLocalStorage` slows down every promise of the process.
         this.#storage.disable()
       }
     }
