@@ -92,8 +92,7 @@ export default defineCommand<Options>({
       mayRestart: isFolderThere,
     })
     try {
-      // Import these modules only now, while the nodes start. They load the client library, which would otherwise delay
-      // the start.
+      // Import these modules only now: they load the client library, which would delay the start of the nodes.
       const [{ DevScreen: Screen }, { whenReady }, { watchCluster }] = await Promise.all([
         import('../dev/dev-screen.ts'),
         import('../dev/readiness.ts'),

@@ -10,7 +10,7 @@ import {
 } from '../options/options.ts'
 import { plural } from '../terminal/units.ts'
 
-/** A note for users who turn compaction on. It is true of Apache Kafka too. */
+/** The note that is shown when compaction is turned on. It is true of Apache Kafka too. */
 const KEYLESS_GO = 'a compacted topic refuses records without keys, and compaction removes the existing ones'
 
 interface Options extends ConnectionOptions {

@@ -55,10 +55,7 @@ interface LeaderGroup {
   readonly endpoint: Endpoint
   readonly requests: LeaderRequests
   readonly targets: FetchTarget[]
-  /**
-   * Set if the broker must answer at once instead of waiting for records, because other partitions may need the
-   * connection soon.
-   */
+  /** The broker must not wait for records, because other partitions may need the connection soon. */
   readonly isStarved?: true
 }
 
@@ -73,10 +70,7 @@ interface LeaderRequests {
   quietSinceMs: number
 }
 
-/**
- * Fetches in flight per leader. On the native wire answers can overtake each other. So a partition that becomes ready
- * can be fetched at once, while an earlier fetch still waits at the broker.
- */
+/** Native answers can overtake each other, so a new fetch need not wait behind one that waits at the broker. */
 const IN_FLIGHT_PER_LEADER = { native: 4, kafka: 1 } as const
 
 const NOBODY = { leader: NO_NODE, leaderEpoch: NO_LEADER_EPOCH }
@@ -207,8 +201,7 @@ export class Fetcher {
       requests.lookups--
     }
     this.#onArrival()
-    // In a group, a stop or a pause during the look-up may have made its answer obsolete. Look up the seek's target
-    // again.
+    // A stop or a pause during the look-up may have made the answer obsolete, so look up the seek's target again.
     if (this.#policy.onOtherTopic !== null && cursors.some(({ seekCount }) => seekCount > 0))
       this.lookUpSeeks()
     this.pump()
@@ -219,10 +212,7 @@ export class Fetcher {
     if (isBeyondEnd) this.#onOutOfRange(cursor)
   }
 
-  /**
-   * Handles a look-up that failed despite its own retries. Only a reader without a time limit tries again; others
-   * report the error.
-   */
+  /** The look-up has used up its own retries. Only a reader without a time limit tries again. */
   #onLookupFailed(cursor: PartitionCursor, error: Error, askedAtMs: number): void {
     const { giveUpMs, waitsForTopics } = this.#policy
     const isMissing = this.#cluster.metadata.isMissing(cursor.topic, cursor.partition)
@@ -298,8 +288,7 @@ export class Fetcher {
   /** Size limit for the next answer. 0: wait for more room, because a small answer costs as much as a large one. */
   #roomForAnswer(): number {
     const { maxBytes, partitionMaxBytes, prefetchBytes } = this.#options
-    // A fetch that waits at the broker keeps its memory reserved. So divide the memory: one share per leader, and one
-    // for the records being read.
+    // A waiting fetch keeps its memory reserved. So each leader gets one share, and the records being read get one.
     const share = Math.max(1, Math.floor(prefetchBytes / (this.#leaders.size + 1)))
     const largest = Math.min(maxBytes, share)
     const room = prefetchBytes - this.#queue.bytes - this.#reservedBytes
@@ -395,8 +384,7 @@ export class Fetcher {
     if (records === null || records.length === 0) return cursor.askForEndAgain()
     const whole = wholeBatches(records)
     if (whole === null) {
-      // A partition that is not first in the answer may get only part of a batch (KIP-74). It will come first in a
-      // later request, and get the whole batch then.
+      // Only the answer's first partition is sure to get a whole batch (KIP-74). Partitions take turns at being first.
       if (!isFirst) return
       const reason = `the answer of ${records.length} bytes holds no whole batch`
       const { fetchOffset } = cursor
@@ -437,8 +425,7 @@ export class Fetcher {
     const { topic, partition, readReplica } = cursor
     const nowMs = this.#env.clock.monoMs()
     this.#env.log.debug({ topic, partition, error }, 'the follower cannot be read: asking the leader')
-    // A follower learns of a new high watermark a moment after the leader. That delay is no reason to avoid the
-    // follower.
+    // A follower learns the high watermark a moment after the leader. That is no reason to avoid the follower.
     const isBehind = error instanceof BrokerError && error.errorCode === ErrorCode.OFFSET_NOT_AVAILABLE
     if (!isBehind) return readReplica.avoid(nowMs)
     readReplica.forget()
@@ -485,9 +472,7 @@ export class Fetcher {
     else this.#report(cursor, new OffsetOutOfRangeError(cursor, cursor.fetchOffset))
   }
 
-  /**
-   * Queues the reset behind the fetched records, so that those are delivered first. The broker may no longer have them.
-   */
+  /** Queues the reset behind the fetched records. They are delivered first, because the broker may have lost them. */
   #reset(cursor: PartitionCursor, to: keyof typeof RESET_POSITION): void {
     this.#troubles.onReset(cursor, to, `has no offset ${cursor.fetchOffset} (any more)`)
     cursor.fail()
@@ -532,8 +517,7 @@ export class Fetcher {
     }
     const hasNoLeader = error instanceof BrokerError && error.errorCode === ErrorCode.LEADER_NOT_AVAILABLE
     if (hasNoLeader) this.#refresh([cursor.topic])
-    // Without a leader, the backoff does not grow: the election can end at any moment, and metadata requests put no
-    // load on a leader.
+    // Without a leader, keep the backoff short: an election can end at any moment, and no leader gets extra load.
     const failures = hasNoLeader ? 1 : cursor.failures
     const delayMs = isGone ? MISSING_MS : backoffMs({ initialMs, maxMs }, failures, this.#env.rng.u32())
     cursor.retryAtMs = nowMs + Math.max(1, delayMs)
@@ -542,10 +526,7 @@ export class Fetcher {
     this.#cluster.events.publish('retry', { operation: fetchFrom(cursor), ...retry })
   }
 
-  /**
-   * Whether the partition has been missing for `unknownTopicTimeoutMs`. The wait is needed because a new or cut-off
-   * broker may not know the partition yet.
-   */
+  /** True after `unknownTopicTimeoutMs` without the partition. A new or cut-off broker may just not know it yet. */
   #isGone(cursor: PartitionCursor, nowMs: number): boolean {
     const { metadata, options } = this.#cluster
     const isMissing = metadata.isMissing(cursor.topic, cursor.partition)
@@ -562,8 +543,7 @@ export class Fetcher {
       cursor.retryAtMs = this.#env.clock.monoMs() + MISSING_MS
       onOtherTopic()
     } else if (this.#policy.waitsForTopics && this.#options.offsetReset !== 'error') {
-      // All records of the recreated topic were written after the reader started, so start at the beginning even with
-      // `latest`.
+      // The recreated topic has only records newer than the reader, so start at the beginning even with `latest`.
       this.#troubles.onReset(cursor, 'earliest', 'was deleted and created again')
       cursor.topicId = topicId
       cursor.seek('beginning')
