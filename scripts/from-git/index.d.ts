@@ -51,16 +51,19 @@ interface Pulse {
 }
 interface PulseTask {
   readonly endpoint: Endpoint;
-  /** The request to send every `intervalMs`, once `beat` has not been called for two intervals. */
+  /** The request to send every `intervalMs`. Sending starts once `beat` has not been called for two intervals. */
   readonly frame: Uint8Array;
   readonly intervalMs: number;
-  /** If the thread is busy for longer than this, it counts as stuck and the heartbeats stop. */
+  /** If the application's thread is busy for longer than this many ms, it counts as stuck and the heartbeats stop. */
   readonly lastsMs: number;
   /** TLS options for the connection, as returned by `TlsDialler.options`. */
   readonly tls?: TlsOptions | undefined;
   readonly login?: SaslSecret | undefined;
 }
-/** SASL credentials: Kafka's name of the mechanism, with either its single message or the inputs for SCRAM. */
+/**
+ * SASL credentials: Kafka's name of the mechanism, plus the one message to send (PLAIN, OAUTHBEARER) or the inputs for
+ * SCRAM.
+ */
 type SaslSecret = {
   readonly mechanism: string;
 } & ({
@@ -137,7 +140,10 @@ interface Net {
 }
 type Dialler = Pick<Net, 'dial'>;
 interface TlsDialler extends Dialler {
-  /** The options with the contents of files in place of their paths. It is the same object until a file changes. */
+  /**
+   * Returns the options, with each file path replaced by the file's contents. Returns the same object until a file
+   * changes.
+   */
   options(): TlsOptions;
 }
 /** PEM text, the path of a file with PEM or DER in it, or the bytes of such a file. */
@@ -411,9 +417,9 @@ interface ServedBy {
   readonly controller?:
   /** The controller that received the request. */
   'any-controller' |
-  /** Its replica of the metadata log. */
+  /** The controller's replica of the metadata log. */
   'quorum' |
-  /** Decided on the newest metadata. Other controllers answer NOT_CONTROLLER. */
+  /** The active controller, which decides on the newest metadata. Other controllers answer NOT_CONTROLLER. */
   'active-controller';
 }
 /** Kinds of ports: brokers serve clients and each other, controllers serve the quorum and the brokers. */
@@ -2438,10 +2444,10 @@ declare class LateAnswer<T> {
 declare const NO_RESPONSE: unique symbol;
 type NoResponse = typeof NO_RESPONSE;
 type HandlerResult<N extends ApiName> = ResponseInputOf<N> | NoResponse;
-type Handler<N extends ApiName, Context> = (request: RequestOf<N>, context: Context) => HandlerResult<N> | LateAnswer<HandlerResult<N>> | Promise<HandlerResult<N>>;
+type Handler$1<N extends ApiName, Context> = (request: RequestOf<N>, context: Context) => HandlerResult<N> | LateAnswer<HandlerResult<N>> | Promise<HandlerResult<N>>;
 declare const recordTypes: unique symbol;
 interface RecordSchema<Name extends string = string, Value = unknown, Input = unknown, KeyFields = unknown> {
-  /** Key of a metadata record, type of a control record or of a coordinator's. */
+  /** The record's number: the key of a metadata record, or the type of a control record or coordinator record. */
   readonly key: number;
   readonly name: Name;
   readonly versions: VersionRange;
@@ -2757,7 +2763,7 @@ interface ClientOptions {
   /** How connections are opened; default: over `env.net`. For tests and tunnels. */
   readonly dial?: Dial | undefined;
 }
-/** `ClientOptions` with the defaults filled in, and without secrets: clients can be printed. */
+/** `ClientOptions` with the defaults filled in. Secrets are left out, because applications may print a client. */
 type ResolvedClientOptions = { readonly [Key in Exclude<keyof ClientOptions, 'bootstrap' | 'env' | 'dial' | 'tls' | 'ssl' | 'sasl' | 'log'>]-?: NonNullable<ClientOptions[Key]>; };
 /** What every asynchronous call of the clients accepts. */
 interface CallOptions {
@@ -3162,7 +3168,7 @@ interface ReplicaDescription extends TopicPartition {
 interface ReplicaCompaction {
   /** Size of the segments that hold anything written since the last compaction. The last segment is never compacted. */
   readonly dirtyBytes: number;
-  /** When it was last compacted, in ms since 1970; null: never. */
+  /** When the replica was last compacted, in ms since 1970; null if it never was. */
   readonly compactedAt: number | null;
   /** Why compaction fails, such as a damaged segment or a full disk; null if it works. */
   readonly fault: string | null;
@@ -3328,7 +3334,10 @@ interface ValidateOptions extends CallOptions {
   readonly validateOnly?: boolean | undefined;
 }
 interface CreateTopicsOptions extends ValidateOptions {
-  /** A topic that exists is no error. It stays as it is, and is left out of the result. Default false. */
+  /**
+   * If true, a topic that already exists causes no error. It stays unchanged, and is left out of the result. Default
+   * false.
+   */
   readonly ifNotExists?: boolean | undefined;
 }
 interface DescribeConfigsOptions extends CallOptions {
@@ -3636,8 +3645,8 @@ declare class MessagingTracer {
   /** The parent is the active span. If there is none, a forwarded record stays in the trace that its headers name. */
   startSend(topic: string, headers: readonly Header[], facts?: SpanFacts): MessagingSpan;
   /**
-   * The parent is the span that the headers name. It is never the active span, or a consumer loop would extend that
-   * trace for days.
+   * The parent is the span that the headers name. The active span is never used as the parent, because a consumer loop
+   * would then extend one trace for days.
    * @param linked the headers of a batch's messages; the new span links to the spans that they name
    */
   startProcess(topic: string, headers: readonly Header[], facts: SpanFacts, linked?: readonly (readonly Header[])[]): MessagingSpan;
@@ -3699,8 +3708,8 @@ export declare function uuid(): Serde<string>;
 export declare function nullable<Out, In>(inner: Serde<Out, In>): Serde<Out | null, In | null>;
 interface JsonOptions {
   /**
-   * Consumers always wait for the validator. Set it for a schema that is asynchronous for some values only. Default: consumers
-   * find out from their first batch with a valid record.
+   * If true, consumers always await the validator. Set it for a schema that is asynchronous for only some values. By
+   * default, consumers detect an asynchronous schema from their first batch with a valid record.
    */
   readonly async?: boolean | undefined;
 }
@@ -3963,8 +3972,9 @@ interface ReadOptions {
   readonly from: Position | PartitionOffsets;
   /**
    * Where each partition stops, looked up when reading starts. Iteration ends once all partitions have stopped.
-   * Default: never; the reader waits for new records. If a partition loses its last records meanwhile, as an
-   * unreplicated one can with `log.flush.policy=os`, it stops at its new end. An explicit offset is still waited for.
+   * Default: never; the reader waits for new records. If a partition loses its last records meanwhile, reading stops at
+   * its new end. That can happen to an unreplicated partition with `log.flush.policy=os`. If `until` is an explicit
+   * offset, the reader still waits for that offset.
    */
   readonly until?: Position | undefined;
   /** Reads only these partitions, of a single topic. Default: all; partitions added later are read from their beginning. */
@@ -3974,7 +3984,10 @@ interface ReadOptions {
    * beginning unless `from` is an offset or a time. `error`: iteration throws after `unknownTopicTimeoutMs`.
    */
   readonly missingTopic?: MissingTopic | undefined;
-  /** If a loop exits during a message: with `done`, the default, a new loop continues after it; `again` redelivers it. */
+  /**
+   * What happens to the current message if a loop exits. `done`, the default: a new loop continues after that message.
+   * `again`: the message is delivered again.
+   */
   readonly unfinished?: Unfinished | undefined;
   /** Aborting makes iteration throw the signal's reason. */
   readonly signal?: AbortSignal | undefined;
@@ -4237,7 +4250,7 @@ declare class PartitionCursor {
   leaderEpoch: LeaderEpoch;
   /** A token for the look-up or fetch in flight; null if another may start. */
   request: object | null;
-  /** A shared look-up with this partition timed out, so its start is looked up separately. */
+  /** True if a look-up of several partitions, including this one, timed out. Its start is then looked up separately. */
   isSlow: boolean;
   /** Sequence number of the last fetch in which this partition came first. */
   lastTurn: number;
@@ -4272,8 +4285,9 @@ declare class PartitionCursor {
   /** @returns whether the new end is lower than the known one, which means that records were lost */
   onUntil(offset: number): boolean;
   /**
-   * Looks up the end again if everything was fetched without reaching it: the log may have lost records since the first
-   * look-up. An end given as an offset may lie ahead of the log, so it is waited for instead.
+   * Schedules a new look-up of the stop offset if all records were fetched without reaching it. The log may have lost
+   * records since the first look-up. If `until` is an explicit offset, the log may not have reached it yet, so the
+   * reader waits instead.
    */
   askForEndAgain(): void;
   onFetched(nextOffset: number, lastEpoch: LeaderEpoch): void;
@@ -4307,7 +4321,9 @@ declare class PartitionCursor {
   onSuccess(): void;
   /** Cancels the backoff if the leader has changed since the failed fetch. */
   onLeader(leader: NodeId, leaderEpoch: LeaderEpoch, nowMs: number): void;
-  /** Called before a retry. Time in which no retry was attempted does not count as time spent failing. */
+  /**
+   * Called before a retry. Time without any retry, such as a pause, does not count toward the time limit for failures.
+   */
   onRetry(nowMs: number): void;
   onFailure(nowMs: number): void;
 }
@@ -4416,7 +4432,7 @@ export declare class MessageBatch<Key, Value, Name extends string = string> impl
   [Symbol.iterator](): Iterator<Message<Key, Value, Name>, undefined>;
 }
 interface ReaderStatus {
-  /** When a broker last answered a fetch, or the coordinator a request; null: never. */
+  /** When a broker last answered a fetch, or the coordinator last answered a request; null before the first answer. */
   readonly lastAnswerAt: number | null;
   /** The same as `lag()`. */
   readonly lag: number | null;
@@ -4430,7 +4446,7 @@ interface GroupReaderStatus extends ReaderStatus {
   readonly joined: boolean;
   /** Null while the member has no id. */
   readonly memberId: string | null;
-  /** When the group last stored offsets of this member; null: never. */
+  /** When the group last stored offsets of this member; null before the first commit. */
   readonly lastCommitAt: number | null;
 }
 interface ReaderWait {
@@ -4450,7 +4466,10 @@ interface ReaderReset {
   readonly to: 'earliest' | 'latest' | number;
 }
 type AnyBatch = OpenBatch<unknown, unknown>;
-/** One loop's message or batch. It is written for each message, so it has plain fields and no methods. */
+/**
+ * The message or batch that one loop is working on. It is updated for each message, so it has plain fields and no
+ * methods.
+ */
 interface Hand {
   /** The batch of the message that the loop is working on; null if it has none. */
   batch: AnyBatch | null;
@@ -4482,7 +4501,10 @@ declare class MessagesInHand {
   constructor(options: InHandOptions);
   /** Whether at least one loop has started, and all loops have exited. */
   get isLeft(): boolean;
-  /** The position of the message or batch in hand; null if the loop holds nothing, or if there are several loops. */
+  /**
+   * The position of the message or batch that the only loop is working on; null if it has none, or if there are several
+   * loops.
+   */
   get only(): (TopicPartition & {
     readonly endOffset: number;
     readonly signal: AbortSignal | undefined;
@@ -4679,7 +4701,10 @@ interface MemberDriverOptions {
   readonly patience: Patience;
   readonly lane: string;
 }
-/** A position to commit. `signal` identifies the ownership under which the message was delivered, if known. */
+/**
+ * A position to commit. `signal` is the message's own signal, if known. It identifies the period in which the member
+ * owned the partition.
+ */
 interface CommitTarget extends TopicPartition {
   readonly endOffset: number;
   readonly signal: AbortSignal | undefined;
@@ -4698,8 +4723,8 @@ declare class MemberDriver implements PartitionSource {
   onOtherTopic(): void;
   onProgress(): void;
   /**
-   * Yields to a later subscription of the same consumer if the loop here has exited. Otherwise the later one would wait
-   * forever for these partitions.
+   * Gives way to a later subscription to the same topics by the same consumer, if this reader's loops have exited.
+   * Otherwise the later subscription would wait forever for this member's partitions.
    * @returns whether the caller should close this member; if so, iterating again throws
    */
   giveWay(later: MemberDriver): boolean;
@@ -4725,7 +4750,7 @@ interface GroupReaderOptions {
  * Iterate over it for messages, or over `batches()`; several loops share the work. A message counts as processed when
  * its loop asks for the next one. If a loop exits by `break` or an error, its message goes to another loop if there is
  * one. Otherwise it stays uncommitted, and `unfinished` says whether a later loop gets it again. The member keeps its
- * partitions until it is closed, or until its consumer subscribes to the topic again.
+ * partitions until it is closed, or until the same consumer subscribes to the topic again.
  *
  * Joining happens with the first request for a message. Iteration ends when the reader is closed or its signal aborts.
  *
@@ -4750,9 +4775,9 @@ export declare class GroupReader<Key, Value, Item = Message<Key, Value>, Batch =
   [Symbol.asyncIterator](): AsyncIterator<Item>;
   /**
    * Commits everything handed out so far, including the current message. With `upTo`, commits only that partition, up
-   * to and including that message or batch. Resolves when the group has stored the commit. With several loops, it never
-   * passes a message that another loop has not finished: the rest follows when that loop is done. Without `upTo`, a
-   * batch that is being read counts up to the last message taken out of it.
+   * to and including that message or batch. Resolves when the group has stored the commit. With several loops, the
+   * commit stops before a message that another loop has not finished. The rest is committed when that loop is done.
+   * Without `upTo`, a batch that is being read counts up to the last message taken out of it.
    *
    * @throws MillraceError `PARTITION_LOST` if this member no longer has the partition; after any other error, the
    * member still has the partition
@@ -4930,6 +4955,108 @@ export declare class Consumer {
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
+/** Where a message was first stored. */
+interface Origin extends TopicPartition {
+  readonly offset: number;
+}
+/** What a copy says about its message and the last failure. */
+interface Failure {
+  readonly origin: Origin;
+  /** The original record's timestamp; null if another program wrote the copy without one. */
+  readonly timestamp: number | null;
+  readonly group: string;
+  /** How many attempts have failed. */
+  readonly deliveryCount: number;
+  /** How many retry topics the message was sent to. */
+  readonly delayCount: number;
+  /** The error's message. */
+  readonly message: string;
+  /** The error's name, such as `TypeError`. */
+  readonly exception: string;
+  readonly stacktrace: string;
+}
+/**
+ * Splits the headers of a dead letter, or of a record in a retry topic.
+ *
+ * @returns the failure, and the record's own headers. The failure is null if the headers don't name an origin.
+ */
+export declare function readFailure(all: readonly MessageHeader[]): {
+  readonly failure: Failure | null;
+  readonly headers: MessageHeader[];
+};
+/** The default topic for a group's dead letters. */
+export declare function deadLetterTopic(group: string): string;
+/** The topic in which a group's messages wait for this long. With 0, it is the topic for redriven dead letters. */
+export declare function retryTopic(group: string, delayMs: number): string;
+/** Returning or resolving is success. Throwing or rejecting is failure. */
+type Handler<Key, Value, Item = Message<Key, Value>> = (message: Item, attempt: Attempt) => unknown;
+/** The messages may come from several partitions. Those of one order key are in the order of their offsets. */
+type BatchHandler<Key, Value, Item = Message<Key, Value>> = (messages: Item[], attempt: BatchAttempt) => unknown;
+interface BatchAttempt {
+  /** Counts from 1, and goes on counting through retry topics. Each half of a failed batch starts again. */
+  readonly number: number;
+  /**
+   * Aborts after `timeoutMs`, after `drainMs` of a handover or a close, and when the partition is lost. Pass it to slow
+   * calls: an attempt keeps its order key and its place until its promise settles.
+   */
+  readonly signal: AbortSignal;
+}
+interface Attempt extends BatchAttempt {
+  /** Where the message was first stored. It stays the same through retries and redrives, so it can identify the work. */
+  readonly origin: Origin;
+}
+/** `dead-letter` writes the message to the topic `dlq.GROUP`, and `{ deadLetter }` to the topic of that name. */
+type Disposal = 'skip' | 'dead-letter' | {
+  readonly deadLetter: string;
+};
+interface RetryOptions {
+  /** Attempts in place, including the first. Meanwhile only the message's order key waits. Default 3. */
+  readonly attempts?: number | undefined;
+  /** The wait before the second attempt; doubles, with jitter. Default 200. */
+  readonly backoffMs?: number | undefined;
+  /** The longest wait between attempts in place. Default 30,000. */
+  readonly backoffMaxMs?: number | undefined;
+  /** Whether an error is worth another attempt. Default: every error but a `SerdeError`, which is never retried. */
+  readonly when?: ((error: unknown) => boolean) | undefined;
+  /**
+   * After the attempts in place, each delay gives one more attempt through the topic `retry.GROUP.DELAY`. Later messages
+   * of the same key don't wait for it, so this gives up their order. Default: none.
+   */
+  readonly delaysMs?: readonly number[] | undefined;
+}
+interface HandlerOptions {
+  /** How many attempts run at once. A message that waits for a retry takes no place. Default 1. */
+  readonly concurrency?: number | undefined;
+  /** Aborts an attempt's `signal` after this long. Default: no limit. */
+  readonly timeoutMs?: number | undefined;
+  readonly retry?: RetryOptions | undefined;
+  /** How long a handover or a close waits for the messages that it has to finish. Default 25,000. */
+  readonly drainMs?: number | undefined;
+}
+interface RunOptions<Key, Value, Item = Message<Key, Value>> extends HandlerOptions, Omit<SubscribeOptions, 'commit' | 'autoCommit' | 'unfinished'> {
+  /**
+   * Which messages of a partition run one after another, by offset: all of them (`partition`, the default), those with
+   * the same bytes as their `key`, those for which the function returns the same value, or `none`. A message without a
+   * key has no order, and neither has one for which the function returns null.
+   */
+  readonly order?: 'partition' | 'key' | 'none' | ((message: Item) => string | number | null) | undefined;
+  /**
+   * What happens to a message when its retries are used up. `stop`, the default, ends the run and rejects `done`; the
+   * message stays uncommitted.
+   */
+  readonly onFailure?: 'stop' | Disposal | undefined;
+  /**
+   * How many messages of a partition may be begun, counted from its first unfinished one. After a crash, the finished
+   * ones among them come again. Default 10,000.
+   */
+  readonly aheadMax?: number | undefined;
+}
+interface RunBatchesOptions<Key, Value, Item = Message<Key, Value>> extends RunOptions<Key, Value, Item> {
+  /** The most messages in one batch. Default 500. */
+  readonly batchSize?: number | undefined;
+  /** How long a batch that is not full waits for more messages. Default 100. */
+  readonly batchWaitMs?: number | undefined;
+}
 /**
  * An object, a `Map`, the Fetch API's `Headers`, or the headers of a consumed message. To use a name more than once,
  * pass a list.
@@ -4948,10 +5075,12 @@ interface RecordFields<Value> {
   /** Overrules the partitioner. */
   readonly partition?: number | undefined;
   /**
-   * Milliseconds since 1970 or a `Date`. Topics may store the broker's time instead. Default: now. Records in quick
-   * succession share one clock reading: up to 17 from a synchronous iterable in `sendMany`, and up to 16 after more
-   * than 128 `send` calls in a millisecond. So after slow synchronous work, a few records can carry the time from
-   * before it. No reading outlives an `await`.
+   * Milliseconds since 1970 or a `Date`. Topics may store the broker's time instead. Default: now.
+   *
+   * Records that are sent in quick succession share one clock reading. In `sendMany`, up to 17 records of a synchronous
+   * iterable share one. With `send`, up to 16 records do, once there were more than 128 calls in a millisecond. So
+   * after slow synchronous work, a few records can carry a time from before that work. The clock is always read again
+   * after an `await`.
    */
   readonly timestamp?: number | Date | undefined;
 }
@@ -5049,9 +5178,9 @@ interface ProducerOptions extends ClientOptions, TracingOptions {
   /** Requests in flight per broker. Default 5. One partition has at most 5 in flight, and 1 without idempotence. */
   readonly inFlightMax?: number | undefined;
   /**
-   * Time from a batch's first record to giving up on the batch, retries included, so its later records get less, as in
-   * Kafka. No try starts after that, but a try in flight
-   * gets up to `requestTimeoutMs` to finish. Default 120,000.
+   * Time limit for delivering a batch, retries included. As in Kafka, it counts from the batch's first record, so later
+   * records get less time. No try starts after the limit, but a try in flight gets up to `requestTimeoutMs` to finish.
+   * Default 120,000.
    */
   readonly deliveryTimeoutMs?: number | undefined;
   /** `none` (default), `gzip`, `snappy`, `lz4` or `zstd`. `zstd` is the best choice for text and JSON. */
@@ -5478,7 +5607,7 @@ declare const raftApis: {
 };
 type RaftApi = (typeof raftApis)[keyof typeof raftApis];
 type QuorumApi = RaftApi | 'DescribeQuorum';
-type QuorumHandlers = { readonly [N in QuorumApi]: Handler<N, RequestContext>; };
+type QuorumHandlers = { readonly [N in QuorumApi]: Handler$1<N, RequestContext>; };
 declare class MetadataQuorum {
   #private;
   /** Request handlers for the controller listener. */
@@ -5648,4 +5777,4 @@ export declare function startServer(options: ServerOptions): Promise<RunningServ
  * ```
  */
 export declare function startEmbeddedServer(options?: ServerOptions): Promise<RunningServer>;
-export type { Acks, Assignment, AssignorName, BatchOf, BearerToken, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CreateTopicsOptions, CreatedTopic, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, ElectionOutcome, ElectionType, EncodedField, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOptions, GroupReaderStatus, HeaderEntry, HeaderValue, HeadersInput, IsolationLevel, Logger, MessageHeader, MessageOf, MissingTopic, NewPartitions, NewTopic, NewVoter, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, Position, ProducerOptions, ProducerRecord, QuorumDescription, QuorumEndpoint, QuorumReplica, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StoredRange, SubscribeOptions, TableChange, TableOptions, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Unfinished, ValidateOptions, VoterKey };
+export type { Acks, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CreateTopicsOptions, CreatedTopic, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, IsolationLevel, Logger, MessageHeader, MessageOf, MissingTopic, NewPartitions, NewTopic, NewVoter, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, Position, ProducerOptions, ProducerRecord, QuorumDescription, QuorumEndpoint, QuorumReplica, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StoredRange, SubscribeOptions, TableChange, TableOptions, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Unfinished, ValidateOptions, VoterKey };
