@@ -40,15 +40,18 @@ export interface ClientOptions {
    */
   readonly noControllerTimeoutMs?: number | undefined
   /**
-   * How long to retry calls while no broker has ever answered this client, as with a wrong address. Once a broker has
-   * answered, calls use their whole time limit. Default 5,000; raise it for programs that start before their brokers.
+   * How long to retry calls if no broker has ever answered this client, for example because the address is wrong. Once
+   * a broker has answered, calls use their whole time limit. Default 5,000; raise it for programs that start before
+   * their brokers.
    */
   readonly noBrokerTimeoutMs?: number | undefined
-  /** Wait before the first retry; doubles, with jitter. Default 50. */
+  /** Pause before the first retry. It doubles with each retry, with jitter. Default 50. */
   readonly retryBackoffMs?: number | undefined
   /** Longest wait between retries. Default 1,000. */
   readonly retryBackoffMaxMs?: number | undefined
-  /** Wait before a broker that could not be reached is dialled again; doubles, with jitter. Default 50. */
+  /**
+   * Pause before the client dials an unreachable broker again. It doubles with each attempt, with jitter. Default 50.
+   */
   readonly reconnectBackoffMs?: number | undefined
   /** Longest wait between dials. Default 1,000. */
   readonly reconnectBackoffMaxMs?: number | undefined

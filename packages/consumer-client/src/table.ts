@@ -14,7 +14,7 @@ import { OffsetOutOfRangeError } from './errors.ts'
 export type TableTopic<Key, Value, KeyInput> = Topic<Key, Value, KeyInput, never>
 
 export interface TableOptions {
-  /** Aborting ends the table's updates, as `close` does; what it holds stays. */
+  /** Aborting ends the table's updates, as `close` does. The table keeps its current contents. */
   readonly signal?: AbortSignal | undefined
 }
 

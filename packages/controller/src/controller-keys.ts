@@ -7,13 +7,13 @@ export const controllerArea = configArea(
       default: 1,
       min: 1,
       max: INT_MAX,
-      text: "Default number of partitions of a new topic. The active controller's value applies; for automatically created topics the broker's value does, if it is set.",
+      text: "Default number of partitions of a new topic. Normally the value on the active controller applies. For a topic that a broker creates automatically, that broker\'s value applies if it is set.",
     }),
     'default.replication.factor': intKey({
       default: 1,
       min: 1,
       max: 32_767,
-      text: 'Default number of replicas of a new topic, chosen like `num.partitions`. `millrace dev` and `docker/compose.yaml` set it to 3, and `min.insync.replicas` to 2, if there are enough brokers.',
+      text: 'Default number of replicas of a new topic. As with `num.partitions`, the value on the active controller normally applies. `millrace dev` and `docker/compose.yaml` set it to 3, and `min.insync.replicas` to 2, if there are enough brokers.',
     }),
     'max.partitions.per.request': intKey({
       default: 10_000,

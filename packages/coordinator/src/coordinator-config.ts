@@ -52,7 +52,7 @@ export const groupCoordinatorArea = configArea(
       default: 134_217_728,
       min: 1_048_576,
       unit: 'bytes',
-      text: 'Memory that the groups in one partition of `__consumer_offsets` may take. Beyond it, new groups are refused, and so is the first commit for a partition. (ours)',
+      text: 'Memory that the groups in one partition of `__consumer_offsets` may take. Beyond it, new groups are refused. So are commits for partitions in which the group has no offset yet. (ours)',
     }),
   },
   (values) => ({

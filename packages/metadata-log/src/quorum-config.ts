@@ -44,14 +44,14 @@ export const quorumArea = configArea(
       default: 20_971_520,
       min: 1,
       unit: 'bytes',
-      text: 'Bytes of the metadata log after which a snapshot is written.',
+      text: 'A snapshot is written once the metadata log has grown by this many bytes since the last snapshot.',
     }),
     'metadata.log.max.snapshot.interval.ms': longKey({
       default: 3_600_000,
       min: 1000,
       max: INT_MAX,
       unit: 'ms',
-      text: 'Longest time between two snapshots while there is anything new.',
+      text: 'Longest time between two snapshots, as long as the metadata log has new records.',
     }),
     'metadata.log.segment.bytes': intKey({
       default: 1_073_741_824,

@@ -47,7 +47,7 @@ export const serverLimitsArea = configArea(
       default: 134_217_728,
       min: 65_536,
       unit: 'bytes',
-      text: 'Most bytes of partly received requests per shard. Above this limit, connections are not read until other requests are complete.',
+      text: 'Most bytes of partly received requests per shard. Above this limit, the shard pauses reading from connections until other requests have arrived completely.',
     }),
     'connection.requests.max': intKey({
       default: 256,
@@ -59,7 +59,7 @@ export const serverLimitsArea = configArea(
       default: 16_777_216,
       min: 65_536,
       unit: 'bytes',
-      text: 'Most bytes of unanswered Produce requests on one connection. Above this limit, the broker stops reading from the connection. This keeps a producer with `acks=all` from running ahead of the followers. While a shard holds four times this limit, each connection gets a sixteenth of the limit. (ours)',
+      text: 'Most bytes of unanswered Produce requests on one connection. Above this limit, the broker stops reading from the connection. This keeps a producer with `acks=all` from running ahead of the followers. If all connections of a shard together hold four times this limit, the limit for each connection drops to a sixteenth. (ours)',
     }),
     'connection.output.max.bytes': intKey({
       default: 8_388_608,

@@ -46,8 +46,9 @@ export interface ProducerOptions extends ClientOptions, TracingOptions {
   /** `none` (default), `gzip`, `snappy`, `lz4` or `zstd`. `zstd` is the best choice for text and JSON. */
   readonly compression?: Compression | undefined
   /**
-   * Chooses the partition of a record that names none. `default`: by key, as Kafka's Java client does; records without a key fill a
-   * batch for one partition after the other. `round-robin` ignores keys. A function gets `{ topic, key, value, partitionCount }`.
+   * Chooses the partition of a record that names none. `default`: by key, as Kafka's Java client does; records without
+   * a key go to one partition until its batch is full, and then to another. `round-robin` ignores keys. A function gets
+   * `{ topic, key, value, partitionCount }`.
    */
   readonly partitioner?: PartitionerOption | undefined
 }

@@ -8,7 +8,7 @@ export const replicationArea = configArea(
       min: 1,
       max: INT_MAX,
       unit: 'ms',
-      text: 'A follower leaves the ISR if it lacks a record that the leader has had for this long, or as soon as its broker is fenced.',
+      text: 'A follower leaves the ISR if it has not copied a record within this time after the leader got it. A follower on a fenced broker leaves the ISR at once.',
     }),
   },
   (values) => ({

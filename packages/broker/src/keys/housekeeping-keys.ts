@@ -13,7 +13,7 @@ export const housekeepingArea = configArea(
       default: 60_000,
       min: 1,
       unit: 'ms',
-      text: 'How often recovery points and log start offsets are written down. After a crash, the log is scanned from its recovery point, and damage in that part is treated as a torn write. Both are written together with high watermarks, at the shorter of the two intervals.',
+      text: 'How often recovery points and log start offsets are written down. After a crash, the log is scanned from its recovery point, and damage in that part is treated as a torn write. Recovery points, log start offsets and high watermarks are written together, so `replica.high.watermark.checkpoint.interval.ms` applies if it is shorter.',
     }),
     'replica.high.watermark.checkpoint.interval.ms': longKey({
       default: 5000,
@@ -34,7 +34,7 @@ export const housekeepingArea = configArea(
       min: 2 ** 20,
       max: INT_MAX,
       unit: 'bytes',
-      text: 'Memory for the keys of the log that is compacted: 30 bytes each. A log with more new keys takes several runs.',
+      text: 'Memory for the keys of the log that is being compacted. Each key takes 30 bytes. If the new keys of a log do not fit, its compaction takes several runs.',
     }),
     'log.cleaner.io.max.bytes.per.second': doubleKey({
       default: Number.MAX_VALUE,

@@ -31,14 +31,14 @@ export const membershipArea = configArea(
       min: 1,
       max: INT_MAX,
       unit: 'ms',
-      text: 'Longest time for which a broker keeps a request that only the active controller can answer, whatever the client asks for.',
+      text: 'Longest time that a broker waits for the answer to a request that it forwards to the active controller. This limit applies even if the client asks for a longer timeout.',
     }),
     'controller.wait.timeout.ms': intKey({
       default: 5000,
       min: 0,
       max: INT_MAX,
       unit: 'ms',
-      text: 'How long a broker keeps a request for the controller while no controller is active, as in an election, before it answers NOT_CONTROLLER. (ours)',
+      text: 'How long a request for the controller waits at a broker while no controller is active, as in an election. After this time the broker answers NOT_CONTROLLER. (ours)',
     }),
     'controller.retry.backoff.ms': intKey({
       default: 20,
@@ -52,7 +52,7 @@ export const membershipArea = configArea(
       min: 1,
       max: DAY_MS,
       unit: 'ms',
-      text: 'Upper limit of that doubling pause. (ours)',
+      text: 'Longest pause between two attempts to reach the active controller. (ours)',
     }),
   },
   (values) => ({

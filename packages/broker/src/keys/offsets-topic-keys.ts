@@ -7,24 +7,24 @@ export const offsetsTopicArea = configArea(
       default: 5000,
       min: 1,
       unit: 'ms',
-      text: "How long an answer to a group's member waits for the group's records to be replicated.",
+      text: "How long the coordinator waits for a group\'s records to be replicated before it answers a member.",
     }),
     'offsets.topic.num.partitions': intKey({
       default: 50,
       min: 1,
-      text: 'Partitions of `__consumer_offsets`, which keeps groups and their committed offsets. Applies when the topic is created, for the first consumer of a cluster.',
+      text: "Partitions of `__consumer_offsets`, which keeps groups and their committed offsets. The value is used once, when the cluster's first consumer causes that topic to be created.",
     }),
     'offsets.topic.replication.factor': intKey({
       default: 3,
       min: 1,
       max: 32_767,
-      text: 'Replicas of `__consumer_offsets`. A cluster with fewer brokers begins with as many as it has.',
+      text: 'Replicas of `__consumer_offsets`. If the cluster has fewer brokers than this, the topic starts with one replica on each broker.',
     }),
     'offsets.topic.segment.bytes': intKey({
       default: 104_857_600,
       min: 1024 * 1024,
       unit: 'bytes',
-      text: 'Size of a segment of `__consumer_offsets` when that is created.',
+      text: 'Size of a segment of `__consumer_offsets`. The value is used when that topic is created.',
     }),
   },
   (values) => ({

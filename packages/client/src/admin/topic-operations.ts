@@ -19,7 +19,10 @@ export interface NewTopic {
   readonly partitions?: number | undefined
   /** Default: the cluster's `default.replication.factor`. */
   readonly replicationFactor?: number | undefined
-  /** Brokers by partition, the preferred leader first, in place of `partitions` and `replicationFactor`. */
+  /**
+   * The broker ids for each partition, with the preferred leader first. Use it in place of `partitions` and
+   * `replicationFactor`.
+   */
   readonly assignments?: readonly (readonly number[])[] | undefined
   /** Topic configs by Kafka's names, such as `{ 'retention.ms': '86400000' }`. */
   readonly configs?: Readonly<Record<string, string | null>> | undefined

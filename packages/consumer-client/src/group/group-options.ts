@@ -32,7 +32,9 @@ export interface GroupOptions {
    * name their strategies: many default to `range` and `roundrobin`.
    */
   readonly assignors?: readonly AssignorName[] | undefined
-  /** Interval between commits of processed messages. Giving up a partition also commits. Default 5,000. */
+  /**
+   * How often processed messages are committed. The member also commits when it gives up a partition. Default 5,000.
+   */
   readonly commitIntervalMs?: number | undefined
   /** `false` makes `commit: 'manual'` the default of `subscribe`. Default true. */
   readonly autoCommit?: boolean | undefined
@@ -53,7 +55,8 @@ export interface SubscribeOptions {
   readonly autoCommit?: boolean | undefined
   /**
    * What happens to a loop's current message when the loop exits by `break` or by an error. `done`, the default: it
-   * counts as processed once a new loop on this reader continues after it. `again`: the new loop gets it again.
+   * counts as processed as soon as a new loop on this reader asks for the next message. `again`: the new loop gets it
+   * again.
    */
   readonly unfinished?: Unfinished | undefined
   /** Aborting ends the loop after the current message, commits what was processed, and leaves the group at once. */
@@ -61,8 +64,8 @@ export interface SubscribeOptions {
   /** Called when this member gets these partitions. */
   readonly onAssigned?: ((partitions: readonly TopicPartition[]) => void | Promise<void>) | undefined
   /**
-   * Called before these partitions go to another member. Their current messages are processed, and no more of them are
-   * delivered. The member commits after the callback has finished.
+   * Called before these partitions go to another member. By then the loop has finished their current messages, and it
+   * gets no more messages from them. The member commits after the callback has finished.
    */
   readonly onRevoked?: ((partitions: readonly TopicPartition[]) => void | Promise<void>) | undefined
   /** Called when these partitions may already belong to another member, because this one was silent for too long. */

@@ -31,14 +31,14 @@ export const topicConfigKeys = {
   'compression.type': enumKey({
     default: 'producer',
     values: ['uncompressed', 'zstd', 'lz4', 'snappy', 'gzip', 'producer'],
-    text: "Batches are always kept as their producer compressed them, which is 'producer'; other values are stored without effect.",
+    text: "The broker always keeps batches as their producer compressed them, which is what \'producer\' means. Other values are accepted, but have no effect.",
   }),
   'compression.zstd.level': intKey({ default: 3, min: -131_072, max: 22, text: NO_EFFECT }),
   'delete.retention.ms': longKey({
     default: DAY_MS,
     min: 0,
     unit: 'ms',
-    text: 'How long a tombstone stays readable in a compacted topic after the records that it deletes are gone. A tombstone is a record without a value; it deletes its key. It also stays while a replica is out of sync.',
+    text: 'How long a tombstone stays readable in a compacted topic after the records that it deletes are gone. A tombstone is a record without a value; it deletes its key. A tombstone stays longer while a replica is out of sync.',
   }),
   'file.delete.delay.ms': longKey({
     default: 60_000,
@@ -61,7 +61,7 @@ export const topicConfigKeys = {
   'flush.policy': enumKey({
     default: 'commit',
     values: ['commit', 'interval', 'os'],
-    text: 'When a record counts as stored. commit: acks=all is answered after it is on disk. interval: disks are flushed in the background. os: the operating system decides, as in Kafka. Not known to Kafka.',
+    text: 'When a record counts as stored. commit: acks=all is answered after it is on disk. interval: disks are flushed in the background. os: the operating system decides, as in Kafka. Kafka does not have this key.',
   }),
   'follower.replication.throttled.replicas': throttledReplicasKey(
     'follower',
@@ -125,7 +125,7 @@ export const topicConfigKeys = {
     default: 1,
     min: 1,
     unit: 'count',
-    text: 'In-sync replicas that must have a record before acks=all is answered; with fewer in sync, such produce requests are refused.',
+    text: 'How many in-sync replicas must have a record before a request with acks=all is answered. If fewer replicas are in sync, such requests are refused.',
   }),
   preallocate: booleanKey({ default: false, text: NO_EFFECT }),
   'remote.log.copy.disable': booleanKey({ default: false, text: NO_TIERS }),
@@ -167,7 +167,7 @@ export const topicConfigKeys = {
   }),
   'unclean.leader.election.enable': booleanKey({
     default: false,
-    text: 'Whether a replica that is not in sync may become leader when no other is left, which loses records. No effect while topics have one replica.',
+    text: 'Whether a replica that is not in sync may become leader when no in-sync replica is left. Such an election loses records. The key has no effect on topics with one replica.',
   }),
 } as const satisfies ConfigKeys
 

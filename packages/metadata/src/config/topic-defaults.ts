@@ -55,7 +55,7 @@ const declarations: ReadonlyMap<string, readonly SynonymDeclaration[]> = new Map
     'min.insync.replicas': [
       {
         name: 'min.insync.replicas',
-        note: 'The value that the first active controller starts with applies to the whole cluster from then on, and later changes to files are ignored. Change it at run time, for all brokers.',
+        note: 'A new cluster takes this value from the configuration of its first active controller, and ignores later changes to configuration files. To change the value, set it at run time for all brokers.',
       },
     ],
     preallocate: [{ name: 'log.preallocate' }],
@@ -112,5 +112,5 @@ function brokerKey(topicKeyName: string, chain: readonly SynonymDeclaration[], i
   }
   if (synonym.default !== undefined) return { ...key, default: synonym.default }
   if (next === undefined) return key
-  return { ...key, default: null, nullable: true, text: `${text} Not set: ${next.name}.` }
+  return { ...key, default: null, nullable: true, text: `${text} If it is not set, ${next.name} applies.` }
 }

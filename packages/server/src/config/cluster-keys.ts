@@ -10,7 +10,7 @@ export const clusterWaitsArea = configArea(
       min: 1,
       max: INT_MAX,
       unit: 'ms',
-      text: 'How long a broker that starts waits for an active controller to accept it before it gives up.',
+      text: 'How long a starting broker waits for the active controller to accept its registration. After this time the broker gives up.',
     }),
     'metadata.propagation.timeout.ms': intKey({
       default: 5000,
@@ -31,7 +31,7 @@ export const leaderBalanceArea = configArea(
   {
     'auto.leader.rebalance.enable': booleanKey({
       default: true,
-      text: 'Whether leaderships go back by themselves to the preferred replica, the first of each partition, once that is in sync again.',
+      text: "Whether the preferred replica automatically becomes the leader again once it is back in sync. The preferred replica is the first in a partition's list of replicas.",
     }),
     'leader.imbalance.check.interval.seconds': longKey({
       default: 300,
@@ -43,7 +43,7 @@ export const leaderBalanceArea = configArea(
       default: 0,
       min: 0,
       max: 100,
-      text: "Percentage of a broker's preferred partitions that other brokers may lead. Above it, the leaderships go back. By default all go back, as with Kafka 4, which has no such key any more.",
+      text: "Percentage of a broker's preferred partitions that other brokers may lead. Above this percentage, the broker gets its leaderships back. With the default of 0 it always gets them back, as in Kafka 4, which no longer has this key.",
     }),
   },
   (values) => ({

@@ -64,7 +64,7 @@ export const configSections: readonly ConfigSection[] = [
   section('Housekeeping', 'How often background maintenance runs.', brokerKeys.housekeeping),
   section(
     'Replication throttles',
-    'Bandwidth limits for replicas that are catching up (KIP-73). `millrace partition reassign --throttle` sets all of it.',
+    'Bandwidth limits for replicas that are catching up (KIP-73). `millrace partition reassign --throttle` sets all of these keys for you.',
     replicationThrottleKeys,
   ),
   section('Resources', 'Threads, memory and timeouts.', shardKeys, brokerKeys.resources),

@@ -12,7 +12,7 @@ export const identityKeys = {
     text: 'Id of this node. No other broker or controller in the cluster may have it. It is written into the data folder at the first start, and checked at every later one.',
   }),
   'cluster.id': optionalStringKey({
-    text: 'Id of the cluster, 22 characters as `kafka-storage random-uuid` prints them. If it is not set, the first start derives it from `controller.quorum.voters`, or picks a random one if there are no voters. It is then kept in the data folder. Set it if the configured voters have changed since the cluster began. (ours)',
+    text: 'Id of the cluster, 22 characters as `kafka-storage random-uuid` prints them. If it is not set, the node derives the id at its first start from `controller.quorum.voters`, or picks a random one if there are no voters. It is then kept in the data folder. Set it if the configured voters have changed since the cluster began. (ours)',
   }),
   'broker.rack': optionalStringKey({ text: 'The location of this broker, such as an availability zone.' }),
   'log.dirs': listKey({
@@ -23,7 +23,7 @@ export const identityKeys = {
     default: 4_194_304,
     min: 0,
     unit: 'bytes',
-    text: 'Space that the file `.reserve` in the data folder holds back, so that a node with a full disk can still start, follow the metadata and delete. Records never get any of it. On a small disk, the reserve is 1/32 of the free space, but at least 256 KiB. (ours)',
+    text: 'Space that the file `.reserve` in the data folder holds back, so that a node with a full disk can still start, follow the metadata log and delete data. This space is never used for records. On a small disk, the reserve is 1/32 of the free space, but at least 256 KiB. (ours)',
   }),
 }
 
@@ -31,11 +31,11 @@ export const roleKeys = {
   'process.roles': listKey({
     default: [],
     values: ['broker', 'controller'],
-    text: 'The roles of this process. Required if `controller.quorum.voters` is set. If both are empty, the process is a one-node cluster: both broker and controller.',
+    text: 'The roles of this process. Required if `controller.quorum.voters` is set. If neither key is set, the process is a one-node cluster, and acts as both broker and controller.',
   }),
   'controller.quorum.voters': listKey({
     default: [],
-    text: 'The controllers as `ID@HOST:PORT`, the same on every node. Nodes try these addresses first, and a new cluster starts with these voters. The quorum itself tracks voters that are added or removed later. List an odd number, 3 or 5. Empty: this node alone.',
+    text: 'The controllers as `ID@HOST:PORT`, the same on every node. Nodes try these addresses first, and a new cluster starts with these voters. The quorum itself tracks voters that are added or removed later. List an odd number of controllers: 3 or 5. If the list is empty, this node is the only controller.',
   }),
 }
 
@@ -46,18 +46,18 @@ export const listenerKeys = {
   }),
   'advertised.listeners': listKey({
     default: [],
-    text: 'The addresses that clients are told to connect to, by the names in `listeners`; `CONTROLLER://` is for other nodes. A client gets, for every broker, the address of the listener that it used itself. Empty: this broker gives the address that the client connected to, which is right unless addresses are translated in between. Other brokers then give the host in `listeners`, or the name of the machine if that host is a wildcard such as 0.0.0.0.',
+    text: "The addresses that clients are told to connect to, by the names in `listeners`; `CONTROLLER://` is for other nodes. A client that connects through one listener is told every broker's address for that same listener. If the key is empty, this broker advertises the address that the client connected to. That works unless addresses are translated between client and broker. Other brokers then advertise this broker under the host in its `listeners`, or the name of the machine if that host is a wildcard such as 0.0.0.0.",
   }),
   'listener.security.protocol.map': listKey({
     default: [],
-    text: 'Security protocol of listeners that are not named after one, as `NAME:PROTOCOL`. There is only PLAINTEXT yet. `CONTROLLER` is PLAINTEXT by default.',
+    text: 'Security protocol of listeners that are not named after one, as `NAME:PROTOCOL`. Only PLAINTEXT is supported so far. `CONTROLLER` is PLAINTEXT by default.',
   }),
   'inter.broker.listener.name': optionalStringKey({
-    text: 'The listener that other nodes use to reach this broker. Not set: the only one, or PLAINTEXT.',
+    text: 'The listener that other nodes use to reach this broker. If it is not set, they use the only listener, or the one named PLAINTEXT if there are several.',
   }),
   'allow.insecure': booleanKey({
     default: false,
-    text: 'Allows `listeners` that other machines can reach although nothing is encrypted and nobody has to log in. (ours)',
+    text: 'Allows `listeners` that other machines can reach. Such listeners have no encryption and no login. (ours)',
   }),
   'http.listeners': listKey({
     default: [],
@@ -74,13 +74,13 @@ export const shardKeys = {
     default: -1,
     min: -1,
     max: 1024,
-    text: 'Worker threads that own connections and partitions. -1: the number of cores minus one, but at least one. 0: none, all on the main thread. (ours)',
+    text: 'Worker threads that own connections and partitions. -1 means the number of cores minus one, but at least one. With 0, everything runs on the main thread. (ours)',
   }),
   'shard.heap.max.bytes': longKey({
     default: -1,
     min: -1,
     unit: 'bytes',
-    text: "Limit of each shard's heap, 64 MiB at least. -1: the shards share half of the container's or machine's memory, with at least 512 MiB each. Groups (with their offsets) may fill 40 % of the heap, and so may idempotent producers; together they may fill half. State that a failover would add counts too. Beyond that, new groups and producers are refused. With `shards=0` Node's `--max-old-space-size` counts instead. (ours)",
+    text: "Limit of each shard's heap, 64 MiB at least. -1: the shards share half of the container's or machine's memory, with at least 512 MiB each. Groups (with their offsets) may fill 40 % of the heap, and so may idempotent producers; together they may fill half. These shares include the state that the shard would take over in a failover. When a share is full, new groups and producers are refused. With `shards=0` Node's `--max-old-space-size` counts instead. (ours)",
   }),
 }
 

@@ -63,12 +63,12 @@ export const trafficMetrics = {
   ),
   replicationBytesIn: counter(
     'kafka_server_brokertopicmetrics_replicationbytesin_total',
-    'Bytes that followers here got from their leaders.',
+    'Bytes that followers on this broker got from their leaders.',
     TOPIC,
   ),
   replicationBytesOut: counter(
     'kafka_server_brokertopicmetrics_replicationbytesout_total',
-    'Bytes that leaders here sent to followers.',
+    'Bytes that leaders on this broker sent to followers.',
     TOPIC,
   ),
 } as const
@@ -79,7 +79,7 @@ export const requestMetrics = {
   responseBytes: counter('kafka_network_requestmetrics_responsebytes_total', 'Bytes of answers.', REQUEST),
   total: summary(
     'kafka_network_requestmetrics_totaltimems',
-    'Milliseconds from receiving a complete request to sending its answer. A fetch waits for records on purpose.',
+    'Milliseconds from receiving a complete request to sending its answer. For a fetch, this includes the normal wait for new records.',
     REQUEST,
   ),
   local: summary(
@@ -149,7 +149,7 @@ export const groupMetrics = {
   ]),
   lag: gauge(
     'kafka_consumergroup_lag',
-    'Records after the committed offsets of a group, summed over the partitions that have one. Records before the start of a log do not count.',
+    'Records after the committed offsets of a group, summed over all partitions in which the group has committed. Records before the start of a log do not count.',
     ['consumergroup', 'topic'],
   ),
 } as const
@@ -185,7 +185,10 @@ export const controllerMetrics = {
 } as const
 
 export const quorumMetrics = {
-  leader: gauge('kafka_server_raftmetrics_current_leader', 'Id of the active controller; -1: none is known.'),
+  leader: gauge(
+    'kafka_server_raftmetrics_current_leader',
+    'Id of the active controller, or -1 if this node knows of none.',
+  ),
   epoch: gauge('kafka_server_raftmetrics_current_epoch', 'Rises with every election among the controllers.'),
   applied: gauge(
     'kafka_server_brokermetadatametrics_last_applied_record_offset',
@@ -221,7 +224,7 @@ export const processMetrics = {
   ),
   producerStateBytes: gauge(
     'millrace_shard_producer_state_bytes',
-    'Estimated memory of the idempotent producers that a shard remembers, or keeps room for as a follower.',
+    'Estimated memory for the state of idempotent producers on a shard. It includes the room that is reserved for follower replicas.',
     ['shard'],
   ),
   producerStateBytesMax: gauge(

@@ -97,7 +97,7 @@ const INTRODUCTION = `# Metrics
 
 <!-- Do not edit: written by \`vitest run --project tidy --update test/tidy/metrics.test.ts\` from the declarations in packages/server. -->
 
-A node that answers HTTP ([\`http.listeners\`](config.md#httplisteners)) has them at \`/metrics\`, in Prometheus' format:
+A node that answers HTTP ([\`http.listeners\`](config.md#httplisteners)) serves its metrics at \`/metrics\`, in Prometheus' format:
 
 \`\`\`yaml
 scrape_configs:
@@ -111,13 +111,13 @@ combined at each scrape.
 
 Two more paths are for health checks. \`/healthz\` answers 200 while the process lives. \`/readyz\` answers 200 while the node serves,
 and otherwise 503 with the reason in one line. If a shard dies twice within five minutes, its broker is not ready. It becomes ready
-again once that shard has stayed up for at least a minute, and at least twice as long as it did before.
+again once that shard has stayed up for at least a minute, and at least twice as long as it ran before it died.
 
 All three paths answer under any host name, such as that of a Kubernetes service. Anyone who reaches the port can read the names of
-topics and groups in the metrics; so can a web page that points a DNS name of its own at the node.
+topics and groups in the metrics. A web page can read them too, if it points one of its own DNS names at the node (DNS rebinding).
 
 - Counters begin at zero when the process, or one of its shards, starts.
 - A topic metric has one sample for each topic that has had traffic. One more sample, without the label \`topic\`, is the total.
-- Two metric names end in \`_count\`, as they do in Kafka. \`promtool check metrics\` objects to that ending, and to nothing else.
+- Two metric names end in \`_count\`, as they do in Kafka. \`promtool check metrics\` warns about these two names, and about nothing else.
 - Quantiles of summaries cover the last minute or two, and at least the time since the previous scrape.
 `
