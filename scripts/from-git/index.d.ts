@@ -2739,15 +2739,18 @@ interface ClientOptions {
    */
   readonly noControllerTimeoutMs?: number | undefined;
   /**
-   * How long to retry calls while no broker has ever answered this client, as with a wrong address. Once a broker has
-   * answered, calls use their whole time limit. Default 5,000; raise it for programs that start before their brokers.
+   * How long to retry calls if no broker has ever answered this client, for example because the address is wrong. Once
+   * a broker has answered, calls use their whole time limit. Default 5,000; raise it for programs that start before
+   * their brokers.
    */
   readonly noBrokerTimeoutMs?: number | undefined;
-  /** Wait before the first retry; doubles, with jitter. Default 50. */
+  /** Pause before the first retry. It doubles with each retry, with jitter. Default 50. */
   readonly retryBackoffMs?: number | undefined;
   /** Longest wait between retries. Default 1,000. */
   readonly retryBackoffMaxMs?: number | undefined;
-  /** Wait before a broker that could not be reached is dialled again; doubles, with jitter. Default 50. */
+  /**
+   * Pause before the client dials an unreachable broker again. It doubles with each attempt, with jitter. Default 50.
+   */
   readonly reconnectBackoffMs?: number | undefined;
   /** Longest wait between dials. Default 1,000. */
   readonly reconnectBackoffMaxMs?: number | undefined;
@@ -3305,7 +3308,10 @@ interface NewTopic {
   readonly partitions?: number | undefined;
   /** Default: the cluster's `default.replication.factor`. */
   readonly replicationFactor?: number | undefined;
-  /** Brokers by partition, the preferred leader first, in place of `partitions` and `replicationFactor`. */
+  /**
+   * The broker ids for each partition, with the preferred leader first. Use it in place of `partitions` and
+   * `replicationFactor`.
+   */
   readonly assignments?: readonly (readonly number[])[] | undefined;
   /** Topic configs by Kafka's names, such as `{ 'retention.ms': '86400000' }`. */
   readonly configs?: Readonly<Record<string, string | null>> | undefined;
@@ -3873,7 +3879,9 @@ interface GroupOptions {
    * name their strategies: many default to `range` and `roundrobin`.
    */
   readonly assignors?: readonly AssignorName[] | undefined;
-  /** Interval between commits of processed messages. Giving up a partition also commits. Default 5,000. */
+  /**
+   * How often processed messages are committed. The member also commits when it gives up a partition. Default 5,000.
+   */
   readonly commitIntervalMs?: number | undefined;
   /** `false` makes `commit: 'manual'` the default of `subscribe`. Default true. */
   readonly autoCommit?: boolean | undefined;
@@ -3893,7 +3901,8 @@ interface SubscribeOptions {
   readonly autoCommit?: boolean | undefined;
   /**
    * What happens to a loop's current message when the loop exits by `break` or by an error. `done`, the default: it
-   * counts as processed once a new loop on this reader continues after it. `again`: the new loop gets it again.
+   * counts as processed as soon as a new loop on this reader asks for the next message. `again`: the new loop gets it
+   * again.
    */
   readonly unfinished?: Unfinished | undefined;
   /** Aborting ends the loop after the current message, commits what was processed, and leaves the group at once. */
@@ -3901,8 +3910,8 @@ interface SubscribeOptions {
   /** Called when this member gets these partitions. */
   readonly onAssigned?: ((partitions: readonly TopicPartition[]) => void | Promise<void>) | undefined;
   /**
-   * Called before these partitions go to another member. Their current messages are processed, and no more of them are
-   * delivered. The member commits after the callback has finished.
+   * Called before these partitions go to another member. By then the loop has finished their current messages, and it
+   * gets no more messages from them. The member commits after the callback has finished.
    */
   readonly onRevoked?: ((partitions: readonly TopicPartition[]) => void | Promise<void>) | undefined;
   /** Called when these partitions may already belong to another member, because this one was silent for too long. */
@@ -4017,7 +4026,7 @@ interface BatchError {
   readonly message: string;
   /** Zero-based index of the first bad record, if the problem is in a record. */
   readonly recordIndex?: number;
-  /** All bad records, if the others are known to be good. A client may send the good ones again. */
+  /** All bad records, if the others are known to be good. A client may then resend the batch without the bad records. */
   readonly recordErrors?: readonly RecordError[];
 }
 interface RecordError {
@@ -4093,10 +4102,10 @@ declare class RecordCursor {
   timestampDelta: number;
   offsetDelta: number;
   keyStart: number;
-  /** −1: null */
+  /** −1 if the key is null. */
   keyLength: number;
   valueStart: number;
-  /** −1: null */
+  /** −1 if the value is null. */
   valueLength: number;
   headerCount: number;
   headersStart: number;
@@ -4813,7 +4822,7 @@ interface TableChange<Key, Value> {
 /** A topic for a table. The key's input type is needed for look-ups; the value's is not. */
 type TableTopic<Key, Value, KeyInput> = Topic<Key, Value, KeyInput, never>;
 interface TableOptions {
-  /** Aborting ends the table's updates, as `close` does; what it holds stays. */
+  /** Aborting ends the table's updates, as `close` does. The table keeps its current contents. */
   readonly signal?: AbortSignal | undefined;
 }
 /** What a table needs of its consumer. */
@@ -5186,8 +5195,9 @@ interface ProducerOptions extends ClientOptions, TracingOptions {
   /** `none` (default), `gzip`, `snappy`, `lz4` or `zstd`. `zstd` is the best choice for text and JSON. */
   readonly compression?: Compression | undefined;
   /**
-   * Chooses the partition of a record that names none. `default`: by key, as Kafka's Java client does; records without a key fill a
-   * batch for one partition after the other. `round-robin` ignores keys. A function gets `{ topic, key, value, partitionCount }`.
+   * Chooses the partition of a record that names none. `default`: by key, as Kafka's Java client does; records without
+   * a key go to one partition until its batch is full, and then to another. `round-robin` ignores keys. A function gets
+   * `{ topic, key, value, partitionCount }`.
    */
   readonly partitioner?: PartitionerOption | undefined;
 }
@@ -5275,7 +5285,7 @@ declare class PersistentMapEditor<V> {
   has(key: string): boolean;
   set(key: string, value: V): void;
   delete(key: string): void;
-  /** The changed map. The editor can't be used afterwards: its buckets are the map's now. */
+  /** Returns the changed map. The editor can't be used afterwards, because its buckets now belong to that map. */
   done(): PersistentMap<V>;
 }
 /** Values by key, as they were set. */
@@ -5333,16 +5343,16 @@ interface PartitionImage {
   readonly isr: readonly NodeId[];
   readonly removingReplicas: readonly NodeId[];
   readonly addingReplicas: readonly NodeId[];
-  /** Out of sync, yet known to hold everything below the high watermark (KIP-966). */
+  /** Replicas that are outside the ISR, but known to hold every record below the high watermark (KIP-966). */
   readonly eligibleLeaderReplicas: readonly NodeId[];
   /**
-   * Replicas that were in sync or eligible since the ISR became too small, but no longer are. An unclean election tries
-   * them first.
+   * Replicas that have lost their place in the ISR or their eligibility since the ISR became too small. An unclean
+   * election tries them first.
    */
   readonly lastKnownElr: readonly NodeId[];
   /** In which log directory each replica was last in sync, in the order of `replicas`. */
   readonly directories: readonly Uuid[];
-  /** `NO_NODE` while there is none. */
+  /** `NO_NODE` while the partition has no leader. */
   readonly leader: NodeId;
   /** Rises with every election, also when the same broker is elected again. Never falls for the same topic id. */
   readonly leaderEpoch: LeaderEpoch;
@@ -5391,7 +5401,7 @@ declare class TopicsImage {
   /** Existing names with this `collisionKey`. */
   collidingNames(key: string): readonly string[];
   /**
-   * The partitions that the broker may lead, because it is in their ISR or eligible; unordered. They include all that
+   * The partitions in which the broker is in sync or eligible, in no particular order. They include all partitions that
    * it leads. The cost is proportional to their number, except for the first call, which builds the index.
    */
   candidatePartitions(broker: NodeId): IterableIterator<LocatedPartition>;
@@ -5410,7 +5420,7 @@ declare class TopicsImage {
 interface ImagePosition {
   /** Offset of the last record applied; −1 before the first. */
   readonly lastOffset: Offset;
-  /** Epoch of the controller that wrote it; −1 before the first. */
+  /** Epoch of the controller that wrote the last record; −1 before the first record. */
   readonly epoch: number;
   readonly timestampMs: TimestampMs;
 }
@@ -5437,7 +5447,7 @@ declare class MetadataImage implements MetadataImageParts {
   /** The first producer id that has not been given to a broker. */
   readonly nextProducerId: number;
   constructor(parts: MetadataImageParts);
-  /** Before the first record. */
+  /** The image before the first record. */
   static empty(clusterId: string): MetadataImage;
   partition(topicName: string, index: number): PartitionImage | undefined;
   with(changed: Partial<MetadataImageParts>): MetadataImage;
@@ -5540,7 +5550,10 @@ interface Connection {
   readonly id: number;
   /** Response bytes that the operating system has not taken yet. */
   readonly unsentBytes: number;
-  /** The client library's name, from its ApiVersions request (KIP-511). Empty or missing: it gave none. */
+  /**
+   * The client library's name, from its ApiVersions request (KIP-511). It is empty or missing if the client gave no
+   * name.
+   */
   readonly clientSoftwareName?: string;
   /** Whether the peer may send frames of full length. */
   authenticated: boolean;
@@ -5688,7 +5701,7 @@ interface RunningNode extends AsyncDisposable {
   readonly controllerListener: string | null;
   /** Where it serves HTTP, as `host:port`; null if it does not. */
   readonly httpListener: string | null;
-  /** Worker threads; 0: all on the main thread. */
+  /** Number of worker threads; 0 if everything runs on the main thread. */
   readonly shards: number;
   readonly quorum: MetadataQuorum;
   /**
