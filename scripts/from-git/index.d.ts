@@ -4175,39 +4175,163 @@ declare class RecordView {
   /** In the producer's order; keys may repeat. */
   get headers(): RecordHeader[];
 }
-/** The next record to read is not there: it was deleted by retention, or never written. */
-export declare class OffsetOutOfRangeError extends MillraceError {
-  static readonly [KIND] = "OffsetOutOfRangeError";
-  readonly name = "OffsetOutOfRangeError";
+/** What the messages of a partition share. */
+interface MessageSource<Key, Value> {
   readonly topic: string;
   readonly partition: number;
+  readonly key: Serde<Key, never>;
+  readonly value: Serde<Value, never>;
+  /** Aborts when the partition may be another group member's. */
+  readonly lost?: AbortSignal | undefined;
+}
+interface MessageHeader {
+  readonly key: string;
+  readonly value: Buffer | null;
+}
+/** Key and value as they are stored. */
+interface RawMessage {
+  readonly key: Buffer | null;
+  readonly value: Buffer | null;
+}
+export declare class Message<Key, Value, Name extends string = string> {
+  #private;
+  constructor(source: MessageSource<Key, Value>, record: RecordView);
+  get topic(): Name;
+  get partition(): number;
+  get offset(): Offset;
+  /** Milliseconds since 1970: the producer's time, or the broker's if the topic stores append times. */
+  get timestamp(): TimestampMs;
+  /**
+   * Aborts when the member no longer has the message's partition, after a loss or a handover. Pass it to long-running
+   * work. Never aborts outside a group.
+   */
+  get signal(): AbortSignal;
+  /** @throws SerdeError naming topic, partition and offset */
+  get key(): Key;
+  /** @throws SerdeError naming topic, partition and offset */
+  get value(): Value;
+  /** The bytes of key and value, also when they can't be decoded. */
+  get raw(): RawMessage;
+  /** In the producer's order; keys may repeat. */
+  get headers(): MessageHeader[];
+  /** The value of the first header with this key, as text; undefined if there is none, null if its value is null. */
+  header(key: string): string | null | undefined;
+  /**
+   * A plain object with everything decoded. Never throws: bigints become strings, and a field that can't be decoded or
+   * expressed in JSON becomes `{ error, base64 }`.
+   */
+  toJSON(): object;
+}
+/** Where a message was first stored. */
+interface Origin extends TopicPartition {
   readonly offset: number;
-  constructor({ topic, partition }: TopicPartition, offset: number);
+}
+/** What a copy says about its message and the last failure. */
+interface Failure {
+  readonly origin: Origin;
+  /** The original record's timestamp; null if another program wrote the copy without one. */
+  readonly timestamp: number | null;
+  readonly group: string;
+  /** How many attempts have failed. */
+  readonly deliveryCount: number;
+  /** How many retry topics the message was sent to. */
+  readonly delayCount: number;
+  /** The error's message. */
+  readonly message: string;
+  /** The error's name, such as `TypeError`. */
+  readonly exception: string;
+  readonly stacktrace: string;
 }
 /**
- * A fetched batch is intact, but this process cannot read it. Either this version of Node or of the client lacks its
- * compression, or it has the format of very old producers. After an upgrade, reading continues with this batch.
+ * Splits the headers of a dead letter, or of a record in a retry topic.
+ *
+ * @returns the failure, and the record's own headers. The failure is null if the headers don't name an origin.
  */
-export declare class UnreadableBatchError extends MillraceError {
-  static readonly [KIND] = "UnreadableBatchError";
-  readonly name = "UnreadableBatchError";
-  readonly topic: string;
-  readonly partition: number;
-  /** Offset of the next record to read. */
-  readonly offset: number;
-  constructor(code: 'UNSUPPORTED_COMPRESSION_TYPE' | 'UNSUPPORTED_FOR_MESSAGE_FORMAT', { topic, partition }: TopicPartition, offset: number, reason: string);
+export declare function readFailure(all: readonly MessageHeader[]): {
+  readonly failure: Failure | null;
+  readonly headers: MessageHeader[];
+};
+/** A record of a dead-letter topic. `topic`, `partition`, `offset` and `timestamp` are the letter's, not the original's. */
+interface DeadLetter extends Message<Buffer | null, Buffer | null> {
+  /** Where the message came from, and why it failed. */
+  readonly failure: Failure;
+  /** The headers of the original record: `headers` without those of the failure. */
+  readonly originalHeaders: readonly MessageHeader[];
+  /** Whether a redrive has sent it. If its message fails again, that makes a new letter. */
+  readonly isRedriven: boolean;
 }
-/** A fetched batch is broken or cannot be decompressed. Reading goes on only after a seek, such as to `nextOffset`. */
-export declare class CorruptBatchError extends MillraceError {
-  static readonly [KIND] = "CorruptBatchError";
-  readonly name = "CorruptBatchError";
-  readonly topic: string;
+/** A place in the dead-letter topic. */
+interface LetterPlace {
   readonly partition: number;
-  /** Offset of the batch's first record. */
   readonly offset: number;
-  /** The offset after the batch, as far as its header can be trusted. */
-  readonly nextOffset: number;
-  constructor({ topic, partition }: TopicPartition, offset: number, nextOffset: number, reason: string);
+}
+interface DeadLettersOptions {
+  /** Default: the consumer's `group`. */
+  readonly group?: string | undefined;
+  /** The dead-letter topic. Default `dlq.<group>`. */
+  readonly topic?: string | undefined;
+}
+/** Which letters a call is about. By default, all that wait. `timeoutMs` limits the whole call, and has no default. */
+interface LetterSelection extends CallOptions {
+  /** Only the letters for which this returns true. It must not be async. */
+  readonly filter?: ((letter: DeadLetter) => boolean) | undefined;
+  /** Only this letter. The rest of the topic is not read. */
+  readonly at?: LetterPlace | undefined;
+  /** Also letters that were redriven before; a redrive sends them again. Default false. */
+  readonly includeRedriven?: boolean | undefined;
+  /** Where each partition ends, such as a plan's `until`. Partitions without an entry are left out. Default: the ends now. */
+  readonly until?: readonly LetterPlace[] | undefined;
+}
+interface ListLettersOptions extends LetterSelection {
+  /** Continues after this letter, for the next page. */
+  readonly after?: LetterPlace | undefined;
+}
+interface RedriveOptions extends LetterSelection {
+  /**
+   * `group`, the default: to `retry.<group>.0`, which only this group's `run` reads. `source`: to the original partition,
+   * without the failure's headers, where every group sees the message again.
+   */
+  readonly to?: 'group' | 'source' | undefined;
+}
+interface RedriveResult {
+  readonly sent: number;
+}
+/** What a redrive with the same options would send. */
+interface RedrivePlan {
+  readonly group: string;
+  /** The dead-letter topic. */
+  readonly topic: string;
+  readonly to: 'group' | 'source';
+  readonly letters: number;
+  /** How many of them were redriven before; 0 without `includeRedriven`. */
+  readonly redriven: number;
+  /** Letters by source topic, with the topic that they would be sent to. The most frequent come first. */
+  readonly sources: readonly {
+    readonly topic: string;
+    readonly target: string;
+    readonly letters: number;
+  }[];
+  /** Letters by source topic and error, for the first 1,000 different errors. The most frequent come first. */
+  readonly errors: readonly PlannedError[];
+  /** Letters with an error that is not in `errors`. */
+  readonly otherErrors: number;
+  /** Records that can't be sent, because their headers name no group or origin, or because they lack the message. */
+  readonly unreadable: number;
+  /** Pass it to `redrive`, to leave out the letters that arrive after this plan. */
+  readonly until: readonly LetterPlace[];
+}
+interface PlannedError {
+  /** The source topic. */
+  readonly topic: string;
+  readonly exception: string;
+  readonly message: string;
+  readonly letters: number;
+}
+interface LetterCount {
+  /** Records in the dead-letter topic. */
+  readonly total: number;
+  /** Those of them that no redrive has dealt with. */
+  readonly waiting: number;
 }
 declare class ReadReplica {
   #private;
@@ -4336,52 +4460,39 @@ declare class PartitionCursor {
   onRetry(nowMs: number): void;
   onFailure(nowMs: number): void;
 }
-/** What the messages of a partition share. */
-interface MessageSource<Key, Value> {
+/** The next record to read is not there: it was deleted by retention, or never written. */
+export declare class OffsetOutOfRangeError extends MillraceError {
+  static readonly [KIND] = "OffsetOutOfRangeError";
+  readonly name = "OffsetOutOfRangeError";
   readonly topic: string;
   readonly partition: number;
-  readonly key: Serde<Key, never>;
-  readonly value: Serde<Value, never>;
-  /** Aborts when the partition may be another group member's. */
-  readonly lost?: AbortSignal | undefined;
+  readonly offset: number;
+  constructor({ topic, partition }: TopicPartition, offset: number);
 }
-interface MessageHeader {
-  readonly key: string;
-  readonly value: Buffer | null;
+/**
+ * A fetched batch is intact, but this process cannot read it. Either this version of Node or of the client lacks its
+ * compression, or it has the format of very old producers. After an upgrade, reading continues with this batch.
+ */
+export declare class UnreadableBatchError extends MillraceError {
+  static readonly [KIND] = "UnreadableBatchError";
+  readonly name = "UnreadableBatchError";
+  readonly topic: string;
+  readonly partition: number;
+  /** Offset of the next record to read. */
+  readonly offset: number;
+  constructor(code: 'UNSUPPORTED_COMPRESSION_TYPE' | 'UNSUPPORTED_FOR_MESSAGE_FORMAT', { topic, partition }: TopicPartition, offset: number, reason: string);
 }
-/** Key and value as they are stored. */
-interface RawMessage {
-  readonly key: Buffer | null;
-  readonly value: Buffer | null;
-}
-export declare class Message<Key, Value, Name extends string = string> {
-  #private;
-  constructor(source: MessageSource<Key, Value>, record: RecordView);
-  get topic(): Name;
-  get partition(): number;
-  get offset(): Offset;
-  /** Milliseconds since 1970: the producer's time, or the broker's if the topic stores append times. */
-  get timestamp(): TimestampMs;
-  /**
-   * Aborts when the member no longer has the message's partition, after a loss or a handover. Pass it to long-running
-   * work. Never aborts outside a group.
-   */
-  get signal(): AbortSignal;
-  /** @throws SerdeError naming topic, partition and offset */
-  get key(): Key;
-  /** @throws SerdeError naming topic, partition and offset */
-  get value(): Value;
-  /** The bytes of key and value, also when they can't be decoded. */
-  get raw(): RawMessage;
-  /** In the producer's order; keys may repeat. */
-  get headers(): MessageHeader[];
-  /** The value of the first header with this key, as text; undefined if there is none, null if its value is null. */
-  header(key: string): string | null | undefined;
-  /**
-   * A plain object with everything decoded. Never throws: bigints become strings, and a field that can't be decoded or
-   * expressed in JSON becomes `{ error, base64 }`.
-   */
-  toJSON(): object;
+/** A fetched batch is broken or cannot be decompressed. Reading goes on only after a seek, such as to `nextOffset`. */
+export declare class CorruptBatchError extends MillraceError {
+  static readonly [KIND] = "CorruptBatchError";
+  readonly name = "CorruptBatchError";
+  readonly topic: string;
+  readonly partition: number;
+  /** Offset of the batch's first record. */
+  readonly offset: number;
+  /** The offset after the batch, as far as its header can be trusted. */
+  readonly nextOffset: number;
+  constructor({ topic, partition }: TopicPartition, offset: number, nextOffset: number, reason: string);
 }
 /** What it takes to read a batch again. */
 interface StoredBatch {
@@ -4439,40 +4550,6 @@ export declare class MessageBatch<Key, Value, Name extends string = string> impl
   static peek(batch: MessageBatch<unknown, unknown>): MessageBatch<unknown, unknown>;
   /** @throws CorruptBatchError when a record turns out to be broken */
   [Symbol.iterator](): Iterator<Message<Key, Value, Name>, undefined>;
-}
-interface ReaderStatus {
-  /** When a broker last answered a fetch, or the coordinator last answered a request; null before the first answer. */
-  readonly lastAnswerAt: number | null;
-  /** The same as `lag()`. */
-  readonly lag: number | null;
-  /** What the reader is waiting for, other than new records. Empty when all is well. */
-  readonly waiting: readonly ReaderWait[];
-  /** The last reset, in which the position was no longer in the log and reading continued elsewhere; null if none. */
-  readonly lastReset: ReaderReset | null;
-}
-interface GroupReaderStatus extends ReaderStatus {
-  /** Whether the member is in a generation of its group, with a session that is known to be alive. */
-  readonly joined: boolean;
-  /** Null while the member has no id. */
-  readonly memberId: string | null;
-  /** When the group last stored offsets of this member; null before the first commit. */
-  readonly lastCommitAt: number | null;
-}
-interface ReaderWait {
-  readonly for: 'broker' | 'leader' | 'topic' | 'coordinator' | 'rebalance' | 'handler' | 'callback' | 'commit';
-  readonly since: number;
-  readonly message: string;
-  readonly topic?: string | undefined;
-  readonly partition?: number | undefined;
-}
-interface ReaderReset {
-  readonly at: number;
-  readonly topic: string;
-  readonly partition: number;
-  /** The offset that was no longer in the log. */
-  readonly offset: number;
-  /** Where reading continued: an end of the log, or the offset at which the log was truncated. */
-  readonly to: 'earliest' | 'latest' | number;
 }
 type AnyBatch = OpenBatch<unknown, unknown>;
 /**
@@ -4583,6 +4660,40 @@ interface ReaderControls {
   interrupt(error: Error): void;
   /** How long the application has been busy with one message, or has not asked for more; 0 while it waits. */
   busyMs(): number;
+}
+interface ReaderStatus {
+  /** When a broker last answered a fetch, or the coordinator last answered a request; null before the first answer. */
+  readonly lastAnswerAt: number | null;
+  /** The same as `lag()`. */
+  readonly lag: number | null;
+  /** What the reader is waiting for, other than new records. Empty when all is well. */
+  readonly waiting: readonly ReaderWait[];
+  /** The last reset, in which the position was no longer in the log and reading continued elsewhere; null if none. */
+  readonly lastReset: ReaderReset | null;
+}
+interface GroupReaderStatus extends ReaderStatus {
+  /** Whether the member is in a generation of its group, with a session that is known to be alive. */
+  readonly joined: boolean;
+  /** Null while the member has no id. */
+  readonly memberId: string | null;
+  /** When the group last stored offsets of this member; null before the first commit. */
+  readonly lastCommitAt: number | null;
+}
+interface ReaderWait {
+  readonly for: 'broker' | 'leader' | 'topic' | 'coordinator' | 'rebalance' | 'handler' | 'callback' | 'commit';
+  readonly since: number;
+  readonly message: string;
+  readonly topic?: string | undefined;
+  readonly partition?: number | undefined;
+}
+interface ReaderReset {
+  readonly at: number;
+  readonly topic: string;
+  readonly partition: number;
+  /** The offset that was no longer in the log. */
+  readonly offset: number;
+  /** Where reading continued: an end of the log, or the offset at which the log was truncated. */
+  readonly to: 'earliest' | 'latest' | number;
 }
 declare class Patience {
   /** After this long, a loop gets the error; Infinity: never. */
@@ -4696,6 +4807,60 @@ export declare class Reader<Key, Value, Item = Message<Key, Value>, Batch = Mess
   /** Ends iteration and drops what was fetched ahead. */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
+}
+/** What dead letters need of their consumer. */
+interface LetterHost {
+  readonly cluster: Cluster;
+  readonly options: ConsumerOptions;
+  /** Aborts when the consumer is closed. */
+  readonly closing: AbortSignal;
+  /** @param own takes the place of the consumer's options */
+  readonly read: (topic: string, options: ReadOptions, own: Partial<ResolvedConsumerOptions>) => Reader<Buffer | null, Buffer | null>;
+}
+/**
+ * Looks at a group's dead letters, and sends them back. It does not join the group, so it works whether or not the group
+ * runs. Each call ends where the topic ended at its start. Letters of other groups in the same topic are left out.
+ *
+ * Calls reject with a `MillraceError` that has one of these codes, apart from the errors of readers and producers:
+ * - `NO_DEAD_LETTER_TOPIC`: the topic does not exist,
+ * - `NO_DEAD_LETTER`: a partition and offset name no letter of the group,
+ * - `REDRIVE_PROGRESS_LOST`: it is not known any more which letters were redriven.
+ *
+ * @example
+ * ```ts
+ * const letters = consumer.deadLetters()
+ * for await (const { offset, failure } of letters.list()) console.log(offset, failure.message)
+ * await letters.redrive({ filter: ({ failure }) => failure.exception === 'TimeoutError' })
+ * ```
+ */
+export declare class DeadLetters {
+  #private;
+  readonly group: string;
+  /** The dead-letter topic. */
+  readonly topic: string;
+  /** @internal Use `Consumer.deadLetters`. */
+  constructor(host: LetterHost, options: DeadLettersOptions);
+  /**
+   * Counts by offsets, without reading a letter. So in a topic that groups share, it includes the other groups' letters;
+   * `plan` counts exactly.
+   *
+   * @returns null if the topic does not exist
+   */
+  count(options?: CallOptions): Promise<LetterCount | null>;
+  /** The letters by partition, and within a partition by offset. Leave the loop when you have enough. */
+  list(options?: ListLettersOptions): AsyncGenerator<DeadLetter, void>;
+  /** One letter, whether it waits or was redriven. The rest of the topic is not read. */
+  get(at: LetterPlace, { timeoutMs, signal }?: CallOptions): Promise<DeadLetter>;
+  /** What `redrive` would send, and where. Sends nothing and creates no topic. */
+  plan(options?: RedriveOptions): Promise<RedrivePlan>;
+  /**
+   * Sends letters back, with their bytes and in the order of each partition. The topic `retry.<group>.redriven` remembers
+   * them, so no later redrive sends them again, with or without a filter. After an error or an abort, call it again to
+   * send the rest. A crash can double letters, and so can two processes that redrive at the same time.
+   *
+   * @throws MillraceError `CREATE_FAILED` or `WRITE_FAILED`, with the remedy
+   */
+  redrive(options?: RedriveOptions): Promise<RedriveResult>;
 }
 declare class RunningCallback {
   #private;
@@ -4957,6 +5122,10 @@ export declare class Consumer {
    * @example `for await (const message of reader) await consumer.traced(message, () => bill(message.value))`
    */
   traced<Result>(message: Processable, work: () => Result): Promise<Awaited<Result>>;
+  /** A group's dead letters, to count, list, read and send back. Default: those of the consumer's `group`, in `dlq.<group>`. */
+  deadLetters(options?: DeadLettersOptions): DeadLetters;
+  /** Sends the group's dead letters back. Short for `deadLetters({ topic }).redrive(options)`. */
+  redrive({ topic, ...options }?: RedriveOptions & Pick<DeadLettersOptions, 'topic'>): Promise<RedriveResult>;
   /**
    * Ends all readers, leaves groups, and closes the connections. Called from a group's callback, it starts the close
    * and returns at once.
@@ -4964,35 +5133,6 @@ export declare class Consumer {
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
-/** Where a message was first stored. */
-interface Origin extends TopicPartition {
-  readonly offset: number;
-}
-/** What a copy says about its message and the last failure. */
-interface Failure {
-  readonly origin: Origin;
-  /** The original record's timestamp; null if another program wrote the copy without one. */
-  readonly timestamp: number | null;
-  readonly group: string;
-  /** How many attempts have failed. */
-  readonly deliveryCount: number;
-  /** How many retry topics the message was sent to. */
-  readonly delayCount: number;
-  /** The error's message. */
-  readonly message: string;
-  /** The error's name, such as `TypeError`. */
-  readonly exception: string;
-  readonly stacktrace: string;
-}
-/**
- * Splits the headers of a dead letter, or of a record in a retry topic.
- *
- * @returns the failure, and the record's own headers. The failure is null if the headers don't name an origin.
- */
-export declare function readFailure(all: readonly MessageHeader[]): {
-  readonly failure: Failure | null;
-  readonly headers: MessageHeader[];
-};
 /** The default topic for a group's dead letters. */
 export declare function deadLetterTopic(group: string): string;
 /** The topic in which a group's messages wait for this long. With 0, it is the topic for redriven dead letters. */
@@ -5790,4 +5930,4 @@ export declare function startServer(options: ServerOptions): Promise<RunningServ
  * ```
  */
 export declare function startEmbeddedServer(options?: ServerOptions): Promise<RunningServer>;
-export type { Acks, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CreateTopicsOptions, CreatedTopic, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, IsolationLevel, Logger, MessageHeader, MessageOf, MissingTopic, NewPartitions, NewTopic, NewVoter, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, Position, ProducerOptions, ProducerRecord, QuorumDescription, QuorumEndpoint, QuorumReplica, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StoredRange, SubscribeOptions, TableChange, TableOptions, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Unfinished, ValidateOptions, VoterKey };
+export type { Acks, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, IsolationLevel, LetterCount, LetterPlace, LetterSelection, ListLettersOptions, Logger, MessageHeader, MessageOf, MissingTopic, NewPartitions, NewTopic, NewVoter, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PlannedError, Position, ProducerOptions, ProducerRecord, QuorumDescription, QuorumEndpoint, QuorumReplica, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StoredRange, SubscribeOptions, TableChange, TableOptions, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Unfinished, ValidateOptions, VoterKey };

@@ -13,6 +13,7 @@ export const {
   ConnectionError,
   Consumer,
   CorruptBatchError,
+  DeadLetters,
   GroupReader,
   Message,
   MessageBatch,

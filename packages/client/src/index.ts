@@ -22,7 +22,7 @@ export type {
   GroupListing,
   GroupMemberDescription,
 } from './admin/group-operations.ts'
-export { isUnderReplicated } from './admin/describe-topics.ts'
+export { describeTopics, isUnderReplicated } from './admin/describe-topics.ts'
 export type { PartitionDescription, TopicDescription } from './admin/describe-topics.ts'
 export type { ElectionOutcome, ElectionType } from './admin/elect-leaders.ts'
 export type {

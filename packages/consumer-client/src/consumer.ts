@@ -20,6 +20,9 @@ import type {
   ReadOptions,
   ResolvedConsumerOptions,
 } from './consumer-options.ts'
+import type { DeadLettersOptions, RedriveOptions, RedriveResult } from './failures/dead-letter-types.ts'
+import { DeadLetters } from './failures/dead-letters.ts'
+import type { LetterHost } from './failures/letter-call.ts'
 import { PartitionCursor } from './fetch/partition-cursor.ts'
 import { commitModeOf, GROUP_OPTION_NAMES, requireSubscribeOptions } from './group/group-options.ts'
 import { resolveGroupOptions, SUBSCRIBE_OPTION_NAMES } from './group/group-options.ts'
@@ -68,6 +71,7 @@ export class Consumer {
     readonly apiTimeoutMs: number | undefined
     readonly offsetReset: OffsetReset | undefined
   }
+  readonly #letterHost: LetterHost
   #nextLane = 1
 
   /** @throws ConfigError for options that cannot work */
@@ -79,6 +83,12 @@ export class Consumer {
     this.#checkNames('Consumer', options, [...CONSUMER_OPTION_NAMES, ...GROUP_OPTION_NAMES])
     const tracer = MessagingTracer.of(options, this.#cluster.options.clientId)
     this.#spans = tracer && new ProcessSpans(tracer, options.group)
+    this.#letterHost = {
+      cluster: this.#cluster,
+      options,
+      closing: this.#closing.signal,
+      read: (topic, read, own) => this.#open(planOfRead(topic, read, this.#patience(false)), own),
+    }
   }
 
   /** Reaches the cluster now instead of at the first message. */
@@ -274,6 +284,19 @@ export class Consumer {
    */
   async traced<Result>(message: Processable, work: () => Result): Promise<Awaited<Result>> {
     return await (this.#spans === null ? work() : this.#spans.run(message, work))
+  }
+
+  /** A group's dead letters, to count, list, read and send back. Default: those of the consumer's `group`, in `dlq.<group>`. */
+  deadLetters(options: DeadLettersOptions = {}): DeadLetters {
+    return new DeadLetters(this.#letterHost, options)
+  }
+
+  /** Sends the group's dead letters back. Short for `deadLetters({ topic }).redrive(options)`. */
+  async redrive({
+    topic,
+    ...options
+  }: RedriveOptions & Pick<DeadLettersOptions, 'topic'> = {}): Promise<RedriveResult> {
+    return await this.deadLetters({ topic }).redrive(options)
   }
 
   /**

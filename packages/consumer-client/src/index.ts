@@ -13,6 +13,19 @@ export type { AssignorName } from '@millrace/member'
 export type { GroupOptions, SubscribeOptions } from './group/group-options.ts'
 export { GroupReader } from './group/group-reader.ts'
 export { CorruptBatchError, OffsetOutOfRangeError, UnreadableBatchError } from './errors.ts'
+export type {
+  DeadLetter,
+  DeadLettersOptions,
+  LetterCount,
+  LetterPlace,
+  LetterSelection,
+  ListLettersOptions,
+  PlannedError,
+  RedriveOptions,
+  RedrivePlan,
+  RedriveResult,
+} from './failures/dead-letter-types.ts'
+export { DeadLetters } from './failures/dead-letters.ts'
 export { readFailure } from './failures/failure-headers.ts'
 export type { Failure, Origin } from './failures/failure-headers.ts'
 export { deadLetterTopic, retryTopic } from './failures/topic-names.ts'

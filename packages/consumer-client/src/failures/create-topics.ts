@@ -31,20 +31,50 @@ export async function createCopyTopics(
   if (missing.length === 0) return
   const { configs, ...shape } = await modelTopic(admin, sources, options)
   for (const { name, delayMs } of missing) {
-    const retentionMs = delayMs === null ? -1 : delayMs + RETRY_RETENTION_MS
-    const own = { 'cleanup.policy': 'delete', 'retention.ms': String(retentionMs), 'retention.bytes': '-1' }
-    try {
-      await admin.createTopics([{ name, ...shape, configs: { ...configs, ...own } }], {
-        ...options,
-        ifNotExists: true,
-      })
-    } catch (error) {
-      if (!(error instanceof BrokerError) || isRetriable(error)) throw error
-      const remedy = `Create it yourself, or allow this client to create it. It also needs to ${delayMs === null ? 'write to' : 'read and write'} it`
-      const kind = delayMs === null ? 'dead-letter' : 'retry'
-      const text = `the ${kind} topic ${name} does not exist, and can't be created: ${messageOf(error)}. ${remedy}`
-      throw new MillraceError('CREATE_FAILED', text, false, error)
-    }
+    const own = keptFor(delayMs === null ? -1 : delayMs + RETRY_RETENTION_MS)
+    const kind = delayMs === null ? 'dead-letter' : 'retry'
+    await create(admin, kind, { name, ...shape, configs: { ...configs, ...own } }, options)
+  }
+}
+
+/**
+ * Creates the topic for the notes of redrives. It has one partition, and is as durable as the dead-letter topic.
+ * @throws MillraceError `CREATE_FAILED` with the remedy, or a retriable error
+ */
+export async function createRedrivenTopic(
+  admin: Admin,
+  deadLetterTopic: string,
+  name: string,
+  options: CallOptions,
+): Promise<void> {
+  const { configs, replicationFactor } = await modelTopic(admin, [deadLetterTopic], options)
+  const own = { ...keptFor(-1), 'max.message.bytes': String(MESSAGE_BYTES_DEFAULT) }
+  await create(
+    admin,
+    'progress',
+    { name, partitions: 1, replicationFactor, configs: { ...configs, ...own } },
+    options,
+  )
+}
+
+function keptFor(retentionMs: number): Record<string, string> {
+  return { 'cleanup.policy': 'delete', 'retention.ms': String(retentionMs), 'retention.bytes': '-1' }
+}
+
+async function create(
+  admin: Admin,
+  kind: 'dead-letter' | 'retry' | 'progress',
+  topic: NewTopic,
+  options: CallOptions,
+): Promise<void> {
+  try {
+    await admin.createTopics([topic], { ...options, ifNotExists: true })
+  } catch (error) {
+    if (!(error instanceof BrokerError) || isRetriable(error)) throw error
+    const yourself = kind === 'progress' ? 'Create it yourself with retention.ms=-1' : 'Create it yourself'
+    const remedy = `${yourself}, or allow this client to create it. It also needs to ${kind === 'dead-letter' ? 'write to' : 'read and write'} it`
+    const text = `the ${kind} topic ${topic.name} does not exist, and can't be created: ${messageOf(error)}. ${remedy}`
+    throw new MillraceError('CREATE_FAILED', text, false, error)
   }
 }
 

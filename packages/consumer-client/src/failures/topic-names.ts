@@ -14,6 +14,11 @@ export function retryTopic(group: string, delayMs: number): string {
   return `retry.${group}.${delayMs}`
 }
 
+/** The topic that remembers which of a group's dead letters were redriven. The group does not read it. */
+export function redrivenTopic(group: string): string {
+  return `retry.${group}.redriven`
+}
+
 /** The delay of one of the group's retry topics; null for any other topic. */
 export function retryDelayMs(group: string, topic: string): number | null {
   const prefix = `retry.${group}.`

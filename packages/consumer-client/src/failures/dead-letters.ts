@@ -1,0 +1,163 @@
+/** A group's dead letters in one topic: the calls that applications, the command line and the dashboard make. */
+import { abortable, ConfigError, warnOfUnknownOptions } from '@millrace/client'
+import type { CallOptions } from '@millrace/client'
+import type {
+  DeadLetter,
+  DeadLettersOptions,
+  LetterCount,
+  LetterPlace,
+  ListLettersOptions,
+  RedriveOptions,
+  RedrivePlan,
+  RedriveResult,
+} from './dead-letter-types.ts'
+import { LetterCall } from './letter-call.ts'
+import type { LetterHost } from './letter-call.ts'
+import { LetterScan, requirePlace, requireSelection } from './letter-scan.ts'
+import { takeSnapshot } from './redrive-notes.ts'
+import { planRedrive } from './redrive-plan.ts'
+import { redrive } from './redrive.ts'
+import { deadLetterTopic, redrivenTopic, requireTopicName } from './topic-names.ts'
+
+const SELECTION_NAMES = ['filter', 'at', 'includeRedriven', 'until', 'timeoutMs', 'signal']
+
+/** Each consumer's latest redrive by group, until it ends. The next one waits for it, and so sees its notes. */
+const redrives = new WeakMap<LetterHost, Map<string, Promise<unknown>>>()
+
+/**
+ * Looks at a group's dead letters, and sends them back. It does not join the group, so it works whether or not the group
+ * runs. Each call ends where the topic ended at its start. Letters of other groups in the same topic are left out.
+ *
+ * Calls reject with a `MillraceError` that has one of these codes, apart from the errors of readers and producers:
+ * - `NO_DEAD_LETTER_TOPIC`: the topic does not exist,
+ * - `NO_DEAD_LETTER`: a partition and offset name no letter of the group,
+ * - `REDRIVE_PROGRESS_LOST`: it is not known any more which letters were redriven.
+ *
+ * @example
+ * ```ts
+ * const letters = consumer.deadLetters()
+ * for await (const { offset, failure } of letters.list()) console.log(offset, failure.message)
+ * await letters.redrive({ filter: ({ failure }) => failure.exception === 'TimeoutError' })
+ * ```
+ */
+export class DeadLetters {
+  readonly group: string
+  /** The dead-letter topic. */
+  readonly topic: string
+  readonly #host: LetterHost
+
+  /** @internal Use `Consumer.deadLetters`. */
+  constructor(host: LetterHost, options: DeadLettersOptions) {
+    const { group = host.options.group, topic } = options
+    if (typeof group !== 'string' || group === '')
+      throw new ConfigError("dead letters belong to a group: new Consumer({ bootstrap, group: 'billing' })")
+    if (topic !== undefined && typeof topic !== 'string')
+      throw new ConfigError("topic must be the name of a dead-letter topic, such as 'dlq.billing'")
+    this.group = group
+    this.topic = topic ?? deadLetterTopic(group)
+    this.#host = host
+    requireTopicName('the dead-letter topic', this.topic, "Name the topic that has the group's dead letters")
+    this.#checkNames('deadLetters', options, ['group', 'topic'])
+  }
+
+  /**
+   * Counts by offsets, without reading a letter. So in a topic that groups share, it includes the other groups' letters;
+   * `plan` counts exactly.
+   *
+   * @returns null if the topic does not exist
+   */
+  count(options: CallOptions = {}): Promise<LetterCount | null> {
+    return this.#call(options, async (call) => {
+      const snapshot = await takeSnapshot(call)
+      if (snapshot === null) return null
+      const { ranges, progress } = snapshot
+      const total = ranges.reduce((sum, [start, end]) => sum + end - start, 0)
+      const done = [...progress].reduce(
+        (sum, [partition, each]) => sum + each.done.countIn(ranges[partition]!),
+        0,
+      )
+      return { total, waiting: total - done }
+    })
+  }
+
+  /** The letters by partition, and within a partition by offset. Leave the loop when you have enough. */
+  async *list(options: ListLettersOptions = {}): AsyncGenerator<DeadLetter, void> {
+    requireSelection(options)
+    this.#checkNames('list', options, [...SELECTION_NAMES, 'after'])
+    const call = new LetterCall(this.#host, this.group, this.topic, options)
+    try {
+      const scan = await LetterScan.start(call, options)
+      for await (const verdicts of scan.verdicts())
+        for (const verdict of verdicts) if (typeof verdict !== 'string') yield verdict
+    } finally {
+      call.end()
+    }
+  }
+
+  /** One letter, whether it waits or was redriven. The rest of the topic is not read. */
+  async get(at: LetterPlace, { timeoutMs, signal }: CallOptions = {}): Promise<DeadLetter> {
+    requirePlace('the place of a letter', at)
+    for await (const letter of this.list({ at, includeRedriven: true, timeoutMs, signal })) return letter
+    // The letter was deleted a moment ago. The next try says so.
+    return await this.get(at, { timeoutMs, signal })
+  }
+
+  /** What `redrive` would send, and where. Sends nothing and creates no topic. */
+  async plan(options: RedriveOptions = {}): Promise<RedrivePlan> {
+    const selection = this.#checked('plan', options)
+    return await this.#call(options, async (call) =>
+      planRedrive(await LetterScan.start(call, selection), options.to ?? 'group'),
+    )
+  }
+
+  /**
+   * Sends letters back, with their bytes and in the order of each partition. The topic `retry.<group>.redriven` remembers
+   * them, so no later redrive sends them again, with or without a filter. After an error or an abort, call it again to
+   * send the rest. A crash can double letters, and so can two processes that redrive at the same time.
+   *
+   * @throws MillraceError `CREATE_FAILED` or `WRITE_FAILED`, with the remedy
+   */
+  async redrive(options: RedriveOptions = {}): Promise<RedriveResult> {
+    const selection = this.#checked('redrive', options)
+    const { group } = this
+    const remedy = 'Without it, a redrive could not remember what it has sent: give the group another name'
+    requireTopicName('the topic', redrivenTopic(group), remedy)
+    const latest = redrives.get(this.#host) ?? new Map<string, Promise<unknown>>()
+    redrives.set(this.#host, latest)
+    const earlier = latest.get(group) ?? Promise.resolve()
+    const result = this.#call(options, async (call) => {
+      await abortable(earlier, call.signal)
+      return await redrive(call, selection)
+    })
+    const ended: Promise<unknown> = Promise.allSettled([earlier, result]).then(
+      () => latest.get(group) === ended && latest.delete(group),
+    )
+    latest.set(group, ended)
+    return await result
+  }
+
+  /** A misspelled `filter` would send every letter, so an unknown option is an error here. */
+  #checked(what: string, options: RedriveOptions): RedriveOptions {
+    const known = [...SELECTION_NAMES, 'to']
+    const unknown = Object.keys(options).find((name) => !known.includes(name))
+    if (unknown !== undefined)
+      throw new ConfigError(`${what} has no option ${unknown}: it has ${known.join(', ')}`)
+    if (options.to !== undefined && options.to !== 'group' && options.to !== 'source')
+      throw new ConfigError(`to must be 'group' or 'source', not ${JSON.stringify(options.to)}`)
+    requireSelection(options)
+    return { ...options }
+  }
+
+  #checkNames(what: string, options: object, known: readonly string[]): void {
+    warnOfUnknownOptions(this.#host.cluster.warnings, what, options, known)
+  }
+
+  async #call<Result>(options: CallOptions, work: (call: LetterCall) => Promise<Result>): Promise<Result> {
+    const call = new LetterCall(this.#host, this.group, this.topic, options)
+    try {
+      return await work(call)
+    } finally {
+      call.end()
+    }
+  }
+}

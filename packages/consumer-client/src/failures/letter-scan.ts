@@ -1,0 +1,134 @@
+/** Finds the letters that a selection means. Lists, plans and redrives all use it, so they agree. */
+import { ConfigError, MillraceError } from '@millrace/client'
+import type { DeadLetter, LetterPlace, ListLettersOptions } from './dead-letter-types.ts'
+import { readFailure } from './failure-headers.ts'
+import type { LetterCall, StoredRecord } from './letter-call.ts'
+import type { OffsetRange } from './offset-set.ts'
+import { isIndex, requireSameRecords, takeSnapshot } from './redrive-notes.ts'
+import type { LetterSnapshot } from './redrive-notes.ts'
+
+/**
+ * A selected letter, or why a record is none. `left`: the selection leaves the letter out. `done`: an earlier redrive has
+ * dealt with the record. `foreign`: it is another group's. `unreadable`: nobody can tell where to send it.
+ */
+export type Verdict = DeadLetter | 'left' | 'done' | 'foreign' | 'unreadable'
+
+/** The offsets to read in one partition. */
+export interface Stretch {
+  readonly partition: number
+  readonly range: OffsetRange
+}
+
+export class LetterScan {
+  readonly call: LetterCall
+  readonly snapshot: LetterSnapshot
+  /** By partition, and none of them empty. */
+  readonly stretches: readonly Stretch[]
+  readonly #selection: ListLettersOptions
+
+  private constructor(call: LetterCall, snapshot: LetterSnapshot, selection: ListLettersOptions) {
+    this.call = call
+    this.snapshot = snapshot
+    this.#selection = selection
+    this.stretches = snapshot.ranges
+      .map((range, partition) => ({ partition, range: this.#narrowed(partition, range) }))
+      .filter(({ range: [start, end] }) => start < end)
+  }
+
+  /** @throws MillraceError `NO_DEAD_LETTER_TOPIC`; `NO_DEAD_LETTER` if `at` names no letter of the group */
+  static async start(call: LetterCall, selection: ListLettersOptions): Promise<LetterScan> {
+    const snapshot = await takeSnapshot(call)
+    if (snapshot === null) {
+      const remedy =
+        "Check the group's name, or name the topic if the group has its dead letters in another one"
+      const text = `group ${call.group} has no dead letters: the topic ${call.topic} does not exist. ${remedy}`
+      throw new MillraceError('NO_DEAD_LETTER_TOPIC', text, false)
+    }
+    const { at } = selection
+    if (at !== undefined) await requireLetter(call, snapshot, at)
+    const partitions = at === undefined ? [...snapshot.progress.keys()] : [at.partition]
+    for (const partition of partitions) await requireSameRecords(call, snapshot, partition)
+    return new LetterScan(call, snapshot, selection)
+  }
+
+  /** The verdicts on all records, batch by batch. */
+  async *verdicts(): AsyncGenerator<Verdict[], void> {
+    for (const { partition, range } of this.stretches)
+      for await (const records of this.call.read(this.call.topic, partition, range))
+        yield records.map((record) => this.judge(record))
+  }
+
+  judge(record: StoredRecord): Verdict {
+    const { filter, includeRedriven } = this.#selection
+    const isRedriven = this.snapshot.progress.get(record.partition)?.done.has(record.offset) ?? false
+    if (isRedriven && includeRedriven !== true) return 'done'
+    const letter = letterOf(record, this.call.group, isRedriven)
+    if (typeof letter === 'string' || filter === undefined) return letter
+    const answer: unknown = filter(letter)
+    // A promise would select every letter.
+    if (typeof (answer as PromiseLike<unknown> | undefined)?.then === 'function')
+      throw new ConfigError('filter must return true or false, not a promise: remove its async')
+    return answer ? letter : 'left'
+  }
+
+  #narrowed(partition: number, [start, end]: OffsetRange): OffsetRange {
+    const { at, after, until, includeRedriven } = this.#selection
+    if (at !== undefined) [start, end] = at.partition === partition ? [at.offset, at.offset + 1] : [0, 0]
+    if (after !== undefined && partition <= after.partition)
+      start = partition < after.partition ? end : Math.max(start, after.offset + 1)
+    if (until !== undefined)
+      end = Math.min(end, until.find((place) => place.partition === partition)?.offset ?? 0)
+    const done = includeRedriven === true ? undefined : this.snapshot.progress.get(partition)?.done
+    return done?.trim([start, end]) ?? [start, end]
+  }
+}
+
+/** @throws ConfigError */
+export function requireSelection({ filter, at, after, until }: ListLettersOptions): void {
+  if (filter !== undefined && typeof filter !== 'function')
+    throw new ConfigError(
+      "filter must be a function, such as ({ failure }) => failure.exception === 'TypeError'",
+    )
+  if (until !== undefined && !Array.isArray(until))
+    throw new ConfigError("until must be a list of { partition, offset }, such as a plan's until")
+  if (at !== undefined) requirePlace('at', at)
+  if (after !== undefined) requirePlace('after', after)
+  for (const place of (until ?? []) as readonly LetterPlace[]) requirePlace('each entry of until', place)
+}
+
+export function requirePlace(what: string, place: LetterPlace): void {
+  if (isIndex(place?.partition) && isIndex(place.offset)) return
+  throw new ConfigError(`${what} must be { partition, offset }, with whole numbers from 0`)
+}
+
+function letterOf(
+  record: StoredRecord,
+  group: string,
+  isRedriven: boolean,
+): DeadLetter | 'foreign' | 'unreadable' {
+  const { failure, headers } = readFailure(record.headers)
+  if (failure === null || failure.group === '') return 'unreadable'
+  if (failure.group !== group) return 'foreign'
+  // By default, Kafka's own dead letters (KIP-1191) only point to their record. Sent on, they would be empty messages.
+  if (failure.exception === '' && record.key === null && record.value === null) return 'unreadable'
+  return Object.assign(record, { failure, originalHeaders: headers, isRedriven })
+}
+
+async function requireLetter(call: LetterCall, { ranges }: LetterSnapshot, at: LetterPlace): Promise<void> {
+  const none = (reason: string): MillraceError =>
+    new MillraceError(
+      'NO_DEAD_LETTER',
+      `group ${call.group} has no dead letter at ${at.partition}:${at.offset} of ${call.topic}: ${reason}`,
+      false,
+    )
+  const range = ranges[at.partition]
+  if (range === undefined) throw none(`the topic has partitions 0 to ${ranges.length - 1}`)
+  const [start, end] = range
+  if (start === end) throw none('the partition is empty')
+  if (at.offset < start || at.offset >= end) throw none(`the partition has offsets ${start} to ${end - 1}`)
+  const record = await call.recordAt(at.partition, at.offset)
+  if (record === null) throw none('no record has this offset')
+  const letter = letterOf(record, call.group, false)
+  if (letter === 'foreign') throw none('the record is a letter of another group')
+  if (letter === 'unreadable') throw none("the record lacks a dead letter's headers, or its message")
+}

@@ -1,0 +1,46 @@
+/** A set of offsets in one partition. It takes one bit for each offset, however scattered the members are. */
+
+/** Half-open: `[start, end)`. */
+export type OffsetRange = readonly [start: number, end: number]
+
+const PAGE_OFFSETS = 32_768
+
+export class OffsetSet {
+  readonly #pages = new Map<number, Uint8Array>()
+
+  add([start, end]: OffsetRange): void {
+    for (let offset = start; offset < end;) {
+      const number = Math.floor(offset / PAGE_OFFSETS)
+      const page = this.#pages.get(number) ?? new Uint8Array(PAGE_OFFSETS / 8)
+      this.#pages.set(number, page)
+      const base = number * PAGE_OFFSETS
+      const last = Math.min(end - base, PAGE_OFFSETS)
+      for (let bit = offset - base; bit < last; bit++) page[bit >> 3]! |= 1 << (bit & 7)
+      offset = base + last
+    }
+  }
+
+  has(offset: number): boolean {
+    const bit = offset % PAGE_OFFSETS
+    const byte = this.#pages.get(Math.floor(offset / PAGE_OFFSETS))?.[bit >> 3] ?? 0
+    return (byte & (1 << (bit & 7))) !== 0
+  }
+
+  /** The smallest part of the range that holds all its offsets that are not in the set. It may be empty. */
+  trim([start, end]: OffsetRange): OffsetRange {
+    while (start < end && this.has(start)) start++
+    while (start < end && this.has(end - 1)) end--
+    return [start, end]
+  }
+
+  /** How many offsets of the range are in the set. */
+  countIn([start, end]: OffsetRange): number {
+    let count = 0
+    for (const [number, page] of this.#pages) {
+      const base = number * PAGE_OFFSETS
+      const last = Math.min(end - base, PAGE_OFFSETS)
+      for (let bit = Math.max(start - base, 0); bit < last; bit++) count += (page[bit >> 3]! >> (bit & 7)) & 1
+    }
+    return count
+  }
+}

@@ -1,0 +1,123 @@
+/**
+ * What a group's redrives have dealt with. Each redrive appends notes to the topic `retry.<group>.redriven`, which keeps
+ * them for ever. Committed offsets would not do: they expire while the letters stay, and they can't have holes.
+ *
+ * Invariants: a note is written only after the copies of its letters are acknowledged. Notes only add offsets, so
+ * their order does not matter, and redrives that run at the same time can't undo each other's progress.
+ */
+import { MillraceError } from '@millrace/client'
+import type { LetterCall, StoredRecord, TopicExtent } from './letter-call.ts'
+import { OffsetSet } from './offset-set.ts'
+import type { OffsetRange } from './offset-set.ts'
+import { redrivenTopic, topicNameProblem } from './topic-names.ts'
+
+/** Stored as JSON. */
+export interface RedriveNote {
+  /** The dead-letter topic. */
+  readonly topic: string
+  /** Notes about an earlier topic of the same name don't count. Brokers before Kafka 2.8 give all topics the same id. */
+  readonly topicId: string
+  readonly partition: number
+  /** These offsets hold letters that were sent, or nothing that this group could send. */
+  readonly ranges: readonly OffsetRange[]
+  /** The last record that the redrive had read. If it has changed, the offsets now belong to other records. */
+  readonly last: { readonly offset: number; readonly timestamp: number }
+}
+
+/** The progress in one partition of a dead-letter topic. */
+export interface PartitionProgress {
+  readonly done: OffsetSet
+  last: RedriveNote['last']
+}
+
+/** The dead-letter topic at the start of a call. */
+export interface LetterSnapshot extends TopicExtent {
+  readonly progress: ReadonlyMap<number, PartitionProgress>
+}
+
+/** @returns null if the dead-letter topic does not exist @throws MillraceError `REDRIVE_PROGRESS_LOST` */
+export async function takeSnapshot(call: LetterCall): Promise<LetterSnapshot | null> {
+  const described = await call.describe(call.topic)
+  if (described === null) return null
+  // The notes come first, so that none of them can be about a letter after the ends.
+  const progress = await readProgress(call, described.topicId)
+  const extent = await call.extent(call.topic)
+  if (extent?.topicId !== described.topicId) return await takeSnapshot(call)
+  for (const [partition, { last }] of progress)
+    if (last.offset >= (extent.ranges[partition]?.[1] ?? 0)) throw replaced(call, partition)
+  return { ...extent, progress }
+}
+
+/** Reads one record, to make sure that the notes are about the records that the partition has now. */
+export async function requireSameRecords(
+  call: LetterCall,
+  { progress, ranges }: LetterSnapshot,
+  partition: number,
+): Promise<void> {
+  const last = progress.get(partition)?.last
+  if (last === undefined || last.offset < ranges[partition]![0]) return
+  const record = await call.recordAt(partition, last.offset)
+  // Compaction may have removed the record.
+  if (record !== null && record.timestamp !== last.timestamp) throw replaced(call, partition)
+}
+
+async function readProgress(call: LetterCall, topicId: string): Promise<Map<number, PartitionProgress>> {
+  const notes = redrivenTopic(call.group)
+  const progress = new Map<number, PartitionProgress>()
+  // A redrive refuses a group whose topic can't exist.
+  const extent = topicNameProblem(notes) === null ? await call.extent(notes) : null
+  for (const [notesPartition, range] of extent?.ranges.entries() ?? []) {
+    if (range[0] > 0) throw lost(call, `the first records of ${notes} were deleted`)
+    for await (const records of call.read(notes, notesPartition, range)) {
+      for (const note of records.map((record) => noteOf(call, record))) {
+        if (note.topic !== call.topic || note.topicId !== topicId || note.ranges.length === 0) continue
+        const known = progress.get(note.partition) ?? { done: new OffsetSet(), last: note.last }
+        progress.set(note.partition, known)
+        for (const done of note.ranges) known.done.add(done)
+        if (note.last.offset > known.last.offset) known.last = note.last
+      }
+    }
+  }
+  return progress
+}
+
+/** No redrive covers this many offsets with one note. */
+export const NOTE_OFFSETS_MAX = 2 ** 24
+
+function noteOf(call: LetterCall, record: StoredRecord): RedriveNote {
+  const problem = `record ${record.offset} of ${record.topic} is not the note of a redrive`
+  let note: Partial<RedriveNote> | null
+  try {
+    note = JSON.parse(record.value?.toString() ?? '') as Partial<RedriveNote> | null
+  } catch (error) {
+    throw lost(call, problem, error)
+  }
+  const isRange = (range: OffsetRange): boolean =>
+    Array.isArray(range) && isIndex(range[0]) && isIndex(range[1]) && range[1] - range[0] <= NOTE_OFFSETS_MAX
+  const isNote =
+    typeof note?.topic === 'string' &&
+    typeof note.topicId === 'string' &&
+    isIndex(note.partition) &&
+    isIndex(note.last?.offset) &&
+    Array.isArray(note.ranges) &&
+    (note.ranges as OffsetRange[]).every(isRange)
+  if (!isNote) throw lost(call, problem)
+  return note as RedriveNote
+}
+
+export function isIndex(value: unknown): boolean {
+  return Number.isSafeInteger(value) && (value as number) >= 0
+}
+
+function replaced(call: LetterCall, partition: number): MillraceError {
+  return lost(
+    call,
+    `partition ${partition} of ${call.topic} has lost records, or the topic was created again`,
+  )
+}
+
+function lost({ group }: LetterCall, reason: string, cause?: unknown): MillraceError {
+  const remedy = `Delete the topic ${redrivenTopic(group)} to start over; all of the group's letters then count as waiting`
+  const text = `it is not known which dead letters of group ${group} were redriven: ${reason}. ${remedy}`
+  return new MillraceError('REDRIVE_PROGRESS_LOST', text, false, cause)
+}

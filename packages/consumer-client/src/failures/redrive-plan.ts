@@ -1,0 +1,46 @@
+/** Counts what a redrive would send, in bounded memory. */
+import type { PlannedError, RedrivePlan } from './dead-letter-types.ts'
+import type { LetterScan } from './letter-scan.ts'
+import { retryTopic } from './topic-names.ts'
+
+/** Messages often contain an id, so there can be as many different errors as letters. */
+const ERRORS_MAX = 1000
+
+export async function planRedrive(scan: LetterScan, to: 'group' | 'source'): Promise<RedrivePlan> {
+  const { group, topic } = scan.call
+  const counts = { letters: 0, redriven: 0, otherErrors: 0, unreadable: 0 }
+  const sources = new Map<string, number>()
+  const errors = new Map<string, Omit<PlannedError, 'letters'> & { letters: number }>()
+  for await (const verdicts of scan.verdicts()) {
+    for (const verdict of verdicts) {
+      if (verdict === 'unreadable') counts.unreadable++
+      if (typeof verdict === 'string') continue
+      const { origin, exception, message } = verdict.failure
+      counts.letters++
+      if (verdict.isRedriven) counts.redriven++
+      sources.set(origin.topic, (sources.get(origin.topic) ?? 0) + 1)
+      const key = JSON.stringify([origin.topic, exception, message])
+      const known = errors.get(key)
+      if (known !== undefined) known.letters++
+      else if (errors.size < ERRORS_MAX)
+        errors.set(key, { topic: origin.topic, exception, message, letters: 1 })
+      else counts.otherErrors++
+    }
+  }
+  const targetOf = (source: string): string => (to === 'source' ? source : retryTopic(group, 0))
+  return {
+    group,
+    topic,
+    to,
+    ...counts,
+    sources: mostFirst(
+      [...sources].map(([source, letters]) => ({ topic: source, target: targetOf(source), letters })),
+    ),
+    errors: mostFirst([...errors.values()]),
+    until: scan.stretches.map(({ partition, range: [, offset] }) => ({ partition, offset })),
+  }
+}
+
+function mostFirst<Row extends { readonly letters: number }>(rows: readonly Row[]): Row[] {
+  return rows.toSorted((one, other) => other.letters - one.letters)
+}

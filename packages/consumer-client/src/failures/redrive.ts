@@ -1,0 +1,266 @@
+/**
+ * Sends dead letters back. It reads one partition after the other, in rounds. While one round's copies are being
+ * acknowledged and noted, the next round is read and sent.
+ *
+ * Invariant: a note covers a letter only if its copy is acknowledged. So a crash can double the letters of two rounds,
+ * and skips none.
+ */
+import { abortable, MillraceError } from '@millrace/client'
+import { CopyWriter } from './copy-writer.ts'
+import type { Copy } from './copy-writer.ts'
+import { createCopyTopics, createRedrivenTopic } from './create-topics.ts'
+import type { DeadLetter, RedriveOptions, RedriveResult } from './dead-letter-types.ts'
+import type { LetterCall, StoredRecord } from './letter-call.ts'
+import { LetterScan } from './letter-scan.ts'
+import type { Stretch } from './letter-scan.ts'
+import type { OffsetRange } from './offset-set.ts'
+import { NOTE_OFFSETS_MAX } from './redrive-notes.ts'
+import type { RedriveNote } from './redrive-notes.ts'
+import { redrivenTopic, retryTopic, topicNameProblem } from './topic-names.ts'
+
+const ROUND_LETTERS_MAX = 2000
+const ROUND_BYTES_MAX = 4 * 1024 * 1024
+/** Limits the size of a note, which has a range after each letter that the filter leaves out. */
+const ROUND_RECORDS_MAX = 10_000
+/** A larger copy may be refused and sent again compressed. It is sent alone, so that no other copy overtakes it. */
+const SHARED_BYTES_MAX = 500_000
+/** After an abort, the copies in flight get this long to be acknowledged and noted. */
+const STOP_GRACE_MS = 5000
+
+/** Consecutive offsets of one partition. */
+class Round {
+  readonly partition: number
+  readonly start: number
+  end: number
+  last: RedriveNote['last'] | null = null
+  /** Letters that were left out, or whose copies failed. */
+  readonly holes: number[] = []
+  /** They never reject. */
+  readonly writes: Promise<void>[] = []
+  records = 0
+  bytes = 0
+
+  constructor(partition: number, start: number) {
+    this.partition = partition
+    this.start = start
+    this.end = start
+  }
+
+  get isFull(): boolean {
+    return (
+      this.writes.length >= ROUND_LETTERS_MAX ||
+      this.bytes >= ROUND_BYTES_MAX ||
+      this.records >= ROUND_RECORDS_MAX
+    )
+  }
+
+  pass({ offset, timestamp }: StoredRecord): void {
+    this.last = { offset, timestamp }
+    this.end = offset + 1
+    this.records++
+  }
+
+  /** The round without its holes. */
+  ranges(): OffsetRange[] {
+    const ranges: OffsetRange[] = []
+    let start = this.start
+    for (const hole of [...this.holes.toSorted((one, other) => one - other), this.end]) {
+      for (; start < hole; start += NOTE_OFFSETS_MAX)
+        ranges.push([start, Math.min(hole, start + NOTE_OFFSETS_MAX)])
+      start = hole + 1
+    }
+    return ranges
+  }
+}
+
+export async function redrive(call: LetterCall, options: RedriveOptions): Promise<RedriveResult> {
+  const { cluster, options: clientOptions } = call.host
+  const writer = new CopyWriter(cluster, clientOptions)
+  try {
+    let scan = await LetterScan.start(call, options)
+    if (scan.stretches.length === 0) return { sent: 0 }
+    const notes = redrivenTopic(call.group)
+    if (scan.snapshot.progress.size === 0) {
+      if ((await call.describe(notes)) === null)
+        await createRedrivenTopic(writer.admin, call.topic, notes, { signal: call.signal })
+      // The topic may have existed all along, unknown to a broker that was behind.
+      scan = await LetterScan.start(call, { ...options, until: options.until ?? endsOf(scan) })
+    }
+    return await new Redrive(scan, writer, options).run()
+  } finally {
+    await writer.close()
+  }
+}
+
+function endsOf({ stretches }: LetterScan): RedriveOptions['until'] {
+  return stretches.map(({ partition, range: [, offset] }) => ({ partition, offset }))
+}
+
+class Redrive {
+  readonly #scan: LetterScan
+  readonly #call: LetterCall
+  readonly #writer: CopyWriter
+  readonly #options: RedriveOptions
+  /** Partition counts of the topics that are known to exist. */
+  readonly #targets = new Map<string, number>()
+  /** Aborts `STOP_GRACE_MS` after the call. */
+  readonly #givingUp = new AbortController()
+  #round = new Round(0, 0)
+  /** The previous round, until it is noted. It never rejects. */
+  #noting: Promise<void> = Promise.resolve()
+  /** The first error. After it, no more letters are sent. */
+  #failure: { readonly error: unknown } | null = null
+  #sent = 0
+  #unreadable = 0
+
+  constructor(scan: LetterScan, writer: CopyWriter, options: RedriveOptions) {
+    this.#scan = scan
+    this.#call = scan.call
+    this.#writer = writer
+    this.#options = options
+  }
+
+  async run(): Promise<RedriveResult> {
+    const { signal, host, topic, group } = this.#call
+    const { timers } = host.cluster.env
+    let timer = null as ReturnType<typeof timers.after> | null
+    const onAbort = (): void => {
+      timer = timers.after(STOP_GRACE_MS, () => this.#givingUp.abort(signal.reason))
+    }
+    signal.addEventListener('abort', onAbort)
+    try {
+      for (const stretch of this.#scan.stretches) await this.#sendStretch(stretch)
+    } catch (error) {
+      this.#failure ??= { error }
+    }
+    try {
+      await this.#drain()
+    } finally {
+      signal.removeEventListener('abort', onAbort)
+      if (timer !== null) timers.cancel(timer)
+    }
+    if (this.#unreadable > 0) {
+      const text = `the redrive of group ${group} left out ${this.#unreadable} of the records in ${topic}, because they lack a dead letter's headers or its message`
+      host.cluster.warnings.warn(text, text, { group, topic, records: this.#unreadable })
+    }
+    if (this.#failure !== null) throw this.#failure.error
+    return { sent: this.#sent }
+  }
+
+  async #sendStretch({ partition, range }: Stretch): Promise<void> {
+    await this.#endRound()
+    this.#round = new Round(partition, range[0])
+    // Markers of transactions may follow the last record.
+    const onEnd = (offset: number): void => void (this.#round.end = Math.max(this.#round.end, offset))
+    for await (const records of this.#call.read(this.#call.topic, partition, range, onEnd)) {
+      for (const record of records) {
+        if (this.#round.isFull) await this.#endRound()
+        this.#requireRunning()
+        const verdict = this.#scan.judge(record)
+        if (typeof verdict === 'string') {
+          if (verdict === 'left') this.#round.holes.push(record.offset)
+          if (verdict === 'unreadable') this.#unreadable++
+          this.#round.pass(record)
+          continue
+        }
+        const waiting = this.#send(verdict)
+        if (waiting !== null) await waiting
+      }
+    }
+  }
+
+  /** @returns null unless the next letter has to wait */
+  #send(letter: DeadLetter): Promise<void> | null {
+    const { origin } = letter.failure
+    const isToSource = this.#options.to === 'source'
+    const target = isToSource ? origin.topic : retryTopic(this.#call.group, 0)
+    const headers = isToSource ? letter.originalHeaders : letter.headers
+    const copy = { key: letter.key, value: letter.value, headers, partition: origin.partition }
+    const bytes = sizeOf(copy)
+    const write = (): void => {
+      const round = this.#round
+      const onFailure = (error: unknown): void => {
+        round.holes.push(letter.offset)
+        this.#failure ??= { error }
+      }
+      round.writes.push(this.#writer.write(target, copy).then(() => void this.#sent++, onFailure))
+      round.bytes += bytes
+      round.pass(letter)
+    }
+    const isReady = (this.#targets.get(target) ?? 0) > (isToSource ? origin.partition : 0)
+    if (isReady && bytes <= SHARED_BYTES_MAX) {
+      write()
+      return null
+    }
+    return (async () => {
+      // A client that may not write notes must find out before it sends a letter.
+      if (this.#targets.size === 0)
+        await this.#note({ partition: 0, ranges: [], last: { offset: 0, timestamp: 0 } })
+      if (!isReady) await (isToSource ? this.#findSource(letter) : this.#findRetryTopic(target))
+      if (bytes > SHARED_BYTES_MAX) await this.#drain()
+      this.#requireRunning()
+      write()
+      if (bytes > SHARED_BYTES_MAX) await this.#drain()
+    })()
+  }
+
+  async #findSource({ failure: { origin }, partition, offset }: DeadLetter): Promise<void> {
+    const isLegal = topicNameProblem(origin.topic) === null
+    const count = (isLegal ? await this.#call.describe(origin.topic) : null)?.partitions ?? 0
+    this.#targets.set(origin.topic, count)
+    if (origin.partition < count) return
+    const gone = `${count === 0 ? 'topic' : `partition ${origin.partition} of`} ${JSON.stringify(origin.topic)}`
+    const remedy = 'Create it, send the letters to the group instead, or leave them out with a filter'
+    const text = `the dead letter at ${partition}:${offset} of ${this.#call.topic} came from ${gone}, which does not exist. ${remedy}`
+    throw new MillraceError('WRITE_FAILED', text, false)
+  }
+
+  async #findRetryTopic(name: string): Promise<void> {
+    const { topic, signal, host } = this.#call
+    if ((await this.#call.describe(name)) === null)
+      await createCopyTopics(this.#writer.admin, [topic], [{ name, delayMs: 0 }], { signal })
+    const { partitions } = await host.cluster.topic(name, host.cluster.scope({ signal }))
+    this.#targets.set(name, partitions.length)
+  }
+
+  #requireRunning(): void {
+    if (this.#failure !== null) throw this.#failure.error
+    this.#call.signal.throwIfAborted()
+  }
+
+  /** Waits for the previous round, and starts the next one. */
+  async #endRound(): Promise<void> {
+    await abortable(this.#noting, this.#givingUp.signal)
+    const round = this.#round
+    this.#round = new Round(round.partition, round.end)
+    this.#noting = this.#noteRound(round).catch((error: unknown) => void (this.#failure ??= { error }))
+  }
+
+  async #drain(): Promise<void> {
+    await this.#endRound()
+    await abortable(this.#noting, this.#givingUp.signal)
+  }
+
+  async #noteRound(round: Round): Promise<void> {
+    await Promise.all(round.writes)
+    const { partition, last } = round
+    const done = this.#scan.snapshot.progress.get(partition)?.done
+    const ranges = round.ranges().filter((range) => done === undefined || !isEmpty(done.trim(range)))
+    if (last !== null && ranges.length > 0) await this.#note({ partition, ranges, last })
+  }
+
+  #note(progress: Omit<RedriveNote, 'topic' | 'topicId'>): Promise<void> {
+    const note: RedriveNote = { topic: this.#call.topic, topicId: this.#scan.snapshot.topicId, ...progress }
+    const record = { key: null, value: Buffer.from(JSON.stringify(note)), headers: [], partition: 0 }
+    return this.#writer.write(redrivenTopic(this.#call.group), record, { signal: this.#givingUp.signal })
+  }
+}
+
+function isEmpty([start, end]: OffsetRange): boolean {
+  return start >= end
+}
+
+function sizeOf({ key, value, headers }: Copy): number {
+  const fields = (key?.length ?? 0) + (value?.length ?? 0)
+  return headers.reduce((sum, header) => sum + header.key.length + (header.value?.length ?? 0), fields)
+}
