@@ -16,7 +16,7 @@ import type { Outbox } from './outbox.ts'
 import { SEEK_POLL_MS } from './owned-partition.ts'
 import type { OffsetToCommit, OwnedPartition } from './owned-partition.ts'
 import { nameOf, placeOf } from './partitions-by-topic.ts'
-import { answeredName, topicMark } from './topic-mark.ts'
+import { answeredName, topicMark, withNote } from './topic-mark.ts'
 import type { TopicWatch } from './topic-watch.ts'
 
 interface CommitCall {
@@ -181,11 +181,11 @@ export class Commits {
     const topics = [...Map.groupBy(sent, ([{ topic }]) => topic)].map(([name, entries]) => ({
       name,
       topicId: entries[0]![0].topicId,
-      partitions: entries.map(([{ partition, topicId }, { offset, leaderEpoch }]) => ({
+      partitions: entries.map(([{ partition, topicId }, { offset, leaderEpoch, note }]) => ({
         partitionIndex: partition,
         committedOffset: offset as Offset,
         committedLeaderEpoch: leaderEpoch,
-        committedMetadata: topicMark(this.#topics.clusterId, topicId),
+        committedMetadata: withNote(topicMark(this.#topics.clusterId, topicId), note),
       })),
     }))
     const groupId = this.#outbox.config.group

@@ -59,6 +59,8 @@ export type MemberEffect =
       readonly topicId: Uuid
       /** `default`: at the subscription's `from`. `beginning`: the partition is newer than the subscription. */
       readonly at: 'default' | 'beginning' | { readonly offset: number; readonly leaderEpoch: LeaderEpoch }
+      /** The note that was committed with the offset; empty if there is none. */
+      readonly note: string
     }
   | { readonly kind: 'go' | 'stop'; readonly partition: TopicPartition }
   /** The reader forgets the partition, and aborts its signal. */

@@ -71,6 +71,8 @@ export interface Progress extends TopicPartition {
   readonly seekCount: number
   /** The leader epochs of the latest messages, oldest first. */
   readonly epochs: readonly EpochStart[]
+  /** Text for the metadata of the next commit. A changed note is committed even if the offset is the same. */
+  readonly note?: string | undefined
 }
 
 /** Commits from this offset on carry this epoch. */

@@ -117,6 +117,11 @@ export class Member {
     return effects
   }
 
+  /** False while the session is in doubt. A partition that is stopped while this is true is being handed over. */
+  get mayDeliver(): boolean {
+    return this.#ownership.mayDeliver
+  }
+
   status(nowMs: number): MemberStatus {
     const { identity, renewedAtMs } = this.#protocol
     const isLive = this.#phase === 'active' || this.#phase === 'closing'

@@ -26,6 +26,7 @@ export type PartitionState =
 export interface OffsetToCommit {
   readonly offset: number
   readonly leaderEpoch: LeaderEpoch
+  readonly note: string
   /** Rises with each offset that becomes due for this partition. */
   readonly sequence: number
 }
@@ -63,6 +64,7 @@ export class OwnedPartition implements TopicPartition {
   /** The offset of the application's seek is still being looked up. */
   isSeeking = false
   #sequence = 0
+  #storedNote = ''
   #progress: Progress | null = null
   #seekCount = 0
   /** The offset that the application asked to commit; −1 if it has not asked since the last seek. */
@@ -93,7 +95,8 @@ export class OwnedPartition implements TopicPartition {
   }
 
   /** @param storedOffset −1: the group has none */
-  onStarted(storedOffset: number): void {
+  onStarted(storedOffset: number, note: string): void {
+    this.#storedNote = note
     this.state = 'announcing'
     this.storedOffset = storedOffset
     this.#askedOffset = storedOffset
@@ -132,13 +135,16 @@ export class OwnedPartition implements TopicPartition {
   markDue(isAutomatic: boolean): number {
     const wanted = isAutomatic ? Math.max(this.position, this.#askedOffset) : this.#askedOffset
     const offset = Math.min(wanted, this.#unfinishedOffset)
-    if (offset >= 0 && offset !== (this.due?.offset ?? this.storedOffset))
-      this.due = { offset, leaderEpoch: this.#epochAt(offset), sequence: ++this.#sequence }
+    const note = this.#progress?.note
+    const isNewNote = note !== undefined && note !== (this.due?.note ?? this.#storedNote)
+    if (offset >= 0 && (isNewNote || offset !== (this.due?.offset ?? this.storedOffset)))
+      this.due = { offset, leaderEpoch: this.#epochAt(offset), note: note ?? '', sequence: ++this.#sequence }
     return this.due?.sequence ?? this.settledSequence
   }
 
   /** @param isStored false if the commit was given up; an earlier try may still have stored it */
-  settle({ offset, sequence }: OffsetToCommit, isStored: boolean): void {
+  settle({ offset, note, sequence }: OffsetToCommit, isStored: boolean): void {
+    this.#storedNote = note
     this.storedOffset = isStored ? offset : -1
     this.settledSequence = Math.max(this.settledSequence, sequence)
     if (this.due?.sequence === sequence) this.due = null

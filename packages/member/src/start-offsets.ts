@@ -7,7 +7,7 @@ import { isRetriableCode, Retry } from './outbox.ts'
 import type { Outbox } from './outbox.ts'
 import type { OwnedPartition } from './owned-partition.ts'
 import { nameOf, placeOf, toList } from './partitions-by-topic.ts'
-import { answeredName, marksOtherTopic } from './topic-mark.ts'
+import { answeredName, marksOtherTopic, noteIn } from './topic-mark.ts'
 import type { TopicWatch } from './topic-watch.ts'
 
 type Start = Extract<MemberEffect, { kind: 'start' }>['at']
@@ -100,7 +100,8 @@ export class StartOffsets {
       const message = `group ${group} has offsets of an earlier topic ${topic}, and reads the new one from its beginning`
       this.#outbox.warn(`replaced:${topicId}`, message)
     } else at = { offset: committed.committedOffset, leaderEpoch: committed.committedLeaderEpoch }
-    partition.onStarted(typeof at === 'object' ? at.offset : -1)
-    this.#outbox.emit({ kind: 'start', partition: placeOf(partition), topicId, at })
+    const note = typeof at === 'object' ? noteIn(committed!.metadata) : ''
+    partition.onStarted(typeof at === 'object' ? at.offset : -1, note)
+    this.#outbox.emit({ kind: 'start', partition: placeOf(partition), topicId, at, note })
   }
 }

@@ -18,6 +18,16 @@ export function topicMark(clusterId: string | null, topicId: Uuid): string {
   return topicId === ZERO_UUID ? '' : prefixOf(clusterId) + topicId
 }
 
+/** A commit's metadata: the mark, and after a semicolon the note of a run's `CrashGuard`, if there is one. */
+export function withNote(mark: string, note: string): string {
+  return note === '' ? mark : `${mark};${note}`
+}
+
+/** The note in a commit's metadata; empty if it has none. */
+export function noteIn(metadata: string | null): string {
+  return /^(?:topic:[^;]*)?;(.*)$/.exec(metadata ?? '')?.[1] ?? ''
+}
+
 /**
  * Whether a commit's metadata names another topic id of this cluster. False for metadata that other clients and tools
  * have written.

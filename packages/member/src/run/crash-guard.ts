@@ -1,0 +1,102 @@
+/**
+ * Finds a message that kills the process. A dead process remembers nothing, so the guard keeps its state as a note in
+ * the metadata of the partition's committed offset.
+ *
+ * 1. Before its first attempt, each owner commits `tries:N`, one more than it found. Progress or a clean handover
+ *    removes the note.
+ * 2. The third owner in a row runs the next messages alone. Before each attempt it commits `alone:END crashes:N`, and
+ *    afterwards `crashes:0`. So a later owner reads how often the process died with the message at the committed offset.
+ * 3. A message with two such crashes is not run again.
+ *
+ * Any other metadata counts as no note.
+ */
+
+const TRIES_MAX = 3
+const CRASHES_MAX = 2
+
+export interface GuardStart {
+  /** The offset of the first message that this owner will run. */
+  readonly offset: number
+  /** The offset after the last message that an earlier owner can have begun. */
+  readonly suspectEndOffset: number
+  /** Whether this process was the previous owner, and lost the partition without crashing. */
+  readonly hasSurvived: boolean
+}
+
+export class CrashGuard {
+  #tries = 0
+  /** Messages below this offset run alone. */
+  #aloneEndOffset = -1
+  /** How often the message at `#suspectOffset` was begun without an end. */
+  #crashes = 0
+  #suspectOffset: number
+  #startOffset = Infinity
+
+  /** @param offset the committed offset that came with the note; −1 if the group has none */
+  constructor(note: string, offset: number) {
+    this.#suspectOffset = offset
+    const [, tries, endOffset, crashes] =
+      /^(?:tries:(\d{1,3})|alone:(\d{1,15}) crashes:(\d{1,3}))$/.exec(note) ?? []
+    if (tries !== undefined) this.#tries = Number(tries)
+    if (endOffset === undefined) return
+    this.#aloneEndOffset = Number(endOffset)
+    this.#crashes = Number(crashes)
+  }
+
+  /**
+   * Whether the previous owner died soon after its start. Frequent commits then bring the next owner close to the cause,
+   * so that it has few messages to run alone.
+   */
+  get isSuspicious(): boolean {
+    return this.#tries > 1
+  }
+
+  /** The note to commit with this offset. */
+  noteAt(offset: number): string {
+    if (offset >= this.#aloneEndOffset) return this.#tries === 0 ? '' : `tries:${this.#tries}`
+    return `alone:${this.#aloneEndOffset} crashes:${offset === this.#suspectOffset ? this.#crashes : 0}`
+  }
+
+  isAlone(offset: number): boolean {
+    return offset < this.#aloneEndOffset
+  }
+
+  /** Whether the message must not be run again. */
+  isFatal(offset: number): boolean {
+    return this.isAlone(offset) && offset === this.#suspectOffset && this.#crashes >= CRASHES_MAX
+  }
+
+  /** The owner is about to run its first message. The driver commits the note before that. */
+  onStart({ offset, suspectEndOffset, hasSurvived }: GuardStart): void {
+    this.#startOffset = offset
+    if (hasSurvived) this.#tries = this.#crashes = 0
+    if (this.isAlone(offset) || ++this.#tries < TRIES_MAX) return
+    this.#tries = 0
+    this.#aloneEndOffset = Math.max(suspectEndOffset, offset + 1)
+  }
+
+  /** The owner has lived for a while, and everything below `offset` is finished. */
+  onSurvived(offset: number): void {
+    if (offset > this.#startOffset) this.#tries = 0
+  }
+
+  /** A message is about to run alone. The driver commits the note before that. */
+  onBegin(offset: number): void {
+    this.#crashes = (offset === this.#suspectOffset ? this.#crashes : 0) + 1
+    this.#suspectOffset = offset
+  }
+
+  /** The attempt has ended, and the process lives. */
+  onEnd(): void {
+    this.#crashes = 0
+  }
+
+  /** A fatal message was found in another partition, so this one's messages need not run alone. */
+  onCleared(): void {
+    if (this.#crashes === 0) this.#aloneEndOffset = -1
+  }
+
+  onCleanHandover(): void {
+    if (this.#startOffset !== Infinity) this.#tries = 0
+  }
+}

@@ -1,0 +1,215 @@
+/**
+ * One partition in the scheduler, for one ownership: which of its jobs are unfinished, and which may run next.
+ *
+ * Invariants: the jobs of an order key enter tasks in the order of their offsets, and belong to one task at a time.
+ * `unfinishedOffset` never passes an unfinished job. A key without unfinished jobs has no lane.
+ */
+import { DueHeap } from '@millrace/base'
+import { Lane } from './job.ts'
+import type { Job, OrderKey } from './job.ts'
+import type { Task } from './task.ts'
+
+/** Where a line gets its jobs. It is asked only when a place is free, so most messages never wait as jobs. */
+export interface Feed {
+  /** The partition's next job; null if there is none now. The driver calls `wake` when there may be one again. */
+  next(): Job | null
+}
+
+/** The memory of the jobs that wait, in all lines together. */
+export interface WaitingBudget {
+  bytes: number
+  readonly bytesMax: number
+}
+
+export interface LineLimits {
+  readonly aheadMax: number
+  /** Whether all jobs have the same order key. */
+  readonly isSequential: boolean
+}
+
+/** A line may keep this much waiting even if the budget is used up, so that one stuck partition doesn't stop the others. */
+const OWN_BYTES = 64 * 1024
+
+export class Line {
+  readonly name: string
+  /** Whether it is in the scheduler's list of lines that may have work. */
+  isAwake = false
+  /** Whether it takes no more jobs from its feed, and only finishes what a clean handover needs. */
+  isDraining = false
+  /** Whether its unfinished jobs are left to the partition's next owner. */
+  isClosed = false
+  /** Whether it last stopped admitting jobs because the budget was used up. */
+  isOverBudget = false
+  /** Its jobs that a handler is working on. */
+  runningCount = 0
+  /** Its jobs that wait for their copy to be acknowledged. */
+  copyingCount = 0
+  unfinishedCount = 0
+  readonly #feed: Feed
+  readonly #budget: WaitingBudget
+  readonly #aheadMax: number
+  readonly #lanes = new Map<OrderKey, Lane>()
+  /** The lane of all jobs if the line is sequential. */
+  readonly #only: Lane | null
+  /** The lanes that have jobs and no holder. */
+  readonly #free = new DueHeap<Lane>()
+  #first: Job | null = null
+  #last: Job | null = null
+  /** False if an offset has gone back among the unfinished jobs, as after a truncation. */
+  #isAscending = true
+  #admittedCount = 0
+  #waitingBytes = 0
+  /** The indexes after the highest job that was started, and after the highest that was finished. */
+  #startedEnd = 0
+  #finishedEnd = 0
+  /** The index of the lowest job that will stay unfinished, because the run is stopping. */
+  #abandonedIndex = Infinity
+
+  constructor(name: string, feed: Feed, budget: WaitingBudget, { aheadMax, isSequential }: LineLimits) {
+    this.name = name
+    this.#feed = feed
+    this.#budget = budget
+    this.#aheadMax = aheadMax
+    this.#only = isSequential ? new Lane() : null
+  }
+
+  /** The lowest offset of an unfinished job; Infinity if there is none. */
+  get unfinishedOffset(): number {
+    let offset = this.#first?.offset ?? Infinity
+    if (this.#isAscending) return offset
+    for (let job = this.#first; job !== null; job = job.after) offset = Math.min(offset, job.offset)
+    return offset
+  }
+
+  /** Whether a handover now would repeat a message: one is being worked on, or a finished one lies above an unfinished one. */
+  get isHolding(): boolean {
+    if (this.isClosed) return false
+    if (this.runningCount + this.copyingCount > 0) return true
+    return this.#first !== null && this.#first.index < Math.min(this.#finishedEnd, this.#abandonedIndex)
+  }
+
+  /** How many order keys have unfinished jobs. */
+  get laneCount(): number {
+    return this.#lanes.size
+  }
+
+  /** Adds jobs to the task, oldest first, until the task is full or no job may run. */
+  fill(task: Task): void {
+    while (!task.isFull) {
+      const lane = this.#free.first
+      if (lane !== undefined) {
+        if (!this.#mayJoin(lane.first!, task)) return
+        this.#free.remove(lane)
+        do this.#give(lane.shift(), task)
+        while (lane.first !== null && this.#mayJoin(lane.first, task))
+        continue
+      }
+      const job = this.#mayAdmit(task) ? this.#feed.next() : null
+      if (job === null) return
+      this.#admit(job, task)
+    }
+  }
+
+  onStarted(job: Job): void {
+    this.runningCount++
+    this.#startedEnd = Math.max(this.#startedEnd, job.index + 1)
+    this.#addWaiting(-job.bytes)
+  }
+
+  /** The job's attempt has settled, whatever its result. */
+  onSettled(job: Job): void {
+    this.runningCount--
+    this.#addWaiting(job.bytes)
+  }
+
+  finish(job: Job): void {
+    if (this.isClosed) return
+    const { before, after } = job
+    if (before === null) this.#first = after
+    else before.after = after
+    if (after === null) this.#last = before
+    else after.before = before
+    job.before = job.after = null
+    if (--this.unfinishedCount === 0) this.#isAscending = true
+    this.#finishedEnd = Math.max(this.#finishedEnd, job.index + 1)
+    this.#addWaiting(-job.bytes)
+    this.#release(job)
+  }
+
+  /** The job stays unfinished and keeps its lane. So no later job can be committed, and a drain need not wait for any. */
+  abandon(job: Job): void {
+    this.#abandonedIndex = Math.min(this.#abandonedIndex, job.index)
+  }
+
+  /** `unfinishedOffset` stays as it is, for the last commit. */
+  close(): void {
+    this.#addWaiting(-this.#waitingBytes)
+    this.isClosed = true
+    this.#lanes.clear()
+    this.#free.clear()
+  }
+
+  #mayJoin(job: Job, task: Task): boolean {
+    if (!this.isDraining) return task.accepts(job)
+    const end = this.runningCount + this.copyingCount > 0 ? this.#startedEnd : this.#finishedEnd
+    return job.index < Math.min(end, this.#abandonedIndex) && task.accepts(job)
+  }
+
+  #mayAdmit(task: Task): boolean {
+    this.isOverBudget = false
+    if (this.isDraining || this.isClosed) return false
+    const first = this.#first
+    if (first === null) return true
+    if (first.isAlone || this.#admittedCount - first.index >= this.#aheadMax) return false
+    if (this.#only !== null && this.#only.holder !== task) return false
+    this.isOverBudget = this.#budget.bytes >= this.#budget.bytesMax && this.#waitingBytes >= OWN_BYTES
+    return !this.isOverBudget
+  }
+
+  #admit(job: Job, task: Task): void {
+    const last = this.#last
+    job.line = this
+    job.index = this.#admittedCount++
+    job.before = last
+    if (last === null) this.#first = job
+    else last.after = job
+    if (last !== null && job.offset <= last.offset) this.#isAscending = false
+    this.#last = job
+    this.unfinishedCount++
+    this.#addWaiting(job.bytes)
+    const lane = (job.lane = this.#laneFor(job))
+    const isNext = lane === null || (lane.first === null && (lane.holder ?? task) === task)
+    if (isNext && task.accepts(job)) return this.#give(job, task)
+    // A job without a key gets a lane of its own to wait in.
+    const waitsIn = (job.lane ??= new Lane())
+    waitsIn.push(job)
+    if (waitsIn.holder === null && waitsIn.position < 0) this.#free.add(waitsIn)
+  }
+
+  #laneFor({ key }: Job): Lane | null {
+    if (this.#only !== null || key === null) return this.#only
+    let lane = this.#lanes.get(key)
+    if (lane === undefined) this.#lanes.set(key, (lane = new Lane()))
+    return lane
+  }
+
+  #give(job: Job, task: Task): void {
+    task.add(job)
+    if (job.lane === null) return
+    job.lane.holder = task
+    job.lane.heldCount++
+  }
+
+  #release({ lane, key }: Job): void {
+    if (lane === null || --lane.heldCount > 0) return
+    lane.holder = null
+    if (lane.first !== null) this.#free.add(lane)
+    else if (key !== null && lane !== this.#only) this.#lanes.delete(key)
+  }
+
+  #addWaiting(bytes: number): void {
+    if (this.isClosed) return
+    this.#waitingBytes += bytes
+    this.#budget.bytes += bytes
+  }
+}

@@ -1,0 +1,279 @@
+/**
+ * Decides which messages a handler gets, and when. The driver asks for the `next` task until there is none, and reports
+ * how each attempt ended. These are plain calls instead of events and effects, because they happen for every message.
+ *
+ * Owns: the places, the tasks that wait for a retry, the batch that is filling up. Must not know: messages, promises,
+ * timers, the group.
+ * Invariants: at most `concurrency` attempts run at once. An attempt keeps its place and its order keys until it is
+ * reported, even after its partition is gone. Partitions take turns.
+ */
+import { DueHeap } from '@millrace/base'
+import type { Job } from './job.ts'
+import { Line } from './line.ts'
+import type { Feed, LineLimits, WaitingBudget } from './line.ts'
+import { Task } from './task.ts'
+
+export interface SchedulerConfig extends LineLimits {
+  readonly concurrency: number
+  /** The most jobs in one task. */
+  readonly batchSize: number
+  /** How long a task waits for more jobs. */
+  readonly batchWaitMs: number
+  /** The memory limit for jobs that wait for their key or for a retry. */
+  readonly waitingBytesMax: number
+}
+
+/** What follows an attempt. */
+export type Outcome =
+  /** The jobs are finished: the handler has returned, or they are skipped. */
+  | { readonly kind: 'finished' }
+  | { readonly kind: 'retry'; readonly atMs: number }
+  /** The attempt was interrupted, and does not count. */
+  | { readonly kind: 'again' }
+  | { readonly kind: 'halve' }
+  /** The driver writes a copy, and calls `onCopied`. Meanwhile the task keeps its keys, but not its place. */
+  | { readonly kind: 'copy' }
+  /** The jobs stay unfinished, and the run stops. */
+  | { readonly kind: 'abandon' }
+
+export class Scheduler<Work extends Job> {
+  /** While the member's session is in doubt, nothing is started. */
+  isSuspended = false
+  /** How many attempts are running. */
+  runningCount = 0
+  /** After `next` has returned null: when it may have a task without any other event; Infinity if it won't. */
+  wakeAtMs = Infinity
+  readonly #config: SchedulerConfig
+  readonly #budget: WaitingBudget
+  readonly #onDrained: (line: Line) => void
+  readonly #lines = new Set<Line>()
+  /** The lines that may have a job for a task, in the order of their turns. */
+  readonly #awake: Line[] = []
+  /** Closed lines with attempts that are still running. A later line of the same partition waits for them. */
+  readonly #lingering = new Set<Line>()
+  /** The tasks that wait for a backoff, or only for a place. */
+  readonly #waiting = new DueHeap<Task<Work>>()
+  /** The task that is being filled. */
+  #forming: Task<Work>
+  /** Whether the running attempt must stay the only one. */
+  #isAloneRunning = false
+  #hasLineOverBudget = false
+  #isPaused = false
+
+  /** @param onDrained called when a draining line has closed, because its handover would repeat nothing */
+  constructor(config: SchedulerConfig, onDrained: (line: Line) => void) {
+    this.#config = config
+    this.#budget = { bytes: 0, bytesMax: config.waitingBytesMax }
+    this.#onDrained = onDrained
+    this.#forming = new Task(config.batchSize)
+  }
+
+  get hasPlace(): boolean {
+    return this.runningCount < this.#config.concurrency && !this.#isAloneRunning && !this.isSuspended
+  }
+
+  /** Whether a place is free, and no line has a job for it. */
+  get isStarving(): boolean {
+    return this.hasPlace && !this.#isPaused && this.#awake.length === 0
+  }
+
+  /** Whether the scheduler holds no job, key or waiting task. */
+  get isAtRest(): boolean {
+    const hasTasks = this.runningCount + this.#waiting.size + this.#forming.jobs.length > 0
+    const hasJobs = [...this.#lines].some((line) => line.unfinishedCount + line.laneCount > 0)
+    return !hasTasks && !hasJobs && this.#budget.bytes === 0
+  }
+
+  /** Adds the line of a partition. The feed's jobs must be of the type `Work`. */
+  add(name: string, feed: Feed): Line {
+    const line = new Line(name, feed, this.#budget, this.#config)
+    this.#lines.add(line)
+    return line
+  }
+
+  /** The line's feed may have a job again. */
+  wake(line: Line): void {
+    if (line.isAwake || line.isClosed) return
+    line.isAwake = true
+    this.#awake.push(line)
+  }
+
+  wakeAll(): void {
+    for (const line of this.#lines) this.wake(line)
+  }
+
+  /** During a pause, only the tasks that a handover needs are started. */
+  setPaused(isPaused: boolean): void {
+    this.#isPaused = isPaused
+    if (!isPaused) return this.wakeAll()
+    this.#wait(this.#forming, 0)
+    this.#forming = new Task(this.#config.batchSize)
+  }
+
+  /** The partition is being handed over: finishes what lies below its highest finished job, and then closes the line. */
+  drain(line: Line): void {
+    line.isDraining = true
+    this.#onChanged(line)
+  }
+
+  /** Starts no more of the line's jobs, and ignores how its running attempts end. */
+  close(line: Line): void {
+    if (!this.#lines.delete(line)) return
+    line.close()
+    if (line.runningCount > 0) this.#lingering.add(line)
+    if (line.unfinishedCount === 0) return
+    if (!this.#forming.prune()) this.#forming = new Task(this.#config.batchSize)
+    const waiting = this.#takeWaiting()
+    for (const task of waiting) if (task.prune()) this.#waiting.add(task)
+  }
+
+  /** Gives a place to a task. The driver must run it, and call `onSettled`. @returns null if nothing may start now */
+  next(nowMs: number): Task<Work> | null {
+    this.wakeAtMs = Infinity
+    if (!this.hasPlace) return null
+    const task = this.#dueTask(nowMs) ?? this.#formedTask(nowMs)
+    if (task === null) return null
+    if (task.isAlone && this.runningCount > 0) {
+      // First in the heap, it keeps other tasks from starting until the running ones have settled.
+      this.#wait(task, -Infinity)
+      return null
+    }
+    this.#isAloneRunning = task.isAlone
+    this.runningCount++
+    for (const job of task.jobs) job.line.onStarted(job)
+    return task
+  }
+
+  onSettled(task: Task<Work>, outcome: Outcome): void {
+    const { jobs } = task
+    this.runningCount--
+    this.#isAloneRunning = false
+    for (const job of jobs) job.line.onSettled(job)
+    if (outcome.kind === 'finished') this.#finish(task)
+    else this.#onUnfinished(task, outcome)
+    for (const { line } of jobs) this.#onChanged(line)
+  }
+
+  /** @param isStored false if the copy could not be written, so that the run stops */
+  onCopied(task: Task<Work>, isStored: boolean): void {
+    const { jobs } = task
+    for (const { line } of jobs) line.copyingCount--
+    if (isStored) this.#finish(task)
+    else this.#abandon(task)
+    for (const { line } of jobs) this.#onChanged(line)
+  }
+
+  #onUnfinished(task: Task<Work>, outcome: Exclude<Outcome, { kind: 'finished' }>): void {
+    switch (outcome.kind) {
+      case 'retry':
+        task.failures++
+        return this.#wait(task, outcome.atMs)
+      case 'again':
+        return this.#wait(task, 0)
+      case 'halve':
+        task.halve()
+        return this.#wait(task, 0)
+      case 'copy':
+        for (const { line } of task.jobs) line.copyingCount++
+        return
+      case 'abandon':
+        return this.#abandon(task)
+    }
+  }
+
+  #finish(task: Task<Work>): void {
+    for (const job of task.jobs) job.line.finish(job)
+    if (task.advance()) this.#wait(task, 0)
+  }
+
+  #abandon(task: Task<Work>): void {
+    do for (const job of task.jobs) job.line.abandon(job)
+    while (task.advance())
+    for (const line of this.#lines) this.#onChanged(line)
+  }
+
+  #wait(task: Task<Work>, dueMs: number): void {
+    if (!task.prune()) return
+    task.dueMs = dueMs
+    this.#waiting.add(task)
+  }
+
+  #onChanged(line: Line): void {
+    if (line.isClosed) {
+      if (line.runningCount === 0 && this.#lingering.delete(line)) this.wakeAll()
+    } else if (!line.isDraining || line.isHolding) this.wake(line)
+    else {
+      this.close(line)
+      this.#onDrained(line)
+    }
+  }
+
+  #dueTask(nowMs: number): Task<Work> | null {
+    const task = this.#isPaused ? this.#firstForHandover() : this.#waiting.first
+    if (task === undefined) return null
+    if (task.dueMs <= nowMs) {
+      this.#waiting.remove(task)
+      return task
+    }
+    this.wakeAtMs = task.dueMs
+    return null
+  }
+
+  /** The first waiting task that a draining line needs. */
+  #firstForHandover(): Task<Work> | undefined {
+    if (![...this.#lines].some(({ isDraining }) => isDraining)) return undefined
+    const waiting = this.#takeWaiting()
+    for (const task of waiting) this.#waiting.add(task)
+    return waiting.find(isForHandover)
+  }
+
+  /** Empties the heap of waiting tasks. @returns them in their order */
+  #takeWaiting(): Task<Work>[] {
+    const tasks: Task<Work>[] = []
+    for (let task = this.#waiting.first; task !== undefined; task = this.#waiting.first) {
+      this.#waiting.remove(task)
+      tasks.push(task)
+    }
+    return tasks
+  }
+
+  #formedTask(nowMs: number): Task<Work> | null {
+    const task = this.#forming
+    this.#fill(task)
+    if (task.jobs.length === 0) return null
+    if (!task.isFull) {
+      task.dueMs = Math.min(task.dueMs, nowMs + this.#config.batchWaitMs)
+      if (nowMs < task.dueMs && !isForHandover(task)) {
+        this.wakeAtMs = Math.min(this.wakeAtMs, task.dueMs)
+        return null
+      }
+    }
+    this.#forming = new Task(this.#config.batchSize)
+    return task
+  }
+
+  #fill(task: Task<Work>): void {
+    const awake = this.#awake
+    if (this.#hasLineOverBudget && this.#budget.bytes < this.#budget.bytesMax) {
+      this.#hasLineOverBudget = false
+      this.wakeAll()
+    }
+    while (!task.isFull && awake.length > 0) {
+      const line = awake[0]!
+      if ((line.isDraining || !this.#isPaused) && !this.#isBehindLingering(line)) line.fill(task)
+      if (line.isOverBudget) this.#hasLineOverBudget = true
+      if (task.isFull && awake.length === 1) return
+      awake.shift()
+      if (task.isFull) awake.push(line)
+      else line.isAwake = false
+    }
+  }
+
+  #isBehindLingering({ name }: Line): boolean {
+    return this.#lingering.size > 0 && [...this.#lingering].some((line) => line.name === name)
+  }
+}
+
+function isForHandover({ jobs, rest }: Task): boolean {
+  return [jobs, ...(rest ?? [])].some((part) => part.some(({ line }) => line.isDraining && !line.isClosed))
+}

@@ -1,0 +1,66 @@
+/** What one call of a handler works on: one job, or a batch of jobs. It lasts through their retries. */
+import type { DueEntry } from '@millrace/base'
+import type { Job } from './job.ts'
+
+export class Task<Work extends Job = Job> implements DueEntry {
+  /** The jobs of the next or the running attempt. */
+  jobs: Work[] = []
+  /** The halves that wait for their turn after a batch was halved; the last one is next. Null before the first halving. */
+  rest: Work[][] | null = null
+  /** How many attempts with `jobs` have failed. */
+  failures = 0
+  /** Whether the task takes no more jobs. */
+  isFull = false
+  /** When its backoff ends, or when it stops waiting for more jobs. */
+  dueMs = Infinity
+  position = -1
+  readonly #jobsMax: number
+
+  constructor(jobsMax: number) {
+    this.#jobsMax = jobsMax
+  }
+
+  get isAlone(): boolean {
+    return this.jobs[0]!.isAlone
+  }
+
+  /** Whether the job may join. If its kind differs, the task becomes full, so that the job need not wait for long. */
+  accepts(job: Job): boolean {
+    if (this.isFull) return false
+    const first = this.jobs[0]
+    if (first !== undefined && (job.isAlone || job.kind !== first.kind)) this.isFull = true
+    return !this.isFull
+  }
+
+  add(job: Work): void {
+    // An array literal has room for one job, whereas `push` makes room for 17.
+    if (this.jobs.length === 0) this.jobs = [job]
+    else this.jobs.push(job)
+    this.isFull = job.isAlone || this.jobs.length >= this.#jobsMax
+  }
+
+  /** Goes on with the first half of `jobs`. The second half follows when the first is finished. */
+  halve(): void {
+    const middle = Math.ceil(this.jobs.length / 2)
+    this.rest ??= []
+    this.rest.push(this.jobs.slice(middle))
+    this.jobs = this.jobs.slice(0, middle)
+    this.failures = 0
+  }
+
+  /** Goes on with the next half. @returns false if there is none */
+  advance(): boolean {
+    const next = this.rest?.pop()
+    if (next === undefined) return false
+    this.jobs = next
+    this.failures = 0
+    return true
+  }
+
+  /** Forgets the jobs of partitions that the member has given up. @returns whether any job is left */
+  prune(): boolean {
+    do this.jobs = this.jobs.filter(({ line }) => !line.isClosed)
+    while (this.jobs.length === 0 && this.advance())
+    return this.jobs.length > 0
+  }
+}
