@@ -1,5 +1,4 @@
 /** The consumer: connections that its readers share, and the options that they have in common. */
-import { isRegExp } from 'node:util/types'
 import {
   ClosedError,
   Cluster,
@@ -8,7 +7,7 @@ import {
   rawTopic,
   warnOfUnknownOptions,
 } from '@millrace/client'
-import type { CallOptions } from '@millrace/client'
+import type { CallOptions, ClientOptions } from '@millrace/client'
 import { CONSUMER_OPTION_NAMES, READ_OPTION_NAMES } from './consumer-options.ts'
 import { requireUnfinished } from './delivery/unfinished.ts'
 import { requirePosition } from './position.ts'
@@ -29,21 +28,37 @@ import { resolveGroupOptions, SUBSCRIBE_OPTION_NAMES } from './group/group-optio
 import type { ResolvedGroupOptions, SubscribeOptions } from './group/group-options.ts'
 import { GroupReader } from './group/group-reader.ts'
 import { MemberDriver } from './group/member-driver.ts'
+import type { MemberDriverOptions } from './group/member-driver.ts'
 import { Patience } from './patience.ts'
 import { ProcessSpans } from './process-spans.ts'
 import type { Processable } from './process-spans.ts'
 import { Reader } from './reader.ts'
 import type { ReaderPlan } from './reader.ts'
+import { planRoute } from './run/plan-route.ts'
+import type { RunCall } from './run/plan-route.ts'
+import { handlesTopic } from './run/route.ts'
+import type { Route } from './run/route.ts'
+import type { BatchHandler, Handler, RunBatchesOptions, RunOptions } from './run/run-options.ts'
+import { RETRY_OPTION_NAMES, RUN_OPTION_NAMES } from './run/run-settings.ts'
+import { RunTopics } from './run/run-topics.ts'
+import { Run } from './run/run.ts'
+import type { RunMember, RunPlan } from './run/run.ts'
+import { serdesByTopic, subscriptionOf } from './subscription.ts'
+import type { OneOrMore } from './subscription.ts'
 import { Table } from './table.ts'
 import type { TableOptions, TableTopic } from './table.ts'
 import { startsOf } from './start-offsets.ts'
 import type { BatchOf, ConsumedTopic, KeyOf, MessageOf, SeveralTopics, ValueOf } from './topic-types.ts'
 
-type OneOrMore<T> = T | readonly T[]
+type AnyTopics = OneOrMore<string | RegExp | ConsumedTopic<unknown, unknown>>
+
+interface MemberPlan extends Pick<MemberDriverOptions, 'subscribe' | 'work'> {
+  readonly subscription: Omit<MemberDriverOptions['subscription'], 'rack'>
+}
 
 /**
  * Reads partitions from positions that you choose, with `read` and `assign`. Or reads as a member of a group, with
- * `subscribe`, which commits the group's progress. Connects on first use.
+ * `run` or `subscribe`, which commit the group's progress. Connects on first use.
  *
  * @example
  * ```ts
@@ -61,6 +76,9 @@ export class Consumer {
   readonly #closing = new AbortController()
   /** Members of groups, which leave when the consumer is closed. */
   readonly #members = new Map<{ close(): Promise<void> }, MemberDriver>()
+  readonly #runs = new Map<Run, Route>()
+  /** For the producer and the admin client of a run. */
+  readonly #clientOptions: ClientOptions
   readonly #group: ResolvedGroupOptions | null
   readonly #spans: ProcessSpans | null
   /**
@@ -79,6 +97,7 @@ export class Consumer {
     this.#options = resolveConsumerOptions(options)
     this.#group = options.group === undefined ? null : resolveGroupOptions(options)
     this.#cluster = new Cluster({ ...options, kind: 'consumer', allowAutoTopicCreation: false })
+    this.#clientOptions = { ...options }
     this.#given = { apiTimeoutMs: options.apiTimeoutMs, offsetReset: options.offsetReset }
     this.#checkNames('Consumer', options, [...CONSUMER_OPTION_NAMES, ...GROUP_OPTION_NAMES])
     const tracer = MessagingTracer.of(options, this.#cluster.options.clientId)
@@ -228,45 +247,16 @@ export class Consumer {
     topics: OneOrMore<string | RegExp | ConsumedTopic<Key, Value>>,
     options: SubscribeOptions = {},
   ): GroupReader<Key, Value> {
-    const group = this.#group
-    if (group === null)
-      throw new ConfigError("subscribe needs a group: new Consumer({ bootstrap, group: 'billing' })")
+    const group = this.#requireGroup('subscribe')
     requireSubscribeOptions(options)
     this.#checkNames('subscribe', options, SUBSCRIBE_OPTION_NAMES)
-    const { serdes, pattern } = subscriptionOf(topics)
-    const { rack } = this.#options
-    const patience = this.#patience(true)
-    const driver = new MemberDriver({
-      cluster: this.#cluster,
-      group,
-      subscription: {
-        topics: [...serdes.keys()],
-        pattern,
-        rack: rack === '' ? null : rack,
-        commit: commitModeOf(group, options),
-      },
-      subscribe: options,
-      patience,
-      lane: `group-${this.#nextLane++}`,
-    })
+    const { serdes, pattern } = subscriptionOf('subscribe', topics)
     const untyped = rawTopic('') as unknown as ConsumedTopic<Key, Value>
-    const plan = {
-      ...untyped,
-      serdesOf: (topic: string) => serdes.get(topic) ?? untyped,
-      cursors: [],
-      wholeTopics: null,
-      waitsForTopics: true,
-      patience,
-      unfinished: options.unfinished,
-      source: driver,
-      signal: undefined,
-    }
-    const offsetReset = this.#given.offsetReset ?? (options.from === 'end' ? 'latest' : 'earliest')
-    const reader = this.#open(plan, { offsetReset })
-    for (const [member, earlier] of this.#members) {
-      // Ignore the rejection: a callback's error is already logged, and ends the earlier member's loop.
-      if (earlier.giveWay(driver)) member.close().catch(() => undefined)
-    }
+    const subscription = { topics: [...serdes.keys()], pattern, commit: commitModeOf(group, options) }
+    const { driver, reader } = this.#join(
+      { subscription, subscribe: options },
+      (topic) => serdes.get(topic) ?? untyped,
+    )
     const member = new GroupReader(reader, driver, {
       clock: this.#cluster.env.clock,
       signal: options.signal,
@@ -274,6 +264,73 @@ export class Consumer {
     })
     this.#members.set(member, driver)
     return member
+  }
+
+  /**
+   * Calls a handler for each message, as a member of the consumer's `group`. A message is committed when its handler has
+   * returned and all earlier ones of its partition are finished. A handler that throws is retried, and after that
+   * `onFailure` applies.
+   *
+   * @param topics as for `subscribe`
+   * @throws ConfigError for options that cannot work
+   * @example
+   * ```ts
+   * await using billing = consumer.run(orders, ({ value }, { signal }) => charge(value, { signal }), {
+   *   concurrency: 64,
+   *   order: 'key',
+   *   retry: { attempts: 5, delaysMs: [60_000, 3_600_000] },
+   *   onFailure: 'dead-letter',
+   * })
+   * await billing.done
+   * ```
+   */
+  run(
+    topics: OneOrMore<string | RegExp>,
+    handler: Handler<Buffer | null, Buffer | null>,
+    options?: RunOptions<Buffer | null, Buffer | null>,
+  ): Run
+  run<const Topics extends SeveralTopics>(
+    topics: Topics,
+    handler: Handler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>,
+    options?: RunOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>,
+  ): Run
+  run<Key, Value>(
+    topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[],
+    handler: NoInfer<Handler<Key, Value>>,
+    options?: NoInfer<RunOptions<Key, Value>>,
+  ): Run
+  run(topics: AnyTopics, handler: unknown, options: object = {}): Run {
+    return this.#run({ method: 'run', subscription: subscriptionOf('run', topics), handler, options })
+  }
+
+  /**
+   * Like `run`, but the handler gets up to `batchSize` messages at a time. A batch that keeps failing is halved until the
+   * bad message stands alone, so the handler sees the other messages more than once.
+   *
+   * @example `consumer.runBatches(clicks, (messages) => insert(messages.map(({ value }) => value)), { batchSize: 1000 })`
+   */
+  runBatches(
+    topics: OneOrMore<string | RegExp>,
+    handler: BatchHandler<Buffer | null, Buffer | null>,
+    options?: RunBatchesOptions<Buffer | null, Buffer | null>,
+  ): Run
+  runBatches<const Topics extends SeveralTopics>(
+    topics: Topics,
+    handler: BatchHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>,
+    options?: RunBatchesOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>,
+  ): Run
+  runBatches<Key, Value>(
+    topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[],
+    handler: NoInfer<BatchHandler<Key, Value>>,
+    options?: NoInfer<RunBatchesOptions<Key, Value>>,
+  ): Run
+  runBatches(topics: AnyTopics, handler: unknown, options: object = {}): Run {
+    return this.#run({
+      method: 'runBatches',
+      subscription: subscriptionOf('runBatches', topics),
+      handler,
+      options,
+    })
   }
 
   /**
@@ -300,11 +357,13 @@ export class Consumer {
   }
 
   /**
-   * Ends all readers, leaves groups, and closes the connections. Called from a group's callback, it starts the close
+   * Ends all readers and runs, leaves groups, and closes the connections. Called from a group's callback, it starts the close
    * and returns at once.
    */
   close(): Promise<void> {
-    const isInCallback = [...this.#members.values()].some(({ callback }) => callback.isCaller)
+    const isInCallback =
+      [...this.#members.values()].some(({ callback }) => callback.isCaller) ||
+      [...this.#runs.keys()].some((run) => Run.isInCallback(run))
     const closing = this.#close()
     if (!isInCallback) return closing
     // Ignore the rejection: if a callback fails, the reader's loop throws that error.
@@ -322,11 +381,95 @@ export class Consumer {
       await member.close()
       await driver.closed
     })
-    await Promise.allSettled(leaving)
+    await Promise.allSettled([...leaving, ...[...this.#runs.keys()].map((run) => Run.end(run))])
     for (const reader of this.#readers) await reader.deref()?.close()
     this.#cluster.close()
     // Throws what a callback of the application has thrown.
     await Promise.all(leaving)
+  }
+
+  #requireGroup(method: string): ResolvedGroupOptions {
+    if (this.#group !== null) return this.#group
+    throw new ConfigError(`${method} needs a group: new Consumer({ bootstrap, group: 'billing' })`)
+  }
+
+  /** Makes a member and its reader. They join when the reader is first asked. */
+  #join<Key, Value>(
+    { subscription, subscribe, work }: MemberPlan,
+    serdesOf: NonNullable<ReaderPlan<Key, Value>['serdesOf']>,
+  ): { readonly driver: MemberDriver; readonly reader: Reader<Key, Value> } {
+    const { rack } = this.#options
+    const patience = this.#patience(true)
+    const driver = new MemberDriver({
+      cluster: this.#cluster,
+      group: this.#group!,
+      subscription: { ...subscription, rack: rack === '' ? null : rack },
+      subscribe,
+      patience,
+      lane: `group-${this.#nextLane++}`,
+      work,
+    })
+    const plan = {
+      ...(rawTopic('') as unknown as ConsumedTopic<Key, Value>),
+      serdesOf,
+      cursors: [],
+      wholeTopics: null,
+      waitsForTopics: true,
+      patience,
+      unfinished: subscribe.unfinished,
+      source: driver,
+      signal: undefined,
+    }
+    const offsetReset = this.#given.offsetReset ?? (subscribe.from === 'end' ? 'latest' : 'earliest')
+    const reader = this.#open(plan, { offsetReset })
+    for (const [member, earlier] of this.#members) {
+      // Ignore the rejection: a callback's error is already logged, and ends the earlier member's loop.
+      if (earlier.giveWay(driver)) member.close().catch(() => undefined)
+    }
+    return { driver, reader }
+  }
+
+  #run(call: RunCall): Run {
+    const { method, options } = call
+    const group = this.#requireGroup(method)
+    const route = planRoute(call, group)
+    if (this.#closing.signal.aborted) throw new ClosedError('consumer')
+    this.#checkNames(method, options, [
+      ...RUN_OPTION_NAMES,
+      ...(route.isBatch ? ['batchSize', 'batchWaitMs'] : []),
+    ])
+    this.#checkNames('retry', options.retry ?? {}, RETRY_OPTION_NAMES)
+    const cluster = this.#cluster
+    const join: RunPlan['join'] = (work, retryTopics, signal): RunMember => {
+      const topics = [...route.topics, ...retryTopics]
+      const subscription = { topics, pattern: route.pattern, commit: 'processed' as const }
+      const { driver, reader } = this.#join({ subscription, subscribe: options, work }, route.serdesOf)
+      work.attach(driver)
+      return {
+        driver,
+        reader: new GroupReader(reader, driver, {
+          clock: cluster.env.clock,
+          signal,
+          onClosed: () => undefined,
+        }),
+        batches: (take) => Reader.handBatches(reader, take),
+      }
+    }
+    const run = new Run({
+      cluster,
+      group,
+      route,
+      findRoute: (topic) => [route, ...this.#runs.values()].find((each) => handlesTopic(each, topic)),
+      topics: new RunTopics(cluster, this.#clientOptions, group.group, route),
+      spans: this.#spans,
+      prefetchBytes: this.#options.prefetchBytes,
+      patience: this.#patience(true),
+      signal: options.signal,
+      join,
+      onClosed: () => this.#runs.delete(run),
+    })
+    this.#runs.set(run, route)
+    return run
   }
 
   #patience(isEndless: boolean): Patience {
@@ -355,41 +498,6 @@ export class Consumer {
     const known = new WeakRef<Reader<unknown, unknown>>(reader)
     this.#readers.add(known)
     return reader
-  }
-}
-
-/** Serdes by topic name, in the order of `topics`, without duplicates. @throws ConfigError if there is no topic */
-function serdesByTopic<Key, Value>(
-  method: string,
-  topics: OneOrMore<string | ConsumedTopic<Key, Value>>,
-): ReadonlyMap<string, ConsumedTopic<Key, Value>> {
-  const given = (Array.isArray(topics) ? topics : [topics]) as readonly (string | ConsumedTopic<Key, Value>)[]
-  if (given.length === 0) throw new ConfigError(`${method} needs a topic`)
-  const typed = given.map((topic) =>
-    typeof topic === 'string' ? (rawTopic(topic) as unknown as ConsumedTopic<Key, Value>) : topic,
-  )
-  if (typed.some((topic) => typeof topic?.name !== 'string'))
-    throw new ConfigError(
-      `${method} takes topics by name, such as 'orders' or ['orders', 'bills'], or as topic() declares them`,
-    )
-  return new Map(typed.map((topic) => [topic.name, topic]))
-}
-
-/** Splits a subscription into the named topics and a predicate for the topics that match its patterns. */
-function subscriptionOf<Key, Value>(
-  topics: OneOrMore<string | RegExp | ConsumedTopic<Key, Value>>,
-): {
-  readonly serdes: ReadonlyMap<string, ConsumedTopic<Key, Value>>
-  readonly pattern: ((topic: string) => boolean) | null
-} {
-  const given = [topics].flat() as (string | RegExp | ConsumedTopic<Key, Value>)[]
-  const patterns = given.filter((topic) => isRegExp(topic))
-  const named = given.filter((topic): topic is string | ConsumedTopic<Key, Value> => !isRegExp(topic))
-  if (patterns.length === 0) return { serdes: serdesByTopic('subscribe', named), pattern: null }
-  return {
-    serdes: named.length === 0 ? new Map() : serdesByTopic('subscribe', named),
-    // Unlike `test`, `search` keeps no state in a pattern with the flag g.
-    pattern: (topic) => patterns.some((pattern) => topic.search(pattern) >= 0),
   }
 }
 

@@ -1,4 +1,4 @@
-/** The errors specific to reading. Each names topic, partition and offset. */
+/** The errors specific to reading and handling. Each names topic, partition and offset. */
 import { KIND } from '@millrace/base'
 import { MillraceError } from '@millrace/client'
 import type { TopicPartition } from '@millrace/client'
@@ -65,5 +65,34 @@ export class CorruptBatchError extends MillraceError {
     this.partition = partition
     this.offset = offset
     this.nextOffset = nextOffset
+  }
+}
+
+/**
+ * A run has stopped at a message. Either its retries were used up and `onFailure` is `stop`, or its copy could not be
+ * written. `cause` is the handler's error or the writer's. The message is not committed.
+ */
+export class HandlerError extends MillraceError {
+  static override readonly [KIND] = 'HandlerError'
+  override readonly name = 'HandlerError'
+  /** Where the message was first stored. */
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+
+  constructor(
+    { topic, partition, offset }: TopicPartition & { readonly offset: number },
+    what: string,
+    cause: unknown,
+  ) {
+    super(
+      'HANDLER_FAILED',
+      `the run has stopped, because the message at offset ${offset} of ${topic}-${partition} ${what}`,
+      false,
+      cause,
+    )
+    this.topic = topic
+    this.partition = partition
+    this.offset = offset
   }
 }

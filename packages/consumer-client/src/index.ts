@@ -12,7 +12,6 @@ export type { PartitionOffset, PartitionOffsets } from './start-offsets.ts'
 export type { AssignorName } from '@millrace/member'
 export type { GroupOptions, SubscribeOptions } from './group/group-options.ts'
 export { GroupReader } from './group/group-reader.ts'
-export { CorruptBatchError, OffsetOutOfRangeError, UnreadableBatchError } from './errors.ts'
 export type {
   DeadLetter,
   DeadLettersOptions,
@@ -26,6 +25,7 @@ export type {
   RedriveResult,
 } from './failures/dead-letter-types.ts'
 export { DeadLetters } from './failures/dead-letters.ts'
+export { CorruptBatchError, HandlerError, OffsetOutOfRangeError, UnreadableBatchError } from './errors.ts'
 export { readFailure } from './failures/failure-headers.ts'
 export type { Failure, Origin } from './failures/failure-headers.ts'
 export { deadLetterTopic, retryTopic } from './failures/topic-names.ts'
@@ -45,6 +45,8 @@ export type {
   RunBatchesOptions,
   RunOptions,
 } from './run/run-options.ts'
+export { Run } from './run/run.ts'
+export type { RunStatus } from './run/run.ts'
 export type { BatchOf, MessageOf } from './topic-types.ts'
 export { Table } from './table.ts'
 export type { TableOptions } from './table.ts'

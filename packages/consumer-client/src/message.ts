@@ -18,6 +18,9 @@ export interface MessageSource<Key, Value> {
   readonly lost?: AbortSignal | undefined
 }
 
+/** The parts of a stored record that a message reads. */
+export type MessageRecord = Pick<RecordView, 'offset' | 'timestamp' | 'headers' | 'keyBuffer' | 'valueBuffer'>
+
 export const NEVER_LOST: AbortSignal = new AbortController().signal
 
 export interface MessageHeader {
@@ -35,13 +38,18 @@ export interface RawMessage {
 
 export class Message<Key, Value, Name extends string = string> {
   readonly #source: MessageSource<Key, Value>
-  readonly #record: RecordView
+  readonly #record: MessageRecord
   #key: Key | typeof NOT_DECODED = NOT_DECODED
   #value: Value | typeof NOT_DECODED = NOT_DECODED
 
-  constructor(source: MessageSource<Key, Value>, record: RecordView) {
+  constructor(source: MessageSource<Key, Value>, record: MessageRecord) {
     this.#source = source
     this.#record = record
+  }
+
+  /** @internal The key as a string with one character for each byte, to compare keys by; null if there is no key. */
+  static keyBytes(message: Message<unknown, unknown>): string | null {
+    return message.#record.keyBuffer()?.toString('latin1') ?? null
   }
 
   get topic(): Name {

@@ -37,6 +37,8 @@ export interface ReaderControls {
   /** Stops delivering the partition, regardless of the application's `pause` and `resume`. */
   stop(cursor: PartitionCursor): void
   remove(cursor: PartitionCursor): void
+  /** A cursor's `fetchBytesMax` has risen above 0. */
+  fetchMore(): void
   onFirstAssignment(): void
   /** Ends this loop and every later one with the error. */
   fail(error: Error): void

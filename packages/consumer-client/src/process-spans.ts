@@ -48,8 +48,11 @@ export class ProcessSpans {
     }
   }
 
-  async run<Result>(item: Processable, work: () => Result): Promise<Awaited<Result>> {
-    const span = this.#take(item) ?? this.#start(item)
+  async run<Result>(
+    item: Processable | Message<unknown, unknown>[],
+    work: () => Result,
+  ): Promise<Awaited<Result>> {
+    const span = Array.isArray(item) ? this.#startList(item) : (this.#take(item) ?? this.#start(item))
     try {
       const result = await span.activate(work)
       span.end()
@@ -74,6 +77,13 @@ export class ProcessSpans {
       { partition, group, offset: item.firstOffset, recordCount },
       linked,
     )
+  }
+
+  /** A run's batch may hold messages of several partitions, so its span names no partition. */
+  #startList(messages: readonly Message<unknown, unknown>[]): MessagingSpan {
+    const linked = messages.slice(0, LINKS_MAX).map(({ headers }) => headers)
+    const facts = { group: this.#group, recordCount: messages.length }
+    return this.#tracer.startProcess(messages[0]!.topic, [], facts, linked)
   }
 
   #take(item: Processable): MessagingSpan | undefined {

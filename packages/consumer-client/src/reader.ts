@@ -10,7 +10,7 @@ import type { Unfinished } from './delivery/unfinished.ts'
 import type { Position } from './position.ts'
 import { requirePosition } from './position.ts'
 import { Delivery } from './delivery/delivery.ts'
-import { batchIterator, messageIterator } from './delivery/iterators.ts'
+import { batchIterator, handingIterator, messageIterator } from './delivery/iterators.ts'
 import type { IterationHooks } from './delivery/iterators.ts'
 import { MessagesInHand } from './delivery/messages-in-hand.ts'
 import type { OpenBatch } from './delivery/open-batch.ts'
@@ -181,6 +181,14 @@ export class Reader<
     reader.#wholeTopics &&= { ...reader.#wholeTopics, until: undefined }
     for (const cursor of reader.#cursors.values()) cursor.readOn()
     reader.#onChanged()
+  }
+
+  /** @internal For a run, which keeps track of the batches' messages itself. */
+  static handBatches(
+    reader: Reader<unknown, unknown>,
+    take: (batch: OpenBatch<unknown, unknown>) => void,
+  ): AsyncIterable<unknown> {
+    return handingIterator(reader.#delivery, reader.#hooks(), take)
   }
 
   /** Partitions as known so far: all of them after `connect` or the first message. */
@@ -458,6 +466,7 @@ export class Reader<
         if (this.#cursors.size === 0) this.#ends.rest()
         change()
       },
+      fetchMore: change,
       onFirstAssignment: () => {
         for (const name of this.#cursors.endEarlySeeks()) this.#onSeekDropped(name)
         if ([...this.#cursors.values()].some(({ seekCount }) => seekCount > 0)) this.#fetcher.lookUpSeeks()

@@ -100,6 +100,11 @@ export class RecordReader implements Iterable<RecordView> {
     }
   }
 
+  /** The size of the buffer that holds the records: the decompressed bytes, or else the bytes that were passed in. */
+  get bufferBytes(): number {
+    return this.#context.bytes.length
+  }
+
   /**
    * @returns the next record, or null after the last
    * @throws CorruptRecordError at a malformed record; the earlier ones are valid

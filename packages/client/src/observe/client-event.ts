@@ -31,6 +31,12 @@ interface AssignmentFields extends GroupFields {
   readonly partitions: readonly TopicPartition[]
 }
 
+/** Where a message was first stored, and what its handler has thrown. */
+interface MessageFields extends GroupFields, TopicPartition {
+  readonly offset: number
+  readonly error: unknown
+}
+
 /** The fields of each event, by its name. The channel is `millrace:client:NAME`. */
 export interface ClientEventFields {
   /** The client was constructed. It has no connection yet. */
@@ -87,6 +93,14 @@ export interface ClientEventFields {
   }
   /** A commit failed for good. Its messages may be delivered again. */
   readonly 'commit-error': GroupFields & { readonly error: Error }
+  /** An attempt of a run's handler failed. For a batch, the position is that of its first message. */
+  readonly 'handler-error': MessageFields & {
+    readonly attempt: number
+    readonly messageCount: number
+    readonly next: 'retry' | 'halve' | 'delay' | 'dead-letter' | 'skip' | 'stop'
+  }
+  /** A message's copy was stored in a dead-letter topic. */
+  readonly 'dead-letter': MessageFields & { readonly deadLetterTopic: string }
   /** The member stopped taking part in its group. */
   readonly leave: GroupFields & { readonly reason: string }
   /** The client was closed. */

@@ -1,4 +1,4 @@
-/** Publishes the events of a client, and subscribes to those of all clients. No event is published per record. */
+/** Publishes the events of a client, and subscribes to those of all clients. No event is published for a record that succeeds. */
 import { channel } from 'node:diagnostics_channel'
 import { ConfigError } from '../errors.ts'
 import type { ClientEvent, ClientEventFields, ClientEventName, ClientIdentity } from './client-event.ts'
@@ -23,6 +23,8 @@ const CHANNELS = {
   lose: channel('millrace:client:lose'),
   commit: channel('millrace:client:commit'),
   'commit-error': channel('millrace:client:commit-error'),
+  'handler-error': channel('millrace:client:handler-error'),
+  'dead-letter': channel('millrace:client:dead-letter'),
   leave: channel('millrace:client:leave'),
   close: channel('millrace:client:close'),
 } satisfies Record<ClientEventName, unknown>

@@ -36,6 +36,22 @@ export function batchIterator<Key, Value>(
   return new DeliveryIterator(delivery, hooks, takeBatch<Key, Value>)
 }
 
+/**
+ * Passes one batch to `take` at each step. The call happens at the moment when the partition's position moves, so a
+ * commit in between can't pass the batch.
+ */
+export function handingIterator<Key, Value>(
+  delivery: Delivery<Key, Value>,
+  hooks: IterationHooks,
+  take: (batch: OpenBatch<Key, Value>) => void,
+): AsyncIterableIterator<true> {
+  return new DeliveryIterator(delivery, hooks, (batch) => {
+    delivery.finish(batch)
+    if (batch.nextOffset < batch.endOffset) take(batch)
+    return true
+  })
+}
+
 function takeMessage<Key, Value>(
   batch: OpenBatch<Key, Value>,
   delivery: Delivery<Key, Value>,

@@ -91,10 +91,24 @@ export class OpenBatch<Key, Value> {
 
   /** The same records once more, from `offset` up to `endOffset`. */
   slice(offset: number, endOffset: number): OpenBatch<Key, Value> {
-    const { bytes, maxDecompressedBytes } = this.#stored
-    const records = readRecords(bytes, { checkCrc: false, maxDecompressedBytes })
-    assert(!isBatchError(records), 'a batch that was opened before can be opened again')
-    return new OpenBatch(this.cursor, this.source, records, this.#stored, offset, endOffset)
+    return reopen(this.cursor, this.source, this.#stored, offset, endOffset)
+  }
+
+  /** Returns a function that opens the batch's unread part again. It keeps only the stored bytes in memory. */
+  packed(): () => OpenBatch<Key, Value> {
+    const { cursor, source, nextOffset, endOffset } = this
+    const stored = this.#stored
+    return () => reopen(cursor, source, stored, nextOffset, endOffset)
+  }
+
+  /** The memory that its records take after decompression. */
+  get unpackedBytes(): number {
+    return this.#records.bufferBytes
+  }
+
+  /** The number of records in the whole stored batch. */
+  get recordCount(): number {
+    return this.#records.batch.recordCount
   }
 
   /** False after a seek or pause: the rest of the batch is not delivered. */
@@ -141,6 +155,21 @@ export class OpenBatch<Key, Value> {
       throw new CorruptBatchError(this.cursor, baseOffset, lastOffset + 1, error.message)
     }
   }
+}
+
+function reopen<Key, Value>(
+  cursor: PartitionCursor,
+  source: MessageSource<Key, Value>,
+  stored: StoredBatch,
+  offset: number,
+  endOffset: number,
+): OpenBatch<Key, Value> {
+  const records = readRecords(stored.bytes, {
+    checkCrc: false,
+    maxDecompressedBytes: stored.maxDecompressedBytes,
+  })
+  assert(!isBatchError(records), 'a batch that was opened before can be opened again')
+  return new OpenBatch(cursor, source, records, stored, offset, endOffset)
 }
 
 /** The offset after the batch at `chunk.at`, as far as its header can be trusted. */

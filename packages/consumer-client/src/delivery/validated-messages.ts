@@ -2,11 +2,10 @@
  * The messages of one batch, decoded before the application gets the first, because `message.value` cannot wait for an
  * asynchronous validator. As with any serde, a field that was refused throws where it is used.
  */
-import { asBuffer } from '@millrace/base'
 import type { Serde } from '@millrace/client'
 import type { RecordView } from '@millrace/record'
 import { Message } from '../message.ts'
-import type { MessageSource } from '../message.ts'
+import type { MessageRecord, MessageSource } from '../message.ts'
 
 /** Limit on concurrent validations, because a validator may query a database and a batch has thousands of records. */
 const CONCURRENT_MAX = 64
@@ -41,9 +40,7 @@ export class ValidatedMessages<Key, Value> {
   async #work(source: MessageSource<Key, Value>, nextRecord: () => RecordView | null): Promise<void> {
     for (let record = this.#read(nextRecord); record !== null; record = this.#read(nextRecord)) {
       const index = this.#readCount++
-      const key = await settled(source.key, record.key)
-      const value = await settled(source.value, record.value)
-      this.#messages[index] = new Message({ ...source, key, value }, record)
+      this.#messages[index] = await validatedMessage(source, record)
     }
   }
 
@@ -57,11 +54,21 @@ export class ValidatedMessages<Key, Value> {
   }
 }
 
+/** Never rejects: a field that was refused throws where it is used. */
+export async function validatedMessage<Key, Value>(
+  source: MessageSource<Key, Value>,
+  record: MessageRecord,
+): Promise<Message<Key, Value>> {
+  const key = await settled(source.key, record.keyBuffer())
+  const value = await settled(source.value, record.valueBuffer())
+  return new Message({ ...source, key, value }, record)
+}
+
 /** Validates one field now, and returns a serde that replays the result. */
-async function settled<T>(serde: Serde<T, never>, stored: Uint8Array | null): Promise<Serde<T, never>> {
+async function settled<T>(serde: Serde<T, never>, stored: Buffer | null): Promise<Serde<T, never>> {
   if (serde.validation === undefined) return serde
   try {
-    const decoded = await serde.validation.decode(stored === null ? null : asBuffer(stored))
+    const decoded = await serde.validation.decode(stored)
     return { ...serde, decode: () => decoded }
   } catch (error) {
     return {

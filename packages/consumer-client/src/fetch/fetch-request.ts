@@ -37,6 +37,28 @@ export interface VersionedFetch {
   readonly body: RequestInputOf<'Fetch'>
 }
 
+const HELD_WAIT_MS_MIN = 5
+
+/**
+ * Adapts the options to the state of the reader's partitions.
+ *
+ * A fetch that waits at the broker blocks its connection, and a held partition may need that connection soon. So the fetch
+ * waits only as long as the partition has been held. By then, the run has used at most half of the partition's backlog.
+ */
+export function currentLimits(
+  options: FetchLimits,
+  targets: readonly FetchTarget[],
+  all: Iterable<PartitionCursor>,
+  nowMs: number,
+): FetchLimits {
+  let { maxWaitMs } = options
+  for (const { fetchBytesMax, heldSinceMs } of all)
+    if (fetchBytesMax === 0)
+      maxWaitMs = Math.min(maxWaitMs, Math.max(HELD_WAIT_MS_MIN, Math.floor(nowMs - heldSinceMs)))
+  const needsLeader = targets.some(({ cursor }) => cursor.readReplica.isAvoided(nowMs))
+  return { ...options, maxWaitMs, rack: needsLeader ? '' : options.rack }
+}
+
 /**
  * @param maxBytes the limit for the whole answer
  * @param versionMax the highest version that the broker speaks
@@ -71,7 +93,7 @@ export function fetchRequest(
         currentLeaderEpoch: metadata.partition(topic, cursor.partition)?.leaderEpoch ?? NO_LEADER_EPOCH,
         fetchOffset: offset(cursor.fetchOffset),
         lastFetchedEpoch: tellsDivergingEpoch ? cursor.lastFetchedEpoch : NO_LEADER_EPOCH,
-        partitionMaxBytes: Math.min(limits.partitionMaxBytes, maxBytes),
+        partitionMaxBytes: Math.min(limits.partitionMaxBytes, cursor.fetchBytesMax, maxBytes),
       })),
     })),
   }

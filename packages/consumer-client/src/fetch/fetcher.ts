@@ -26,7 +26,7 @@ import { CorruptBatchError, OffsetOutOfRangeError } from '../errors.ts'
 import { AbortedTransactions } from './aborted-transactions.ts'
 import { AnswerMemory } from './answer-memory.ts'
 import type { FetchTroubles } from './fetch-troubles.ts'
-import { FetchAnswers, fetchRequest, wholeBatches } from './fetch-request.ts'
+import { currentLimits, FetchAnswers, fetchRequest, wholeBatches } from './fetch-request.ts'
 import type { FetchedPartition, FetchTarget } from './fetch-request.ts'
 import type { PartitionCursor } from './partition-cursor.ts'
 import type { PrefetchQueue } from './prefetch-queue.ts'
@@ -303,10 +303,11 @@ export class Fetcher {
     try {
       const link = await this.#cluster.link(endpoint, { lane: this.#lane, signal })
       const versionMax = versionOf(link, 'Fetch')
+      const current = currentLimits(this.#options, targets, this.#cursors(), this.#env.clock.monoMs())
       const { version, body } = fetchRequest(
         targets,
         metadata,
-        isStarved ? { ...this.#optionsFor(targets), maxWaitMs: 0 } : this.#optionsFor(targets),
+        isStarved ? { ...current, maxWaitMs: 0 } : current,
         maxBytes,
         versionMax,
       )
@@ -327,12 +328,6 @@ export class Fetcher {
     } finally {
       memory.release()
     }
-  }
-
-  #optionsFor(targets: readonly FetchTarget[]): ResolvedConsumerOptions {
-    const nowMs = this.#env.clock.monoMs()
-    const needsLeader = targets.some(({ cursor }) => cursor.readReplica.isAvoided(nowMs))
-    return needsLeader ? { ...this.#options, rack: '' } : this.#options
   }
 
   #onAnswer(
@@ -464,7 +459,7 @@ export class Fetcher {
   }
 
   #onOutOfRange(cursor: PartitionCursor): void {
-    const { offsetReset } = this.#options
+    const offsetReset = cursor.offsetReset ?? this.#options.offsetReset
     // The log's start moved between the look-up and the fetch. Look it up again instead of reporting an error.
     const again = cursor.symbolicStart
     if (again !== null) cursor.seek(again)

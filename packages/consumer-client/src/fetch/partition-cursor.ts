@@ -65,6 +65,12 @@ export class PartitionCursor {
   lastError: Error | null = null
   /** Since when brokers have reported the partition as missing; Infinity if they don't. */
   missingSinceMs = Infinity
+  /** A run's limit for this partition's bytes in the next fetch. With 0, the partition is held: it is not fetched. */
+  fetchBytesMax = Infinity
+  /** When `fetchBytesMax` last became 0. */
+  heldSinceMs = -Infinity
+  /** Overrides the reader's `offsetReset`. */
+  offsetReset: 'earliest' | null = null
   #start: Position | null
   #askedUntil: Position | null
   #until: Position | null
@@ -132,6 +138,7 @@ export class PartitionCursor {
       this.fetchOffset < this.endOffset &&
       this.request === null &&
       !this.isPaused &&
+      this.fetchBytesMax > 0 &&
       !this.#hasFailed &&
       nowMs >= this.retryAtMs
     )

@@ -17,6 +17,7 @@ import { connectPatiently } from '../patience.ts'
 import type { Patience } from '../patience.ts'
 import { CoordinatorLink } from './coordinator-link.ts'
 import type { ResolvedGroupOptions, SubscribeOptions } from './group-options.ts'
+import type { GroupWork } from './group-work.ts'
 import { errorOf, withCause } from './member-errors.ts'
 import { MemberPulse } from './member-pulse.ts'
 import { RunningCallback } from './running-callback.ts'
@@ -29,6 +30,8 @@ export interface MemberDriverOptions {
   readonly subscribe: SubscribeOptions
   readonly patience: Patience
   readonly lane: string
+  /** The run that works on the messages; undefined if the application's loops do. */
+  readonly work?: GroupWork | undefined
 }
 
 /**
@@ -135,6 +138,12 @@ export class MemberDriver implements PartitionSource {
     this.#tellSoon({ kind: 'timer' })
   }
 
+  /* ------------------------------------------------ for a run */
+
+  fetchMore(): void {
+    this.#reader.fetchMore()
+  }
+
   /* ------------------------------------------------ for the application */
 
   /**
@@ -225,6 +234,7 @@ export class MemberDriver implements PartitionSource {
       for (let next = this.#events.shift(); next !== undefined; next = this.#events.shift()) {
         const effects = this.#member.step(this.#cluster.env.clock.monoMs(), this.#progress(), next)
         for (const effect of effects) this.#run(effect)
+        this.#options.work?.onStep(this.#member.mayDeliver)
       }
     } finally {
       this.#isStepping = false
@@ -233,21 +243,16 @@ export class MemberDriver implements PartitionSource {
 
   #progress(): MemberEvent {
     const { inHand } = this.#reader
+    const { work } = this.#options
     const partitions = [...this.#holdings.values()].map(({ cursor }) => {
       const { topic, partition, position, startOffset, seekCount, epochs } = cursor
-      const unfinished = inHand.unfinished(cursor)
-      return {
-        topic,
-        partition,
-        position,
-        startOffset,
-        seekCount,
-        epochs,
-        unfinished,
+      const held = work?.progress(cursor) ?? {
+        unfinished: inHand.unfinished(cursor),
         isInHand: inHand.isHolding(cursor),
       }
+      return { topic, partition, position, startOffset, seekCount, epochs, ...held }
     })
-    return { kind: 'progress', partitions, busyMs: this.#reader.busyMs() }
+    return { kind: 'progress', partitions, busyMs: (work ?? this.#reader).busyMs() }
   }
 
   /* ------------------------------------------------ effects */
@@ -335,15 +340,19 @@ export class MemberDriver implements PartitionSource {
     })
   }
 
-  #start({ partition, topicId, at }: Effect<'start'>): void {
+  #start({ partition, topicId, at, note }: Effect<'start'>): void {
     const lost = new AbortController()
-    const { from = 'beginning' } = this.#options.subscribe
+    const { subscribe, work } = this.#options
+    const isWhole = work?.readsFromBeginning(partition.topic) === true
+    const from = isWhole ? 'beginning' : (subscribe.from ?? 'beginning')
     // A newly created partition also starts at `from`, unless `from` is `end`. Starting at the end would skip the
     // records written since the subscription began.
     const start = at === 'default' || (at === 'beginning' && from !== 'end') ? from : at
     if (start === 'end' && this.#options.subscription.commit === 'manual') this.#warnOfLooseEnd(partition)
     const cursor = this.#reader.add(partition, { start, topicId, lost: lost.signal })
     this.#holdings.set(partitionName(partition), { cursor, lost })
+    if (isWhole) cursor.offsetReset = 'earliest'
+    work?.onStart(cursor, { note, storedOffset: typeof at === 'object' ? at.offset : -1, lost: lost.signal })
   }
 
   #warnOfLooseEnd({ topic }: TopicPartition): void {
@@ -358,6 +367,7 @@ export class MemberDriver implements PartitionSource {
     if (this.#closing.signal.aborted && cursor.hasDelivered && cursor.position > ending.storedOffset)
       this.#uncommitted = { ...partition, endOffset: cursor.position, signal: lost.signal }
     this.#reader.remove(cursor)
+    this.#options.work?.onDrop(cursor)
     lost.abort()
   }
 

@@ -1,0 +1,26 @@
+/** The interface between a member and a run, which works on the member's messages in place of a loop. */
+import type { Progress } from '@millrace/member'
+import type { PartitionCursor } from '../fetch/partition-cursor.ts'
+
+export interface WorkStart {
+  /** The note in the metadata of the group's offset; empty if there is none. */
+  readonly note: string
+  /** The group's offset; −1 if it has none. */
+  readonly storedOffset: number
+  /** Aborts when the member no longer has the partition. */
+  readonly lost: AbortSignal
+}
+
+export type WorkProgress = Pick<Progress, 'unfinished' | 'isInHand' | 'note'>
+
+export interface GroupWork {
+  /** Whether no message of this topic may be passed over, whatever `from` and `offsetReset` say. */
+  readsFromBeginning(topic: string): boolean
+  onStart(cursor: PartitionCursor, start: WorkStart): void
+  /** Called after each step of the member. A cursor that is stopped while `mayDeliver` is true is being handed over. */
+  onStep(mayDeliver: boolean): void
+  onDrop(cursor: PartitionCursor): void
+  progress(cursor: PartitionCursor): WorkProgress
+  /** How long the oldest running attempt has taken so far. */
+  busyMs(): number
+}

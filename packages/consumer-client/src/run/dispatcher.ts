@@ -1,0 +1,93 @@
+/**
+ * Starts the scheduler's tasks, whenever something has changed.
+ *
+ * Invariant: the event loop runs every few milliseconds, even if handlers never wait. Before it starts a task after a
+ * wait, the member checks its session.
+ */
+import type { ClientEnv, TimerId } from '@millrace/base'
+import type { Scheduler } from '@millrace/member'
+import type { MessageTask } from './attempts.ts'
+import type { MessageJob } from './message-job.ts'
+
+export interface DispatcherOptions {
+  readonly env: Pick<ClientEnv, 'clock' | 'timers'>
+  readonly scheduler: Scheduler<MessageJob>
+  readonly start: (task: MessageTask, nowMs: number) => void
+  /** Called when the event loop has run, before the next task starts. */
+  readonly onTurn: () => void
+  /** Called when no more tasks can start. */
+  readonly onIdle: () => void
+}
+
+const TURN_MS = 2
+/** Virtual time stands still while code runs, so a turn also ends after this many tasks. */
+const TURN_TASKS = 10_000
+
+export class Dispatcher {
+  readonly #options: DispatcherOptions
+  #isBusy = false
+  #turnEndMs = -Infinity
+  #turnTasks = 0
+  #timer: TimerId | null = null
+  #timerAtMs = Infinity
+
+  constructor(options: DispatcherOptions) {
+    this.#options = options
+  }
+
+  /** Starts what can start now. */
+  dispatch(): void {
+    if (this.#isBusy) return
+    const { env, scheduler, start, onIdle } = this.#options
+    this.#isBusy = true
+    for (;;) {
+      const nowMs = env.clock.monoMs()
+      if (nowMs >= this.#turnEndMs || this.#turnTasks >= TURN_TASKS) return env.timers.endOfTurn(this.#onTurn)
+      const task = scheduler.next(nowMs)
+      if (task === null) {
+        if (scheduler.wakeAtMs < this.#timerAtMs) this.#setTimer(scheduler.wakeAtMs, nowMs)
+        break
+      }
+      this.#turnTasks++
+      start(task, nowMs)
+      // If all places are taken, save the next reading of the clock.
+      if (!scheduler.hasPlace) break
+    }
+    this.#isBusy = false
+    onIdle()
+  }
+
+  /** For callers in the middle of the member's or the reader's work, where no handler may run. */
+  dispatchSoon(): void {
+    if (this.#isBusy) this.#turnEndMs = -Infinity
+    else {
+      this.#isBusy = true
+      this.#options.env.timers.endOfTurn(this.#onTurn)
+    }
+  }
+
+  /** Cancels the timer. The next dispatch sets it again if a task still needs it. */
+  cancelTimer(): void {
+    if (this.#timer !== null) this.#options.env.timers.cancel(this.#timer)
+    this.#timer = null
+    this.#timerAtMs = Infinity
+  }
+
+  readonly #onTurn = (): void => {
+    this.#options.onTurn()
+    this.#turnEndMs = this.#options.env.clock.monoMs() + TURN_MS
+    this.#turnTasks = 0
+    this.#isBusy = false
+    this.dispatch()
+  }
+
+  #setTimer(atMs: number, nowMs: number): void {
+    this.cancelTimer()
+    this.#timerAtMs = atMs
+    this.#timer = this.#options.env.timers.after(Math.max(1, Math.ceil(atMs - nowMs)), () => {
+      this.#timer = null
+      this.#timerAtMs = Infinity
+      this.dispatch()
+    })
+  }
+}

@@ -1,0 +1,40 @@
+/** A message in the scheduler, with its handler and its order key. */
+import { ConfigError } from '@millrace/client'
+import { Job } from '@millrace/member'
+import type { OrderKey } from '@millrace/member'
+import { Message } from '../message.ts'
+import type { AnyMessage, Route } from './route.ts'
+import type { RunSettings } from './run-settings.ts'
+
+/** How a job is handled. Jobs share a batch only if they have the same `Treatment` object. */
+export interface Treatment {
+  readonly route: Route
+  /** How many retry topics the message has passed. */
+  readonly delayCount: number
+  /** If set, the handler does not get the message, which goes straight to `onFailure` with this error. */
+  readonly problem: { readonly error: unknown; readonly mayBeSkipped: boolean } | null
+}
+
+export class MessageJob extends Job<Treatment> {
+  /** The message as it was first stored, even if it comes from a retry topic. */
+  readonly message: AnyMessage
+  /** How many attempts failed before the message went to a retry topic. */
+  deliveryCount = 0
+
+  constructor(offset: number, key: OrderKey | null, bytes: number, kind: Treatment, message: AnyMessage) {
+    super(offset, key, bytes, kind)
+    this.message = message
+  }
+}
+
+/** @throws what the application's function throws */
+export function orderKey(order: RunSettings['order'], message: AnyMessage): OrderKey | null {
+  if (order === 'key') return Message.keyBytes(message)
+  if (typeof order !== 'function') return null
+  const key: unknown = order(message) ?? null
+  if (key === null || typeof key === 'string' || typeof key === 'number') return key
+  if (typeof key === 'bigint' || typeof key === 'boolean') return String(key)
+  if (Buffer.isBuffer(key)) return key.toString('latin1')
+  // Objects are compared by identity, so each message would have a key of its own, and no order.
+  throw new ConfigError('the function in order has returned an object: return a string, a number or null')
+}

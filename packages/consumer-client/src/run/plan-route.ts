@@ -1,0 +1,50 @@
+/** Makes a run's route from the arguments of `Consumer.run`. */
+import { ConfigError, rawTopic } from '@millrace/client'
+import { retryDelayMs } from '../failures/topic-names.ts'
+import type { ResolvedGroupOptions } from '../group/group-options.ts'
+import type { Subscription } from '../subscription.ts'
+import type { Route } from './route.ts'
+import { resolveRunSettings } from './run-settings.ts'
+import type { AnyRunOptions } from './run-settings.ts'
+
+export interface RunCall {
+  readonly method: 'run' | 'runBatches'
+  readonly subscription: Subscription<unknown, unknown>
+  readonly handler: unknown
+  readonly options: AnyRunOptions
+}
+
+/** @throws ConfigError for arguments that cannot work */
+export function planRoute(
+  { method, subscription, handler, options }: RunCall,
+  group: ResolvedGroupOptions,
+): Route {
+  if (typeof handler !== 'function')
+    throw new ConfigError(
+      `${method} takes topics and then a handler: ${method}('orders', async (message) => …)`,
+    )
+  const isBatch = method === 'runBatches'
+  const settings = resolveRunSettings(options, group, isBatch)
+  const { serdes, pattern } = subscription
+  const isOwn = (topic: string): boolean =>
+    topic === settings.deadLetterTopic || retryDelayMs(group.group, topic) !== null
+  const topics = [...serdes.keys()]
+  const own = topics.find(isOwn)
+  if (own === settings.deadLetterTopic)
+    throw new ConfigError(
+      `${own} is both read by this run and its dead-letter topic, so a failed message would come back for ever: name another one in onFailure: { deadLetter }`,
+    )
+  if (own !== undefined)
+    throw new ConfigError(
+      `${own} is a retry topic of this group, which ${method} reads by itself: leave it out`,
+    )
+  const untyped = rawTopic('')
+  return {
+    handler: handler as Route['handler'],
+    isBatch,
+    settings,
+    topics,
+    pattern: pattern && ((topic) => pattern(topic) && !isOwn(topic)),
+    serdesOf: (topic) => serdes.get(topic) ?? untyped,
+  }
+}

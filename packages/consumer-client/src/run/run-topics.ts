@@ -1,0 +1,107 @@
+/** A run's retry and dead-letter topics: finds or creates them at the start, and writes copies to them. Outlasts outages. */
+import { messageOf } from '@millrace/base'
+import { BrokerError, delay, isRetriable } from '@millrace/client'
+import type { ClientOptions, Cluster } from '@millrace/client'
+import { CopyWriter, isTooLarge } from '../failures/copy-writer.ts'
+import { createCopyTopics } from '../failures/create-topics.ts'
+import type { CopyTopic } from '../failures/create-topics.ts'
+import { failureHeaders } from '../failures/failure-headers.ts'
+import type { Failure } from '../failures/failure-headers.ts'
+import { retryDelayMs } from '../failures/topic-names.ts'
+import { handlesTopic } from './route.ts'
+import type { AnyMessage, Route } from './route.ts'
+
+const AGAIN_MS = 1000
+/** How much of an error's message stays in a copy that was too large with all of it. */
+const SHORT_MESSAGE_LENGTH = 100
+
+export class RunTopics {
+  readonly #cluster: Cluster
+  readonly #group: string
+  readonly #route: Route
+  readonly #writer: CopyWriter
+
+  constructor(cluster: Cluster, options: ClientOptions, group: string, route: Route) {
+    this.#cluster = cluster
+    this.#group = group
+    this.#route = route
+    this.#writer = new CopyWriter(cluster, options)
+  }
+
+  /**
+   * Creates the missing topics.
+   * @returns the retry topics to read, including those of delays that the run no longer has. A run without retry and
+   * dead-letter topics reads none, because they may serve another run of the group.
+   * @throws MillraceError `CREATE_FAILED`
+   */
+  async prepare(signal: AbortSignal): Promise<string[]> {
+    const needed = this.#route.settings.copyTopics
+    const names = await this.#outlast('find its retry and dead-letter topics', signal, () =>
+      this.#create(needed, signal),
+    )
+    const all = [...new Set([...needed.map(({ name }) => name), ...names])]
+    const retryTopics = all.filter((name) => retryDelayMs(this.#group, name) !== null)
+    if (needed.length > 0 || retryTopics.length === 0) return retryTopics
+    const text = `the run of ${this.#route.topics.join(', ') || 'a pattern'} has neither retry.delaysMs nor dead letters, so it does not read the retry topics of group ${this.#group} (${retryTopics.join(', ')}). Unless another run does, the messages in them stay there`
+    this.#cluster.warnings.warn('run:unread', text)
+    return []
+  }
+
+  /**
+   * Resolves when the copy is stored.
+   * @throws MillraceError `WRITE_FAILED` or `CREATE_FAILED`, with the remedy; the signal's reason
+   */
+  async write(topic: string, message: AnyMessage, failure: Failure, signal: AbortSignal): Promise<void> {
+    const send = (told: Failure): Promise<void> => {
+      const headers = [...message.headers, ...failureHeaders(told)]
+      return this.#writer.write(topic, { ...message.raw, headers, partition: message.partition })
+    }
+    await this.#outlast(`write to ${topic}`, signal, async () => {
+      try {
+        await send(failure)
+      } catch (error) {
+        if (isTooLarge(error))
+          return await send({
+            ...failure,
+            stacktrace: '',
+            message: failure.message.slice(0, SHORT_MESSAGE_LENGTH),
+          })
+        // The topic was deleted while the run needs it.
+        if (error instanceof BrokerError && error.code === 'UNKNOWN_TOPIC_OR_PARTITION')
+          await this.#create([{ name: topic, delayMs: retryDelayMs(this.#group, topic) }], signal)
+        throw error
+      }
+    })
+  }
+
+  close(): Promise<void> {
+    return this.#writer.close()
+  }
+
+  /** @returns the names of the topics that existed before */
+  async #create(needed: readonly CopyTopic[], signal: AbortSignal): Promise<string[]> {
+    const { admin } = this.#writer
+    const names = (await admin.listTopics({ signal })).map(({ name }) => name)
+    const sources = names.filter((name) => handlesTopic(this.#route, name))
+    const missing = needed.filter(({ name }) => !names.includes(name))
+    await createCopyTopics(admin, sources, missing, { signal })
+    return names
+  }
+
+  async #outlast<Result>(what: string, signal: AbortSignal, call: () => Promise<Result>): Promise<Result> {
+    const { warnings, env } = this.#cluster
+    for (let failures = 0; ; failures++) {
+      try {
+        const result = await call()
+        if (failures > 0) warnings.clear(`run:${what}`)
+        return result
+      } catch (error) {
+        signal.throwIfAborted()
+        if (!isRetriable(error)) throw error
+        const text = `a run of group ${this.#group} can't ${what}, and keeps trying: ${messageOf(error)}`
+        warnings.warn(`run:${what}`, text, { error })
+        await delay(env.timers, AGAIN_MS, signal)
+      }
+    }
+  }
+}

@@ -1,0 +1,337 @@
+/**
+ * Connects a run's scheduler to its group member: takes the member's partitions and batches, and tells the member how far
+ * it may commit, and when it may hand a partition over.
+ */
+import type { TimerId } from '@millrace/base'
+import { MillraceError, partitionName } from '@millrace/client'
+import type { Cluster } from '@millrace/client'
+import { CrashGuard, Scheduler } from '@millrace/member'
+import type { Line } from '@millrace/member'
+import type { OpenBatch } from '../delivery/open-batch.ts'
+import { retryDelayMs } from '../failures/topic-names.ts'
+import type { PartitionCursor } from '../fetch/partition-cursor.ts'
+import type { ResolvedGroupOptions } from '../group/group-options.ts'
+import type { GroupWork, WorkProgress, WorkStart } from '../group/group-work.ts'
+import type { MemberDriver } from '../group/member-driver.ts'
+import type { ProcessSpans } from '../process-spans.ts'
+import { Attempts } from './attempts.ts'
+import type { MessageTask, Thrown } from './attempts.ts'
+import { BackPressure } from './back-pressure.ts'
+import { CrashNotes } from './crash-notes.ts'
+import { Dispatcher } from './dispatcher.ts'
+import { FailedAttempts } from './failed-attempts.ts'
+import type { MessageJob } from './message-job.ts'
+import { PartitionFeed } from './partition-feed.ts'
+import type { FeedHost } from './partition-feed.ts'
+import { RetryRecords } from './retry-record.ts'
+import type { Route } from './route.ts'
+import type { RunTopics } from './run-topics.ts'
+
+export interface RunWorkOptions {
+  readonly cluster: Cluster
+  readonly group: ResolvedGroupOptions
+  readonly route: Route
+  readonly findRoute: (topic: string) => Route | undefined
+  readonly topics: RunTopics
+  readonly spans: ProcessSpans | null
+  readonly prefetchBytes: number
+  /** Ends the run with an error, after a drain. */
+  readonly stop: (error: Error) => void
+}
+
+interface Holding {
+  readonly feed: PartitionFeed
+  readonly lost: AbortSignal
+  /** Whether the member has let the partition deliver. Before that it is stopped too, but not for a handover. */
+  wasDelivering: boolean
+  drainTimer: TimerId | null
+}
+
+const FINISHED = { kind: 'finished' } as const
+
+export class RunWork implements GroupWork {
+  readonly scheduler: Scheduler<MessageJob>
+  readonly failures: FailedAttempts
+  /** How many messages a handler has finished. */
+  handledCount = 0
+  readonly #options: RunWorkOptions
+  readonly #holdings = new Map<PartitionCursor, Holding>()
+  readonly #byLine = new WeakMap<Line, Holding>()
+  readonly #attempts: Attempts
+  readonly #dispatcher: Dispatcher
+  readonly #pressure: BackPressure
+  readonly #notes: CrashNotes
+  readonly #host: FeedHost
+  #member!: MemberDriver
+  #waiters: { readonly holds: () => boolean; readonly resolve: () => void }[] = []
+
+  constructor(options: RunWorkOptions) {
+    const { cluster, group, route, topics, spans, prefetchBytes, stop } = options
+    const { env } = cluster
+    const { settings } = route
+    this.#options = options
+    const config = {
+      ...settings,
+      isSequential: settings.order === 'partition',
+      waitingBytesMax: prefetchBytes,
+    }
+    const scheduler = (this.scheduler = new Scheduler(config, (line) =>
+      this.#onClosed(this.#byLine.get(line)!),
+    ))
+    this.#attempts = new Attempts({
+      timers: env.timers,
+      spans,
+      onSettled: (task, thrown) => this.#onSettled(task, thrown),
+    })
+    this.#dispatcher = new Dispatcher({
+      env,
+      scheduler,
+      start: (task, nowMs) => this.#start(task, nowMs),
+      onTurn: () => this.#member.onTurn(),
+      onIdle: () => this.#maybeEndWait(),
+    })
+    this.#pressure = new BackPressure(prefetchBytes, env.clock, () => this.#member.fetchMore())
+    this.#notes = new CrashNotes({
+      env,
+      group,
+      aheadMax: settings.aheadMax,
+      commit: ({ cursor: { topic, partition, position }, line }) =>
+        this.#member.commit({ topic, partition, endOffset: position, signal: this.#byLine.get(line)!.lost }),
+      warn: (cause, text) => cluster.warnings.warn(cause, text),
+      stop,
+    })
+    this.failures = new FailedAttempts({
+      cluster,
+      group: group.group,
+      scheduler,
+      topics,
+      lostSignal: ({ line }) => this.#byLine.get(line)!.lost,
+      onCopyEnded: () => this.#dispatcher.dispatch(),
+      stop,
+    })
+    this.#host = {
+      env,
+      treatment: { route, delayCount: 0, problem: null },
+      retryRecords: new RetryRecords(route, options.findRoute),
+      onFirstMessage: (feed, offset) => this.#notes.onFirstMessage(feed, offset),
+      wake: (feed) => this.#wake(feed),
+      onBacklogChanged: (feed) => this.#pressure.update(feed),
+      onUnreadable: (error) => void this.stopAfterBacklog(error as Error),
+    }
+  }
+
+  /* ------------------------------------------------ for the run */
+
+  /** The messages that were fetched and are not finished, and how many of them a handler has. */
+  get counts(): { readonly unfinished: number; readonly running: number } {
+    let [unfinished, running] = [0, 0]
+    for (const { feed } of this.#holdings.values()) {
+      unfinished += feed.unfinishedCount
+      running += feed.line.runningCount
+    }
+    return { unfinished, running }
+  }
+
+  onBatch(batch: OpenBatch<unknown, unknown>): void {
+    const { feed } = this.#holdings.get(batch.cursor)!
+    feed.backlog.push(batch)
+    this.#pressure.update(feed)
+    this.#wake(feed)
+  }
+
+  /** Resolves when the run should take the next batch; null if it should now. */
+  room(): Promise<void> | null {
+    return this.#until(() => !this.#pressure.isOverfull || this.scheduler.isStarving)
+  }
+
+  /** Ends the run at a record that can't be read, once the partition's earlier messages are finished and committed. */
+  async stopAfterBacklog(error: Error & { readonly offset?: number }): Promise<void> {
+    const { cluster, stop } = this.#options
+    const { topic, partition, offset = -1 } = error as Partial<PartitionCursor> & typeof error
+    const holding = [...this.#holdings.values()].find(
+      ({ feed: { cursor } }) => cursor.topic === topic && cursor.partition === partition,
+    )
+    if (holding !== undefined) {
+      const { feed } = holding
+      cluster.warnings.warn(
+        'run:unreadable',
+        `a run will stop after its earlier messages: ${error.message}`,
+        { error },
+      )
+      await this.#until(
+        () => feed.line.isClosed || (feed.line.unfinishedCount === 0 && feed.unfinishedOffset >= offset),
+      )
+    }
+    stop(error)
+  }
+
+  setPaused(isPaused: boolean): void {
+    this.scheduler.setPaused(isPaused)
+    if (this.#holdings.size > 0) this.#dispatcher.dispatchSoon()
+  }
+
+  /* ------------------------------------------------ for the member */
+
+  attach(member: MemberDriver): void {
+    this.#member = member
+  }
+
+  readsFromBeginning(topic: string): boolean {
+    return retryDelayMs(this.#options.group.group, topic) !== null
+  }
+
+  onStart(cursor: PartitionCursor, { note, storedOffset, lost }: WorkStart): void {
+    const delayMs = retryDelayMs(this.#options.group.group, cursor.topic)
+    const feed = new PartitionFeed(cursor, new CrashGuard(note, storedOffset), delayMs, this.#host)
+    feed.line = this.scheduler.add(partitionName(cursor), feed)
+    const holding = { feed, lost, wasDelivering: false, drainTimer: null }
+    this.#holdings.set(cursor, holding)
+    this.#byLine.set(feed.line, holding)
+    this.#pressure.update(feed)
+  }
+
+  onStep(mayDeliver: boolean): void {
+    if (this.scheduler.isSuspended && mayDeliver) this.#dispatcher.dispatchSoon()
+    this.scheduler.isSuspended = !mayDeliver
+    if (!mayDeliver) return
+    for (const holding of this.#holdings.values()) {
+      const { cursor, line } = holding.feed
+      if (!cursor.isStopped) holding.wasDelivering = true
+      else if (holding.wasDelivering && !line.isDraining) this.#drain(holding)
+    }
+  }
+
+  onDrop(cursor: PartitionCursor): void {
+    const holding = this.#holdings.get(cursor)!
+    const { feed } = holding
+    this.#holdings.delete(cursor)
+    if (!feed.line.isClosed) {
+      this.#notes.onLost(feed)
+      this.#giveUp(
+        holding,
+        new MillraceError('PARTITION_LOST', `this member no longer has ${partitionName(cursor)}`),
+      )
+    }
+    this.#pressure.remove(feed)
+    this.#maybeEndWait()
+  }
+
+  progress(cursor: PartitionCursor): WorkProgress {
+    const { feed } = this.#holdings.get(cursor)!
+    const offset = feed.unfinishedOffset
+    return {
+      unfinished: offset === Infinity ? [] : [offset],
+      isInHand: feed.line.isHolding,
+      note: this.#notes.noteFor(feed, Math.min(offset, cursor.position)),
+    }
+  }
+
+  busyMs(): number {
+    return Math.max(0, this.#options.cluster.env.clock.monoMs() - this.#attempts.oldestStartMs)
+  }
+
+  /* ------------------------------------------------ attempts */
+
+  #wake({ line }: PartitionFeed): void {
+    this.scheduler.wake(line)
+    this.#dispatcher.dispatchSoon()
+  }
+
+  #start(task: MessageTask, nowMs: number): void {
+    const { kind, isAlone, line } = task.jobs[0]!
+    if (kind.problem !== null) {
+      const isCrash = isAlone && this.#byLine.get(line)!.feed.guard.isFatal(task.jobs[0]!.offset)
+      if (isCrash) this.#notes.onFatal(this.#byLine.get(line)!.feed, this.#feeds)
+      this.failures.onThrown(task, { error: kind.problem.error, wasInterrupted: false })
+    } else if (isAlone) void this.#startAlone(task)
+    else this.#attempts.start(task, nowMs)
+  }
+
+  async #startAlone(task: MessageTask): Promise<void> {
+    const { line, offset } = task.jobs[0]!
+    const { feed } = this.#byLine.get(line)!
+    feed.guard.onBegin(offset)
+    const isStored = await this.#notes.commit(feed)
+    if (isStored && !this.scheduler.isSuspended)
+      this.#attempts.start(task, this.#options.cluster.env.clock.monoMs())
+    else this.#onSettled(task, { error: null, wasInterrupted: true })
+  }
+
+  #onSettled(task: MessageTask, thrown: Thrown | null): void {
+    if (task.isAlone) void this.#settleAlone(task, thrown)
+    else this.#report(task, thrown)
+  }
+
+  /** Withdraws the suspicion before any other attempt starts, because that one's crash would count against this message. */
+  async #settleAlone(task: MessageTask, thrown: Thrown | null): Promise<void> {
+    const { feed } = this.#byLine.get(task.jobs[0]!.line)!
+    feed.guard.onEnd()
+    await this.#notes.commit(feed)
+    this.#report(task, thrown)
+  }
+
+  #report(task: MessageTask, thrown: Thrown | null): void {
+    if (thrown === null) {
+      this.handledCount += task.jobs.length
+      this.scheduler.onSettled(task, FINISHED)
+    } else this.failures.onThrown(task, thrown)
+    this.#dispatcher.dispatch()
+  }
+
+  /* ------------------------------------------------ handovers */
+
+  #drain(holding: Holding): void {
+    const { cluster, group, route } = this.#options
+    const { line, cursor } = holding.feed
+    const { drainMs } = route.settings
+    this.scheduler.drain(line)
+    if (line.isClosed) return
+    this.#dispatcher.dispatchSoon()
+    holding.drainTimer = cluster.env.timers.after(drainMs, () => {
+      holding.drainTimer = null
+      const text = `group ${group.group} gives up ${partitionName(cursor)} after drainMs (${drainMs}), although the message at offset ${line.unfinishedOffset} is not finished: it will be delivered again, and so will the later ones`
+      cluster.warnings.warn(`run:drain:${partitionName(cursor)}:${line.unfinishedOffset}`, text)
+      this.#giveUp(
+        holding,
+        new MillraceError(
+          'PARTITION_LOST',
+          `${partitionName(cursor)} is being handed over, and drainMs has passed`,
+        ),
+      )
+    })
+  }
+
+  #giveUp(holding: Holding, reason: Error): void {
+    this.scheduler.close(holding.feed.line)
+    this.#onClosed(holding)
+    this.#attempts.abort(holding.feed.line, reason)
+  }
+
+  #onClosed(holding: Holding): void {
+    if (holding.drainTimer !== null) this.#options.cluster.env.timers.cancel(holding.drainTimer)
+    holding.feed.close()
+    this.#notes.onClosed(holding.feed)
+    this.#member.onProgress()
+    // The timer may have been for one of this partition's retries.
+    this.#dispatcher.cancelTimer()
+    this.#dispatcher.dispatchSoon()
+  }
+
+  get #feeds(): PartitionFeed[] {
+    return [...this.#holdings.values()].map(({ feed }) => feed)
+  }
+
+  #until(holds: () => boolean): Promise<void> | null {
+    if (holds()) return null
+    return new Promise((resolve) => void this.#waiters.push({ holds, resolve }))
+  }
+
+  #maybeEndWait(): void {
+    if (this.#waiters.length === 0) return
+    this.#waiters = this.#waiters.filter(({ holds, resolve }) => {
+      if (!holds()) return true
+      resolve()
+      return false
+    })
+  }
+}

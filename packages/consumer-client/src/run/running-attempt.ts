@@ -1,0 +1,38 @@
+/** The second argument of a handler. Its signal is made only if the handler asks for it, because that takes microseconds. */
+import type { Origin } from '../failures/failure-headers.ts'
+import type { AnyMessage } from './route.ts'
+import type { Attempt } from './run-options.ts'
+
+export class RunningAttempt implements Attempt {
+  readonly number: number
+  readonly #message: AnyMessage
+  #controller: AbortController | null = null
+  #reason: Error | null = null
+
+  constructor(number: number, message: AnyMessage) {
+    this.number = number
+    this.#message = message
+  }
+
+  /** Does nothing if the attempt has been aborted already. */
+  static abort(attempt: RunningAttempt, reason: Error): void {
+    attempt.#reason ??= reason
+    attempt.#controller?.abort(reason)
+  }
+
+  /** Null unless the attempt was aborted. */
+  static reason(attempt: RunningAttempt): Error | null {
+    return attempt.#reason
+  }
+
+  get origin(): Origin {
+    const { topic, partition, offset } = this.#message
+    return { topic, partition, offset }
+  }
+
+  get signal(): AbortSignal {
+    this.#controller ??= new AbortController()
+    if (this.#reason !== null) this.#controller.abort(this.#reason)
+    return this.#controller.signal
+  }
+}

@@ -1,0 +1,46 @@
+/** Reads the topics that an application passes to a consumer's methods: names, typed topics and patterns. */
+import { isRegExp } from 'node:util/types'
+import { ConfigError, rawTopic } from '@millrace/client'
+import type { ConsumedTopic } from './topic-types.ts'
+
+export type OneOrMore<T> = T | readonly T[]
+
+export interface Subscription<Key, Value> {
+  /** The named topics. */
+  readonly serdes: ReadonlyMap<string, ConsumedTopic<Key, Value>>
+  /** Selects further topics; null if there are no patterns. */
+  readonly pattern: ((topic: string) => boolean) | null
+}
+
+/** Serdes by topic name, in the order of `topics`, without duplicates. @throws ConfigError if there is no topic */
+export function serdesByTopic<Key, Value>(
+  method: string,
+  topics: OneOrMore<string | ConsumedTopic<Key, Value>>,
+): ReadonlyMap<string, ConsumedTopic<Key, Value>> {
+  const given = (Array.isArray(topics) ? topics : [topics]) as readonly (string | ConsumedTopic<Key, Value>)[]
+  if (given.length === 0) throw new ConfigError(`${method} needs a topic`)
+  const typed = given.map((topic) =>
+    typeof topic === 'string' ? (rawTopic(topic) as unknown as ConsumedTopic<Key, Value>) : topic,
+  )
+  if (typed.some((topic) => typeof topic?.name !== 'string'))
+    throw new ConfigError(
+      `${method} takes topics by name, such as 'orders' or ['orders', 'bills'], or as topic() declares them`,
+    )
+  return new Map(typed.map((topic) => [topic.name, topic]))
+}
+
+/** Splits a subscription into the named topics and a predicate for the topics that match its patterns. */
+export function subscriptionOf<Key, Value>(
+  method: string,
+  topics: OneOrMore<string | RegExp | ConsumedTopic<Key, Value>>,
+): Subscription<Key, Value> {
+  const given = [topics].flat() as (string | RegExp | ConsumedTopic<Key, Value>)[]
+  const patterns = given.filter((topic) => isRegExp(topic))
+  const named = given.filter((topic): topic is string | ConsumedTopic<Key, Value> => !isRegExp(topic))
+  if (patterns.length === 0) return { serdes: serdesByTopic(method, named), pattern: null }
+  return {
+    serdes: named.length === 0 ? new Map() : serdesByTopic(method, named),
+    // Unlike `test`, `search` keeps no state in a pattern with the flag g.
+    pattern: (topic) => patterns.some((pattern) => topic.search(pattern) >= 0),
+  }
+}
