@@ -19,6 +19,16 @@ type ProducerEpoch = Brand<number, 'ProducerEpoch'>;
 /** Milliseconds since 1970-01-01 UTC; −1 for "none". Only ever compared with other wall clock times. */
 type TimestampMs = Brand<number, 'TimestampMs'>;
 /**
+ * A binary heap by due time. Each entry knows its position, so that it can be removed in logarithmic time.
+ *
+ * Invariant: `heap[i].position === i`; an entry outside the heap has position −1.
+ */
+interface DueEntry {
+  readonly dueMs: number;
+  /** Its index in the heap; −1 while it is outside. */
+  position: number;
+}
+/**
  * Makes `instanceof` work between two copies of a class. An application has two copies if it installs two of our
  * packages that bundle the same code, or loads one package with both `import` and `require`. An error from one copy
  * then also counts as an instance of the other copy's class.
@@ -305,12 +315,12 @@ declare class DiskError extends Error {
  * `maintenance`: recovery scans, index rebuilds. Production runs them in thread pools, the simulator inline.
  */
 interface JobRunner {
-  run<Input, Output>(job: Job<Input, Output>, input: Input): Promise<Output>;
+  run<Input, Output>(job: Job$1<Input, Output>, input: Input): Promise<Output>;
 }
 /**
  * A pure function and the URL of its module, so that any thread can load it. Input and output are structured-cloned.
  */
-interface Job<Input, Output> {
+interface Job$1<Input, Output> {
   readonly pool: 'codec' | 'maintenance';
   /** `file:` URL of a module that has the function as its default export. */
   readonly module: string;
@@ -2811,6 +2821,11 @@ interface GroupFields {
 interface AssignmentFields extends GroupFields {
   readonly partitions: readonly TopicPartition[];
 }
+/** Where a message was first stored, and what its handler has thrown. */
+interface MessageFields extends GroupFields, TopicPartition {
+  readonly offset: number;
+  readonly error: unknown;
+}
 /** The fields of each event, by its name. The channel is `millrace:client:NAME`. */
 interface ClientEventFields {
   /** The client was constructed. It has no connection yet. */
@@ -2894,6 +2909,16 @@ interface ClientEventFields {
   /** A commit failed for good. Its messages may be delivered again. */
   readonly 'commit-error': GroupFields & {
     readonly error: Error;
+  };
+  /** An attempt of a run's handler failed. For a batch, the position is that of its first message. */
+  readonly 'handler-error': MessageFields & {
+    readonly attempt: number;
+    readonly messageCount: number;
+    readonly next: 'retry' | 'halve' | 'delay' | 'dead-letter' | 'skip' | 'stop';
+  };
+  /** A message's copy was stored in a dead-letter topic. */
+  readonly 'dead-letter': MessageFields & {
+    readonly deadLetterTopic: string;
   };
   /** The member stopped taking part in its group. */
   readonly leave: GroupFields & {
@@ -3657,6 +3682,13 @@ declare class MessagingTracer {
    */
   startProcess(topic: string, headers: readonly Header[], facts: SpanFacts, linked?: readonly (readonly Header[])[]): MessagingSpan;
 }
+/** How long to wait before the next try. Pure: the randomness comes in as an argument. */
+interface BackoffOptions {
+  /** Wait before the first retry. */
+  readonly initialMs: number;
+  /** Waits double up to this. */
+  readonly maxMs: number;
+}
 export declare function isRetriable(error: unknown): boolean;
 /**
  * `Out` is what consumers get, `In` is what producers pass; they differ only where a schema transforms.
@@ -3827,6 +3859,22 @@ type Problem = {
   readonly kind: 'bad-answer';
   readonly message: string;
 };
+interface Progress extends TopicPartition$1 {
+  /** The offset of the next message to hand out; −1 while it is being looked up. */
+  readonly position: number;
+  /** The offset at which reading began if the start was `end`; −1 for any other start. */
+  readonly startOffset: number;
+  /** The first offset of each range that was handed out and is not finished, in any order. */
+  readonly unfinished: readonly number[];
+  /** Whether a loop is working on one of its messages. */
+  readonly isInHand: boolean;
+  /** Rises with every seek, reset and truncation. */
+  readonly seekCount: number;
+  /** The leader epochs of the latest messages, oldest first. */
+  readonly epochs: readonly EpochStart[];
+  /** Text for the metadata of the next commit. A changed note is committed even if the offset is the same. */
+  readonly note?: string | undefined;
+}
 /** Commits from this offset on carry this epoch. */
 interface EpochStart {
   readonly offset: number;
@@ -3846,6 +3894,197 @@ interface MemberStatus {
   readonly answeredAtMs: number | null;
   readonly committedAtMs: number | null;
   readonly waits: readonly MemberWait[];
+}
+interface Queued<Job> {
+  readonly index: number;
+  /** The next job that waits in the same lane. */
+  behind: Job | null;
+}
+declare class Lane<Job extends Queued<Job>> implements DueEntry {
+  /** The task that holds the lane's oldest jobs. No other task gets a job of this lane until these are finished. */
+  holder: object | null;
+  heldCount: number;
+  first: Job | null;
+  last: Job | null;
+  position: number;
+  /** Orders the heap of free lanes. It is not a time: the lane with the oldest job comes first. */
+  get dueMs(): number;
+  push(job: Job): void;
+  shift(): Job;
+}
+type OrderKey = string | number;
+/** A message as the scheduler sees it, from its admission until it is finished. */
+declare class Job<Kind extends object = object> {
+  readonly offset: number;
+  /** Jobs of one partition with the same key run one after another; null if the job may run beside any other. */
+  readonly key: OrderKey | null;
+  /** About how much memory its message takes. */
+  readonly bytes: number;
+  /** Only jobs of the same kind share a task. */
+  readonly kind: Kind;
+  /** Whether nothing else may run beside it, because it may be what kills the process. */
+  isAlone: boolean;
+  /** The remaining fields belong to the job's `Line`. */
+  line: Line;
+  /** Counts the line's jobs. Unlike an offset, it has no gaps and never goes back. */
+  index: number;
+  /** Its neighbours among the line's unfinished jobs. */
+  before: Job | null;
+  after: Job | null;
+  lane: Lane<Job> | null;
+  behind: Job | null;
+  constructor(offset: number, key: OrderKey | null, bytes: number, kind: Kind);
+}
+/** A task that is being filled. */
+interface Task$1 {
+  readonly isFull: boolean;
+  accepts(job: Job): boolean;
+  add(job: Job): void;
+}
+/** Where a line gets its jobs. It is asked only when a place is free, so most messages never wait as jobs. */
+interface Feed {
+  /** The partition's next job; null if there is none now. The driver calls `wake` when there may be one again. */
+  next(): Job | null;
+}
+/** The memory of the jobs that wait, in all lines together. */
+interface WaitingBudget {
+  bytes: number;
+  readonly bytesMax: number;
+}
+interface LineLimits {
+  readonly aheadMax: number;
+  /** Whether all jobs have the same order key. */
+  readonly isSequential: boolean;
+}
+declare class Line {
+  #private;
+  readonly name: string;
+  /** Whether it is in the scheduler's list of lines that may have work. */
+  isAwake: boolean;
+  /** Whether it takes no more jobs from its feed, and only finishes what a clean handover needs. */
+  isDraining: boolean;
+  /** Whether its unfinished jobs are left to the partition's next owner. */
+  isClosed: boolean;
+  /** Whether it last stopped admitting jobs because the budget was used up. */
+  isOverBudget: boolean;
+  /** Its jobs that a handler is working on. */
+  runningCount: number;
+  /** Its jobs that wait for their copy to be acknowledged. */
+  copyingCount: number;
+  unfinishedCount: number;
+  constructor(name: string, feed: Feed, budget: WaitingBudget, { aheadMax, isSequential }: LineLimits);
+  /** The lowest offset of an unfinished job; Infinity if there is none. */
+  get unfinishedOffset(): number;
+  /** Whether a handover now would repeat a message: one is being worked on, or a finished one lies above an unfinished one. */
+  get isHolding(): boolean;
+  /** How many order keys have unfinished jobs. */
+  get laneCount(): number;
+  /** Adds jobs to the task, oldest first, until the task is full or no job may run. */
+  fill(task: Task$1): void;
+  onStarted(job: Job): void;
+  /** The job's attempt has settled, whatever its result. */
+  onSettled(job: Job): void;
+  finish(job: Job): void;
+  /** The job stays unfinished and keeps its lane. So no later job can be committed, and a drain need not wait for any. */
+  abandon(job: Job): void;
+  /** `unfinishedOffset` stays as it is, for the last commit. */
+  close(): void;
+}
+declare class Task<Work extends Job = Job> implements DueEntry {
+  #private;
+  /** The jobs of the next or the running attempt. */
+  jobs: Work[];
+  /** The halves that wait for their turn after a batch was halved; the last one is next. Null before the first halving. */
+  rest: Work[][] | null;
+  /** How many attempts with `jobs` have failed. */
+  failures: number;
+  /** Whether the task takes no more jobs. */
+  isFull: boolean;
+  /** When its backoff ends, or when it stops waiting for more jobs. */
+  dueMs: number;
+  position: number;
+  constructor(jobsMax: number);
+  get isAlone(): boolean;
+  /** Whether the job may join. If its kind differs, the task becomes full, so that the job need not wait for long. */
+  accepts(job: Job): boolean;
+  add(job: Work): void;
+  /** Goes on with the first half of `jobs`. The second half follows when the first is finished. */
+  halve(): void;
+  /** Goes on with the next half. @returns false if there is none */
+  advance(): boolean;
+  /** Forgets the jobs of partitions that the member has given up. @returns whether any job is left */
+  prune(): boolean;
+}
+interface SchedulerConfig extends LineLimits {
+  readonly concurrency: number;
+  /** The most jobs in one task. */
+  readonly batchSize: number;
+  /** How long a task waits for more jobs. */
+  readonly batchWaitMs: number;
+  /** The memory limit for jobs that wait for their key or for a retry. */
+  readonly waitingBytesMax: number;
+}
+/** What follows an attempt. */
+type Outcome =
+/** The jobs are finished: the handler has returned, or they are skipped. */
+{
+  readonly kind: 'finished';
+} | {
+  readonly kind: 'retry';
+  readonly atMs: number;
+} |
+/** The attempt was interrupted, and does not count. */
+{
+  readonly kind: 'again';
+} | {
+  readonly kind: 'halve';
+} |
+/** The driver writes a copy, and calls `onCopied`. Meanwhile the task keeps its keys, but not its place. */
+{
+  readonly kind: 'copy';
+} |
+/** The jobs stay unfinished, and the run stops. */
+{
+  readonly kind: 'abandon';
+};
+declare class Scheduler<Work extends Job> {
+  #private;
+  /** While the member's session is in doubt, nothing is started. */
+  isSuspended: boolean;
+  /** How many attempts are running. */
+  runningCount: number;
+  /** After `next` has returned null: when it may have a task without any other event; Infinity if it won't. */
+  wakeAtMs: number;
+  /** @param onDrained called when a draining line has closed, because its handover would repeat nothing */
+  constructor(config: SchedulerConfig, onDrained: (line: Line) => void);
+  get hasPlace(): boolean;
+  /** Whether a place is free, and no line has a job for it. */
+  get isStarving(): boolean;
+  /** Whether the scheduler holds no job, key or waiting task. */
+  get isAtRest(): boolean;
+  /** Adds the line of a partition. The feed's jobs must be of the type `Work`. */
+  add(name: string, feed: Feed): Line;
+  /** The line's feed may have a job again. */
+  wake(line: Line): void;
+  wakeAll(): void;
+  /** During a pause, only the tasks that a handover needs are started. */
+  setPaused(isPaused: boolean): void;
+  /** The partition is being handed over: finishes what lies below its highest finished job, and then closes the line. */
+  drain(line: Line): void;
+  /** Starts no more of the line's jobs, and ignores how its running attempts end. */
+  close(line: Line): void;
+  /** Gives a place to a task. The driver must run it, and call `onSettled`. @returns null if nothing may start now */
+  next(nowMs: number): Task<Work> | null;
+  onSettled(task: Task<Work>, outcome: Outcome): void;
+  /** @param isStored false if the copy could not be written, so that the run stops */
+  onCopied(task: Task<Work>, isStored: boolean): void;
+}
+interface RetryPolicy {
+  /** Attempts in place, including the first. */
+  readonly attempts: number;
+  /** The delays of the retry topics, in the order in which a message passes them. */
+  readonly delaysMs: readonly number[];
+  readonly onFailure: 'stop' | 'skip' | 'dead-letter';
 }
 /** What happens to a loop's current message when the loop exits by `break` or by an error. */
 type Unfinished = 'done' | 'again';
@@ -4146,6 +4385,8 @@ declare class RecordReader implements Iterable<RecordView> {
   /** The batch's header. */
   readonly batch: RecordBatchView;
   constructor(batch: RecordBatchView, cursor: RecordCursor);
+  /** The size of the buffer that holds the records: the decompressed bytes, or else the bytes that were passed in. */
+  get bufferBytes(): number;
   /**
    * @returns the next record, or null after the last
    * @throws CorruptRecordError at a malformed record; the earlier ones are valid
@@ -4184,6 +4425,8 @@ interface MessageSource<Key, Value> {
   /** Aborts when the partition may be another group member's. */
   readonly lost?: AbortSignal | undefined;
 }
+/** The parts of a stored record that a message reads. */
+type MessageRecord = Pick<RecordView, 'offset' | 'timestamp' | 'headers' | 'keyBuffer' | 'valueBuffer'>;
 interface MessageHeader {
   readonly key: string;
   readonly value: Buffer | null;
@@ -4195,7 +4438,9 @@ interface RawMessage {
 }
 export declare class Message<Key, Value, Name extends string = string> {
   #private;
-  constructor(source: MessageSource<Key, Value>, record: RecordView);
+  constructor(source: MessageSource<Key, Value>, record: MessageRecord);
+  /** @internal The key as a string with one character for each byte, to compare keys by; null if there is no key. */
+  static keyBytes(message: Message<unknown, unknown>): string | null;
   get topic(): Name;
   get partition(): number;
   get offset(): Offset;
@@ -4333,6 +4578,55 @@ interface LetterCount {
   /** Those of them that no redrive has dealt with. */
   readonly waiting: number;
 }
+/** The next record to read is not there: it was deleted by retention, or never written. */
+export declare class OffsetOutOfRangeError extends MillraceError {
+  static readonly [KIND] = "OffsetOutOfRangeError";
+  readonly name = "OffsetOutOfRangeError";
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  constructor({ topic, partition }: TopicPartition, offset: number);
+}
+/**
+ * A fetched batch is intact, but this process cannot read it. Either this version of Node or of the client lacks its
+ * compression, or it has the format of very old producers. After an upgrade, reading continues with this batch.
+ */
+export declare class UnreadableBatchError extends MillraceError {
+  static readonly [KIND] = "UnreadableBatchError";
+  readonly name = "UnreadableBatchError";
+  readonly topic: string;
+  readonly partition: number;
+  /** Offset of the next record to read. */
+  readonly offset: number;
+  constructor(code: 'UNSUPPORTED_COMPRESSION_TYPE' | 'UNSUPPORTED_FOR_MESSAGE_FORMAT', { topic, partition }: TopicPartition, offset: number, reason: string);
+}
+/** A fetched batch is broken or cannot be decompressed. Reading goes on only after a seek, such as to `nextOffset`. */
+export declare class CorruptBatchError extends MillraceError {
+  static readonly [KIND] = "CorruptBatchError";
+  readonly name = "CorruptBatchError";
+  readonly topic: string;
+  readonly partition: number;
+  /** Offset of the batch's first record. */
+  readonly offset: number;
+  /** The offset after the batch, as far as its header can be trusted. */
+  readonly nextOffset: number;
+  constructor({ topic, partition }: TopicPartition, offset: number, nextOffset: number, reason: string);
+}
+/**
+ * A run has stopped at a message. Either its retries were used up and `onFailure` is `stop`, or its copy could not be
+ * written. `cause` is the handler's error or the writer's. The message is not committed.
+ */
+export declare class HandlerError extends MillraceError {
+  static readonly [KIND] = "HandlerError";
+  readonly name = "HandlerError";
+  /** Where the message was first stored. */
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  constructor({ topic, partition, offset }: TopicPartition & {
+    readonly offset: number;
+  }, what: string, cause: unknown);
+}
 declare class ReadReplica {
   #private;
   get isFollower(): boolean;
@@ -4394,6 +4688,12 @@ declare class PartitionCursor {
   lastError: Error | null;
   /** Since when brokers have reported the partition as missing; Infinity if they don't. */
   missingSinceMs: number;
+  /** A run's limit for this partition's bytes in the next fetch. With 0, the partition is held: it is not fetched. */
+  fetchBytesMax: number;
+  /** When `fetchBytesMax` last became 0. */
+  heldSinceMs: number;
+  /** Overrides the reader's `offsetReset`. */
+  offsetReset: 'earliest' | null;
   constructor(topic: string, partition: number, start: Position, until: Position | undefined);
   /** What has to be looked up before the first fetch; null when the position is known. */
   get start(): Position | null;
@@ -4460,40 +4760,6 @@ declare class PartitionCursor {
   onRetry(nowMs: number): void;
   onFailure(nowMs: number): void;
 }
-/** The next record to read is not there: it was deleted by retention, or never written. */
-export declare class OffsetOutOfRangeError extends MillraceError {
-  static readonly [KIND] = "OffsetOutOfRangeError";
-  readonly name = "OffsetOutOfRangeError";
-  readonly topic: string;
-  readonly partition: number;
-  readonly offset: number;
-  constructor({ topic, partition }: TopicPartition, offset: number);
-}
-/**
- * A fetched batch is intact, but this process cannot read it. Either this version of Node or of the client lacks its
- * compression, or it has the format of very old producers. After an upgrade, reading continues with this batch.
- */
-export declare class UnreadableBatchError extends MillraceError {
-  static readonly [KIND] = "UnreadableBatchError";
-  readonly name = "UnreadableBatchError";
-  readonly topic: string;
-  readonly partition: number;
-  /** Offset of the next record to read. */
-  readonly offset: number;
-  constructor(code: 'UNSUPPORTED_COMPRESSION_TYPE' | 'UNSUPPORTED_FOR_MESSAGE_FORMAT', { topic, partition }: TopicPartition, offset: number, reason: string);
-}
-/** A fetched batch is broken or cannot be decompressed. Reading goes on only after a seek, such as to `nextOffset`. */
-export declare class CorruptBatchError extends MillraceError {
-  static readonly [KIND] = "CorruptBatchError";
-  readonly name = "CorruptBatchError";
-  readonly topic: string;
-  readonly partition: number;
-  /** Offset of the batch's first record. */
-  readonly offset: number;
-  /** The offset after the batch, as far as its header can be trusted. */
-  readonly nextOffset: number;
-  constructor({ topic, partition }: TopicPartition, offset: number, nextOffset: number, reason: string);
-}
 /** What it takes to read a batch again. */
 interface StoredBatch {
   readonly bytes: Buffer;
@@ -4523,6 +4789,12 @@ declare class OpenBatch<Key, Value> {
   get isSuperseded(): boolean;
   /** The same records once more, from `offset` up to `endOffset`. */
   slice(offset: number, endOffset: number): OpenBatch<Key, Value>;
+  /** Returns a function that opens the batch's unread part again. It keeps only the stored bytes in memory. */
+  packed(): () => OpenBatch<Key, Value>;
+  /** The memory that its records take after decompression. */
+  get unpackedBytes(): number;
+  /** The number of records in the whole stored batch. */
+  get recordCount(): number;
   /** False after a seek or pause: the rest of the batch is not delivered. */
   get isWanted(): boolean;
   /** @returns null after the last message @throws CorruptBatchError */
@@ -4653,6 +4925,8 @@ interface ReaderControls {
   /** Stops delivering the partition, regardless of the application's `pause` and `resume`. */
   stop(cursor: PartitionCursor): void;
   remove(cursor: PartitionCursor): void;
+  /** A cursor's `fetchBytesMax` has risen above 0. */
+  fetchMore(): void;
   onFirstAssignment(): void;
   /** Ends this loop and every later one with the error. */
   fail(error: Error): void;
@@ -4711,7 +4985,7 @@ declare class ProcessSpans {
   #private;
   constructor(tracer: MessagingTracer, group: string | undefined);
   around<Item extends Processable>(items: AsyncIterableIterator<Item>): AsyncIterableIterator<Item>;
-  run<Result>(item: Processable, work: () => Result): Promise<Awaited<Result>>;
+  run<Result>(item: Processable | Message<unknown, unknown>[], work: () => Result): Promise<Awaited<Result>>;
 }
 /** A partition: its number if the reader has one topic, else topic and number. */
 type PartitionRef = number | TopicPartition;
@@ -4771,6 +5045,8 @@ export declare class Reader<Key, Value, Item = Message<Key, Value>, Batch = Mess
   constructor(plan: ReaderPlan<Key, Value>, { cluster, options, lane, spans, onClosed }: ReaderContext);
   /** @internal Lets a reader of whole topics continue without an end, after it has reached its `until`. */
   static readOn(reader: Reader<unknown, unknown>): void;
+  /** @internal For a run, which keeps track of the batches' messages itself. */
+  static handBatches(reader: Reader<unknown, unknown>, take: (batch: OpenBatch<unknown, unknown>) => void): AsyncIterator<unknown>;
   /** Partitions as known so far: all of them after `connect` or the first message. */
   get partitions(): readonly TopicPartition[];
   /** Bytes that were fetched and not delivered yet. */
@@ -4862,6 +5138,26 @@ export declare class DeadLetters {
    */
   redrive(options?: RedriveOptions): Promise<RedriveResult>;
 }
+interface WorkStart {
+  /** The note in the metadata of the group's offset; empty if there is none. */
+  readonly note: string;
+  /** The group's offset; −1 if it has none. */
+  readonly storedOffset: number;
+  /** Aborts when the member no longer has the partition. */
+  readonly lost: AbortSignal;
+}
+type WorkProgress = Pick<Progress, 'unfinished' | 'isInHand' | 'note'>;
+interface GroupWork {
+  /** Whether no message of this topic may be passed over, whatever `from` and `offsetReset` say. */
+  readsFromBeginning(topic: string): boolean;
+  onStart(cursor: PartitionCursor, start: WorkStart): void;
+  /** Called after each step of the member. A cursor that is stopped while `mayDeliver` is true is being handed over. */
+  onStep(mayDeliver: boolean): void;
+  onDrop(cursor: PartitionCursor): void;
+  progress(cursor: PartitionCursor): WorkProgress;
+  /** How long the oldest running attempt has taken so far. */
+  busyMs(): number;
+}
 declare class RunningCallback {
   #private;
   get isCaller(): boolean;
@@ -4874,6 +5170,8 @@ interface MemberDriverOptions {
   readonly subscribe: SubscribeOptions;
   readonly patience: Patience;
   readonly lane: string;
+  /** The run that works on the messages; undefined if the application's loops do. */
+  readonly work?: GroupWork | undefined;
 }
 /**
  * A position to commit. `signal` is the message's own signal, if known. It identifies the period in which the member
@@ -4896,6 +5194,7 @@ declare class MemberDriver implements PartitionSource {
   onTurn(): void;
   onOtherTopic(): void;
   onProgress(): void;
+  fetchMore(): void;
   /**
    * Gives way to a later subscription to the same topics by the same consumer, if this reader's loops have exited.
    * Otherwise the later subscription would wait forever for this member's partitions.
@@ -4976,167 +5275,6 @@ export declare class GroupReader<Key, Value, Item = Message<Key, Value>, Batch =
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
-/** Delivers a table's changes to any number of loops. Each loop buffers only the latest change per key. */
-interface TableChange<Key, Value> {
-  readonly key: Key;
-  /** Undefined if the key was deleted, or if its value can't be decoded. */
-  readonly value: Value | undefined;
-  /** Why the key's new value can't be decoded. */
-  readonly error?: Error;
-}
-/** A topic for a table. The key's input type is needed for look-ups; the value's is not. */
-type TableTopic<Key, Value, KeyInput> = Topic<Key, Value, KeyInput, never>;
-interface TableOptions {
-  /** Aborting ends the table's updates, as `close` does. The table keeps its current contents. */
-  readonly signal?: AbortSignal | undefined;
-}
-/** What a table needs of its consumer. */
-interface TableContext {
-  readonly open: <Key, Value>(topic: Topic<Key, Value, never, never>, options: ReadOptions) => Reader<Key, Value>;
-  readonly warnings: Cluster['warnings'];
-  readonly clock: Clock;
-}
-/**
- * Made for compacted topics, but works for all: a key's last record is its value, and a null value deletes the key.
- * During an outage the table keeps serving its last values. If its topic is recreated, it empties. After a permanent
- * error, such as a missing permission, updates stop and every look-up throws that error.
- *
- * @example
- * ```ts
- * await using prices = consumer.table(pricesTopic)
- * await prices.caughtUp
- * console.log(prices.get('BTC'), prices.size)
- * for await (const { key, value } of prices.changes()) console.log(key, value ?? 'deleted')
- * ```
- */
-export declare class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>, AsyncDisposable {
-  #private;
-  /** Resolves once the table holds everything that the topic had at the start; rejects if the topic can't be read. */
-  readonly caughtUp: Promise<void>;
-  /** @internal Use `Consumer.table`. */
-  constructor(topic: TableTopic<Key, Value, KeyInput>, context: TableContext, { signal }: TableOptions);
-  /** Number of keys that have a value. */
-  get size(): number;
-  /** Errors of the keys with an undecodable last record. Iteration and `size` leave these keys out. */
-  get errors(): readonly SerdeError[];
-  /** @throws SerdeError as `get` does */
-  has(key: KeyInput): boolean;
-  /** Undefined where the key has no value. @throws SerdeError while the key's last record can't be decoded */
-  get(key: KeyInput): Value | undefined;
-  /** The state of the table's updates, for a health check. Sends no request. */
-  status(): ReaderStatus;
-  keys(): IterableIterator<Key>;
-  values(): IterableIterator<Value>;
-  [Symbol.iterator](): IterableIterator<[Key, Value]>;
-  /**
-   * Iterates over changes from now on. A slow loop gets only the latest value of each key that changed meanwhile. Ends
-   * when the table is closed, and throws if the topic can no longer be read.
-   */
-  changes(): AsyncIterableIterator<TableChange<Key, Value>>;
-  /** Ends its updates. What it holds can still be read. */
-  close(): Promise<void>;
-  [Symbol.asyncDispose](): Promise<void>;
-}
-/** A topic to read. The input types of its serdes don't matter here. */
-type ConsumedTopic<Key, Value, Name extends string = string> = Topic<Key, Value, never, never, Name>;
-/** A message of one of these topics. Its `topic` tells which. */
-type MessageOf<Topics> = Topics extends ConsumedTopic<infer Key, infer Value, infer Name> ? Message<Key, Value, Name> : never;
-type BatchOf<Topics> = Topics extends ConsumedTopic<infer Key, infer Value, infer Name> ? MessageBatch<Key, Value, Name> : never;
-type KeyOf<Topics> = Topics extends ConsumedTopic<infer Key, unknown> ? Key : never;
-type ValueOf<Topics> = Topics extends ConsumedTopic<unknown, infer Value> ? Value : never;
-/** Two typed topics or more. */
-type SeveralTopics = readonly [AnyTopic, AnyTopic, ...AnyTopic[]];
-type AnyTopic = ConsumedTopic<unknown, unknown>;
-type OneOrMore<T> = T | readonly T[];
-/**
- * Reads partitions from positions that you choose, with `read` and `assign`. Or reads as a member of a group, with
- * `subscribe`, which commits the group's progress. Connects on first use.
- *
- * @example
- * ```ts
- * const flights = topic('flights', { key: string(), value: json(flightSchema) })
- * await using consumer = new Consumer({ bootstrap: '127.0.0.1:9092' })
- * for await (const { key, value } of consumer.read(flights, { from: 'beginning' })) console.log(key, value.delay)
- * ```
- */
-export declare class Consumer {
-  #private;
-  /** @throws ConfigError for options that cannot work */
-  constructor(options: ConsumerOptions);
-  /** Reaches the cluster now instead of at the first message. */
-  connect(options?: CallOptions): Promise<void>;
-  /**
-   * Reads all or some partitions of topics. Records are ordered within a partition, but not across partitions.
-   *
-   * @param topics one or several: typed topics, or names for keys and values of `Buffer | null`
-   * @throws ConfigError for options that cannot work
-   * @example
-   * ```ts
-   * const reader = consumer.read(flights, { from: new Map([[0, 4711], [1, 815]]) }) // offset by partition
-   * await save(JSON.stringify(reader.positions))
-   * consumer.read([flights, trips], { from: JSON.parse(await load()) })
-   * ```
-   */
-  read(topics: string | readonly string[], options: ReadOptions): Reader<Buffer | null, Buffer | null>;
-  read<const Topics extends SeveralTopics>(topics: Topics, options: ReadOptions): Reader<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>, BatchOf<Topics[number]>>;
-  read<Key, Value>(topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[], options: ReadOptions): Reader<Key, Value>;
-  /**
-   * A topic as a table: the current value of every key, in memory, kept up to date until the table is closed.
-   *
-   * @example
-   * ```ts
-   * await using prices = consumer.table(pricesTopic)
-   * await prices.caughtUp
-   * console.log(prices.get('BTC'))
-   * ```
-   */
-  table<Key, Value, KeyInput>(topic: TableTopic<Key, Value, KeyInput>, options?: TableOptions): Table<Key, Value, KeyInput>;
-  /**
-   * Reads partitions of any topics, each from its own position.
-   *
-   * @example
-   * ```ts
-   * const reader = consumer.assign([{ topic: 'flights', partition: 0, from: { offset: 4711 } }])
-   * ```
-   */
-  assign(assignments: readonly Assignment[], options?: Pick<ReadOptions, 'missingTopic' | 'unfinished' | 'signal'>): Reader<Buffer | null, Buffer | null>;
-  /**
-   * Reads topics as a member of the consumer's `group`, sharing the partitions with the other members. Resumes at the
-   * group's committed offsets, and commits what was processed. Waits for topics that don't exist yet.
-   *
-   * @param topics one or several: typed topics, or names and patterns for keys and values of `Buffer | null`
-   * @throws ConfigError for options that cannot work
-   * @example
-   * ```ts
-   * await using consumer = new Consumer({ bootstrap: '127.0.0.1:9092', group: 'billing' })
-   * for await (const { key, value } of consumer.subscribe(flights)) await bill(key, value)
-   * ```
-   */
-  subscribe(topics: OneOrMore<string | RegExp>, options?: SubscribeOptions): GroupReader<Buffer | null, Buffer | null>;
-  subscribe<const Topics extends SeveralTopics>(topics: Topics, options?: SubscribeOptions): GroupReader<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>, BatchOf<Topics[number]>>;
-  subscribe<Key, Value>(topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[], options?: SubscribeOptions): GroupReader<Key, Value>;
-  /**
-   * Runs `work` inside the span of a message or batch: spans that `work` starts become its children, and what `work` throws
-   * marks it as failed. Without `tracing`, it only runs `work`.
-   *
-   * @example `for await (const message of reader) await consumer.traced(message, () => bill(message.value))`
-   */
-  traced<Result>(message: Processable, work: () => Result): Promise<Awaited<Result>>;
-  /** A group's dead letters, to count, list, read and send back. Default: those of the consumer's `group`, in `dlq.<group>`. */
-  deadLetters(options?: DeadLettersOptions): DeadLetters;
-  /** Sends the group's dead letters back. Short for `deadLetters({ topic }).redrive(options)`. */
-  redrive({ topic, ...options }?: RedriveOptions & Pick<DeadLettersOptions, 'topic'>): Promise<RedriveResult>;
-  /**
-   * Ends all readers, leaves groups, and closes the connections. Called from a group's callback, it starts the close
-   * and returns at once.
-   */
-  close(): Promise<void>;
-  [Symbol.asyncDispose](): Promise<void>;
-}
-/** The default topic for a group's dead letters. */
-export declare function deadLetterTopic(group: string): string;
-/** The topic in which a group's messages wait for this long. With 0, it is the topic for redriven dead letters. */
-export declare function retryTopic(group: string, delayMs: number): string;
 /** Returning or resolving is success. Throwing or rejecting is failure. */
 type Handler<Key, Value, Item = Message<Key, Value>> = (message: Item, attempt: Attempt) => unknown;
 /** The messages may come from several partitions. Those of one order key are in the order of their offsets. */
@@ -5206,6 +5344,409 @@ interface RunBatchesOptions<Key, Value, Item = Message<Key, Value>> extends RunO
   /** How long a batch that is not full waits for more messages. Default 100. */
   readonly batchWaitMs?: number | undefined;
 }
+/** A topic to read. The input types of its serdes don't matter here. */
+type ConsumedTopic<Key, Value, Name extends string = string> = Topic<Key, Value, never, never, Name>;
+/** A message of one of these topics. Its `topic` tells which. */
+type MessageOf<Topics> = Topics extends ConsumedTopic<infer Key, infer Value, infer Name> ? Message<Key, Value, Name> : never;
+type BatchOf<Topics> = Topics extends ConsumedTopic<infer Key, infer Value, infer Name> ? MessageBatch<Key, Value, Name> : never;
+type KeyOf<Topics> = Topics extends ConsumedTopic<infer Key, unknown> ? Key : never;
+type ValueOf<Topics> = Topics extends ConsumedTopic<unknown, infer Value> ? Value : never;
+/** Two typed topics or more. */
+type SeveralTopics = readonly [AnyTopic, AnyTopic, ...AnyTopic[]];
+type AnyTopic = ConsumedTopic<unknown, unknown>;
+interface CopyTopic {
+  readonly name: string;
+  /** How long its messages wait before they are read; null for dead letters. */
+  readonly delayMs: number | null;
+}
+type AnyRunOptions = RunBatchesOptions<unknown, unknown>;
+interface RunSettings extends RetryPolicy {
+  readonly concurrency: number;
+  readonly order: NonNullable<AnyRunOptions['order']>;
+  readonly aheadMax: number;
+  readonly batchSize: number;
+  readonly batchWaitMs: number;
+  /** Infinity if attempts have no limit. */
+  readonly timeoutMs: number;
+  readonly drainMs: number;
+  readonly backoff: BackoffOptions;
+  readonly when: RetryOptions['when'];
+  /** Null unless `onFailure` is `dead-letter`. */
+  readonly deadLetterTopic: string | null;
+  /** The retry and dead-letter topics that the run needs. */
+  readonly copyTopics: readonly CopyTopic[];
+}
+type AnyMessage = Message<unknown, unknown>;
+interface Route {
+  readonly handler: (messages: never, attempt: never) => unknown;
+  /** Whether the handler takes a list of messages. */
+  readonly isBatch: boolean;
+  readonly settings: RunSettings;
+  /** The topics that were named. */
+  readonly topics: readonly string[];
+  /** Selects further topics; null if the run has no patterns. */
+  readonly pattern: ((topic: string) => boolean) | null;
+  readonly serdesOf: (topic: string) => Pick<ConsumedTopic<unknown, unknown>, 'key' | 'value'>;
+}
+/** How a job is handled. Jobs share a batch only if they have the same `Treatment` object. */
+interface Treatment {
+  readonly route: Route;
+  /** How many retry topics the message has passed. */
+  readonly delayCount: number;
+  /** If set, the handler does not get the message, which goes straight to `onFailure` with this error. */
+  readonly problem: {
+    readonly error: unknown;
+    readonly mayBeSkipped: boolean;
+  } | null;
+}
+declare class MessageJob extends Job<Treatment> {
+  /** The message as it was first stored, even if it comes from a retry topic. */
+  readonly message: AnyMessage;
+  /** How many attempts failed before the message went to a retry topic. */
+  deliveryCount: number;
+  constructor(offset: number, key: OrderKey | null, bytes: number, kind: Treatment, message: AnyMessage);
+}
+type MessageTask = Task<MessageJob>;
+interface Thrown {
+  readonly error: unknown;
+  /** Whether the attempt was aborted because one of its partitions was given up. */
+  readonly wasInterrupted: boolean;
+}
+declare class RunTopics {
+  #private;
+  constructor(cluster: Cluster, options: ClientOptions, group: string, route: Route);
+  /**
+   * Creates the missing topics.
+   * @returns the retry topics to read, including those of delays that the run no longer has. A run without retry and
+   * dead-letter topics reads none, because they may serve another run of the group.
+   * @throws MillraceError `CREATE_FAILED`
+   */
+  prepare(signal: AbortSignal): Promise<string[]>;
+  /**
+   * Resolves when the copy is stored.
+   * @throws MillraceError `WRITE_FAILED` or `CREATE_FAILED`, with the remedy; the signal's reason
+   */
+  write(topic: string, message: AnyMessage, failure: Failure, signal: AbortSignal): Promise<void>;
+  close(): Promise<void>;
+}
+interface FailedAttemptsOptions {
+  readonly cluster: Cluster;
+  readonly group: string;
+  readonly scheduler: Scheduler<MessageJob>;
+  readonly topics: RunTopics;
+  /** Aborts when the job's partition is no longer this member's. */
+  readonly lostSignal: (job: MessageJob) => AbortSignal;
+  /** Called after the scheduler was told of a copy's result. */
+  readonly onCopyEnded: () => void;
+  readonly stop: (error: Error) => void;
+}
+declare class FailedAttempts {
+  #private;
+  /** How many attempts have failed, and how many messages went each way afterwards. */
+  readonly counts: {
+    failed: number;
+    delayed: number;
+    deadLettered: number;
+    skipped: number;
+  };
+  constructor(options: FailedAttemptsOptions);
+  onThrown(task: MessageTask, { error, wasInterrupted }: Thrown): void;
+}
+interface RunWorkOptions {
+  readonly cluster: Cluster;
+  readonly group: ResolvedGroupOptions;
+  readonly route: Route;
+  readonly findRoute: (topic: string) => Route | undefined;
+  readonly topics: RunTopics;
+  readonly spans: ProcessSpans | null;
+  readonly prefetchBytes: number;
+  /** Ends the run with an error, after a drain. */
+  readonly stop: (error: Error) => void;
+}
+declare class RunWork implements GroupWork {
+  #private;
+  readonly scheduler: Scheduler<MessageJob>;
+  readonly failures: FailedAttempts;
+  /** How many messages a handler has finished. */
+  handledCount: number;
+  constructor(options: RunWorkOptions);
+  /** The messages that were fetched and are not finished, and how many of them a handler has. */
+  get counts(): {
+    readonly unfinished: number;
+    readonly running: number;
+  };
+  onBatch(batch: OpenBatch<unknown, unknown>): void;
+  /** Resolves when the run should take the next batch; null if it should now. */
+  room(): Promise<void> | null;
+  /** Ends the run at a record that can't be read, once the partition's earlier messages are finished and committed. */
+  stopAfterBacklog(error: Error & {
+    readonly offset?: number;
+  }): Promise<void>;
+  setPaused(isPaused: boolean): void;
+  attach(member: MemberDriver): void;
+  readsFromBeginning(topic: string): boolean;
+  onStart(cursor: PartitionCursor, { note, storedOffset, lost }: WorkStart): void;
+  onStep(mayDeliver: boolean): void;
+  onDrop(cursor: PartitionCursor): void;
+  progress(cursor: PartitionCursor): WorkProgress;
+  busyMs(): number;
+}
+interface RunStatus {
+  /** The messages that a handler is working on. */
+  readonly running: number;
+  /** The messages that were fetched, and wait for a place, their key, a retry or their delay. */
+  readonly waiting: number;
+  /** How long the oldest running attempt has taken so far; 0 if none runs. */
+  readonly oldestMs: number;
+  /** The unfinished messages in this member's partitions, including retry topics; null if that is not known now. */
+  readonly lag: number | null;
+  /** The messages that a handler has finished since the start. */
+  readonly handled: number;
+  /** The attempts that have failed. */
+  readonly failed: number;
+  /** The messages that went to a retry topic. */
+  readonly delayed: number;
+  readonly deadLettered: number;
+  readonly skipped: number;
+  /** The state of the group member, as `subscribe` reports it; null before the run begins to join. */
+  readonly member: GroupReaderStatus | null;
+}
+/** The group member of a run. */
+interface RunMember {
+  readonly driver: MemberDriver;
+  readonly reader: GroupReader<unknown, unknown>;
+  /** Passes the next batch to `take`, at each step of the iteration. */
+  readonly batches: (take: (batch: OpenBatch<unknown, unknown>) => void) => AsyncIterator<unknown>;
+}
+interface RunPlan extends Omit<RunWorkOptions, 'stop'> {
+  readonly patience: Patience;
+  readonly signal: AbortSignal | undefined;
+  /** Makes the member. It leaves its group when `closing` aborts. */
+  readonly join: (work: RunWork, retryTopics: readonly string[], closing: AbortSignal) => RunMember;
+  readonly onClosed: () => void;
+}
+/**
+ * A run begins at once, and goes on until it is closed, its consumer is closed, or it fails.
+ *
+ * @example
+ * ```ts
+ * await using billing = consumer.run(orders, ({ value }) => charge(value), { concurrency: 64, order: 'key' })
+ * await billing.done
+ * ```
+ */
+export declare class Run implements AsyncDisposable {
+  #private;
+  /**
+   * Resolves when the run has been closed. Rejects when it has stopped by itself: with a `HandlerError` if a message
+   * failed and was not put aside, or with the error that would end a loop of `subscribe`. If nothing handles this
+   * rejection, Node ends the process.
+   */
+  readonly done: Promise<void>;
+  /** @internal Use `Consumer.run`. */
+  constructor(plan: RunPlan);
+  /**
+   * Resolves when the retry and dead-letter topics exist, and the member has its first partitions, or when the run is closed
+   * before that. Rejects like `done` if the start fails; `done` then needs no handler of its own.
+   */
+  get ready(): Promise<void>;
+  /** The run's state, for a health check. Sends no request, and can be sent as JSON. */
+  status(): RunStatus;
+  /** Starts no more attempts, except those that a handover needs. The member keeps its partitions. */
+  pause(): void;
+  resume(): void;
+  /**
+   * Finishes the messages that are running, and all unfinished ones before them. Then commits and leaves the group, so that
+   * the next member repeats nothing. After `drainMs` it aborts the signals and leaves anyway. Never rejects: `done` has the
+   * error. Don't await it in a handler, because it waits for that handler.
+   */
+  close(): Promise<void>;
+  [Symbol.asyncDispose](): Promise<void>;
+  /** @internal Whether the caller runs in one of the member's callbacks, for which a close has to wait. */
+  static isInCallback(run: Run): boolean;
+  /** @internal Closes the run, and waits for its end even in a callback. */
+  static end(run: Run): Promise<void>;
+}
+type OneOrMore<T> = T | readonly T[];
+/** Delivers a table's changes to any number of loops. Each loop buffers only the latest change per key. */
+interface TableChange<Key, Value> {
+  readonly key: Key;
+  /** Undefined if the key was deleted, or if its value can't be decoded. */
+  readonly value: Value | undefined;
+  /** Why the key's new value can't be decoded. */
+  readonly error?: Error;
+}
+/** A topic for a table. The key's input type is needed for look-ups; the value's is not. */
+type TableTopic<Key, Value, KeyInput> = Topic<Key, Value, KeyInput, never>;
+interface TableOptions {
+  /** Aborting ends the table's updates, as `close` does. The table keeps its current contents. */
+  readonly signal?: AbortSignal | undefined;
+}
+/** What a table needs of its consumer. */
+interface TableContext {
+  readonly open: <Key, Value>(topic: Topic<Key, Value, never, never>, options: ReadOptions) => Reader<Key, Value>;
+  readonly warnings: Cluster['warnings'];
+  readonly clock: Clock;
+}
+/**
+ * Made for compacted topics, but works for all: a key's last record is its value, and a null value deletes the key.
+ * During an outage the table keeps serving its last values. If its topic is recreated, it empties. After a permanent
+ * error, such as a missing permission, updates stop and every look-up throws that error.
+ *
+ * @example
+ * ```ts
+ * await using prices = consumer.table(pricesTopic)
+ * await prices.caughtUp
+ * console.log(prices.get('BTC'), prices.size)
+ * for await (const { key, value } of prices.changes()) console.log(key, value ?? 'deleted')
+ * ```
+ */
+export declare class Table<Key, Value, KeyInput = Key> implements Iterable<[Key, Value]>, AsyncDisposable {
+  #private;
+  /** Resolves once the table holds everything that the topic had at the start; rejects if the topic can't be read. */
+  readonly caughtUp: Promise<void>;
+  /** @internal Use `Consumer.table`. */
+  constructor(topic: TableTopic<Key, Value, KeyInput>, context: TableContext, { signal }: TableOptions);
+  /** Number of keys that have a value. */
+  get size(): number;
+  /** Errors of the keys with an undecodable last record. Iteration and `size` leave these keys out. */
+  get errors(): readonly SerdeError[];
+  /** @throws SerdeError as `get` does */
+  has(key: KeyInput): boolean;
+  /** Undefined where the key has no value. @throws SerdeError while the key's last record can't be decoded */
+  get(key: KeyInput): Value | undefined;
+  /** The state of the table's updates, for a health check. Sends no request. */
+  status(): ReaderStatus;
+  keys(): IterableIterator<Key>;
+  values(): IterableIterator<Value>;
+  [Symbol.iterator](): IterableIterator<[Key, Value]>;
+  /**
+   * Iterates over changes from now on. A slow loop gets only the latest value of each key that changed meanwhile. Ends
+   * when the table is closed, and throws if the topic can no longer be read.
+   */
+  changes(): AsyncIterableIterator<TableChange<Key, Value>>;
+  /** Ends its updates. What it holds can still be read. */
+  close(): Promise<void>;
+  [Symbol.asyncDispose](): Promise<void>;
+}
+/**
+ * Reads partitions from positions that you choose, with `read` and `assign`. Or reads as a member of a group, with
+ * `run` or `subscribe`, which commit the group's progress. Connects on first use.
+ *
+ * @example
+ * ```ts
+ * const flights = topic('flights', { key: string(), value: json(flightSchema) })
+ * await using consumer = new Consumer({ bootstrap: '127.0.0.1:9092' })
+ * for await (const { key, value } of consumer.read(flights, { from: 'beginning' })) console.log(key, value.delay)
+ * ```
+ */
+export declare class Consumer {
+  #private;
+  /** @throws ConfigError for options that cannot work */
+  constructor(options: ConsumerOptions);
+  /** Reaches the cluster now instead of at the first message. */
+  connect(options?: CallOptions): Promise<void>;
+  /**
+   * Reads all or some partitions of topics. Records are ordered within a partition, but not across partitions.
+   *
+   * @param topics one or several: typed topics, or names for keys and values of `Buffer | null`
+   * @throws ConfigError for options that cannot work
+   * @example
+   * ```ts
+   * const reader = consumer.read(flights, { from: new Map([[0, 4711], [1, 815]]) }) // offset by partition
+   * await save(JSON.stringify(reader.positions))
+   * consumer.read([flights, trips], { from: JSON.parse(await load()) })
+   * ```
+   */
+  read(topics: string | readonly string[], options: ReadOptions): Reader<Buffer | null, Buffer | null>;
+  read<const Topics extends SeveralTopics>(topics: Topics, options: ReadOptions): Reader<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>, BatchOf<Topics[number]>>;
+  read<Key, Value>(topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[], options: ReadOptions): Reader<Key, Value>;
+  /**
+   * A topic as a table: the current value of every key, in memory, kept up to date until the table is closed.
+   *
+   * @example
+   * ```ts
+   * await using prices = consumer.table(pricesTopic)
+   * await prices.caughtUp
+   * console.log(prices.get('BTC'))
+   * ```
+   */
+  table<Key, Value, KeyInput>(topic: TableTopic<Key, Value, KeyInput>, options?: TableOptions): Table<Key, Value, KeyInput>;
+  /**
+   * Reads partitions of any topics, each from its own position.
+   *
+   * @example
+   * ```ts
+   * const reader = consumer.assign([{ topic: 'flights', partition: 0, from: { offset: 4711 } }])
+   * ```
+   */
+  assign(assignments: readonly Assignment[], options?: Pick<ReadOptions, 'missingTopic' | 'unfinished' | 'signal'>): Reader<Buffer | null, Buffer | null>;
+  /**
+   * Reads topics as a member of the consumer's `group`, sharing the partitions with the other members. Resumes at the
+   * group's committed offsets, and commits what was processed. Waits for topics that don't exist yet.
+   *
+   * @param topics one or several: typed topics, or names and patterns for keys and values of `Buffer | null`
+   * @throws ConfigError for options that cannot work
+   * @example
+   * ```ts
+   * await using consumer = new Consumer({ bootstrap: '127.0.0.1:9092', group: 'billing' })
+   * for await (const { key, value } of consumer.subscribe(flights)) await bill(key, value)
+   * ```
+   */
+  subscribe(topics: OneOrMore<string | RegExp>, options?: SubscribeOptions): GroupReader<Buffer | null, Buffer | null>;
+  subscribe<const Topics extends SeveralTopics>(topics: Topics, options?: SubscribeOptions): GroupReader<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>, BatchOf<Topics[number]>>;
+  subscribe<Key, Value>(topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[], options?: SubscribeOptions): GroupReader<Key, Value>;
+  /**
+   * Calls a handler for each message, as a member of the consumer's `group`. A message is committed when its handler has
+   * returned and all earlier ones of its partition are finished. A handler that throws is retried, and after that
+   * `onFailure` applies.
+   *
+   * @param topics as for `subscribe`
+   * @throws ConfigError for options that cannot work
+   * @example
+   * ```ts
+   * await using billing = consumer.run(orders, ({ value }, { signal }) => charge(value, { signal }), {
+   *   concurrency: 64,
+   *   order: 'key',
+   *   retry: { attempts: 5, delaysMs: [60_000, 3_600_000] },
+   *   onFailure: 'dead-letter',
+   * })
+   * await billing.done
+   * ```
+   */
+  run(topics: OneOrMore<string | RegExp>, handler: Handler<Buffer | null, Buffer | null>, options?: RunOptions<Buffer | null, Buffer | null>): Run;
+  run<const Topics extends SeveralTopics>(topics: Topics, handler: Handler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>, options?: RunOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>): Run;
+  run<Key, Value>(topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[], handler: NoInfer<Handler<Key, Value>>, options?: NoInfer<RunOptions<Key, Value>>): Run;
+  /**
+   * Like `run`, but the handler gets up to `batchSize` messages at a time. A batch that keeps failing is halved until the
+   * bad message stands alone, so the handler sees the other messages more than once.
+   *
+   * @example `consumer.runBatches(clicks, (messages) => insert(messages.map(({ value }) => value)), { batchSize: 1000 })`
+   */
+  runBatches(topics: OneOrMore<string | RegExp>, handler: BatchHandler<Buffer | null, Buffer | null>, options?: RunBatchesOptions<Buffer | null, Buffer | null>): Run;
+  runBatches<const Topics extends SeveralTopics>(topics: Topics, handler: BatchHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>, options?: RunBatchesOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>): Run;
+  runBatches<Key, Value>(topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[], handler: NoInfer<BatchHandler<Key, Value>>, options?: NoInfer<RunBatchesOptions<Key, Value>>): Run;
+  /**
+   * Runs `work` inside the span of a message or batch: spans that `work` starts become its children, and what `work` throws
+   * marks it as failed. Without `tracing`, it only runs `work`.
+   *
+   * @example `for await (const message of reader) await consumer.traced(message, () => bill(message.value))`
+   */
+  traced<Result>(message: Processable, work: () => Result): Promise<Awaited<Result>>;
+  /** A group's dead letters, to count, list, read and send back. Default: those of the consumer's `group`, in `dlq.<group>`. */
+  deadLetters(options?: DeadLettersOptions): DeadLetters;
+  /** Sends the group's dead letters back. Short for `deadLetters({ topic }).redrive(options)`. */
+  redrive({ topic, ...options }?: RedriveOptions & Pick<DeadLettersOptions, 'topic'>): Promise<RedriveResult>;
+  /**
+   * Ends all readers and runs, leaves groups, and closes the connections. Called from a group's callback, it starts the close
+   * and returns at once.
+   */
+  close(): Promise<void>;
+  [Symbol.asyncDispose](): Promise<void>;
+}
+/** The default topic for a group's dead letters. */
+export declare function deadLetterTopic(group: string): string;
+/** The topic in which a group's messages wait for this long. With 0, it is the topic for redriven dead letters. */
+export declare function retryTopic(group: string, delayMs: number): string;
 /**
  * An object, a `Map`, the Fetch API's `Headers`, or the headers of a consumed message. To use a name more than once,
  * pass a list.
@@ -5340,6 +5881,8 @@ interface ProducerOptions extends ClientOptions, TracingOptions {
    * `{ topic, key, value, partitionCount }`.
    */
   readonly partitioner?: PartitionerOption | undefined;
+  /** Whether a send to an unknown topic may create it, if the brokers allow that too. Default true. */
+  readonly allowAutoTopicCreation?: boolean | undefined;
 }
 type Acks = 0 | 1 | 'all';
 export declare const COMPRESSIONS: readonly ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
@@ -5930,4 +6473,4 @@ export declare function startServer(options: ServerOptions): Promise<RunningServ
  * ```
  */
 export declare function startEmbeddedServer(options?: ServerOptions): Promise<RunningServer>;
-export type { Acks, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, IsolationLevel, LetterCount, LetterPlace, LetterSelection, ListLettersOptions, Logger, MessageHeader, MessageOf, MissingTopic, NewPartitions, NewTopic, NewVoter, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PlannedError, Position, ProducerOptions, ProducerRecord, QuorumDescription, QuorumEndpoint, QuorumReplica, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StoredRange, SubscribeOptions, TableChange, TableOptions, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Unfinished, ValidateOptions, VoterKey };
+export type { Acks, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, IsolationLevel, LetterCount, LetterPlace, LetterSelection, ListLettersOptions, Logger, MessageHeader, MessageOf, MissingTopic, NewPartitions, NewTopic, NewVoter, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PlannedError, Position, ProducerOptions, ProducerRecord, QuorumDescription, QuorumEndpoint, QuorumReplica, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StoredRange, SubscribeOptions, TableChange, TableOptions, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Unfinished, ValidateOptions, VoterKey };

@@ -187,7 +187,7 @@ export class Reader<
   static handBatches(
     reader: Reader<unknown, unknown>,
     take: (batch: OpenBatch<unknown, unknown>) => void,
-  ): AsyncIterable<unknown> {
+  ): AsyncIterator<unknown> {
     return handingIterator(reader.#delivery, reader.#hooks(), take)
   }
 

@@ -51,6 +51,8 @@ export interface ProducerOptions extends ClientOptions, TracingOptions {
    * `{ topic, key, value, partitionCount }`.
    */
   readonly partitioner?: PartitionerOption | undefined
+  /** Whether a send to an unknown topic may create it, if the brokers allow that too. Default true. */
+  readonly allowAutoTopicCreation?: boolean | undefined
 }
 
 export type Acks = 0 | 1 | 'all'
@@ -82,6 +84,7 @@ const DEFAULTS: ResolvedProducerOptions = {
   deliveryTimeoutMs: 120_000,
   compression: 'none',
   partitioner: 'default',
+  allowAutoTopicCreation: true,
 }
 
 export const PRODUCER_OPTION_NAMES: readonly string[] = [

@@ -70,7 +70,8 @@ export class Producer {
     const compression = CompressionType[this.#options.compression]
     const problem = compressionProblem(compression)
     if (problem !== null) throw new ConfigError(`compression ${this.#options.compression}: ${problem}`)
-    this.#cluster = new Cluster({ ...options, kind: 'producer', allowAutoTopicCreation: true })
+    const { allowAutoTopicCreation } = this.#options
+    this.#cluster = new Cluster({ ...options, kind: 'producer', allowAutoTopicCreation })
     warnOfUnknownOptions(this.#cluster.warnings, 'Producer', options, PRODUCER_OPTION_NAMES)
     this.#clock = new RecordClock(this.#cluster.env.clock)
     this.#readBack = new ReadBackCheck(this.#cluster.warnings)

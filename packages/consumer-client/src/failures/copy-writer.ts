@@ -67,7 +67,14 @@ export class CopyWriter {
   }
 
   #newProducer(options: Partial<ProducerOptions>): Producer {
-    return new Producer({ ...this.#options, lingerMs: 0, requestBytesMax: REQUEST_BYTES_MAX, ...options })
+    // A topic that the broker creates by itself would not keep dead letters for ever.
+    return new Producer({
+      ...this.#options,
+      allowAutoTopicCreation: false,
+      lingerMs: 0,
+      requestBytesMax: REQUEST_BYTES_MAX,
+      ...options,
+    })
   }
 }
 

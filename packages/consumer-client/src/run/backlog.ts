@@ -1,5 +1,5 @@
 /**
- * The batches of one partition that were fetched, and whose messages have not entered the scheduler yet.
+ * The fetched messages of one partition that have not entered the scheduler yet, in their batches.
  *
  * Invariant: `firstOffset` is at or below every message that is still in here.
  */

@@ -1,4 +1,4 @@
-/** What `Consumer.run` returns: a group member whose messages go to a handler, from its start until it is closed. */
+/** What `Consumer.run` returns: a group member that passes its messages to a handler, from its start until it is closed. */
 import { ClosedError } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import type { OpenBatch } from '../delivery/open-batch.ts'
@@ -37,7 +37,7 @@ export interface RunMember {
   readonly driver: MemberDriver
   readonly reader: GroupReader<unknown, unknown>
   /** Passes the next batch to `take`, at each step of the iteration. */
-  readonly batches: (take: (batch: OpenBatch<unknown, unknown>) => void) => AsyncIterable<unknown>
+  readonly batches: (take: (batch: OpenBatch<unknown, unknown>) => void) => AsyncIterator<unknown>
 }
 
 export interface RunPlan extends Omit<RunWorkOptions, 'stop'> {
@@ -185,7 +185,8 @@ export class Run implements AsyncDisposable {
     // If the join fails, the loop below throws the same error.
     reader.connect().then(this.#joined.resolve, () => undefined)
     try {
-      for await (const _ of batches((batch) => work.onBatch(batch))) {
+      const steps = batches((batch) => work.onBatch(batch))
+      while ((await steps.next()).done !== true) {
         const room = work.room()
         if (room !== null) await room
       }

@@ -282,7 +282,7 @@ describe('failures', () => {
       await send(1)
       await producer.send('refunds', { value: 'r' })
       await sim.waitFor(() => handled.length === 2)
-      expect(handled.toSorted()).toEqual(['orders 0', 'refunds r'])
+      expect(new Set(handled)).toEqual(new Set(['orders 0', 'refunds r']))
     }))
 
   it('a record in a retry topic that no handler is for is never skipped', () =>

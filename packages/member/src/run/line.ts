@@ -5,9 +5,46 @@
  * `unfinishedOffset` never passes an unfinished job. A key without unfinished jobs has no lane.
  */
 import { DueHeap } from '@millrace/base'
-import { Lane } from './job.ts'
-import type { Job, OrderKey } from './job.ts'
-import type { Task } from './task.ts'
+import { Lane } from './lane.ts'
+
+export type OrderKey = string | number
+
+/** A message as the scheduler sees it, from its admission until it is finished. */
+export class Job<Kind extends object = object> {
+  readonly offset: number
+  /** Jobs of one partition with the same key run one after another; null if the job may run beside any other. */
+  readonly key: OrderKey | null
+  /** About how much memory its message takes. */
+  readonly bytes: number
+  /** Only jobs of the same kind share a task. */
+  readonly kind: Kind
+  /** Whether nothing else may run beside it, because it may be what kills the process. */
+  isAlone = false
+
+  /** The remaining fields belong to the job's `Line`. */
+  line!: Line
+  /** Counts the line's jobs. Unlike an offset, it has no gaps and never goes back. */
+  index = -1
+  /** Its neighbours among the line's unfinished jobs. */
+  before: Job | null = null
+  after: Job | null = null
+  lane: Lane<Job> | null = null
+  behind: Job | null = null
+
+  constructor(offset: number, key: OrderKey | null, bytes: number, kind: Kind) {
+    this.offset = offset
+    this.key = key
+    this.bytes = bytes
+    this.kind = kind
+  }
+}
+
+/** A task that is being filled. */
+interface Task {
+  readonly isFull: boolean
+  accepts(job: Job): boolean
+  add(job: Job): void
+}
 
 /** Where a line gets its jobs. It is asked only when a place is free, so most messages never wait as jobs. */
 export interface Feed {
@@ -48,11 +85,11 @@ export class Line {
   readonly #feed: Feed
   readonly #budget: WaitingBudget
   readonly #aheadMax: number
-  readonly #lanes = new Map<OrderKey, Lane>()
+  readonly #lanes = new Map<OrderKey, Lane<Job>>()
   /** The lane of all jobs if the line is sequential. */
-  readonly #only: Lane | null
+  readonly #only: Lane<Job> | null
   /** The lanes that have jobs and no holder. */
-  readonly #free = new DueHeap<Lane>()
+  readonly #free = new DueHeap<Lane<Job>>()
   #first: Job | null = null
   #last: Job | null = null
   /** False if an offset has gone back among the unfinished jobs, as after a truncation. */
@@ -70,7 +107,7 @@ export class Line {
     this.#feed = feed
     this.#budget = budget
     this.#aheadMax = aheadMax
-    this.#only = isSequential ? new Lane() : null
+    this.#only = isSequential ? new Lane<Job>() : null
   }
 
   /** The lowest offset of an unfinished job; Infinity if there is none. */
@@ -181,15 +218,15 @@ export class Line {
     const isNext = lane === null || (lane.first === null && (lane.holder ?? task) === task)
     if (isNext && task.accepts(job)) return this.#give(job, task)
     // A job without a key gets a lane of its own to wait in.
-    const waitsIn = (job.lane ??= new Lane())
+    const waitsIn = (job.lane ??= new Lane<Job>())
     waitsIn.push(job)
     if (waitsIn.holder === null && waitsIn.position < 0) this.#free.add(waitsIn)
   }
 
-  #laneFor({ key }: Job): Lane | null {
+  #laneFor({ key }: Job): Lane<Job> | null {
     if (this.#only !== null || key === null) return this.#only
     let lane = this.#lanes.get(key)
-    if (lane === undefined) this.#lanes.set(key, (lane = new Lane()))
+    if (lane === undefined) this.#lanes.set(key, (lane = new Lane<Job>()))
     return lane
   }
 

@@ -8,9 +8,8 @@
  * reported, even after its partition is gone. Partitions take turns.
  */
 import { DueHeap } from '@millrace/base'
-import type { Job } from './job.ts'
 import { Line } from './line.ts'
-import type { Feed, LineLimits, WaitingBudget } from './line.ts'
+import type { Feed, Job, LineLimits, WaitingBudget } from './line.ts'
 import { Task } from './task.ts'
 
 export interface SchedulerConfig extends LineLimits {

@@ -1,6 +1,6 @@
 /** What one call of a handler works on: one job, or a batch of jobs. It lasts through their retries. */
 import type { DueEntry } from '@millrace/base'
-import type { Job } from './job.ts'
+import type { Job } from './line.ts'
 
 export class Task<Work extends Job = Job> implements DueEntry {
   /** The jobs of the next or the running attempt. */
