@@ -1,7 +1,14 @@
 /** Writes copies of records to retry and dead-letter topics, with the bytes of their keys, values and headers. */
 import { messageOf } from '@millrace/base'
-import { Admin, BrokerError, CLIENT_OPTION_NAMES, MillraceError } from '@millrace/client'
-import type { CallOptions, ClientOptions, Cluster } from '@millrace/client'
+import {
+  abortable,
+  Admin,
+  BrokerError,
+  CLIENT_OPTION_NAMES,
+  ClosedError,
+  MillraceError,
+} from '@millrace/client'
+import type { CallOptions, ClientOptions, Cluster, TopicMetadata } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
 import type { ProducerOptions } from '@millrace/producer-client'
 import type { MessageHeader, RawMessage } from '../message.ts'
@@ -23,6 +30,9 @@ export class CopyWriter {
   #producer: Producer | null = null
   /** For records that were too large: it compresses, and sends each record in a batch of its own. */
   #squeezer: Producer | null = null
+  /** Look-ups in progress, by topic. Later copies wait for the same one, so that they don't overtake earlier copies. */
+  readonly #lookUps = new Map<string, Promise<TopicMetadata>>()
+  readonly #closing = new AbortController()
 
   /** Connects on first use. @param options the consumer's; its own are left out */
   constructor(cluster: Cluster, options: ClientOptions) {
@@ -42,9 +52,8 @@ export class CopyWriter {
    * @throws MillraceError `WRITE_FAILED` with the remedy if the topic refuses the copy for good; else a retriable error
    */
   async write(topic: string, copy: Copy, { signal }: Pick<CallOptions, 'signal'> = {}): Promise<void> {
-    const known = this.#cluster.metadata.topic(topic)
-    const { partitions } =
-      known ?? (await this.#cluster.topic(topic, this.#cluster.scope({ signal })).catch(refusal(topic)))
+    const known = this.#lookUps.has(topic) ? undefined : this.#cluster.metadata.topic(topic)
+    const { partitions } = known ?? (await abortable(this.#lookUp(topic), signal))
     const record = { ...copy, partition: copy.partition % partitions.length }
     this.#producer ??= this.#newProducer({})
     await this.#producer
@@ -60,13 +69,27 @@ export class CopyWriter {
 
   /** Abandons the copies that are not acknowledged yet. */
   async close(): Promise<void> {
+    this.#closing.abort(new ClosedError('producer'))
     const producers = [this.#producer, this.#squeezer].filter((producer) => producer !== null)
     // A failed flush is no news: the callers of `write` get the error.
     await Promise.allSettled(producers.map((producer) => producer.close({ timeoutMs: 1 })))
     await this.#admin?.close()
   }
 
+  #lookUp(topic: string): Promise<TopicMetadata> {
+    const running = this.#lookUps.get(topic)
+    if (running !== undefined) return running
+    const scope = this.#cluster.scope({ signal: this.#closing.signal })
+    const lookUp = this.#cluster.topic(topic, scope).catch(refusal(topic))
+    const forget = (): void => void this.#lookUps.delete(topic)
+    this.#lookUps.set(topic, lookUp)
+    lookUp.then(forget, forget)
+    return lookUp
+  }
+
   #newProducer(options: Partial<ProducerOptions>): Producer {
+    // Nobody would close it.
+    this.#closing.signal.throwIfAborted()
     // A topic that the broker creates by itself would not keep dead letters for ever.
     return new Producer({
       ...this.#options,
