@@ -1,8 +1,8 @@
-import type { Admin } from '@millrace/client'
+import type { WaitingLetters } from '../dead-letters/waiting-letters.ts'
 import { defineCommand } from '../program/command.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
 import { addConnectionOptions, type ConnectionOptions, integer } from '../options/options.ts'
-import type { Output } from '../terminal/output.ts'
+import { plainText } from '../terminal/plain-text.ts'
 import { table } from '../terminal/table.ts'
 import { formatCount, plural } from '../terminal/units.ts'
 
@@ -33,10 +33,28 @@ export default defineCommand<Options>({
   },
 
   async run({ args: [group = ''], options, output, signal }) {
-    const { withAdmin } = await import('../connection/client-session.ts')
+    const [{ clientOptions, withAdmin }, { groupProgress }, { waitingLetters }, { Consumer }] =
+      await Promise.all([
+        import('../connection/client-session.ts'),
+        import('../groups/group-progress.ts'),
+        import('../dead-letters/waiting-letters.ts'),
+        import('@millrace/consumer-client'),
+      ])
     await withAdmin(options, async (admin) => {
+      await using consumer = new Consumer(clientOptions(options))
+      const show = async (earlier: GroupProgress | null): Promise<GroupProgress> => {
+        const [progress, deadLetters] = await Promise.all([
+          groupProgress(admin, group, options.timeout),
+          waitingLetters(consumer, group, options.timeout),
+        ])
+        output.result(
+          { ...progress, deadLetters },
+          () => `${earlier === null ? '' : '\n'}${text(progress, earlier)}${lettersText(group, deadLetters)}`,
+        )
+        return progress
+      }
       const { watch } = options
-      let before = await show(admin, group, options.timeout, output, null)
+      let before = await show(null)
       if (watch === undefined) return
       const seconds = watch === true ? WATCH_SECONDS : watch
       while (!signal.aborted) {
@@ -45,23 +63,17 @@ export default defineCommand<Options>({
           signal.addEventListener('abort', () => (clearTimeout(timer), resolve()), { once: true })
         })
         if (signal.aborted) return
-        before = await show(admin, group, options.timeout, output, before)
+        before = await show(before)
       }
     })
   },
 })
 
-async function show(
-  admin: Admin,
-  group: string,
-  timeoutMs: number,
-  output: Output,
-  before: GroupProgress | null,
-): Promise<GroupProgress> {
-  const { groupProgress } = await import('../groups/group-progress.ts')
-  const progress = await groupProgress(admin, group, timeoutMs)
-  output.result(progress, () => `${before === null ? '' : '\n'}${text(progress, before)}`)
-  return progress
+function lettersText(group: string, letters: WaitingLetters | null): string {
+  if (letters === null || letters.waiting === 0) return ''
+  const { topic, waiting, problem } = letters
+  if (waiting === null) return `\nits dead letters could not be counted: ${plainText(problem ?? '')}`
+  return `\n${plural(waiting, 'dead letter waits', 'dead letters wait')} in ${topic}: see \`millrace dead-letters list ${group}\``
 }
 
 function text(progress: GroupProgress, before: GroupProgress | null): string {

@@ -166,6 +166,28 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
     ],
   },
   {
+    name: 'dead-letters',
+    summary: 'look at the messages that a group could not handle, and send them back',
+    examples: ['millrace dead-letters list billing', 'millrace dead-letters redrive billing'],
+    commands: [
+      {
+        name: 'list',
+        summary: "list a group's dead letters, or the groups that have some",
+        load: () => import('../commands/dead-letters-list.ts'),
+      },
+      {
+        name: 'show',
+        summary: 'show one dead letter with its record and its error',
+        load: () => import('../commands/dead-letters-show.ts'),
+      },
+      {
+        name: 'redrive',
+        summary: 'send dead letters back to be handled',
+        load: () => import('../commands/dead-letters-redrive.ts'),
+      },
+    ],
+  },
+  {
     name: 'log',
     summary: 'look into the files of a data folder',
     examples: ['millrace log verify ./data'],

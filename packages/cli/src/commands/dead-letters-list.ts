@@ -1,0 +1,141 @@
+import type { DeadLetters } from '@millrace/consumer-client'
+import type { LetterGroup } from '../dead-letters/letter-groups.ts'
+import {
+  addLetterOptions,
+  isFiltered,
+  type LetterOptions,
+  selectionOf,
+} from '../dead-letters/letter-options.ts'
+import { letterJson, letterRow, letterTable } from '../dead-letters/letter-text.ts'
+import { addConnectionOptions, integer } from '../options/options.ts'
+import { usageError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
+import { timestampText } from '../records/record-format.ts'
+import type { Output } from '../terminal/output.ts'
+import { plainJson } from '../terminal/plain-text.ts'
+import { table } from '../terminal/table.ts'
+import { formatCount, plural } from '../terminal/units.ts'
+
+interface Options extends LetterOptions {
+  readonly max?: number
+}
+
+const ROWS_DEFAULT = 50
+/** A table is built in memory; JSON is a stream. */
+const ROWS_MAX = 100_000
+
+export default defineCommand<Options>({
+  examples: [
+    'millrace dead-letters list',
+    'millrace dead-letters list billing --error timeout --since -1h',
+    'millrace dead-letters list billing --output json > letters.jsonl',
+  ],
+
+  configure(command) {
+    command
+      .argument('[group]', 'name of the group; without it, list the groups that have dead letters')
+      .option(
+        '--max <letters>',
+        `stop after this many (default: ${ROWS_DEFAULT}; all in JSON, one on each line)`,
+        integer(1),
+      )
+    addLetterOptions(command, 'also list letters that were redriven')
+    addConnectionOptions(command)
+  },
+
+  async run({ args: [group], options, output }) {
+    if (group === undefined) return await listGroups(options, output)
+    if (output.format === 'text' && (options.max ?? 0) > ROWS_MAX)
+      throw usageError(
+        `a table has at most ${formatCount(ROWS_MAX)} letters`,
+        'Add --output json to get more.',
+      )
+    const selection = selectionOf(options)
+    const { withDeadLetters } = await import('../dead-letters/letter-session.ts')
+    await withDeadLetters(group, options, output, (letters) =>
+      output.format === 'json'
+        ? printLines(letters.list(selection), options.max ?? Infinity, output)
+        : printTable(letters, letters.list(selection), options, output),
+    )
+  },
+})
+
+type Listing = ReturnType<DeadLetters['list']>
+
+async function printLines(listing: Listing, max: number, output: Output): Promise<void> {
+  let count = 0
+  let chunk = ''
+  try {
+    for await (const letter of listing) {
+      chunk += `${plainJson(letterJson(letter))}\n`
+      if (++count >= max) break
+      if (chunk.length < 65_536) continue
+      await output.write(chunk)
+      chunk = ''
+    }
+  } finally {
+    await output.write(chunk)
+  }
+}
+
+async function printTable(
+  letters: DeadLetters,
+  listing: Listing,
+  options: Options,
+  output: Output,
+): Promise<void> {
+  const { max = ROWS_DEFAULT } = options
+  const rows: string[][] = []
+  for await (const letter of listing) if (rows.push(letterRow(letter)) > max) break
+  if (rows.length > 0) output.result(null, () => letterTable(rows.slice(0, max)))
+  if (rows.length > max)
+    output.note(`these are the first ${plural(max, 'letter')}: raise --max, or add a filter`)
+  if (rows.length > 0) return
+  const what = `dead letter of group ${letters.group} in ${letters.topic}`
+  const more =
+    options.includeRedriven === true ? '' : '; --include-redriven also lists those that were redriven'
+  output.note(`${isFiltered(options) ? `no ${what} matches` : `there is no waiting ${what}`}${more}`)
+}
+
+async function listGroups(options: Options, output: Output): Promise<void> {
+  const { at, max, includeRedriven, topic } = options
+  if (isFiltered(options) || (at ?? max ?? includeRedriven) !== undefined)
+    throw usageError('filters and --max need a group', 'Name one: `millrace dead-letters list GROUP`.')
+  const [{ withAdmin }, { withConsumer }, { letterGroups }] = await Promise.all([
+    import('../connection/client-session.ts'),
+    import('../connection/consumer-session.ts'),
+    import('../dead-letters/letter-groups.ts'),
+  ])
+  const topics =
+    topic === undefined
+      ? (await withAdmin(options, (admin) => admin.listTopics())).flatMap(({ name }) =>
+          name.startsWith('dlq.') ? name : [],
+        )
+      : [topic]
+  const groups = await withConsumer(options, async (consumer) => {
+    const found: LetterGroup[] = []
+    for (const name of topics) found.push(...(await letterGroups(consumer, name)))
+    return found
+  })
+  const where = topic ?? 'a topic named dlq.*; --topic looks into another one'
+  if (groups.length === 0) output.note(`no group has dead letters in ${where}`)
+  if (groups.length === 0 && output.format === 'text') return
+  output.result({ groups }, () =>
+    table(
+      [
+        { title: 'GROUP' },
+        { title: 'TOPIC' },
+        { title: 'WAITING', align: 'right' },
+        { title: 'TOTAL', align: 'right' },
+        { title: 'LAST FAILED' },
+      ],
+      groups.map((each) => [
+        each.group,
+        each.topic,
+        each.waiting,
+        each.total,
+        timestampText(each.lastFailedAt),
+      ]),
+    ),
+  )
+}

@@ -1,0 +1,29 @@
+import { addTopicOption, type LetterTopicOptions, parsePlace } from '../dead-letters/letter-options.ts'
+import { letterJson, letterText } from '../dead-letters/letter-text.ts'
+import { addConnectionOptions } from '../options/options.ts'
+import { defineCommand } from '../program/command.ts'
+
+export default defineCommand<LetterTopicOptions>({
+  examples: [
+    'millrace dead-letters show billing 0:17',
+    'millrace dead-letters show billing 0:17 --output json',
+  ],
+
+  configure(command) {
+    command
+      .argument('<group>', 'name of the group')
+      .argument(
+        '<partition:offset>',
+        'the letter, as `dead-letters list` names it',
+        (text) => (parsePlace(text), text),
+      )
+    addTopicOption(command)
+    addConnectionOptions(command)
+  },
+
+  async run({ args: [group = '', place = ''], options, output }) {
+    const { withDeadLetters } = await import('../dead-letters/letter-session.ts')
+    const letter = await withDeadLetters(group, options, output, (letters) => letters.get(parsePlace(place)))
+    output.result(letterJson(letter), () => letterText(letter))
+  },
+})

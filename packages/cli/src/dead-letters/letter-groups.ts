@@ -1,0 +1,39 @@
+/** Finds the groups that have dead letters. A topic's name does not tell, because groups can share a topic. */
+import { readFailure } from '@millrace/consumer-client'
+import type { Consumer } from '@millrace/consumer-client'
+
+export interface LetterGroup {
+  readonly group: string
+  readonly topic: string
+  /** All of the group's letters in the topic. */
+  readonly total: number
+  /** Those that a redrive would send. */
+  readonly waiting: number
+  /** When the latest letter was written, in milliseconds since 1970. */
+  readonly lastFailedAt: number
+}
+
+/** Reads the whole topic, and for each group again what it has not redriven. Sorted by group. */
+export async function letterGroups(consumer: Consumer, topic: string): Promise<LetterGroup[]> {
+  const found = new Map<string, { letters: number; lastFailedAt: number }>()
+  await using reader = consumer.read(topic, { from: 'beginning', until: 'end' })
+  for await (const batch of reader.batches()) {
+    for (const record of batch) {
+      const group = readFailure(record.headers).failure?.group ?? ''
+      if (group === '') continue
+      const known = found.get(group) ?? { letters: 0, lastFailedAt: record.timestamp }
+      found.set(group, known)
+      known.letters++
+      known.lastFailedAt = Math.max(known.lastFailedAt, record.timestamp)
+    }
+  }
+  const groups: LetterGroup[] = []
+  for (const group of [...found.keys()].toSorted()) {
+    const { letters, lastFailedAt } = found.get(group)!
+    const { letters: waiting } = await consumer
+      .deadLetters({ group, topic })
+      .plan({ until: reader.positions })
+    groups.push({ group, topic, total: letters, waiting, lastFailedAt })
+  }
+  return groups
+}

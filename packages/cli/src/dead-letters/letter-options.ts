@@ -1,0 +1,109 @@
+/** The options with which `dead-letters list` and `dead-letters redrive` choose letters. */
+import type { DeadLetter, LetterPlace, LetterSelection } from '@millrace/consumer-client'
+import { type Command, InvalidArgumentError } from 'commander'
+import type { ConnectionOptions } from '../options/options.ts'
+import { usageError } from '../program/cli-error.ts'
+import { parseStartPosition } from '../records/start-position.ts'
+
+export interface LetterTopicOptions extends ConnectionOptions {
+  readonly topic?: string
+}
+
+export interface LetterOptions extends LetterTopicOptions {
+  readonly error?: string
+  readonly key?: string
+  readonly source?: string
+  readonly since?: number
+  readonly before?: number
+  readonly at?: LetterPlace
+  readonly includeRedriven?: true
+}
+
+const FILTER_NAMES = ['error', 'key', 'source', 'since', 'before'] as const
+
+export function addTopicOption(command: Command): Command {
+  return command.option('--topic <name>', 'the dead-letter topic (default: dlq.GROUP)')
+}
+
+/** @param redriven the help text of `--include-redriven` */
+export function addLetterOptions(command: Command, redriven: string): Command {
+  return addTopicOption(command)
+    .optionsGroup('Filters (a letter must match all):')
+    .option('--error <text>', "the error's name or message contains this text, in any case", once(someText))
+    .option('--key <key>', 'the key is exactly this text', once(String))
+    .option('--source <topic>', 'the message came from this topic', once(someText))
+    .option(
+      '--since <time>',
+      'it failed at or after a time (2026-11-23T08:00Z), or so long ago (-15m)',
+      once(parseTime),
+    )
+    .option('--before <time>', 'it failed before this time', once(parseTime))
+    .option('--at <partition:offset>', 'one letter, as `dead-letters list` names it', once(parsePlace))
+    .option('--include-redriven', redriven)
+}
+
+/** @throws CliError for filters that nothing can match */
+export function selectionOf(options: LetterOptions): LetterSelection {
+  const { source, since = -Infinity, before = Infinity, at, includeRedriven } = options
+  if (since >= before) throw usageError('--since must be earlier than --before')
+  const error = options.error?.toLowerCase()
+  const key = options.key === undefined ? undefined : Buffer.from(options.key)
+  const filter = (letter: DeadLetter): boolean =>
+    letter.timestamp >= since &&
+    letter.timestamp < before &&
+    (source === undefined || letter.failure.origin.topic === source) &&
+    (key === undefined || letter.key?.equals(key) === true) &&
+    (error === undefined || errorText(letter.failure).toLowerCase().includes(error))
+  return { filter, at, includeRedriven }
+}
+
+/** Whether the options may leave out a letter that waits. */
+export function isFiltered(options: LetterOptions): boolean {
+  return FILTER_NAMES.some((name) => options[name] !== undefined)
+}
+
+/** `TypeError: x is not a function` */
+export function errorText({
+  exception,
+  message,
+}: {
+  readonly exception: string
+  readonly message: string
+}): string {
+  return [exception, message].filter((part) => part !== '').join(': ')
+}
+
+export function parsePlace(text: string): LetterPlace {
+  const [, partition, offset] = /^(\d{1,9}):(\d{1,15})$/.exec(text) ?? []
+  if (offset === undefined) throw new InvalidArgumentError('Give PARTITION:OFFSET, such as 0:17.')
+  return { partition: Number(partition), offset: Number(offset) }
+}
+
+export function placeText({ partition, offset }: LetterPlace): string {
+  return `${partition}:${offset}`
+}
+
+function parseTime(text: string): number {
+  try {
+    const position = parseStartPosition(text)
+    if (typeof position === 'object' && 'timestamp' in position) return position.timestamp
+  } catch (error) {
+    // Its text offers offsets too, so ours below takes its place.
+    if (!(error instanceof InvalidArgumentError)) throw error
+  }
+  throw new InvalidArgumentError('Give a time (2026-11-23T08:00Z), or how long ago (-15m).')
+}
+
+/** An unset shell variable must not select every letter. */
+function someText(text: string): string {
+  if (text === '') throw new InvalidArgumentError('Give a text that is not empty.')
+  return text
+}
+
+/** Without this, the last value would silently replace the others. */
+function once<Value>(parse: (text: string) => Value): (text: string, before: Value | undefined) => Value {
+  return (text, before) => {
+    if (before !== undefined) throw new InvalidArgumentError('Give this option only once.')
+    return parse(text)
+  }
+}

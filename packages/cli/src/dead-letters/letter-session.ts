@@ -1,0 +1,37 @@
+/** A group's dead letters as commands use them: opened and closed, with hints that name commands. */
+import type { DeadLetters } from '@millrace/consumer-client'
+import { withConsumer } from '../connection/consumer-session.ts'
+import { CliError, usageError } from '../program/cli-error.ts'
+import type { Output } from '../terminal/output.ts'
+import type { LetterTopicOptions } from './letter-options.ts'
+
+const HINTS: ReadonlyMap<string, string> = new Map([
+  [
+    'NO_DEAD_LETTER_TOPIC',
+    '`millrace dead-letters list` shows the groups that have dead letters; --topic names another topic.',
+  ],
+  ['NO_DEAD_LETTER', '`millrace dead-letters list GROUP --include-redriven` shows where the letters are.'],
+])
+
+/** @throws CliError */
+export async function withDeadLetters<Result>(
+  group: string,
+  options: LetterTopicOptions,
+  output: Output,
+  work: (letters: DeadLetters) => Promise<Result>,
+): Promise<Result> {
+  if (group === '') throw usageError("the group's name is empty")
+  // Without a logger, warnings would appear as Node's, also in the middle of JSON.
+  const note = (_fields: object, message: string): void => output.note(message)
+  const log = { debug: () => undefined, info: () => undefined, warn: note, error: note }
+  try {
+    return await withConsumer(
+      options,
+      (consumer) => work(consumer.deadLetters({ group, topic: options.topic })),
+      { log },
+    )
+  } catch (error) {
+    if (!(error instanceof CliError) || !HINTS.has(error.code)) throw error
+    throw new CliError(error.code, error.message, HINTS.get(error.code))
+  }
+}
