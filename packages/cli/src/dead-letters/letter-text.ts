@@ -10,7 +10,7 @@ const KEY_CHARACTERS_MAX = 24
 const ERROR_CHARACTERS_MAX = 80
 const PLAN_ERRORS_MAX = 10
 
-/** `key`, `value` and `headers` are the original record's, in the form that `produce --json` reads. */
+/** `key`, `value` and `headers` are the original record's, in the form that `consume` prints. */
 export function letterJson(letter: DeadLetter): object {
   const { topic, partition, isRedriven, failure } = letter
   return { topic, partition, ...original(letter), isRedriven, failure }

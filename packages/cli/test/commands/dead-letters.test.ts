@@ -12,12 +12,16 @@ type Order = Message<Buffer | null, Buffer | null>
 const ESCAPES = '\x1b]0;title\x07\x1b[2J'
 const WAIT = { timeout: 60_000 }
 const SILENT = { debug() {}, info() {}, warn() {}, error() {} }
+const consumers: Consumer[] = []
 let server: RunningServer
 
 beforeAll(async () => {
   server = await startEmbeddedServer()
 })
-afterAll(() => server.close())
+afterAll(async () => {
+  for (const consumer of consumers) await consumer.close()
+  await server.close()
+})
 
 function cli(command: string, ...more: string[]): Promise<CliResult> {
   return callCli([...command.split(' '), ...more, '--bootstrap', server.bootstrap])
@@ -49,16 +53,17 @@ async function failing(group: string, onFailure: Disposal = 'dead-letter') {
     state.handled.push([origin.offset, number])
   }
   const consumer = new Consumer({ bootstrap, group, log: SILENT })
+  consumers.push(consumer)
   const start = () => consumer.run(group, handler, { retry: { attempts: 2, backoffMs: 1 }, onFailure })
   const first = start()
   await vi.waitFor(() => expect(state.handled).toEqual([[3, 1]]), WAIT)
   await first.close()
   state.handled = []
-  return { state, start, [Symbol.asyncDispose]: () => consumer.close() }
+  return { state, start }
 }
 
 test('poison becomes dead letters, and after the mend each is redriven and handled once', async () => {
-  await using billing = await failing('billing')
+  const billing = await failing('billing')
   expect((await cli('dead-letters list')).stdout).toMatch(/^billing +dlq.billing +3 +3 /m)
   expect((await cli('group describe billing')).stdout).toContain('3 dead letters wait in dlq.billing')
   expect(await cli('dead-letters redrive billing')).toMatchObject({
@@ -73,7 +78,7 @@ test('poison becomes dead letters, and after the mend each is redriven and handl
   expect(await json('dead-letters redrive billing --at 0:1 --execute')).toMatchObject([
     { executed: true, sent: 1 },
   ])
-  await using _running = billing.start()
+  billing.start()
   await vi.waitFor(() => expect(billing.state.handled).toEqual([[1, 1]]), WAIT)
   expect((await cli('dead-letters redrive billing --execute')).stderr).toBe('sent 2 dead letters\n')
   await vi.waitFor(() => expect(billing.state.handled.map(([offset]) => offset)).toEqual([1, 0, 2]), WAIT)
@@ -88,8 +93,8 @@ test('poison becomes dead letters, and after the mend each is redriven and handl
 })
 
 test('a message that fails again is a new letter, with its first origin and no more headers', async () => {
-  await using again = await failing('again')
-  await using _running = again.start()
+  const again = await failing('again')
+  again.start()
   const [before] = await json('dead-letters show again 0:1')
   await json('dead-letters redrive again --key b --execute')
   await vi.waitFor(async () => expect(await json('dead-letters list again --key b')).toHaveLength(1), WAIT)
@@ -104,8 +109,8 @@ test('a message that fails again is a new letter, with its first origin and no m
 })
 
 test('letters in a named topic go back to their source as the records that they were', async () => {
-  await using _audit = await failing('audit', { deadLetter: 'failed' })
-  await using _mail = await failing('mail', { deadLetter: 'failed' })
+  await failing('audit', { deadLetter: 'failed' })
+  await failing('mail', { deadLetter: 'failed' })
   expect(await json('dead-letters redrive audit --topic failed --to source --execute')).toMatchObject([
     { sent: 3 },
   ])
@@ -124,7 +129,7 @@ test('letters in a named topic go back to their source as the records that they 
 
 describe('a group with three letters', () => {
   beforeAll(async () => {
-    await using _shop = await failing('shop')
+    await failing('shop')
   })
 
   test.each([
@@ -193,7 +198,7 @@ describe('a group with three letters', () => {
 })
 
 test('group describe still works if the letters cannot be counted, and says why', async () => {
-  await using _lost = await failing('lost')
+  await failing('lost')
   await json('dead-letters redrive lost --execute')
   await using admin = new Admin({ bootstrap: server.bootstrap })
   await admin.deleteRecords([{ topic: 'retry.lost.redriven', partition: 0, before: 1 }])

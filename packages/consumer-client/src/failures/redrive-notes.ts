@@ -25,7 +25,7 @@ export interface RedriveNote {
 }
 
 /** The progress in one partition of a dead-letter topic. */
-export interface PartitionProgress {
+interface PartitionProgress {
   readonly done: OffsetSet
   last: RedriveNote['last']
 }
@@ -64,7 +64,7 @@ export async function requireSameRecords(
 async function readProgress(call: LetterCall, topicId: string): Promise<Map<number, PartitionProgress>> {
   const notes = redrivenTopic(call.group)
   const progress = new Map<number, PartitionProgress>()
-  // A redrive refuses a group whose topic can't exist.
+  // If no topic can have this name, redrives are refused, so there are no notes.
   const extent = topicNameProblem(notes) === null ? await call.extent(notes) : null
   for (const [notesPartition, range] of extent?.ranges.entries() ?? []) {
     if (range[0] > 0) throw lost(call, `the first records of ${notes} were deleted`)

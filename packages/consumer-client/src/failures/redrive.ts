@@ -33,7 +33,7 @@ class Round {
   readonly start: number
   end: number
   last: RedriveNote['last'] | null = null
-  /** Letters that were left out, or whose copies failed. */
+  /** Letters that were left out, or could not be sent. */
   readonly holes: number[] = []
   /** They never reject. */
   readonly writes: Promise<void>[] = []
