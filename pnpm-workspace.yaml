@@ -22,9 +22,11 @@ catalog:
   '@platformatic/kafka': 2.12.1
   '@types/node': 24.10.1
   '@xterm/headless': 6.0.0
+  bullmq: 6.9.0
   commander: 15.1.0
   dot-properties: 1.1.2
   fast-check: 4.10.2
+  ioredis: 6.2.0
   kafkajs: 2.2.4
   knip: 6.44.2
   lz4-napi: 2.10.0

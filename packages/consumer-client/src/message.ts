@@ -19,7 +19,10 @@ export interface MessageSource<Key, Value> {
 }
 
 /** The parts of a stored record that a message reads. */
-export type MessageRecord = Pick<RecordView, 'offset' | 'timestamp' | 'headers' | 'keyBuffer' | 'valueBuffer'>
+export type MessageRecord = Pick<
+  RecordView,
+  'offset' | 'timestamp' | 'headers' | 'keyBuffer' | 'keyLatin1' | 'valueBuffer'
+>
 
 export const NEVER_LOST: AbortSignal = new AbortController().signal
 
@@ -49,7 +52,7 @@ export class Message<Key, Value, Name extends string = string> {
 
   /** @internal The key as a string with one character for each byte, to compare keys by; null if there is no key. */
   static keyBytes(message: Message<unknown, unknown>): string | null {
-    return message.#record.keyBuffer()?.toString('latin1') ?? null
+    return message.#record.keyLatin1()
   }
 
   get topic(): Name {

@@ -184,6 +184,12 @@ export class RecordView {
     return textOf(this.#context.bytes, this.#keyStart, this.#keyLength)
   }
 
+  /** The key with one character for each byte. Unlike UTF-8, different bytes always give different text. */
+  keyLatin1(): string | null {
+    const start = this.#keyStart
+    return this.#keyLength < 0 ? null : this.#context.bytes.toString('latin1', start, start + this.#keyLength)
+  }
+
   /** The value as UTF-8, without making a view of it first. */
   valueText(): string | null {
     return textOf(this.#context.bytes, this.#valueStart, this.#valueLength)

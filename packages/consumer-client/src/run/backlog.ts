@@ -21,7 +21,7 @@ const BATCH_OVERHEAD_BYTES = 600
 const UNPACKED_BYTES_MAX = 2 * 1024 * 1024
 
 export class Backlog {
-  /** The memory of its batches, including the one that is being read. */
+  /** The size of its batches after decompression, including the one that is being read. */
   bytes = 0
   /** The average size of a message in the batch that is being read. */
   messageBytes = 0
@@ -58,7 +58,7 @@ export class Backlog {
     const entry = {
       open: isPacked ? batch.packed() : holding(batch),
       firstOffset,
-      bytes: (isPacked ? sizeInBytes : unpackedBytes) + BATCH_OVERHEAD_BYTES,
+      bytes: unpackedBytes + BATCH_OVERHEAD_BYTES,
       count: endOffset - firstOffset,
     }
     this.#newer.push(entry)

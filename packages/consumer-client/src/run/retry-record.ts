@@ -44,6 +44,7 @@ export class RetryRecords {
       timestamp: (failure.timestamp ?? copy.timestamp) as TimestampMs,
       headers,
       keyBuffer: () => raw.key,
+      keyLatin1: () => Message.keyBytes(copy),
       valueBuffer: () => raw.value,
     }
     if (route === undefined) {
