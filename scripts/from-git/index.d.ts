@@ -2910,7 +2910,7 @@ interface ClientEventFields {
   readonly 'commit-error': GroupFields & {
     readonly error: Error;
   };
-  /** An attempt of a run's handler failed. For a batch, the position is that of its first message. */
+  /** A handler of `Consumer.run` has thrown. For a batch, the position is that of its first message. */
   readonly 'handler-error': MessageFields & {
     readonly attempt: number;
     readonly messageCount: number;
@@ -3196,7 +3196,7 @@ interface ReplicaDescription extends TopicPartition {
 interface ReplicaCompaction {
   /** Size of the segments that hold anything written since the last compaction. The last segment is never compacted. */
   readonly dirtyBytes: number;
-  /** When the replica was last compacted, in ms since 1970; null if it never was. */
+  /** The time at which the replica was last compacted, in ms since 1970; null if it never was. */
   readonly compactedAt: number | null;
   /** Why compaction fails, such as a damaged segment or a full disk; null if it works. */
   readonly fault: string | null;
@@ -4000,7 +4000,7 @@ declare class Task<Work extends Job = Job> implements DueEntry {
   failures: number;
   /** Whether the task takes no more jobs. */
   isFull: boolean;
-  /** When its backoff ends, or when it stops waiting for more jobs. */
+  /** The time at which its backoff ends, or when it stops waiting for more jobs. */
   dueMs: number;
   position: number;
   constructor(jobsMax: number);
@@ -4410,6 +4410,8 @@ declare class RecordView {
   valueBuffer(): Buffer | null;
   /** The key as UTF-8, without making a view of it first. */
   keyText(): string | null;
+  /** The key with one character for each byte. Unlike UTF-8, different bytes always give different text. */
+  keyLatin1(): string | null;
   /** The value as UTF-8, without making a view of it first. */
   valueText(): string | null;
   get headerCount(): number;
@@ -4426,7 +4428,7 @@ interface MessageSource<Key, Value> {
   readonly lost?: AbortSignal | undefined;
 }
 /** The parts of a stored record that a message reads. */
-type MessageRecord = Pick<RecordView, 'offset' | 'timestamp' | 'headers' | 'keyBuffer' | 'valueBuffer'>;
+type MessageRecord = Pick<RecordView, 'offset' | 'timestamp' | 'headers' | 'keyBuffer' | 'keyLatin1' | 'valueBuffer'>;
 interface MessageHeader {
   readonly key: string;
   readonly value: Buffer | null;
@@ -4665,7 +4667,7 @@ declare class PartitionCursor {
   endOffset: number;
   /** The end of the readable records at the last fetch: high watermark or last stable offset. −1 until a broker reports it. */
   readableEnd: number;
-  /** When `readableEnd` was reported. */
+  /** The time at which `readableEnd` was reported. */
   readableEndAtMs: number;
   /** Leader epoch of the last fetched batch. The broker compares it with its own history (KIP-595). */
   lastFetchedEpoch: LeaderEpoch;
@@ -4686,11 +4688,11 @@ declare class PartitionCursor {
   failingSinceMs: number;
   retryAtMs: number;
   lastError: Error | null;
-  /** Since when brokers have reported the partition as missing; Infinity if they don't. */
+  /** The time since which brokers have reported the partition as missing; Infinity if they don't. */
   missingSinceMs: number;
   /** A run's limit for this partition's bytes in the next fetch. With 0, the partition is held: it is not fetched. */
   fetchBytesMax: number;
-  /** When `fetchBytesMax` last became 0. */
+  /** The time at which `fetchBytesMax` last became 0. */
   heldSinceMs: number;
   /** Overrides the reader's `offsetReset`. */
   offsetReset: 'earliest' | null;
@@ -4936,7 +4938,10 @@ interface ReaderControls {
   busyMs(): number;
 }
 interface ReaderStatus {
-  /** When a broker last answered a fetch, or the coordinator last answered a request; null before the first answer. */
+  /**
+   * The time at which a broker last answered a fetch, or the coordinator last answered a request; null before the
+   * first answer.
+   */
   readonly lastAnswerAt: number | null;
   /** The same as `lag()`. */
   readonly lag: number | null;
@@ -4950,7 +4955,7 @@ interface GroupReaderStatus extends ReaderStatus {
   readonly joined: boolean;
   /** Null while the member has no id. */
   readonly memberId: string | null;
-  /** When the group last stored offsets of this member; null before the first commit. */
+  /** The time at which the group last stored offsets of this member; null before the first commit. */
   readonly lastCommitAt: number | null;
 }
 interface ReaderWait {

@@ -158,7 +158,7 @@ export function formatConfigValue<Value>(key: ConfigKey<Value>, value: Value): s
   return String(value)
 }
 
-/** What may be given, for `--help` and generated pages: `long, ≥ 1, ms`, `one of commit, interval, os`. */
+/** Describes a key's valid values for `--help` and generated pages, such as `≥ 1` or `one of commit, interval, os`. */
 export function describeValidValues(key: ConfigKey): string {
   const { min, max, values, form } = key
   if (form !== undefined) return form.text

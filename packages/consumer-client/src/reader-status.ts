@@ -2,7 +2,10 @@
 import type { Clock } from '@millrace/base'
 
 export interface ReaderStatus {
-  /** When a broker last answered a fetch, or the coordinator last answered a request; null before the first answer. */
+  /**
+   * The time at which a broker last answered a fetch, or the coordinator last answered a request; null before the
+   * first answer.
+   */
   readonly lastAnswerAt: number | null
   /** The same as `lag()`. */
   readonly lag: number | null
@@ -17,7 +20,7 @@ export interface GroupReaderStatus extends ReaderStatus {
   readonly joined: boolean
   /** Null while the member has no id. */
   readonly memberId: string | null
-  /** When the group last stored offsets of this member; null before the first commit. */
+  /** The time at which the group last stored offsets of this member; null before the first commit. */
   readonly lastCommitAt: number | null
 }
 

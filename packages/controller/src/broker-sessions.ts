@@ -36,7 +36,7 @@ interface Session {
    */
   isHeard: boolean
   lastHeardMs: number
-  /** When the session expires, or when its expiry is reported again. Infinity once it has been reported. */
+  /** The time at which the session expires, or when its expiry is reported again. Infinity once it has been reported. */
   deadlineMs: number
   hasEnded: boolean
   appliedOffset: Offset

@@ -19,7 +19,7 @@ export const controllerArea = configArea(
       default: 10_000,
       min: 1,
       max: 1_000_000,
-      text: 'Most partitions, and thereby topics, that one request may create. (ours)',
+      text: 'The maximum number of partitions, and thereby topics, that one request may create. (ours)',
     }),
   },
   (values) => ({

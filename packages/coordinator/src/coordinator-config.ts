@@ -29,7 +29,7 @@ export const groupCoordinatorArea = configArea(
       unit: 'ms',
       text: "How late a member's next heartbeat may be after all its connections have closed. Applies only to clients that send heartbeats in the background, and never extends a session. Raise it if a proxy in front of the brokers takes longer to restart. (ours)",
     }),
-    'group.max.size': intKey({ default: INT_MAX, min: 1, text: 'Most members of a group.' }),
+    'group.max.size': intKey({ default: INT_MAX, min: 1, text: 'The maximum number of members of a group.' }),
     'offset.metadata.max.bytes': intKey({
       default: 4096,
       min: 0,

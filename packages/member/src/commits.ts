@@ -29,9 +29,9 @@ interface CommitCall {
 type Sent = ReadonlyMap<OwnedPartition, OffsetToCommit>
 
 export class Commits {
-  /** When the group last stored offsets of this member; null before the first commit. */
+  /** The time at which the group last stored offsets of this member; null before the first commit. */
   storedAtMs: number | null = null
-  /** Since when commits have been failing, and why; null if the last commit succeeded. */
+  /** The time since which commits have been failing, and why; null if the last commit succeeded. */
   trouble: { readonly sinceMs: number; readonly problem: Problem } | null = null
   readonly #outbox: Outbox
   readonly #owned: ReadonlyMap<string, OwnedPartition>

@@ -11,7 +11,7 @@ export interface JoinProtocol {
   readonly canCommit: boolean
   /** The member's session lasts for at least `sessionTimeoutMs` from this time. */
   readonly renewedAtMs: number
-  /** Since when the member has been waiting for an assignment; null: it has one, or wants none. */
+  /** The time since which the member has been waiting for an assignment; null: it has one, or wants none. */
   readonly rebalancingSinceMs: number | null
   /** Whether the member is out of the group: it has not entered yet, or `leave` has finished. */
   readonly hasLeft: boolean

@@ -24,9 +24,9 @@ export interface SendLimits {
 export class Outbox {
   readonly config: MemberConfig
   nowMs = 0
-  /** When the coordinator last answered; null before its first answer. */
+  /** The time at which the coordinator last answered; null before its first answer. */
   answeredAtMs: number | null = null
-  /** Since when requests to the coordinator have failed without an answer; null if the last request was answered. */
+  /** The time since which requests to the coordinator have failed without an answer; null if the last request was answered. */
   outage: { readonly sinceMs: number; readonly problem: Problem } | null = null
   #effects: MemberEffect[] = []
   #wakeAtMs = Infinity

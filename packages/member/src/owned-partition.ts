@@ -38,7 +38,7 @@ export class OwnedPartition implements TopicPartition {
   readonly topic: string
   readonly partition: number
   state: PartitionState = 'assigned'
-  /** When the state began; kept for the states that have a deadline. */
+  /** The time at which the state began; kept for the states that have a deadline. */
   sinceMs = 0
   /** Id of the topic that the offsets belong to. */
   topicId: Uuid = ZERO_UUID

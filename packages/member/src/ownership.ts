@@ -37,7 +37,7 @@ const SEEK_WAIT_MS = 5_000
 export class Ownership {
   /** The callback that has not returned yet. */
   call: RunningCall | null = null
-  /** When a closing member stops waiting for the messages that the application is working on. */
+  /** The time at which a closing member stops waiting for the messages that the application is working on. */
   hurryAtMs = Infinity
   /** False while the member's session is in doubt. */
   mayDeliver = true

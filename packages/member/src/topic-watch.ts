@@ -25,7 +25,7 @@ export class TopicWatch {
   answeredLook = 0
   /** Number of the last metadata refresh ("look") that no broker answered. */
   failedLook = 0
-  /** Since when each named topic has been missing. */
+  /** The time since which each named topic has been missing. */
   readonly missingSinceMs = new Map<string, number>()
   readonly #outbox: Outbox
   readonly #onFatal: (problem: Problem) => void

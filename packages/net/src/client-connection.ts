@@ -120,7 +120,10 @@ export class ClientConnection implements ConnEvents {
     return this.#pending.size
   }
 
-  /** When the broker's throttling ends, on the monotonic clock; in the past if there is none. Requests wait until then. */
+  /**
+   * The time at which the broker's throttling ends, on the monotonic clock; in the past if there is none. Requests
+   * wait until then.
+   */
   get mutedUntilMs(): number {
     return this.#mute.untilMs
   }

@@ -20,7 +20,7 @@ export class Exchange implements ConnectedContext {
   chunks: readonly Uint8Array[] | null = null
   /** Null if requests are not measured. */
   metrics: ApiMetrics | null = null
-  /** When the handler returned, and when the response was ready. Set only with `metrics`. */
+  /** The time at which the handler returned, and when the response was ready. Set only with `metrics`. */
   handledAtMs = 0
   answeredAtMs = 0
   /** The bytes that this request occupies in the connection's `ProduceWindow`. */

@@ -71,7 +71,7 @@ export class ServerConnection implements Connection, ConnEvents {
   #openingBytes = 0
   /** The oversized request that is arriving, if any. */
   #oversized: OversizedRequest | null = null
-  /** When the first byte arrived. A peer may connect long before its first request. */
+  /** The time at which the first byte arrived. A peer may connect long before its first request. */
   #firstByteAtMs: number | null = null
   clientSoftwareName = ''
   #wire: Wire | null = null
@@ -89,12 +89,12 @@ export class ServerConnection implements Connection, ConnEvents {
   #requestSeen = false
   /** Whether the connection quota has admitted this peer. */
   #hasPlace = false
-  /** When the arriving frame began; null between frames and while reading is paused. */
+  /** The time at which the arriving frame began; null between frames and while reading is paused. */
   #frameStartedAtMs: number | null = null
   /** Deadline for the next bytes of the arriving frame: at most `frameTimeoutMs` after its last chunk. */
   #frameDueMs = 0
   #lastActivityMs: number
-  /** When the last handler returned. Set only with metrics. */
+  /** The time at which the last handler returned. Set only with metrics. */
   #lastHandledAtMs = 0
   readonly #closeCallbacks: (() => void)[] = []
   #lastPendingBytes = 0

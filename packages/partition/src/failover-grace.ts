@@ -25,7 +25,7 @@ export class FailoverGrace {
   readonly #clock: Clock
   #refusedAtMs = -Infinity
   #refusedWith: number = ErrorCode.NONE
-  /** When a new producer was last refused for lack of memory. */
+  /** The time at which a new producer was last refused for lack of memory. */
   #noRoomAtMs = -Infinity
   #isLeader = false
   #ledUntilMs = -Infinity

@@ -26,7 +26,7 @@ export class FollowerProgress {
   /** Whether the follower's last fetch reported a full disk. */
   isDiskFull = false
   #fetchId = -1
-  /** When the follower was last caught up: it has every record that the leader had at that time. */
+  /** The time at which the follower was last caught up: it has every record that the leader had at that time. */
   #caughtUpAtMs: number
   readonly #leaderEnds = new EndHistory()
   #fetchedAtMs = -Infinity

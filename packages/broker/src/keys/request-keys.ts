@@ -13,7 +13,7 @@ export const requestArea = configArea(
     'max.request.partition.size.limit': intKey({
       default: 2000,
       min: 1,
-      text: 'Most partitions in one DescribeTopicPartitions response. A client fetches the rest with further requests.',
+      text: 'The maximum number of partitions in one DescribeTopicPartitions response. A client fetches the rest with further requests.',
     }),
   },
   (values) => ({

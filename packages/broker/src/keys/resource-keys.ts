@@ -9,13 +9,13 @@ export const resourceArea = configArea(
       default: 1,
       min: 0,
       max: 1024,
-      text: 'Most threads that validate large compressed batches; started when needed. With 0, the shards validate all batches themselves. (ours)',
+      text: 'The maximum number of threads that validate large compressed batches; started when needed. With 0, the shards validate all batches themselves. (ours)',
     }),
     'num.recovery.threads.per.data.dir': intKey({
       default: 2,
       min: 0,
       max: 1024,
-      text: 'Most threads that scan logs after a crash. With 0, the shards scan the logs themselves.',
+      text: 'The maximum number of threads that scan logs after a crash. With 0, the shards scan the logs themselves.',
     }),
     'codec.inline.max.bytes': intKey({
       default: 65_536,

@@ -107,9 +107,9 @@ export class BrokerLifecycle {
   #again = false
   /** Failed requests in a row. */
   #failures = 0
-  /** When the controller first reported another process with this node id; null if there is none. */
+  /** The time at which the controller first reported another process with this node id; null if there is none. */
   #duplicateSinceMs: number | null = null
-  /** When the controller last reported another process with this node id. */
+  /** The time at which the controller last reported another process with this node id. */
   #duplicateSaidMs = 0
   /**
    * When a controller of another cluster first refused this broker; null if none has, or if a request went unanswered

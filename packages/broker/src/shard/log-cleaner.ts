@@ -22,14 +22,14 @@ export interface LogCleanerOptions {
 export interface CompactionState {
   /** Size of the segments that hold anything written since the last cleaning. */
   readonly dirtyBytes: number
-  /** When the last compaction ended; `NO_TIMESTAMP` if there was none. */
+  /** The time at which the last compaction ended; `NO_TIMESTAMP` if there was none. */
   readonly cleanedAt: TimestampMs
   /** Why the log can't be compacted; null if nothing prevents it. */
   readonly fault: string | null
 }
 
 interface Failure {
-  /** When compaction may be tried again, on the monotonic clock. */
+  /** The time at which compaction may be tried again, on the monotonic clock. */
   readonly untilMs: number
   readonly pauseMs: number
   readonly error: unknown

@@ -11,7 +11,7 @@ import type { MetadataImage } from '@millrace/metadata'
 /** The state of this shard's own connections. */
 export interface OwnLinks {
   isConnected(id: NodeId): boolean
-  /** When the broker was lost, on the monotonic clock; null if it is not lost. */
+  /** The time at which the broker was lost, on the monotonic clock; null if it is not lost. */
   lostAtMs(id: NodeId): number | null
 }
 
@@ -24,7 +24,7 @@ const LOST_MAX_MS = 2000
 export class LostLeaders {
   readonly #clock: Clock
   readonly #links: OwnLinks
-  /** When another shard reported the loss, and the lost broker's epoch. */
+  /** The time at which another shard reported the loss, and the lost broker's epoch. */
   readonly #told = new Map<NodeId, { readonly atMs: number; readonly brokerEpoch: number }>()
   #image: MetadataImage
 

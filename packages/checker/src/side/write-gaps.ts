@@ -28,7 +28,7 @@ interface Fault {
   readonly fault: string
   readonly target: string | null
   readonly beganMs: number
-  /** When the fault ended; Infinity while it lasts. */
+  /** The time at which the fault ended; Infinity while it lasts. */
   endedMs: number
   /** The longest gap that overlaps the fault. */
   gap: WriteGap | null

@@ -9,7 +9,7 @@ export interface LetterGroup {
   readonly total: number
   /** Those that a redrive would send. */
   readonly waiting: number
-  /** When the latest letter was written, in milliseconds since 1970. */
+  /** The time at which the latest letter was written, in milliseconds since 1970. */
   readonly lastFailedAt: number
 }
 

@@ -27,7 +27,7 @@ export interface ReplicaDescription extends TopicPartition {
 export interface ReplicaCompaction {
   /** Size of the segments that hold anything written since the last compaction. The last segment is never compacted. */
   readonly dirtyBytes: number
-  /** When the replica was last compacted, in ms since 1970; null if it never was. */
+  /** The time at which the replica was last compacted, in ms since 1970; null if it never was. */
   readonly compactedAt: number | null
   /** Why compaction fails, such as a damaged segment or a full disk; null if it works. */
   readonly fault: string | null

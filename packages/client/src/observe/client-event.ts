@@ -93,7 +93,7 @@ export interface ClientEventFields {
   }
   /** A commit failed for good. Its messages may be delivered again. */
   readonly 'commit-error': GroupFields & { readonly error: Error }
-  /** An attempt of a run's handler failed. For a batch, the position is that of its first message. */
+  /** A handler of `Consumer.run` has thrown. For a batch, the position is that of its first message. */
   readonly 'handler-error': MessageFields & {
     readonly attempt: number
     readonly messageCount: number

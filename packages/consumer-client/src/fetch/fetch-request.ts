@@ -147,7 +147,7 @@ export function wholeBatches(records: Buffer): WholeBatches | null {
     at += size
   }
   if (at === 0) return null
-  // A legacy message starts with its last offset, and has no epoch.
+  // In a legacy message, the field that we read as `baseOffset` holds the last offset. There is no leader epoch.
   if (isOldMessage(records, last))
     return { end: at, nextOffset: view.at(records, last).baseOffset + 1, lastEpoch: NO_LEADER_EPOCH }
   const { lastOffset, partitionLeaderEpoch } = view.at(records, last)

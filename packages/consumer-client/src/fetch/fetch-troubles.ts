@@ -8,7 +8,7 @@ import type { ReaderReset, ReaderWait } from '../reader-status.ts'
 import type { PartitionCursor } from './partition-cursor.ts'
 
 export class FetchTroubles {
-  /** When a broker last answered a fetch; null before the first answer. */
+  /** The time at which a broker last answered a fetch; null before the first answer. */
   answeredAtMs: number | null = null
   lastReset: ReaderReset | null = null
   readonly #cluster: Cluster

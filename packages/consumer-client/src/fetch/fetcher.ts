@@ -66,7 +66,7 @@ interface LeaderRequests {
   inFlight: number
   /** Sequence number of the last fetch, counted over all leaders. */
   lastTurn: number
-  /** Since when the leader's answers have had no records. */
+  /** The time since which the leader's answers have had no records. */
   quietSinceMs: number
 }
 
@@ -101,7 +101,7 @@ export class Fetcher {
   readonly #leaders = new Map<string, LeaderRequests>()
   #reservedBytes = 0
   #turns = 0
-  /** When metadata was last refreshed because a leader had returned no records for `QUIET_MS`. */
+  /** The time at which metadata was last refreshed because a leader had returned no records for `QUIET_MS`. */
   #doubtedAtMs = -Infinity
   #isWanted = false
   #timer: TimerId | null = null

@@ -42,7 +42,7 @@ export class PartitionCursor {
   endOffset = Infinity
   /** The end of the readable records at the last fetch: high watermark or last stable offset. −1 until a broker reports it. */
   readableEnd = UNKNOWN
-  /** When `readableEnd` was reported. */
+  /** The time at which `readableEnd` was reported. */
   readableEndAtMs = -Infinity
   /** Leader epoch of the last fetched batch. The broker compares it with its own history (KIP-595). */
   lastFetchedEpoch: LeaderEpoch = NO_LEADER_EPOCH
@@ -63,11 +63,11 @@ export class PartitionCursor {
   failingSinceMs = 0
   retryAtMs = 0
   lastError: Error | null = null
-  /** Since when brokers have reported the partition as missing; Infinity if they don't. */
+  /** The time since which brokers have reported the partition as missing; Infinity if they don't. */
   missingSinceMs = Infinity
   /** A run's limit for this partition's bytes in the next fetch. With 0, the partition is held: it is not fetched. */
   fetchBytesMax = Infinity
-  /** When `fetchBytesMax` last became 0. */
+  /** The time at which `fetchBytesMax` last became 0. */
   heldSinceMs = -Infinity
   /** Overrides the reader's `offsetReset`. */
   offsetReset: 'earliest' | null = null

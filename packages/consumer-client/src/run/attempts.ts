@@ -44,7 +44,7 @@ export class Attempts {
     this.#options = options
   }
 
-  /** When the oldest running attempt began; Infinity if none runs. */
+  /** The time at which the oldest running attempt began; Infinity if none runs. */
   get oldestStartMs(): number {
     return this.#running.reduce((oldest, { startedMs }) => Math.min(oldest, startedMs), Infinity)
   }

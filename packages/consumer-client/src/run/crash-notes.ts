@@ -22,7 +22,7 @@ const PASSING: ReadonlySet<string> = new Set(['PARTITION_LOST', 'TIMEOUT'])
 
 export class CrashNotes {
   readonly #options: CrashNotesOptions
-  /** When each partition's first message was about to run. */
+  /** The time at which each partition's first message was about to run. */
   readonly #begunAtMs = new Map<PartitionFeed, number>()
   /** The names of the partitions that this run has lost without a last commit. It knows that they did not kill it. */
   readonly #lost = new Set<string>()

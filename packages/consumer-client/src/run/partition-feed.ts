@@ -47,7 +47,7 @@ export class PartitionFeed implements Feed {
   #heldJob: MessageJob | null = null
   #isWaiting = false
   #hasBegun = false
-  /** When `#held` is due, on the monotonic clock; null until that is worked out. */
+  /** The time at which `#held` is due, on the monotonic clock; null until that is worked out. */
   #dueAtMs: number | null = null
   #timer: TimerId | null = null
 

@@ -22,7 +22,7 @@ export interface PendingMember {
   readonly memberId: string
   /** The connection that requested the id. */
   readonly connectionIds: readonly [number]
-  /** When the id expires. */
+  /** The time at which the id expires. */
   sessionDeadlineMonoMs: number
 }
 
@@ -50,9 +50,9 @@ export class ClassicGroup {
   initialRebalanceEndMonoMs: number | null = null
   /** Set in CompletingRebalance: members that have not sent SyncGroup by this time are removed. */
   syncDeadlineMonoMs = Infinity
-  /** When to retry the failed write that marks the group as empty. */
+  /** The time to retry the failed write that marks the group as empty. */
   retryWriteMonoMs = Infinity
-  /** When the group entered its current state. */
+  /** The time at which the group entered its current state. */
   stateSinceMonoMs = 0
 
   constructor(groupId: string, stored: Pick<GroupMetadataValue, 'generation' | 'protocolType'> | null) {

@@ -12,7 +12,7 @@ import type { Turn } from '../turn.ts'
 
 type DescribedGroup = ResponseInputOf<'DescribeGroups'>['groups'][number]
 
-/** Most member ids in that message. Ids are long, and a protocol string has at most 32767 bytes. */
+/** The maximum number of member ids in that message. Ids are long, and a protocol string has at most 32767 bytes. */
 const NAMED_MAX = 10
 
 const NO_BYTES = new Uint8Array(0)

@@ -22,7 +22,7 @@ interface Deletion {
  * that were missed, and the tombstones that could not be written here.
  */
 export class DeletedTopics {
-  /** When to call `run` next. */
+  /** The time to call `run` next. */
   nextMonoMs = Infinity
   readonly #store: GroupStore
   #unfinished: Deletion[] = []

@@ -20,7 +20,7 @@ import { Tombstones } from './tombstones.ts'
 const SLICE_OFFSETS = 10_000
 const NEXT_SLICE_MS = 10
 
-/** When an offset's retention started; null if it doesn't expire. */
+/** The time at which an offset's retention started; null if it doesn't expire. */
 type RetentionStart = (topic: string, offset: CommittedOffset) => number | null
 
 export class OffsetExpiry {
@@ -36,7 +36,7 @@ export class OffsetExpiry {
     this.#nextMonoMs = nowMonoMs + live.config.offsetsRetentionCheckIntervalMs
   }
 
-  /** When to call `run` next; null: there is nothing that could expire. */
+  /** The time to call `run` next; null: there is nothing that could expire. */
   get nextMonoMs(): number | null {
     return this.#live.store.size === 0 ? null : this.#nextMonoMs
   }

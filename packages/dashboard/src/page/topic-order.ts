@@ -2,7 +2,7 @@
 import type { ReadingView, TopicView } from '../shared/cluster-view.ts'
 import type { Place } from './place.ts'
 
-/** A slower change of lag counts as steady. */
+/** Lag counts as steady if it changes by fewer records per second than this. */
 export const STEADY_PER_SECOND = 0.2
 
 export interface ListedTopic {

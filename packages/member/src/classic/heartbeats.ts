@@ -18,7 +18,7 @@ export interface HeartbeatListener {
 const TIMEOUT_MS_MIN = 3_000
 
 export class Heartbeats {
-  /** When the last request that renewed the session was sent. */
+  /** The time at which the last request that renewed the session was sent. */
   renewedAtMs = -Infinity
   readonly #outbox: Outbox
   readonly #listener: HeartbeatListener

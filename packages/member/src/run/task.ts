@@ -11,7 +11,7 @@ export class Task<Work extends Job = Job> implements DueEntry {
   failures = 0
   /** Whether the task takes no more jobs. */
   isFull = false
-  /** When its backoff ends, or when it stops waiting for more jobs. */
+  /** The time at which its backoff ends, or when it stops waiting for more jobs. */
   dueMs = Infinity
   position = -1
   readonly #jobsMax: number

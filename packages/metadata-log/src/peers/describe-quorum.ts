@@ -28,7 +28,7 @@ interface FetchTimes {
   readonly lastCaughtUpMs: number
 }
 
-/** Most replicas to remember. Observers come and go, each with a new directory id. */
+/** The maximum number of replicas to remember. Observers come and go, each with a new directory id. */
 const REPLICAS_MAX = 1000
 
 /** The fetch times of the replicas in this leader's epoch. */

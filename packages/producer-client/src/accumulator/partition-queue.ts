@@ -29,7 +29,7 @@ export class PartitionQueue {
   readonly topic: string
   readonly partition: number
   readonly sequence = new PartitionSequence()
-  /** Since when brokers have reported the partition as missing; Infinity if they don't. */
+  /** The time since which brokers have reported the partition as missing; Infinity if they don't. */
   missingSinceMs = Infinity
   /** Size of the batch that was sent last. */
   lastTakenBytes = 0

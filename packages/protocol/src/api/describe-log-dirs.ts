@@ -56,7 +56,7 @@ export const describeLogDirs = defineApi({
                   {
                     /** Size of the segments that hold anything written since the last cleaning. */
                     dirtyBytes: int64(),
-                    /** When the log was last cleaned; −1 if it never was. */
+                    /** The time at which the log was last cleaned; −1 if it never was. */
                     cleanedAt: timestampMs(),
                     /** Why the log can't be cleaned; null if cleaning works. */
                     fault: string({ nullable: '0+' }),

@@ -15,7 +15,7 @@ export const groupMetadata = defineRecord({
     protocol: string({ nullable: '0+' }),
     /** Member id of the leader. */
     leader: string({ nullable: '0+' }),
-    /** When the group entered its state. An empty group's expiry counts from here. */
+    /** The time at which the group entered its state. An empty group's expiry counts from here. */
     currentStateTimestamp: timestampMs({ versions: '2+', default: NO_TIMESTAMP, ignorable: true }),
     members: array(
       struct({

@@ -8,7 +8,7 @@ export const snapshotHeaderRecord = defineRecord({
   versions: '0',
   fields: {
     version: int16({ default: 0 }),
-    /** When the leader appended the last record that the snapshot includes. */
+    /** The time at which the leader appended the last record that the snapshot includes. */
     lastContainedLogTimestamp: timestampMs(),
   },
 })

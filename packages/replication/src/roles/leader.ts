@@ -52,7 +52,7 @@ export class Leader {
   /** The controller has replaced this leader. The metadata will bring the details. */
   #isSuperseded = false
   #proposesAgainAtMs = -Infinity
-  /** Since when appends have waited without progress; Infinity if none wait. */
+  /** The time since which appends have waited without progress; Infinity if none wait. */
   #stalledSinceMs = Infinity
   #hasStalled = false
   /** The partition epoch in which this leader last asked to hand over its leadership. */

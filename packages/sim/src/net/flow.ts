@@ -34,7 +34,7 @@ export class Flow {
   #inFlight: InFlight[] = []
   #arrival: SimEvent | null = null
   #lastArriveMs = 0
-  /** When the oldest segment was first lost; null while segments pass. */
+  /** The time at which the oldest segment was first lost; null while segments pass. */
   #lostSinceMs: number | null = null
   #giveUp: SimEvent | null = null
   #lastSendStep = -1

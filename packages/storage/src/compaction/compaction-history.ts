@@ -13,10 +13,10 @@ import { formatCheckpoint, parseCheckpoint, parseCount } from '../files/checkpoi
 
 /** Plain data, so that a recovery in another thread can return it. */
 export interface CompactionRecord {
-  /** When the last compaction ended; `NO_TIMESTAMP` if there was none. */
+  /** The time at which the last compaction ended; `NO_TIMESTAMP` if there was none. */
   readonly compactedAt: TimestampMs
   readonly droppedTombstonesEnd: Offset
-  /** When the first tombstone of the cleaned part may be dropped; `NO_TIMESTAMP` if it has none. */
+  /** The time at which the first tombstone of the cleaned part may be dropped; `NO_TIMESTAMP` if it has none. */
   readonly nextHorizon: TimestampMs
 }
 

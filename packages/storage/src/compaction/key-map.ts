@@ -1,8 +1,8 @@
 /**
  * The last offset of each key, for as many keys as fit into a fixed block of shared memory.
  *
- * Owns: 24 bytes for each slot (a 128-bit hash and an offset), a bit for each new offset, the seed, and the abandoned
- * flag.
+ * Owns: the slots (24 bytes each: a 128-bit hash and an offset), a bit for each offset that says whether a later record
+ * has the same key, the hash's seed, and a flag that marks the map as abandoned.
  * Must not know: records, files. Invariant: a key's offset never falls.
  */
 import type { Offset } from '@millrace/base'

@@ -100,7 +100,7 @@ export class LogCompaction {
     return this.#wasKeyMapFull && this.#parts.log.logStartOffset < this.#chosenEndOffset
   }
 
-  /** When the last compaction ended; `NO_TIMESTAMP` if there was none. */
+  /** The time at which the last compaction ended; `NO_TIMESTAMP` if there was none. */
   get compactedAt(): TimestampMs {
     return this.#parts.compactions.compactedAt
   }

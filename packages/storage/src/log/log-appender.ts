@@ -55,7 +55,10 @@ export class LogAppender {
   /** Offset count and largest timestamp of the batches being appended, set by `#measure`. */
   #offsetSpan = 0
   #largestTimestamp: TimestampMs = NO_TIMESTAMP
-  /** When the active segment was started. If its first batch has no timestamp, `segment.ms` is counted from this time. */
+  /**
+   * The time at which the active segment was started. If its first batch has no timestamp, `segment.ms` is counted
+   * from this time.
+   */
   #activeSinceMs: number
 
   constructor(options: LogAppenderOptions) {

@@ -81,7 +81,7 @@ export interface RecoveryReport {
   readonly writtenIndexes: readonly Offset[]
 }
 
-/** Most memory that a recovery keeps between reads. */
+/** The most memory that a recovery keeps between reads. */
 const POOLED_BYTES_MAX = 4 * 2 ** 20
 
 /** Throws a `DiskError` naming the file when the disk fails. */

@@ -73,7 +73,7 @@ export class LeaderLink {
   #lastRequestMs = 0
   #responseBytesMax = RESPONSE_BYTES_MAX
   #lastUsedMs: number
-  /** When the leader closed the connection; null if it has been reached since, or its state is unknown. */
+  /** The time at which the leader closed the connection; null if it has been reached since, or its state is unknown. */
   #lostAtMs: number | null = null
   #isScheduled = false
   #isClosed = false

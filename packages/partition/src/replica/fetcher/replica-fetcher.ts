@@ -88,7 +88,7 @@ export class ReplicaFetcher implements ReplicaFetches {
     return false
   }
 
-  /** Since when the leader has been presumed dead; null if it is not. It is alive if any of its shards is connected. */
+  /** The time since which the leader has been presumed dead; null if it is not. It is alive if any of its shards is connected. */
   lostAtMs(leaderId: NodeId): number | null {
     let lostAtMs: number | null = null
     for (const link of this.#links.values()) {
