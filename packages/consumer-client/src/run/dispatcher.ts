@@ -26,6 +26,9 @@ const TURN_TASKS = 10_000
 export class Dispatcher {
   readonly #options: DispatcherOptions
   #isBusy = false
+  #isInScheduler = false
+  /** What the application has asked for while the scheduler was at work. */
+  #deferred: (() => void)[] | null = null
   #turnEndMs = -Infinity
   #turnTasks = 0
   #timer: TimerId | null = null
@@ -43,8 +46,12 @@ export class Dispatcher {
     for (;;) {
       const nowMs = env.clock.monoMs()
       if (nowMs >= this.#turnEndMs || this.#turnTasks >= TURN_TASKS) return env.timers.endOfTurn(this.#onTurn)
+      this.#isInScheduler = true
       const task = scheduler.next(nowMs)
+      this.#isInScheduler = false
+      const hasChanged = this.#deferred !== null && this.#runDeferred()
       if (task === null) {
+        if (hasChanged) continue
         if (scheduler.wakeAtMs < this.#timerAtMs) this.#setTimer(scheduler.wakeAtMs, nowMs)
         break
       }
@@ -66,6 +73,15 @@ export class Dispatcher {
     }
   }
 
+  /**
+   * Makes a change now, or as soon as the scheduler has returned. The scheduler calls the application's `order` function
+   * with a task half filled, and that function may pause or close the run.
+   */
+  outsideScheduler(change: () => void): void {
+    if (this.#isInScheduler) (this.#deferred ??= []).push(change)
+    else change()
+  }
+
   /** Cancels the timer. The next dispatch sets it again if a task still needs it. */
   cancelTimer(): void {
     if (this.#timer !== null) this.#options.env.timers.cancel(this.#timer)
@@ -79,6 +95,13 @@ export class Dispatcher {
     this.#turnTasks = 0
     this.#isBusy = false
     this.dispatch()
+  }
+
+  #runDeferred(): true {
+    const changes = this.#deferred!
+    this.#deferred = null
+    for (const change of changes) change()
+    return true
   }
 
   #setTimer(atMs: number, nowMs: number): void {

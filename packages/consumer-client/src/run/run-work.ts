@@ -166,8 +166,14 @@ export class RunWork implements GroupWork {
   }
 
   setPaused(isPaused: boolean): void {
-    this.scheduler.setPaused(isPaused)
-    if (this.#holdings.size > 0) this.#dispatcher.dispatchSoon()
+    this.outsideScheduler(() => {
+      this.scheduler.setPaused(isPaused)
+      if (this.#holdings.size > 0) this.#dispatcher.dispatchSoon()
+    })
+  }
+
+  outsideScheduler(change: () => void): void {
+    this.#dispatcher.outsideScheduler(change)
   }
 
   /* ------------------------------------------------ for the member */

@@ -145,6 +145,11 @@ export class Run implements AsyncDisposable {
     return run.#member?.driver.callback.isCaller === true
   }
 
+  /** @internal For tests: whether the run holds no job and no order key. */
+  static isAtRest(run: Run): boolean {
+    return run.#work.scheduler.isAtRest
+  }
+
   /** @internal Closes the run, and waits for its end even in a callback. */
   static end(run: Run): Promise<void> {
     run.#onAbort()
@@ -152,7 +157,7 @@ export class Run implements AsyncDisposable {
   }
 
   readonly #onAbort = (): void => {
-    this.#closing.abort(new ClosedError('reader'))
+    this.#work.outsideScheduler(() => this.#closing.abort(new ClosedError('reader')))
   }
 
   #stop(error: Error): void {
