@@ -29,6 +29,8 @@ export class CrashGuard {
   #aloneEndOffset = -1
   /** How often the message at `#suspectOffset` was begun without an end. */
   #crashes = 0
+  /** Whether `#crashes` counts an attempt of this owner, which is still running. */
+  #isBegun = false
   #suspectOffset: number
   #startOffset = Infinity
 
@@ -84,11 +86,13 @@ export class CrashGuard {
   onBegin(offset: number): void {
     this.#crashes = (offset === this.#suspectOffset ? this.#crashes : 0) + 1
     this.#suspectOffset = offset
+    this.#isBegun = true
   }
 
   /** The attempt has ended, and the process lives. */
   onEnd(): void {
     this.#crashes = 0
+    this.#isBegun = false
   }
 
   /** A fatal message was found in another partition, so this one's messages need not run alone. */
@@ -96,7 +100,10 @@ export class CrashGuard {
     if (this.#crashes === 0) this.#aloneEndOffset = -1
   }
 
+  /** The process lives, so an attempt that is still running has not been a crash. */
   onCleanHandover(): void {
+    if (this.#isBegun) this.#crashes--
+    this.#isBegun = false
     if (this.#startOffset !== Infinity) this.#tries = 0
   }
 }

@@ -1,0 +1,99 @@
+import { seededRng } from '@millrace/base'
+import { describe, expect, it } from 'vitest'
+import { CrashGuard } from '../../src/run/crash-guard.ts'
+
+const END = 40
+const AHEAD_MAX = 10
+
+/** The owners of one partition, one after another. Only the commit outlives an owner. */
+class Partition {
+  offset = 0
+  note = ''
+  crashes = 0
+  blamed = []
+  handled = new Set()
+
+  /** @param fateOf what happens during a message's attempt: `returns`, `dies`, or `outlasts` the handover's drainMs */
+  own(fateOf, commitsAfter) {
+    const guard = new CrashGuard(this.note, this.offset)
+    const commit = (offset) => Object.assign(this, { offset, note: guard.noteAt(offset) })
+    const handOver = (offset) => {
+      guard.onCleanHandover()
+      commit(offset)
+    }
+    const suspectEndOffset = Math.min(END, this.offset + AHEAD_MAX)
+    guard.onStart({ offset: this.offset, suspectEndOffset, hasSurvived: false })
+    commit(this.offset)
+    for (let offset = this.offset; offset < END; offset++) {
+      if (guard.isFatal(offset)) {
+        guard.onEnd()
+        this.blamed.push(offset)
+        commit(offset + 1)
+        continue
+      }
+      const isAlone = guard.isAlone(offset)
+      if (isAlone) guard.onBegin(offset)
+      if (isAlone) commit(offset)
+      const fate = fateOf(offset)
+      if (fate === 'dies') return void this.crashes++
+      if (fate === 'outlasts') return handOver(offset)
+      this.handled.add(offset)
+      if (isAlone) guard.onEnd()
+      if (isAlone) commit(offset)
+      if (!commitsAfter()) continue
+      guard.onSurvived(offset + 1)
+      commit(offset + 1)
+    }
+    handOver(END)
+  }
+}
+
+describe('the crash guard', () => {
+  it('finds each message that kills the process and blames no other, whenever commits and handovers come', () => {
+    for (let seed = 1; seed <= 500; seed++) {
+      const rng = seededRng(seed)
+      const killers = new Set(Array.from({ length: rng.below(4) }, () => rng.below(END)))
+      const commitOneIn = 1 + rng.below(20)
+      const partition = new Partition()
+      const fateOf = (offset) => (rng.below(8) === 0 ? 'outlasts' : killers.has(offset) ? 'dies' : 'returns')
+      for (let owners = 0; owners < 300 && partition.offset < END; owners++)
+        partition.own(fateOf, () => rng.below(commitOneIn) === 0)
+      const { offset, note, blamed, handled } = partition
+      expect({ seed, offset, note, blamed: new Set(blamed), handled: handled.size }).toEqual({
+        seed,
+        offset: END,
+        note: '',
+        blamed: killers,
+        handled: END - killers.size,
+      })
+    }
+  })
+
+  it('needs four crashes for a message at the committed offset', () => {
+    const partition = new Partition()
+    while (partition.offset < END)
+      partition.own(
+        (offset) => (offset === 0 ? 'dies' : 'returns'),
+        () => false,
+      )
+    expect(partition).toMatchObject({ crashes: 4, blamed: [0] })
+  })
+
+  it('does not count a handover in the middle of an attempt as a crash', () => {
+    const guard = new CrashGuard('alone:20 crashes:1', 7)
+    guard.onStart({ offset: 7, suspectEndOffset: 17, hasSurvived: false })
+    guard.onBegin(7)
+    expect(guard.noteAt(7)).toBe('alone:20 crashes:2')
+    guard.onCleanHandover()
+    expect(guard.noteAt(7)).toBe('alone:20 crashes:1')
+  })
+
+  it.each(['', 'checkpoint', 'tries:', 'tries:-1', 'tries:2 ', 'alone:9', '{"tries":2}'])(
+    'takes the foreign metadata %j for no note',
+    (note) => {
+      const guard = new CrashGuard(note, 3)
+      guard.onStart({ offset: 3, suspectEndOffset: 13, hasSurvived: false })
+      expect(guard.noteAt(3)).toBe('tries:1')
+    },
+  )
+})
