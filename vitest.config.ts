@@ -22,6 +22,7 @@ const systems = [
   'test/integration/fuzz-requests.test.ts',
   'test/integration/login.test.ts',
   'test/integration/packed.test.ts',
+  'test/integration/recreated-topic.test.ts',
   'test/integration/released.test.ts',
   'test/integration/testkit.test.ts',
   'test/integration/update.test.ts',

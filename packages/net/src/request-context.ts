@@ -28,6 +28,8 @@ export interface Requester {
   readonly remote: Endpoint
   /** As in Kafka's ACLs. */
   readonly principal: string
+  /** The client library's name, from its ApiVersions request (KIP-511). Empty or missing: it gave none. */
+  readonly clientSoftwareName?: string
 }
 
 /** The principal of every requester, as long as there is no authentication. */

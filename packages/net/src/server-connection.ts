@@ -360,8 +360,10 @@ export class ServerConnection implements Connection, ConnEvents {
       return
     }
     this.#requestSeen = true
-    if (request.api === 'ApiVersions')
+    if (request.api === 'ApiVersions') {
       this.clientSoftwareName = (request.body as RequestOf<'ApiVersions'>).clientSoftwareName.slice(0, 100)
+      this.#requester = null
+    }
     this.#hasPlace ||= this.#host.mayStay(this, request.clientId)
     if (!this.#hasPlace && !isOwnClient(request)) {
       // Close without a response, as Kafka does. Some clients give up after an error response, but retry after a closed
@@ -387,9 +389,9 @@ export class ServerConnection implements Connection, ConnEvents {
   #requesterOf({ clientId, version }: Pick<DecodedRequest, 'clientId' | 'version'>): Requester {
     const last = this.#requester
     if (last !== null && last.clientId === clientId && last.apiVersion === version) return last
-    const { listener, wire, local, remote } = this
-    const principal = ANONYMOUS
-    return (this.#requester = { clientId, apiVersion: version, listener, wire, local, remote, principal })
+    const { listener, wire, local, remote, clientSoftwareName } = this
+    const sender = { clientId, clientSoftwareName, principal: ANONYMOUS }
+    return (this.#requester = { ...sender, apiVersion: version, listener, wire, local, remote })
   }
 
   #dispatch(request: DecodedRequest, exchange: Exchange): void {

@@ -132,6 +132,7 @@ describe('requests and answers', () => {
       local: ENDPOINT,
       clientId: 'raw',
       principal: ANONYMOUS,
+      clientSoftwareName: '',
     }
     expect(seen).toEqual([
       { ...common, id: 1, remote: '10.0.0.7', wire: 'kafka', apiVersion: 2, receivedAtMs: 1000 },

@@ -5,8 +5,9 @@
  * the log, so the client does not know the outcome.
  */
 import { NO_OFFSET, NO_TIMESTAMP } from '@millrace/base'
-import type { Offset, TimestampMs } from '@millrace/base'
+import type { Endpoint, Offset, TimestampMs } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
+import type { FirstSequence } from '@millrace/storage'
 
 /** Kafka's `acks`: 0 no answer, 1 after the leader's write, −1 when every in-sync replica has it. */
 export type RequiredAcks = -1 | 0 | 1
@@ -19,9 +20,13 @@ export interface RefusedRecord {
 
 export class Append {
   readonly requiredAcks: RequiredAcks
+  /** The client's end of the connection, if the client may resume its sequence (`ResumedProducers`); otherwise null. */
+  readonly resendsFrom: Endpoint | null
   readonly #onSettled: (append: Append) => void
   #settled = false
 
+  /** The sequences that this batch may have if the log doesn't know its producer. `ResumedProducers` sets it on arrival. */
+  firstSequence: FirstSequence = 'zero'
   /** Set when the batch is staged; stays −1 when it is refused. */
   baseOffset: Offset = NO_OFFSET
   /** The offset after the batch's last record. The high watermark must reach it. */
@@ -34,7 +39,12 @@ export class Append {
   tellsLogStart = false
   refusedRecords: readonly RefusedRecord[] = []
 
-  constructor(requiredAcks: RequiredAcks, onSettled: (append: Append) => void) {
+  constructor(
+    requiredAcks: RequiredAcks,
+    onSettled: (append: Append) => void,
+    resendsFrom: Endpoint | null = null,
+  ) {
+    this.resendsFrom = resendsFrom
     this.requiredAcks = requiredAcks
     this.#onSettled = onSettled
   }

@@ -65,6 +65,9 @@ export class FailoverGrace {
       append.fail(RETRY_HERE, message)
     else if (refusal !== 'invalid-producer-epoch' && nowMs - this.#refusedAtMs < PIPELINE_MS)
       append.fail(this.#refusedWith, message)
+    // librdkafka can take UNKNOWN_PRODUCER_ID as fatal. Its retry will be accepted instead (`ResumedProducers`).
+    else if (refusal === 'unknown-producer-id' && append.resendsFrom !== null)
+      append.fail(RETRY_HERE, message)
     else refuseProducer(append, verdict)
   }
 }

@@ -21,6 +21,7 @@ import type { ReplicaCheckpoint, ReplicaEvents, ReplicaDependencies } from './re
 import { FailoverGrace, RETRY_HERE } from './failover-grace.ts'
 import { OwnAppends } from './own-appends.ts'
 import type { PartitionObserver } from './partition-observer.ts'
+import { ResumedProducers } from './resumed-producers.ts'
 import { batchLimitsAt } from './topic-settings.ts'
 import type { TopicSettings } from './topic-settings.ts'
 import { TopicTraffic } from './topic-traffic.ts'
@@ -86,6 +87,7 @@ export class Partition implements ReplicaEvents {
   readonly #validationQueue: ValidationQueue
   readonly #early: EarlyAppends
   readonly #grace: FailoverGrace
+  readonly #resumed: ResumedProducers
   readonly #acknowledged: AcknowledgedEnd
   #image: PartitionImage
   #settings: TopicSettings
@@ -113,6 +115,7 @@ export class Partition implements ReplicaEvents {
     const { clock, logger, replicas, stagedWrites, waitingBytes } = options.dependencies
     this.own = new OwnAppends(this, this.#unread, logger)
     this.#grace = new FailoverGrace(clock)
+    this.#resumed = new ResumedProducers(clock)
     this.#validationQueue = new ValidationQueue(waitingBytes, (append, batch, verdict) => {
       this.#onVerdict(append, batch, verdict)
       // Staged batches are normally written after a connection's read. This callback runs outside of any read, so it
@@ -197,6 +200,7 @@ export class Partition implements ReplicaEvents {
 
   /** Appends one batch. `append` settles when the producer may be answered, which is at once if the batch is refused. */
   append(batch: Buffer, append: Append): void {
+    this.#resumed.onArrival(batch, append)
     if (!this.isLed) {
       if (!this.#mayLeadSoon || !this.#early.add(batch, append))
         this.#grace.refuse(append, ErrorCode.NOT_LEADER_OR_FOLLOWER)
@@ -413,8 +417,11 @@ export class Partition implements ReplicaEvents {
   }
 
   #stage(append: Append, batch: Buffer): void {
-    const verdict = this.log.checkProducers(batch, this.#admitProducer)
-    if (verdict.kind === 'refused') return this.#grace.refuseProducer(append, verdict)
+    const verdict = this.log.checkProducers(batch, this.#admitProducer, append.firstSequence)
+    if (verdict.kind === 'refused') {
+      if (verdict.refusal === 'unknown-producer-id') this.#resumed.onUnknown(batch, append)
+      return this.#grace.refuseProducer(append, verdict)
+    }
     if (verdict.kind === 'duplicate') return this.#stageDuplicate(append, verdict)
     const info = this.#appendToLog(append, batch)
     if (info === null) return

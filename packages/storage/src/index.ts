@@ -34,7 +34,7 @@ export { takeNamesBack } from './recovery/renewal.ts'
 export { replaceFile } from './flush/replace-file.ts'
 export { readFile, readFully, writeFully } from './files/transfer.ts'
 export { type ProducerBatchMetadata, type ProducerEntry } from './producer/producer-entry.ts'
-export { type ProducerRefusal, type ProducerVerdict } from './producer/producer-table.ts'
+export { type FirstSequence, type ProducerRefusal, type ProducerVerdict } from './producer/producer-table.ts'
 export {
   readPartitionMetadata,
   requireClaimedRecords,

@@ -4,12 +4,11 @@
  * silent member may only be busy: kafkajs, for example, sends nothing while a handler runs.
  */
 import { NATIVE_CLIENT_NAME } from '@millrace/protocol'
+import { isLibrdkafka } from '../librdkafka-names.ts'
 
-const LIBRARIES: ReadonlySet<string> = new Set([NATIVE_CLIENT_NAME, 'apache-kafka-java', 'librdkafka'])
-/** Confluent's clients for Python, Go, .NET and JavaScript are librdkafka under another name. */
-const LIBRDKAFKA_PREFIX = 'confluent-kafka-'
+const LIBRARIES: ReadonlySet<string> = new Set([NATIVE_CLIENT_NAME, 'apache-kafka-java'])
 
 /** @param clientSoftwareName from the connection's ApiVersions request */
 export function heartbeatsInBackground(clientSoftwareName = ''): boolean {
-  return LIBRARIES.has(clientSoftwareName) || clientSoftwareName.startsWith(LIBRDKAFKA_PREFIX)
+  return LIBRARIES.has(clientSoftwareName) || isLibrdkafka(clientSoftwareName)
 }

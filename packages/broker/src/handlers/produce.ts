@@ -12,14 +12,15 @@
  *   this follower's election before the follower itself has.
  */
 import { NO_OFFSET } from '@millrace/base'
-import type { Uuid } from '@millrace/base'
+import type { Endpoint, Uuid } from '@millrace/base'
 import { isInternalTopic } from '@millrace/metadata'
-import type { RequestContext } from '@millrace/net'
+import type { RequestContext, Requester } from '@millrace/net'
 import { ErrorCode, LateAnswer, NO_RESPONSE } from '@millrace/protocol'
 import type { Handler, NoResponse, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { batchSizeAt, CompressionType, RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
 import { Append } from '@millrace/partition'
 import type { Deadlines, Partition, RequiredAcks } from '@millrace/partition'
+import { isLibrdkafka } from '../librdkafka-names.ts'
 import { appendedPartition } from '../view/topic-table.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import type { TopicEntry, TopicTable } from '../view/topic-table.ts'
@@ -45,7 +46,7 @@ export function produceHandler({
     const { acks } = request
     if (acks !== -1 && acks !== 0 && acks !== 1)
       return everyPartition(request, ErrorCode.INVALID_REQUIRED_ACKS)
-    const produce = new ProduceProgress(acks, cluster, context.requester.listener)
+    const produce = new ProduceProgress(acks, cluster, context.requester)
     for (const { name, topicId, partitionData } of request.topicData) {
       const topic = topics.find(name, topicId)
       const topicError = topicErrorOf(topic, name, context.requester.apiVersion)
@@ -106,6 +107,7 @@ class ProduceProgress {
   readonly #acks: RequiredAcks
   readonly #cluster: ClusterView
   readonly #listener: string
+  readonly #resendsFrom: Endpoint | null
   readonly #topics: {
     readonly name: string
     readonly topicId: Uuid
@@ -119,11 +121,12 @@ class ProduceProgress {
   #onSettled: (() => void) | null = null
   failed = false
 
-  /** @param listener the listener that the client connected to */
-  constructor(acks: RequiredAcks, cluster: ClusterView, listener: string) {
+  constructor(acks: RequiredAcks, cluster: ClusterView, requester: Requester) {
     this.#acks = acks
     this.#cluster = cluster
-    this.#listener = listener
+    this.#listener = requester.listener
+    // Only librdkafka needs to resume, and is known to resend in order. See `ResumedProducers`.
+    this.#resendsFrom = isLibrdkafka(requester.clientSoftwareName) ? requester.remote : null
   }
 
   get settled(): boolean {
@@ -135,7 +138,7 @@ class ProduceProgress {
   }
 
   beginPartition(index: number, partition: Partition | null): Append {
-    const append = new Append(this.#acks, this.#onAppendSettled)
+    const append = new Append(this.#acks, this.#onAppendSettled, this.#resendsFrom)
     this.#unsettled++
     this.#topics.at(-1)!.partitions.push({ index, partition, append })
     return append

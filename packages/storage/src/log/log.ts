@@ -26,7 +26,7 @@ import { claimFolder } from '../files/partition-metadata.ts'
 import { recoverLog, type RecoveryReport, reportRecovery } from '../recovery/recovery.ts'
 import { LogProducers } from '../producer/log-producers.ts'
 import type { ProducerEntry } from '../producer/producer-entry.ts'
-import type { ProducerVerdict } from '../producer/producer-table.ts'
+import type { FirstSequence, ProducerVerdict } from '../producer/producer-table.ts'
 import { LogStart } from './log-start.ts'
 import { LogTruncation } from './log-truncation.ts'
 import type { LogParts } from './log-parts.ts'
@@ -244,8 +244,8 @@ export class Log {
    * right before `append`.
    * @param admit is called only for a producer that is new to this log
    */
-  checkProducers(batches: Buffer, admit?: () => boolean): ProducerVerdict {
-    return this.#producers.table.check(batches, admit)
+  checkProducers(batches: Buffer, admit?: () => boolean, start?: FirstSequence): ProducerVerdict {
+    return this.#producers.table.check(batches, admit, start)
   }
 
   /**

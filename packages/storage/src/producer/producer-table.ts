@@ -35,6 +35,12 @@ export type ProducerVerdict =
     }
   | { readonly kind: 'refused'; readonly refusal: ProducerRefusal; readonly message: string }
 
+/**
+ * Where a producer that the log doesn't know may begin. `any` is for a batch that is known to be its producer's oldest
+ * unfinished one. `none` is for a batch that is known to follow a refused one.
+ */
+export type FirstSequence = 'zero' | 'any' | 'none'
+
 /** `producer.id.expiration.ms` */
 export const PRODUCER_ID_EXPIRATION_MS = 86_400_000
 
@@ -76,12 +82,13 @@ export class ProducerTable {
   /**
    * Whether a leader may append these validated batches. Changes nothing.
    *
-   * It applies Kafka's rules, plus one from before Kafka 2.5: an unknown producer must begin at sequence 0. Without
-   * that rule, a producer's second request could be stored although its first was refused.
+   * It applies Kafka's rules, plus one from before Kafka 2.5: by default, an unknown producer must begin at sequence 0.
+   * Without that rule, a producer's second request could be stored although its first was refused.
    *
    * @param admit is called only for a producer that is new to this log
+   * @param start the sequences at which such a producer may begin
    */
-  check(batches: Buffer, admit?: () => boolean): ProducerVerdict {
+  check(batches: Buffer, admit?: () => boolean, start: FirstSequence = 'zero'): ProducerVerdict {
     const view = this.#view
     // Kafka allows one batch per request. If there are several, each is checked against the one before it.
     let ahead: Map<ProducerId, ProducerEntry> | null = null
@@ -90,7 +97,7 @@ export class ProducerTable {
         if (view.at(batches, position).producerId < 0) continue
         const { producerId } = view
         const entry = ahead?.get(producerId) ?? this.#entries.get(producerId)
-        const verdict = checkBatch(entry, view)
+        const verdict = checkBatch(entry, view, start)
         if (verdict !== APPEND) return verdict
         if (entry === undefined && admit?.() === false)
           return refuse('no-room', 'the broker has no memory for new producers (shard.heap.max.bytes)', view)
@@ -140,12 +147,17 @@ export class ProducerTable {
   }
 }
 
-function checkBatch(entry: ProducerEntry | undefined, batch: RecordBatchView): ProducerVerdict {
+function checkBatch(
+  entry: ProducerEntry | undefined,
+  batch: RecordBatchView,
+  start: FirstSequence,
+): ProducerVerdict {
   // Markers come from the coordinator and have no sequence.
   if (batch.isControl) return APPEND
   const { producerEpoch, baseSequence } = batch
   if (entry === undefined) {
-    return baseSequence === 0 ? APPEND : refuse('unknown-producer-id', 'the producer is unknown', batch)
+    const mayBegin = start === 'any' ? baseSequence >= 0 : start === 'zero' && baseSequence === 0
+    return mayBegin ? APPEND : refuse('unknown-producer-id', 'the producer is unknown', batch)
   }
   if (producerEpoch < entry.producerEpoch)
     return refuse('invalid-producer-epoch', `epoch ${entry.producerEpoch} has appended since`, batch)

@@ -1,0 +1,138 @@
+/** Idempotent producers of three libraries go on sending while their topic is deleted and created again. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { Admin } from '@millrace/client'
+import { Producer } from '@millrace/producer-client'
+import kafkajs from 'kafkajs'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { BrokerProcess } from '../rig/broker-process.ts'
+import { findTool, runTool } from '../rig/tool.ts'
+
+const kcat = findTool('kcat', 'kcat')
+const PARTITIONS = [0, 1, 2, 3]
+const ROUNDS = 5
+const PATIENCE = { timeout: 30_000 }
+
+let broker: BrokerProcess
+let admin: Admin
+beforeAll(async () => {
+  // With two shards, some batches reach their partition through the other shard.
+  broker = await BrokerProcess.start({
+    flush: 'os',
+    config: { shards: 2, 'auto.create.topics.enable': false },
+  })
+  admin = new Admin({ bootstrap: broker.bootstrap })
+})
+afterAll(async () => {
+  await admin[Symbol.asyncDispose]()
+  await broker[Symbol.asyncDispose]()
+})
+
+async function create(name: string): Promise<void> {
+  await admin.createTopics([{ name, partitions: PARTITIONS.length }])
+}
+
+async function createAgain(name: string): Promise<void> {
+  await admin.deleteTopics([name])
+  await create(name)
+}
+
+/** The values of each partition. Each value is a record's number. */
+async function stored(topic: string): Promise<number[][]> {
+  const flags = ['-b', broker.bootstrap, '-C', '-t', topic, '-e', '-q', '-X', 'fetch.wait.max.ms=0']
+  const { stdout } = await runTool(kcat!, [...flags, '-f', '%p %s\\n'])
+  const rows = stdout
+    .toString()
+    .split('\n')
+    .slice(0, -1)
+    .map((line) => line.split(' ').map(Number))
+  return PARTITIONS.map((index) =>
+    rows.filter(([partition]) => partition === index).map(([, value]) => value!),
+  )
+}
+
+/**
+ * Sends numbered records while the topic is created again, `ROUNDS` times. In the end, each partition must hold every
+ * record from its first one on, once and in order.
+ * @param send sends the record with this number to partition `number % 4`
+ */
+async function expectSurvival(
+  topic: string,
+  send: (number: number) => void,
+  end: () => Promise<void>,
+): Promise<void> {
+  let count = 0
+  const load = setInterval(() => {
+    for (let i = 0; i < 40; i++) send(count++)
+  }, 1)
+  try {
+    for (let round = 0; round <= ROUNDS; round++) {
+      if (round > 0) await createAgain(topic)
+      await expect.poll(() => isEveryPartitionUsed(topic), PATIENCE).toBe(true)
+    }
+  } finally {
+    clearInterval(load)
+    await end()
+  }
+  for (const values of await stored(topic)) {
+    const length = Math.ceil((count - values[0]!) / PARTITIONS.length)
+    expect(values).toEqual(Array.from({ length }, (_, i) => values[0]! + i * PARTITIONS.length))
+  }
+}
+
+async function isEveryPartitionUsed(topic: string): Promise<boolean> {
+  const queries = PARTITIONS.flatMap((partition) => ['-t', `${topic}:${partition}:-1`])
+  const { stdout } = await runTool(kcat!, ['-b', broker.bootstrap, '-Q', ...queries])
+  return stdout.toString().match(/offset [1-9]/g)?.length === PARTITIONS.length
+}
+
+it.runIf(kcat !== null)('librdkafka continues, and stores each record once and in order', async () => {
+  await create('rd')
+  // The default partitioner sends these keys to partitions 0 to 3.
+  const keys = ['4', '0', '5', '1']
+  const flags = ['-b', broker.bootstrap, '-P', '-t', 'rd', '-K', ':']
+  const child = spawn(kcat!, [...flags, '-X', 'enable.idempotence=true', '-X', 'linger.ms=1'])
+  const closed = once(child, 'close')
+  let stderr = ''
+  child.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()))
+  // If kcat ends early, its exit code and stderr say why.
+  child.stdin.on('error', () => undefined)
+  await expectSurvival(
+    'rd',
+    (number) => child.stdin.write(`${keys[number % keys.length]}:${number}\n`),
+    async () => {
+      child.stdin.end()
+      expect((await closed)[0], stderr).toBe(0)
+    },
+  )
+})
+
+it.runIf(kcat !== null)('our producer continues, and stores each record once and in order', async () => {
+  await create('own')
+  await using producer = new Producer({ bootstrap: broker.bootstrap })
+  const sends: Promise<unknown>[] = []
+  const send = (number: number) =>
+    producer.send('own', { partition: number % PARTITIONS.length, value: String(number) })
+  await expectSurvival(
+    'own',
+    (number) => sends.push(send(number).then(() => null, String)),
+    async () => expect(new Set(await Promise.all(sends))).toEqual(new Set([null])),
+  )
+})
+
+it('kafkajs is refused until the application creates a new producer', async () => {
+  await create('js')
+  const kafka = new kafkajs.Kafka({ brokers: [broker.bootstrap], logLevel: kafkajs.logLevel.NOTHING })
+  const [old, fresh] = [kafka.producer({ idempotent: true }), kafka.producer({ idempotent: true })]
+  const record = { topic: 'js', messages: [{ partition: 0, value: 'a' }] }
+  try {
+    await Promise.all([old.connect(), fresh.connect()])
+    await old.send(record)
+    await createAgain('js')
+    for (let i = 0; i < 2; i++)
+      await expect(old.send(record)).rejects.toMatchObject({ type: 'UNKNOWN_PRODUCER_ID' })
+    expect(await fresh.send(record)).toMatchObject([{ baseOffset: '0' }])
+  } finally {
+    await Promise.all([old.disconnect(), fresh.disconnect()])
+  }
+})
