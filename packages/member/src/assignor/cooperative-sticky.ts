@@ -1,6 +1,9 @@
 /**
  * `cooperative-sticky`: members keep their partitions as far as balance allows. A partition that moves stays unassigned
  * until its owner has released it. The next generation follows at once and assigns it (KIP-429).
+ *
+ * Topics differ in their traffic: a run's retry topics are mostly idle. So where a partition has to move anyway, the
+ * choice also evens out each topic by itself. No partition moves for that reason alone.
  */
 import { compareText, inAssignmentOrder } from './assignor.ts'
 import type { Assignor, GroupMember, PartitionsByTopic } from './assignor.ts'
@@ -20,10 +23,7 @@ export const cooperativeStickyAssignor: Assignor = {
     }
     // Assign topics with few subscribers first, before those subscribers fill up with partitions of other topics.
     unowned.sort(([one], [other]) => shares.subscribers(one).length - shares.subscribers(other).length)
-    for (const [topic, partition] of unowned) {
-      const [receiver] = shares.leastLoaded(topic)
-      if (receiver !== undefined) shares.give(receiver, topic, partition)
-    }
+    shares.deal(unowned)
     shares.balance()
     return shares.withoutMoving(owners)
   },
@@ -105,6 +105,17 @@ class Shares {
     this.#loads.set(memberId, this.#loads.get(memberId)! + 1)
   }
 
+  /** Gives out partitions that have no owner. The least loaded members get the most. */
+  deal(unowned: readonly (readonly [topic: string, partition: number])[]): void {
+    const topics = new Set(unowned.map(([topic]) => topic))
+    const isUniform = [...topics].every((topic) => this.subscribers(topic).length === this.#members.length)
+    const room = isUniform ? this.#room(unowned.length) : null
+    for (const [topic, partition] of unowned) {
+      const receiver = room === null ? this.leastLoaded(topic)[0] : this.#takeRoom(room, topic)
+      if (receiver !== undefined) this.give(receiver, topic, partition)
+    }
+  }
+
   /** @returns undefined and Infinity if the topic has no subscriber */
   leastLoaded(topic: string): readonly [memberId: string | undefined, load: number] {
     let least: string | undefined
@@ -149,6 +160,36 @@ class Shares {
     return free
   }
 
+  #held(memberId: string, topic: string): number {
+    return this.#partitions.get(memberId)!.get(topic)?.length ?? 0
+  }
+
+  /** How many of `count` further partitions each member gets, if each goes to the least loaded one. */
+  #room(count: number): Map<string, number> {
+    const room = new Map<string, number>()
+    for (let level = 0, left = count; left > 0 && this.#loads.size > 0; level++) {
+      for (const [memberId, load] of this.#loads) {
+        if (load > level || left === 0) continue
+        room.set(memberId, (room.get(memberId) ?? 0) + 1)
+        left--
+      }
+    }
+    return room
+  }
+
+  /** Chooses the member with the fewest partitions of the topic, and among those the one with the most room. */
+  #takeRoom(room: Map<string, number>, topic: string): string | undefined {
+    let best: string | undefined
+    let [leastHeld, mostRoom] = [Infinity, 0]
+    for (const [memberId, free] of room) {
+      const held = this.#held(memberId, topic)
+      if (free > 0 && (held < leastHeld || (held === leastHeld && free > mostRoom)))
+        [best, leastHeld, mostRoom] = [memberId, held, free]
+    }
+    if (best !== undefined) room.set(best, mostRoom - 1)
+    return best
+  }
+
   #mostLoaded(among: ReadonlySet<string>): string {
     let most = ''
     let mostLoad = -1
@@ -163,12 +204,17 @@ class Shares {
     const load = this.#loads.get(giver)!
     let best: [topic: string, receiver: string] | null = null
     let leastLoad = load - 1
+    // How many more partitions of the best topic the giver has than the receiver.
+    let widestGap = Infinity
     for (const [topic, partitions] of this.#partitions.get(giver)!) {
       if (partitions.length === 0) continue
       const [receiver, receiverLoad] = this.leastLoaded(topic)
-      if (receiver !== undefined && receiverLoad < leastLoad) {
+      if (receiver === undefined) continue
+      const gap = partitions.length - this.#held(receiver, topic)
+      if (receiverLoad < leastLoad || (receiverLoad === leastLoad && gap > widestGap)) {
         best = [topic, receiver]
         leastLoad = receiverLoad
+        widestGap = gap
       }
     }
     if (best === null) return false

@@ -99,6 +99,21 @@ describe('cooperative-sticky', () => {
     expect(Object.values(equal).map((topics) => topics['t']?.length)).toEqual([1, 1])
   })
 
+  it('shares each topic as members come and go, so that no member gets only the idle retry topics', () => {
+    const topics = counts({ orders: 12, 'retry.billing.0': 12, 'retry.billing.60000': 12 })
+    let owned = new Map<string, PartitionsByTopic>()
+    for (const ids of ['a', 'ab', 'abc', 'abcd', 'bcd', 'cdef', 'cdefgh', 'ch', 'chij', 'hjk']) {
+      for (let pass = 0; pass < 2; pass++) {
+        const group = ids.split('').map((id) =>
+          member(id, [...topics.keys()], { ownedPartitions: owned.get(id) ?? new Map(), generationId: 1 }),
+        )
+        owned = sticky.assign(group, topics)
+      }
+      const shares = [...owned.values()].flatMap((own) => [...topics.keys()].map((name) => own.get(name)?.length))
+      expect(new Set(shares), ids).toEqual(new Set([12 / ids.length]))
+    }
+  })
+
   it('settles in three generations, evenly, whatever happens to members, subscriptions and topics', async () => {
     await forSeeds(60, (seed) => {
       const random = seededRng(seed)
