@@ -104,12 +104,16 @@ describe('cooperative-sticky', () => {
     let owned = new Map<string, PartitionsByTopic>()
     for (const ids of ['a', 'ab', 'abc', 'abcd', 'bcd', 'cdef', 'cdefgh', 'ch', 'chij', 'hjk']) {
       for (let pass = 0; pass < 2; pass++) {
-        const group = ids.split('').map((id) =>
-          member(id, [...topics.keys()], { ownedPartitions: owned.get(id) ?? new Map(), generationId: 1 }),
-        )
+        const group = ids
+          .split('')
+          .map((id) =>
+            member(id, [...topics.keys()], { ownedPartitions: owned.get(id) ?? new Map(), generationId: 1 }),
+          )
         owned = sticky.assign(group, topics)
       }
-      const shares = [...owned.values()].flatMap((own) => [...topics.keys()].map((name) => own.get(name)?.length))
+      const shares = [...owned.values()].flatMap((own) =>
+        [...topics.keys()].map((name) => own.get(name)?.length),
+      )
       expect(new Set(shares), ids).toEqual(new Set([12 / ids.length]))
     }
   })
