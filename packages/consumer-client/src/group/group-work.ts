@@ -7,6 +7,8 @@ export interface WorkStart {
   readonly note: string
   /** The group's offset; −1 if it has none. */
   readonly storedOffset: number
+  /** Whether the partition starts at its end, which the reader has yet to look up. */
+  readonly startsAtEnd: boolean
   /** Aborts when the member no longer has the partition. */
   readonly lost: AbortSignal
 }

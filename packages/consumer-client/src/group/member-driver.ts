@@ -352,7 +352,8 @@ export class MemberDriver implements PartitionSource {
     const cursor = this.#reader.add(partition, { start, topicId, lost: lost.signal })
     this.#holdings.set(partitionName(partition), { cursor, lost })
     if (isWhole) cursor.offsetReset = 'earliest'
-    work?.onStart(cursor, { note, storedOffset: typeof at === 'object' ? at.offset : -1, lost: lost.signal })
+    const storedOffset = typeof at === 'object' ? at.offset : -1
+    work?.onStart(cursor, { note, storedOffset, startsAtEnd: start === 'end', lost: lost.signal })
   }
 
   #warnOfLooseEnd({ topic }: TopicPartition): void {

@@ -42,6 +42,7 @@ export interface RunWorkOptions {
 interface Holding {
   readonly feed: PartitionFeed
   readonly lost: AbortSignal
+  readonly startsAtEnd: boolean
   /** Whether the member has let the partition deliver. Before that it is stopped too, but not for a handover. */
   wasDelivering: boolean
   drainTimer: TimerId | null
@@ -144,6 +145,12 @@ export class RunWork implements GroupWork {
     return this.#until(() => !this.#pressure.isOverfull || this.scheduler.isStarving)
   }
 
+  /** Resolves when no partition still has to look up the end at which it starts; null if none has to. */
+  endsFound(): Promise<void> | null {
+    const isFound = ({ startsAtEnd, feed }: Holding): boolean => !startsAtEnd || feed.cursor.position >= 0
+    return this.#until(() => [...this.#holdings.values()].every(isFound))
+  }
+
   /** Ends the run at a record that can't be read, once the partition's earlier messages are finished and committed. */
   async stopAfterBacklog(error: Error & { readonly offset?: number }): Promise<void> {
     const { cluster, stop } = this.#options
@@ -186,11 +193,11 @@ export class RunWork implements GroupWork {
     return retryDelayMs(this.#options.group.group, topic) !== null
   }
 
-  onStart(cursor: PartitionCursor, { note, storedOffset, lost }: WorkStart): void {
+  onStart(cursor: PartitionCursor, { note, storedOffset, startsAtEnd, lost }: WorkStart): void {
     const delayMs = retryDelayMs(this.#options.group.group, cursor.topic)
     const feed = new PartitionFeed(cursor, new CrashGuard(note, storedOffset), delayMs, this.#host)
     feed.line = this.scheduler.add(partitionName(cursor), feed)
-    const holding = { feed, lost, wasDelivering: false, drainTimer: null }
+    const holding = { feed, lost, startsAtEnd, wasDelivering: false, drainTimer: null }
     this.#holdings.set(cursor, holding)
     this.#byLine.set(feed.line, holding)
     this.#pressure.update(feed)
@@ -199,6 +206,7 @@ export class RunWork implements GroupWork {
   onStep(mayDeliver: boolean): void {
     if (this.scheduler.isSuspended && mayDeliver) this.#dispatcher.dispatchSoon()
     this.scheduler.isSuspended = !mayDeliver
+    this.#maybeEndWait()
     if (!mayDeliver) return
     for (const holding of this.#holdings.values()) {
       const { cursor, line } = holding.feed

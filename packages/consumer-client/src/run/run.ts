@@ -90,7 +90,8 @@ export class Run implements AsyncDisposable {
 
   /**
    * Resolves when the retry and dead-letter topics exist, and the member has its first partitions, or when the run is closed
-   * before that. Rejects like `done` if the start fails; `done` then needs no handler of its own.
+   * before that. With `from: 'end'`, those partitions then miss no later message. Rejects like `done` if the start fails;
+   * `done` then needs no handler of its own.
    */
   get ready(): Promise<void> {
     return (this.#ready ??= Promise.race([
@@ -185,10 +186,19 @@ export class Run implements AsyncDisposable {
     this.#plan.onClosed()
   }
 
+  async #onJoined(): Promise<void> {
+    await this.#work.endsFound()
+    // The wait also ends when a stopping run drops its partitions. Then `ready` follows `done`.
+    if (!this.#closing.signal.aborted) this.#joined.resolve()
+  }
+
   async #read({ reader, batches }: RunMember): Promise<void> {
     const work = this.#work
     // If the join fails, the loop below throws the same error.
-    reader.connect().then(this.#joined.resolve, () => undefined)
+    reader.connect().then(
+      () => this.#onJoined(),
+      () => undefined,
+    )
     try {
       const steps = batches((batch) => work.onBatch(batch))
       while ((await steps.next()).done !== true) {
