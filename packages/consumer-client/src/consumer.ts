@@ -466,10 +466,16 @@ export class Consumer {
       patience: this.#patience(true),
       signal: options.signal,
       join,
-      onClosed: () => this.#runs.delete(run),
+      onClosed: () => this.#onRunClosed(run),
     })
     this.#runs.set(run, route)
     return run
+  }
+
+  /** A program that consists of its runs should exit after the last one, and an open connection would prevent that. */
+  #onRunClosed(run: Run): void {
+    this.#runs.delete(run)
+    if (this.#runs.size === 0 && this.#readers.size === 0) this.#cluster.disconnect()
   }
 
   #patience(isEndless: boolean): Patience {

@@ -310,6 +310,11 @@ export class Cluster {
     this.#pool.closeLane(lane)
   }
 
+  /** Closes each connection once its requests are answered. A later call connects again. */
+  disconnect(): void {
+    this.#pool.disconnect()
+  }
+
   /** Closes all connections; requests in flight reject. */
   close(): void {
     if (this.#closed) return

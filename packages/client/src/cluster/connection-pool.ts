@@ -121,6 +121,11 @@ export class ConnectionPool {
     }
   }
 
+  /** Closes each open connection as soon as no request waits on it. The pool stays usable. */
+  disconnect(): void {
+    for (const { link, watch } of this.#slots.values()) watch.onceIdle(() => link?.close())
+  }
+
   close(): void {
     this.#closing.abort(new ClosedError('client'))
     for (const slot of this.#slots.values()) slot.link?.close()

@@ -23,6 +23,7 @@ export class SilenceWatch {
   /** End of the throttling that the peer has announced. */
   #quietUntilMs = -Infinity
   #timer: TimerId | null = null
+  #onIdle: (() => void) | null = null
 
   /** @param onSilent is called repeatedly while the silence lasts */
   constructor(env: Pick<ClientEnv, 'clock' | 'timers'>, onSilent: () => void) {
@@ -45,6 +46,12 @@ export class SilenceWatch {
     this.#quietUntilMs = atMs
   }
 
+  /** Calls back when no wait is pending, which may be now. Replaces an earlier callback. */
+  onceIdle(callback: () => void): void {
+    if (this.isWaiting) this.#onIdle = callback
+    else callback()
+  }
+
   /**
    * Watches a wait that only the peer can end.
    * @param graceMs how long the peer is expected to hold back its answer
@@ -59,7 +66,7 @@ export class SilenceWatch {
       return result
     } finally {
       this.#waiting.delete(waiting)
-      if (this.#waiting.size === 0) this.#disarm()
+      if (this.#waiting.size === 0) this.#becomeIdle()
     }
   }
 
@@ -80,8 +87,11 @@ export class SilenceWatch {
     })
   }
 
-  #disarm(): void {
+  #becomeIdle(): void {
     if (this.#timer !== null) this.#env.timers.cancel(this.#timer)
     this.#timer = null
+    const onIdle = this.#onIdle
+    this.#onIdle = null
+    onIdle?.()
   }
 }
