@@ -73,7 +73,9 @@ async function create(
     if (!(error instanceof BrokerError) || isRetriable(error)) throw error
     const yourself = kind === 'progress' ? 'Create it yourself with retention.ms=-1' : 'Create it yourself'
     const remedy = `${yourself}, or allow this client to create it. It also needs to ${kind === 'dead-letter' ? 'write to' : 'read and write'} it`
-    const text = `the ${kind} topic ${topic.name} does not exist, and can't be created: ${messageOf(error)}. ${remedy}`
+    // A broker lists only the topics that the client may describe.
+    const hidden = error.code.endsWith('AUTHORIZATION_FAILED') ? ' or is hidden from this client' : ''
+    const text = `the ${kind} topic ${topic.name} does not exist${hidden}, and can't be created: ${messageOf(error)}. ${remedy}`
     throw new MillraceError('CREATE_FAILED', text, false, error)
   }
 }
