@@ -17,6 +17,7 @@ const systems = [
   'test/integration/dashboard.test.ts',
   'test/integration/group-chaos.test.ts',
   'test/integration/groups.test.ts',
+  'test/integration/handlers.test.ts',
   'test/integration/rude-applications.test.ts',
   'test/integration/install.test.ts',
   'test/integration/fuzz-requests.test.ts',

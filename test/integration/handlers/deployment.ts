@@ -1,0 +1,115 @@
+/** One broker for the cases of handlers.test.ts, and what they do with it. Each case has a topic and a group of one name. */
+import { Admin } from '@millrace/client'
+import type { ClientOptions, NewTopic } from '@millrace/client'
+import { Consumer, readFailure } from '@millrace/consumer-client'
+import type { ConsumerOptions, RawMessage } from '@millrace/consumer-client'
+import { Producer } from '@millrace/producer-client'
+import { BrokerProcess } from '../../rig/broker-process.ts'
+import { freePort } from '../../rig/free-port.ts'
+import { KafkaCluster } from '../../rig/kafka-cluster.ts'
+
+export const WAIT = { timeout: 90_000, interval: 25 }
+
+const SETTINGS = { 'offsets.topic.num.partitions': 2, 'group.initial.rebalance.delay.ms': 0 }
+const GUEST = { username: 'guest', password: 'guest-password' }
+
+/** A user who may do only what `allow` has granted. */
+interface Guest {
+  readonly login: ClientOptions
+  /** Grants an operation on all topics and groups whose names begin with these prefixes. */
+  allow(operation: 'Read' | 'Write', prefixes: { topics: string[]; groups?: string[] }): Promise<unknown>
+}
+
+type Copy = RawMessage & ReturnType<typeof readFailure>
+
+export class Deployment implements AsyncDisposable {
+  readonly name: string
+  readonly bootstrap: string
+  readonly admin: Admin
+  readonly producer: Producer
+  /** Null if the broker has no ACLs. */
+  readonly guest: Guest | null
+  readonly #broker: AsyncDisposable
+
+  constructor(name: string, bootstrap: string, broker: AsyncDisposable, guest: Guest | null) {
+    this.name = name
+    this.bootstrap = bootstrap
+    this.admin = new Admin({ bootstrap })
+    this.producer = new Producer({ bootstrap })
+    this.guest = guest
+    this.#broker = broker
+  }
+
+  /** Creates a topic with one partition, unless `shape` says otherwise, and sends these values to it. */
+  async create(name: string, values: readonly string[] = [], shape: Partial<NewTopic> = {}): Promise<void> {
+    await this.admin.createTopics([{ name, partitions: 1, ...shape }])
+    await this.send(name, values)
+  }
+
+  async send(name: string, values: readonly string[]): Promise<void> {
+    await this.producer.sendMany(
+      name,
+      values.map((value) => ({ value })),
+    )
+  }
+
+  consumer(group: string, options: Partial<ConsumerOptions> = {}): Consumer {
+    const log = { debug() {}, info() {}, warn() {}, error() {} }
+    return new Consumer({ bootstrap: this.bootstrap, group, log, ...options })
+  }
+
+  /** The sum of the offsets that the group has committed in the topic of its own name. */
+  async committed(name: string): Promise<number> {
+    const offsets = await this.admin.listGroupOffsets(name)
+    return offsets.reduce((sum, { topic, offset }) => sum + (topic === name ? offset : 0), 0)
+  }
+
+  /** All records of a retry or dead-letter topic. */
+  async copies(topic: string): Promise<Copy[]> {
+    await using consumer = new Consumer({ bootstrap: this.bootstrap })
+    const messages = await Array.fromAsync(consumer.read(topic, { from: 'beginning', until: 'end' }))
+    return messages.map(({ raw, headers }) => ({ ...raw, ...readFailure(headers) }))
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.allSettled([this.producer.close(), this.admin.close()])
+    await this.#broker[Symbol.asyncDispose]()
+  }
+}
+
+export async function startMillrace(): Promise<Deployment> {
+  const broker = await BrokerProcess.start({ config: { shards: 1, ...SETTINGS } })
+  return new Deployment('Millrace', broker.bootstrap, broker, null)
+}
+
+/** Clients that don't log in may do everything. */
+export async function startKafka(): Promise<Deployment> {
+  const guestAddress = `127.0.0.1:${await freePort()}`
+  const kafka = await KafkaCluster.start({
+    name: 'kafka-handlers',
+    nodes: 1,
+    listeners: [`SASL_PLAINTEXT://${guestAddress}`],
+    settings: {
+      ...SETTINGS,
+      'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+      'super.users': 'User:ANONYMOUS',
+      'sasl.enabled.mechanisms': 'PLAIN',
+      'listener.name.sasl_plaintext.plain.sasl.jaas.config': `org.apache.kafka.common.security.plain.PlainLoginModule required user_${GUEST.username}="${GUEST.password}";`,
+    },
+  })
+  const bootstrap = `127.0.0.1:${kafka.port(1)}`
+  return new Deployment('Apache Kafka', bootstrap, kafka, {
+    login: { bootstrap: `SASL_PLAINTEXT://${guestAddress}`, sasl: { mechanism: 'plain', ...GUEST } },
+    allow: (operation, { topics, groups = [] }) =>
+      kafka.tool(
+        'org.apache.kafka.tools.AclCommand',
+        `--bootstrap-server=${bootstrap}`,
+        '--add',
+        `--allow-principal=User:${GUEST.username}`,
+        `--operation=${operation}`,
+        '--resource-pattern-type=prefixed',
+        ...topics.map((topic) => `--topic=${topic}`),
+        ...groups.map((group) => `--group=${group}`),
+      ),
+  })
+}
