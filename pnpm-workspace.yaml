@@ -34,6 +34,7 @@ catalog:
   oxfmt: 0.78.0
   oxlint: 1.94.0
   oxlint-tsgolint: 7.0.2007
+  pg: 8.23.1
   pino: 10.4.0
   piscina: 5.3.2
   playwright-core: 1.65.1

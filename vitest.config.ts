@@ -23,6 +23,7 @@ const systems = [
   'test/integration/fuzz-requests.test.ts',
   'test/integration/login.test.ts',
   'test/integration/packed.test.ts',
+  'test/integration/postgres-recipe.test.ts',
   'test/integration/recreated-topic.test.ts',
   'test/integration/released.test.ts',
   'test/integration/testkit.test.ts',
