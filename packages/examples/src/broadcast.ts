@@ -19,10 +19,11 @@ export async function broadcast(print: (line: string) => void = console.log): Pr
     await using consumer = new Consumer({ bootstrap, group: cluster.groupName(department) })
     let count = 0
     let revenue = 0
-    for await (const { value } of consumer.subscribe(sales)) {
+    const run = consumer.run(sales, ({ value }) => {
       revenue += value.price
-      if (++count === SALES) break
-    }
+      if (++count === SALES) void run.close()
+    })
+    await run.done
     print(`${department.padEnd(10)} ${count} sales, ${revenue.toLocaleString('en-US')} in all`)
     return revenue
   }

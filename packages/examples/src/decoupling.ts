@@ -18,14 +18,17 @@ export async function decoupling(print: (line: string) => void = console.log): P
 
   const sendInvoices = async (untilOrder: number): Promise<void> => {
     await using consumer = new Consumer({ bootstrap, group })
-    for await (const { value: order } of consumer.subscribe(orders)) {
+    const invoice = ({ value: order }: { value: number }): void => {
       if (order === CRASHES_AT && !hasCrashed) {
         hasCrashed = true
         throw new Error('the mail server refused the connection')
       }
       invoiced.push(order)
-      if (order === untilOrder) break
+      if (order === untilOrder) void run.close()
     }
+    // Without retries, the first error stops the run.
+    const run = consumer.run(orders, invoice, { retry: { attempts: 1 } })
+    await run.done
   }
 
   await using producer = new Producer({ bootstrap })
@@ -37,7 +40,9 @@ export async function decoupling(print: (line: string) => void = console.log): P
 
   await sell(0, ORDERS / 2)
   await sendInvoices(ORDERS).catch((error: Error) =>
-    print(`The service died at order ${CRASHES_AT}: ${error.message}. ${invoiced.length} invoices are out.`),
+    print(
+      `The service died at order ${CRASHES_AT}: ${(error.cause as Error).message}. ${invoiced.length} invoices are out.`,
+    ),
   )
   await sell(ORDERS / 2, ORDERS)
   print(`The shop has sold on meanwhile: ${ORDERS} orders are in the log.`)

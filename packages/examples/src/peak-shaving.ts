@@ -31,7 +31,7 @@ export async function peakShaving(print: (line: string) => void = console.log): 
   await using consumer = new Consumer({ bootstrap, group: cluster.groupName('billing') })
   let billed = 0
   let reportMs = performance.now() + REPORT_MS
-  for await (const { value } of consumer.subscribe(orders)) {
+  const run = consumer.run(orders, async ({ value }) => {
     await delay(1) // a slow call to an external system
     billed += value.amount > 0 ? 1 : 0
     if (performance.now() >= reportMs || billed === ORDERS) {
@@ -39,8 +39,9 @@ export async function peakShaving(print: (line: string) => void = console.log): 
       print(`${bar(waiting, ORDERS)} ${String(waiting).padStart(4)} wait`)
       reportMs += REPORT_MS
     }
-    if (billed === ORDERS) break
-  }
+    if (billed === ORDERS) void run.close()
+  })
+  await run.done
   const tookMs = performance.now() - startedMs
   print(`All ${billed} are billed after ${(tookMs / 1000).toFixed(1)} s, and no customer had to wait for it.`)
 }

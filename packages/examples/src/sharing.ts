@@ -19,15 +19,19 @@ export async function sharing(print: (line: string) => void = console.log): Prom
 
   const start = (name: string) => {
     const consumer = new Consumer({ bootstrap, group, clientId: name, heartbeatIntervalMs: 100 })
-    const reader = consumer.subscribe(images)
-    const running = (async () => {
-      for await (const { value: image } of reader)
-        processed.set(image, [...(processed.get(image) ?? []), name])
-    })()
-    return { name, reader, running, stop: () => consumer.close() }
+    const owned = new Set<number>()
+    const run = consumer.run(
+      images,
+      ({ value: image }) => processed.set(image, [...(processed.get(image) ?? []), name]),
+      {
+        onAssigned: (partitions) => partitions.forEach(({ partition }) => owned.add(partition)),
+        onRevoked: (partitions) => partitions.forEach(({ partition }) => owned.delete(partition)),
+      },
+    )
+    return { name, owned, running: run.done, stop: () => consumer.close() }
   }
   const settled = async (members: readonly ReturnType<typeof start>[]): Promise<void> => {
-    const shares = () => members.map(({ reader }) => reader.partitions.length)
+    const shares = () => members.map(({ owned }) => owned.size)
     while (Math.min(...shares()) !== Math.floor(PARTITIONS / members.length)) await delay(20)
     print(members.map(({ name }, index) => `${name} has ${shares()[index]} partitions`).join(', '))
   }

@@ -35,10 +35,11 @@ export async function streamAnalysis(print: (line: string) => void = console.log
   const windows = new Map<string, Map<string, Window>>()
   await using consumer = new Consumer({ bootstrap, group: cluster.groupName('delays') })
   let count = 0
-  for await (const { value } of consumer.subscribe(flightsTopic)) {
+  const run = consumer.run(flightsTopic, ({ value }) => {
     add(windows, value)
-    if (++count === flights.length) break
-  }
+    if (++count === flights.length) void run.close()
+  })
+  await run.done
   await sending
 
   const airports = [...windows].map(([airport, days]) => ({ airport, ...total(days), worst: worstDay(days) }))

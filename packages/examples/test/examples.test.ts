@@ -1,5 +1,6 @@
 /** Each example does what its last lines say. */
 import { describe, expect, it } from 'vitest'
+import { billing } from '../src/billing.ts'
 import { broadcast } from '../src/broadcast.ts'
 import { decoupling } from '../src/decoupling.ts'
 import { peakShaving } from '../src/peak-shaving.ts'
@@ -13,6 +14,14 @@ async function printed(example: (print: (line: string) => void) => Promise<void>
 }
 
 describe('examples', () => {
+  it("billing keeps a customer's order through retries, and charges the poison order after the redrive", async () => {
+    const text = await printed(billing)
+    const graces = text.match(/(?<=^ {26})\S #\d+/gm)
+    expect(graces).toEqual(['↻ #2', '↻ #2', '✓ #2', '✓ #5', '✓ #8', '✓ #11'])
+    expect(text).toMatch(/✗ #6[^]*Linus's order at offset 5: RangeError: no rate for CHF[^]*✓ #6/)
+    expect(text).toContain('12 of 12 orders are charged, 0 twice.')
+  })
+
   it('peak shaving bills every order, after the burst', async () => {
     expect(await printed(peakShaving)).toMatch(/1000 orders arrived in[^]* 0 wait\nAll 1000 are billed/)
   })
