@@ -1,14 +1,18 @@
-/** Runs the examples of docs/consuming.md against a broker. Each test plays the application's part, and checks what the page says. */
+/**
+ * Runs the examples of docs/consuming.md and docs/loops.md against a broker. Each test plays the application's part, and
+ * checks what the page says.
+ */
 import { EventEmitter, once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
+import type { Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { Writable } from 'node:stream'
 import { compileFunction } from 'node:vm'
 import { beforeEach, expect, it, vi } from 'vitest'
 import { Admin } from '@millrace/client'
-import { Consumer, json, SerdeError, string, topic } from '@millrace/consumer-client'
+import { Consumer, json, onClientEvent, SerdeError, string, topic } from '@millrace/consumer-client'
 import type { ConsumerOptions } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { startCluster } from '../../packages/testkit/src/index.ts'
@@ -17,27 +21,35 @@ import { root } from '../rig/broker-process.ts'
 
 const PATIENCE = { timeout: 60_000, interval: 10 }
 
-/** The code blocks of each section, by its title. */
-const BLOCKS = new Map(
-  readFileSync(join(root, 'docs/consuming.md'), 'utf8')
-    .split(/^#+ /m)
-    .map((text) => [
-      text.slice(0, text.indexOf('\n')),
-      Array.from(text.matchAll(/^```\w+\n(.*?)\n```$/gms), ([, code]) => code!),
-    ]),
-)
-const unused = new Set([...BLOCKS.values()].flat())
+/** The code blocks of each section of a page, by its title. */
+function sections(page: string): Map<string, string[]> {
+  return new Map(
+    readFileSync(join(root, page), 'utf8')
+      .split(/^#+ /m)
+      .map((text) => [
+        text.slice(0, text.indexOf('\n')),
+        Array.from(text.matchAll(/^```\w+\n(.*?)\n```$/gms), ([, code]) => code!),
+      ]),
+  )
+}
+
+const RUNS = sections('docs/consuming.md')
+const LOOPS = sections('docs/loops.md')
+const unused = new Set([...RUNS.values(), ...LOOPS.values()].flat())
 
 function block(title: string, index = 0): string {
-  const code = BLOCKS.get(title)?.[index]
+  const code = (RUNS.get(title) ?? LOOPS.get(title))?.[index]
   if (code === undefined) throw new Error(`"${title}" has no example ${index}`)
   unused.delete(code)
   return code
 }
 
-const PREAMBLE = block('Consuming').replace(/^import (.*) from 'millrace'$/m, 'const $1 = millrace')
+const RUNS_PREAMBLE = block('Consuming')
+const LOOPS_PREAMBLE = block('Loops over messages')
 const GO_ON = block('Manual commits')
 
+/** The first lines of the current example's page. */
+let preamble: string
 let cluster: TestCluster
 let billed: unknown[]
 let printed: string[]
@@ -78,14 +90,14 @@ function run(code: string, given: object = {}, options: Partial<ConsumerOptions>
   }
   const print = (...words: (string | number)[]): number => printed.push(words.join(' '))
   const scope = {
-    millrace: { Consumer: WatchedConsumer, json, Producer, SerdeError, string, topic },
+    millrace: { Consumer: WatchedConsumer, json, onClientEvent, Producer, SerdeError, string, topic },
     bootstrap: cluster.bootstrap,
     console: { log: print, warn: print },
     bill: (value: unknown) => billed.push(value),
     onConsumer: (created: Consumer) => (consumer = created),
     ...given,
   }
-  const body = `return (async () => {\n${PREAMBLE}\nonConsumer(consumer)\n${code}\n})()`
+  const body = `return (async () => {\n${preamble}\nonConsumer(consumer)\n${code}\n})()`
   const program = compileFunction(body, Object.keys(scope)) as (...values: unknown[]) => Promise<void>
   return program(...Object.values(scope))
 }
@@ -108,8 +120,132 @@ const hasBilled =
 
 function example(title: string, index: number, claim: string, test: (code: string) => Promise<void>): void {
   const code = block(title, index)
-  it(`${title}: ${claim}`, () => test(code))
+  it(`${title}: ${claim}`, () => {
+    const lines = RUNS.has(title) ? RUNS_PREAMBLE : LOOPS_PREAMBLE
+    preamble = lines.replace(/^import (.*) from 'millrace'$/m, 'const $1 = millrace')
+    return test(code)
+  })
 }
+
+async function valuesOf(name: string): Promise<string[]> {
+  return (await cluster.records(name)).map(({ value }) => String(value))
+}
+
+/** Serves the example's health check, and passes on a function that asks it. */
+async function withServer(
+  test: (server: Server, ask: () => Promise<object>) => Promise<void>,
+): Promise<void> {
+  await using server = createServer().listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  await test(server, async () => {
+    const response = await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
+    return { code: response.status, ...((await response.json()) as object) }
+  })
+}
+
+/* ------------------------------------------------ docs/consuming.md */
+
+example('Run a handler', 0, 'an order that fails five times waits in a retry topic', async (code) => {
+  let failures = 0
+  const bill = (value: number): void => {
+    if (value === 1) throw new Error(`failure ${++failures}`)
+    billed.push(value)
+  }
+  await stopWhen(run(code, { bill }), async () =>
+    expect(await valuesOf('retry.billing.60000')).toEqual(['1']),
+  )
+  expect({ failures, billed, committed: await committed() }).toEqual({
+    failures: 5,
+    billed: [2, 3],
+    committed: 3,
+  })
+  await using admin = new Admin({ bootstrap: cluster.bootstrap })
+  expect((await admin.listTopics()).map(({ name }) => name)).toEqual(
+    expect.arrayContaining(['dlq.billing', 'retry.billing.0', 'retry.billing.3600000']),
+  )
+})
+
+example('Retries', 0, 'an outage keeps the order, and other errors are not retried', async (code) => {
+  await send('orders', '{broken', '5')
+  const statuses = [503, 503, 503, 200, 400, 200, 200]
+  const bill = (value: number): void => {
+    const status = statuses[billed.push(value) - 1]
+    if (status !== 200) throw Object.assign(new Error('refused'), { status })
+  }
+  await stopWhen(run(code, { bill }), hasBilled(1, 1, 1, 1, 2, 3, 5))
+  expect(await valuesOf('dlq.billing')).toEqual(['2', '{broken'])
+})
+
+example('Timeouts', 0, 'a call that hangs is aborted and retried', async (code) => {
+  const bill = async (value: number, { signal }: { signal: AbortSignal }): Promise<void> => {
+    if (billed.push(value) === 1) await once(new EventEmitter(), 'never', { signal })
+  }
+  await stopWhen(run(code, { bill }), hasBilled(1, 1, 2, 3))
+})
+
+example('Shutdown and handover', 0, 'the running messages are finished and committed', async (code) => {
+  const process = new EventEmitter()
+  const bill = async (value: number): Promise<void> => {
+    if (value === 3) process.emit('SIGTERM')
+    await send('orders', '4')
+    billed.push(value)
+  }
+  await run(code, { process, bill })
+  expect(billed.length).toBeGreaterThanOrEqual(3)
+  expect(await committed()).toBe(billed.length)
+})
+
+example('Status and events', 0, 'a failed attempt is counted and reported', (code) =>
+  withServer(async (server, ask) => {
+    const bill = (value: number): void => {
+      if (billed.push(value) === 2) throw new Error('the database is down')
+    }
+    await stopWhen(run(code, { server, bill }), async () =>
+      expect(await ask()).toMatchObject({ code: 200, running: 0, lag: 0, handled: 3, failed: 1 }),
+    )
+    expect(printed).toEqual(['1 1 retry'])
+    expect(await ask()).toMatchObject({ code: 503 })
+  }),
+)
+
+example('Batches', 0, 'only the bad message of a batch is a dead letter', async (code) => {
+  const sizes: number[] = []
+  const save = (values: number[]): void => {
+    sizes.push(values.length)
+    if (values.includes(2)) throw new Error('a constraint is violated')
+    billed.push(...values)
+  }
+  await stopWhen(run(code, { save }), hasBilled(1, 3))
+  expect(sizes.slice(0, 3)).toEqual([3, 3, 3])
+  expect(await valuesOf('dlq.billing')).toEqual(['2'])
+})
+
+example('Several topics', 0, 'each message names its topic', async (code) => {
+  await fill('refunds', '7')
+  const refunded: number[] = []
+  const running = run(code, { refund: (value: number) => refunded.push(value) })
+  await stopWhen(running, () => expect({ billed, refunded }).toEqual({ billed: [1, 2, 3], refunded: [7] }))
+})
+
+example('Several topics', 1, 'a pattern takes the topics that match', async (code) => {
+  await Promise.all([fill('orders.eu', '7'), fill('ordersheets', '8')])
+  await stopWhen(run(code), () =>
+    expect(printed.toSorted()).toEqual(['orders 1', 'orders 2', 'orders 3', 'orders.eu 7']),
+  )
+})
+
+example('Tables', 0, 'a bad value spoils only its key', async (code) => {
+  await cluster.createTopic('prices')
+  await using producer = new Producer({ bootstrap: cluster.bootstrap })
+  await producer.sendMany('prices', [
+    { key: 'milk', value: '{broken' },
+    { key: 'tea', value: '4' },
+  ])
+  await run(code)
+  expect(printed).toEqual(['4 1', expect.stringContaining('prices-0 at offset 0')])
+})
+
+/* ------------------------------------------------ docs/loops.md */
 
 example('What is committed, and when', 0, 'the message in hand is not committed', async (code) => {
   const bill = async (value: number): Promise<void> => {
@@ -159,7 +295,7 @@ example('A handler that fails', 0, 'a bad value is put aside', async (code) => {
   await cluster.createTopic('dead-orders')
   await send('orders', '{broken', '5')
   await stopWhen(run(code), hasBilled(1, 2, 3, 5))
-  expect((await cluster.records('dead-orders')).map(({ value }) => String(value))).toEqual(['{broken'])
+  expect(await valuesOf('dead-orders')).toEqual(['{broken'])
   expect(await committed()).toBe(5)
 })
 
@@ -192,44 +328,15 @@ example('Streams', 0, 'only what the sink took is committed', async (code) => {
   expect(await committed()).toBe(1)
 })
 
-example('Several topics', 0, 'each message names its topic', async (code) => {
-  await fill('refunds', '7')
-  const refunded: number[] = []
-  const running = run(code, { refund: (value: number) => refunded.push(value) })
-  await stopWhen(running, () => expect({ billed, refunded }).toEqual({ billed: [1, 2, 3], refunded: [7] }))
-})
+example('Health and lag', 0, 'a member is ready while it is in its group', (code) =>
+  withServer(async (server, ask) => {
+    await stopWhen(run(code, { server }), async () =>
+      expect(await ask()).toMatchObject({ code: 200, joined: true, lag: 0, waiting: [] }),
+    )
+    expect(await ask()).toMatchObject({ code: 503, joined: false, lag: null })
+  }),
+)
 
-example('Several topics', 1, 'a pattern takes the topics that match', async (code) => {
-  await Promise.all([fill('orders.eu', '7'), fill('ordersheets', '8')])
-  await stopWhen(run(code), () =>
-    expect(printed.toSorted()).toEqual(['orders 1', 'orders 2', 'orders 3', 'orders.eu 7']),
-  )
-})
-
-example('Health and lag', 0, 'a member is ready while it is in its group', async (code) => {
-  await using server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const ask = async (): Promise<object> => {
-    const response = await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
-    return { code: response.status, ...((await response.json()) as object) }
-  }
-  await stopWhen(run(code, { server }), async () =>
-    expect(await ask()).toMatchObject({ code: 200, joined: true, lag: 0, waiting: [] }),
-  )
-  expect(await ask()).toMatchObject({ code: 503, joined: false, lag: null })
-})
-
-example('Tables', 0, 'a bad value spoils only its key', async (code) => {
-  await cluster.createTopic('prices')
-  await using producer = new Producer({ bootstrap: cluster.bootstrap })
-  await producer.sendMany('prices', [
-    { key: 'milk', value: '{broken' },
-    { key: 'tea', value: '4' },
-  ])
-  await run(code)
-  expect(printed).toEqual(['4 1', expect.stringContaining('prices-0 at offset 0')])
-})
-
-it('every example of the page has a test', () => {
+it('every example of the pages has a test', () => {
   expect([...unused]).toEqual([])
 })

@@ -14,11 +14,15 @@ beforeAll(() => {
 })
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-function blocks(page: string, language: string): string {
+function blockList(page: string, language: string): string[] {
   const fenced = readFileSync(join(root, page), 'utf8').matchAll(/^```(\w+)\n(.*?)^```$/gms)
-  const found = [...fenced].filter(([, tag]) => tag === language).map(([, , code]) => code)
+  const found = [...fenced].filter(([, tag]) => tag === language).map(([, , code]) => code!)
   if (found.length === 0) throw new Error(`${page} has no ${language} block`)
-  return found.join('')
+  return found
+}
+
+function blocks(page: string, language: string): string {
+  return blockList(page, language).join('')
 }
 
 function save(name: string, text: string): string {
@@ -30,12 +34,14 @@ function save(name: string, text: string): string {
 const readme = blocks('README.md', 'ts')
 const concepts = blocks('docs/concepts.md', 'ts')
 const application = blocks('docs/getting-started.md', 'ts')
+const simulations = blockList('docs/testing.md', 'ts').filter((code) => code.includes('simulate('))
 
 it('the samples compile under strict settings', async () => {
   const files = [
-    save('readme.ts', `import { expect, test } from 'vitest'\n${readme}`),
+    save('readme.ts', readme),
     save('concepts.ts', concepts),
     save('application.ts', application),
+    ...simulations.map((code, index) => save(`testing-${index}.ts`, code)),
   ]
   const compilerOptions = {
     target: 'es2024',
@@ -53,12 +59,30 @@ it('the samples compile under strict settings', async () => {
   expect(code, stdout.toString()).toBe(0)
 })
 
-it("README's test passes", async () => {
-  const runner = "import { test } from 'node:test'\nimport { expect } from 'vitest'\n"
-  const program = save('readme-run.ts', runner + readme)
-  const { stdout, stderr } = await runTool(process.execPath, ['--conditions=source', program])
-  expect(stdout.toString(), stderr).toMatch(/pass 1\b.*\n.*fail 0/)
+it("README's handler gets its order", async () => {
+  const program = save('readme-run.ts', readme)
+  // The program is killed, so it can't remove its cluster's files.
+  await using member = new GroupMember([
+    'env',
+    `TMPDIR=${folder}`,
+    process.execPath,
+    '--conditions=source',
+    program,
+  ])
+  await expect.poll(() => member.values, { timeout: 60_000 }).toEqual(['ada 1200'])
 })
+
+it.each(simulations.map((code, index) => ({ code, index })))(
+  'simulation $index of docs/testing.md passes',
+  async ({ code, index }) => {
+    const program = save(
+      `simulation-${index}.ts`,
+      `import { test } from 'node:test'\n${code.replace('{ expect, test }', '{ expect }')}`,
+    )
+    const { stdout, stderr } = await runTool(process.execPath, ['--conditions=source', program])
+    expect(stdout.toString(), stderr).toMatch(/pass 1\b.*\n.*fail 0/)
+  },
+)
 
 it('docs/concepts.md prints what it shows', async () => {
   const program = save('concepts-run.ts', concepts)

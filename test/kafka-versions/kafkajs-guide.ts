@@ -67,9 +67,9 @@ async function prepare(bootstrap: string, topic: string, group: string): Promise
   await admin.listGroupOffsets(group)
 }
 
-/** A loop over messages ends only when its consumer is closed; every other example runs to its end first. */
+/** A run or a loop over messages ends only when its consumer is closed; every other example runs to its end first. */
 function program(connect: string, example: string, close: string): string {
-  const isEndless = example.includes('for await')
+  const isEndless = /for await|\.done$/m.test(example)
   return `return (async () => {
     ${connect.replaceAll(/^import (.*) from '(\w+)'$/gm, 'const $1 = modules.$2')}
     const running = (async () => { ${example} })()

@@ -5,6 +5,7 @@ import { expect, it } from 'vitest'
 import { resolveClientOptions } from '../../packages/client/src/client-options.ts'
 import { resolveConsumerOptions } from '../../packages/consumer-client/src/consumer-options.ts'
 import { resolveGroupOptions } from '../../packages/consumer-client/src/group/group-options.ts'
+import { resolveRunSettings } from '../../packages/consumer-client/src/run/run-settings.ts'
 import { resolveProducerOptions } from '../../packages/producer-client/src/producer-options.ts'
 import { declaredOptions, optionTables } from './option-tables.ts'
 import { filesBelow, root } from './sources.ts'
@@ -24,11 +25,19 @@ it('a number that a comment calls the default is the default', () => {
     return digits === undefined ? [] : [[name, Number(digits.replaceAll(',', ''))] as const]
   })
   expect(stated.length).toBeGreaterThan(25)
+  const group = resolveGroupOptions(given)!
+  const run = resolveRunSettings({}, group, false)
+  const { batchSize, batchWaitMs } = resolveRunSettings({}, group, true)
   expect({
+    ...run,
+    batchSize,
+    batchWaitMs,
+    backoffMs: run.backoff.initialMs,
+    backoffMaxMs: run.backoff.maxMs,
     ...resolveClientOptions(given),
     ...resolveProducerOptions(given),
     ...resolveConsumerOptions(given),
-    ...resolveGroupOptions(given),
+    ...group,
   }).toMatchObject(Object.fromEntries(stated))
 })
 

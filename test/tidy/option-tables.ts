@@ -11,7 +11,9 @@ export interface DeclaredOption {
   readonly text: string
 }
 
-/** Heading, interface, and its file below packages/. */
+const RUN_OPTIONS = 'consumer-client/src/run/run-options.ts'
+
+/** Heading, interfaces with spaces between them, and their file below packages/. */
 const TABLES = [
   ['Every client', 'ClientOptions', 'client/src/client-options.ts'],
   ['`tls`', 'TlsOptions', 'base/src/env.ts'],
@@ -19,6 +21,9 @@ const TABLES = [
   ['`new Producer`', 'ProducerOptions', 'producer-client/src/producer-options.ts'],
   ['`new Consumer`', 'ConsumerOptions', 'consumer-client/src/consumer-options.ts'],
   ['`new Consumer`, in a group', 'GroupOptions', 'consumer-client/src/group/group-options.ts'],
+  ['`consumer.run`', 'HandlerOptions RunOptions', RUN_OPTIONS],
+  ['`retry` of a run', 'RetryOptions', RUN_OPTIONS],
+  ['`consumer.runBatches`, besides those of `run`', 'RunBatchesOptions', RUN_OPTIONS],
   ['`consumer.subscribe`', 'SubscribeOptions', 'consumer-client/src/group/group-options.ts'],
   ['`consumer.read`', 'ReadOptions', 'consumer-client/src/consumer-options.ts'],
   ['`consumer.table`', 'TableOptions', 'consumer-client/src/table.ts'],
@@ -29,12 +34,12 @@ const TABLES = [
 ] as const
 
 export function declaredOptions(): DeclaredOption[] {
-  return TABLES.flatMap(([, name, file]) => optionsOf(name, file))
+  return TABLES.flatMap(([, names, file]) => optionsOfAll(names, file))
 }
 
 export function optionTables(): string {
-  return TABLES.map(([heading, name, file]) => {
-    const rows = optionsOf(name, file).map(row).join('')
+  return TABLES.map(([heading, names, file]) => {
+    const rows = optionsOfAll(names, file).map(row).join('')
     return `### ${heading}\n\n| option | type | meaning |\n|---|---|---|\n${rows}`
   }).join('\n')
 }
@@ -44,9 +49,13 @@ function row({ name, isRequired, type, text }: DeclaredOption): string {
   return `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |\n`
 }
 
+function optionsOfAll(names: string, file: string): DeclaredOption[] {
+  return names.split(' ').flatMap((name) => optionsOf(name, file))
+}
+
 function optionsOf(interfaceName: string, file: string): DeclaredOption[] {
   const source = readFileSync(join(root, 'packages', file), 'utf8')
-  const body = new RegExp(`^export interface ${interfaceName} .*?\\{\\n(.*?)^\\}`, 'ms').exec(source)?.[1]
+  const body = new RegExp(`^export interface ${interfaceName}\\b.*?\\{\\n(.*?)^\\}`, 'ms').exec(source)?.[1]
   if (body === undefined) throw new Error(`${file} has no interface ${interfaceName}`)
   return body.split(/^(?= {2}\/\*\*)/m).map((member) => {
     const [, comment, name, optional, type] =

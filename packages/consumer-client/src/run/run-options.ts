@@ -51,6 +51,7 @@ export interface HandlerOptions {
   readonly concurrency?: number | undefined
   /** Aborts an attempt's `signal` after this long. Default: no limit. */
   readonly timeoutMs?: number | undefined
+  /** How often and when a failed message is tried again. Default: three attempts in place. */
   readonly retry?: RetryOptions | undefined
   /** How long a handover or a close waits for the messages that it has to finish. Default 25,000. */
   readonly drainMs?: number | undefined
