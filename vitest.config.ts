@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
+import { LongestFirst } from './test/rig/longest-first.ts'
 
 // Tests start hundreds of processes and threads from the sources: each would strip and compile them anew.
 process.env['NODE_COMPILE_CACHE'] ??= join(import.meta.dirname, '.cache/compiled')
@@ -67,6 +68,7 @@ export default defineConfig({
     execArgv: ['--conditions=source'],
     // Vitest leaves one core free, which on two cores is half of the time.
     maxWorkers: '100%',
+    sequence: { sequencer: LongestFirst },
     projects: [
       {
         extends: true,
@@ -101,7 +103,11 @@ export default defineConfig({
           include: systems,
           testTimeout: 240_000,
           hookTimeout: 240_000,
-          fileParallelism: false,
+          globalSetup: ['test/rig/compile-first.ts'],
+          // The files wait about half of their time, so three of them keep two cores busy.
+          maxWorkers: 3,
+          // Vitest wants a separate group for a project with its own number of workers.
+          sequence: { groupOrder: 1 },
         },
       },
       {

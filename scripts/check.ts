@@ -3,7 +3,7 @@
  * `N passed, N failed`. Each step's whole output is in .cache/check.
  *
  *   pnpm test                  types, lint, format, tidy, unit, simulation, integration
- *   pnpm test --long           what is slow by nature: slow, hunt, systems, compose, chaos
+ *   pnpm test --long           what is slow by nature: systems, slow, compose, chaos, hunt
  *   pnpm test --only unit      one step
  *   pnpm test --changed [REF]  what the changes since REF can affect; by default, the uncommitted ones
  *   pnpm test --verbose        with the output of the steps, which then run one after another
@@ -18,9 +18,11 @@ import type { Affected } from './check/affected.ts'
 import { command, logOf, root, vitest } from './check/step.ts'
 import type { Step, StepResult } from './check/step.ts'
 
-/** Steps that mostly wait for processes run beside steps that only compute. Each list runs in its order. */
+/** The lists of a stage run side by side, and the steps of each list one after another. */
 interface Stage {
-  readonly waiting: readonly Step[]
+  /** Lists of steps that wait for processes, with time limits. */
+  readonly waiting: readonly (readonly Step[])[]
+  /** These get only the CPU time that the others leave. */
   readonly computing?: readonly Step[]
 }
 
@@ -30,13 +32,13 @@ const CHAOS = ['scripts/chaos', 'run', '--target', 'compose', '--minutes', '2', 
 /** The exit code of scripts/chaos without a Docker engine. */
 const CHAOS_NOT_TESTED = 3
 
-/** It also compiles what the tests with processes run. */
-const types = command('types', ['tsc', '-b'])
+/** It also compiles what the tests with processes run, so both halves begin with it. */
+const TYPES: Stage = { waiting: [[command('types', ['tsc', '-b'])]] }
 
 const QUICK: readonly Stage[] = [
-  { waiting: [types] },
+  TYPES,
   {
-    waiting: [vitest('integration')],
+    waiting: [[vitest('integration')]],
     computing: [
       command('lint', ['oxlint', '--type-aware', '--deny-warnings']),
       command('format', ['oxfmt', '--check', '.']),
@@ -48,9 +50,15 @@ const QUICK: readonly Stage[] = [
 ]
 
 const LONG: readonly Stage[] = [
+  TYPES,
   {
-    waiting: [vitest('systems'), vitest('compose'), command('chaos', CHAOS, CHAOS_NOT_TESTED)],
-    computing: [vitest('slow'), command('hunt', simulator('--check', '--seeds', '9000..9199'))],
+    waiting: [
+      // Some slow tests start processes too, so they would time out in the background.
+      [vitest('systems'), vitest('slow')],
+      // Only one Docker engine at a time can use the folder with the images.
+      [vitest('compose'), command('chaos', CHAOS, CHAOS_NOT_TESTED)],
+    ],
+    computing: [command('hunt', simulator('--check', '--seeds', '9000..9199'))],
   },
 ]
 
@@ -77,10 +85,13 @@ async function main(): Promise<void> {
     for (const step of steps) results.push(await run(step, isBackground(), affected?.get(step.name) ?? []))
   }
   for (const stage of stages()) {
-    const waiting = stage.waiting.filter(isChosen)
+    const chosen = stage.waiting.map((steps) => steps.filter(isChosen))
+    const waiting = values.verbose ? [chosen.flat()] : chosen
     const computing = stage.computing?.filter(isChosen) ?? []
-    let isWaiting = waiting.length > 0
-    const first = runAll(waiting, () => false).then(() => (isWaiting = false))
+    let isWaiting = waiting.flat().length > 0
+    const first = Promise.all(waiting.map((steps) => runAll(steps, () => false))).then(
+      () => (isWaiting = false),
+    )
     if (values.verbose) await first
     await Promise.all([first, runAll(computing, () => isWaiting)])
   }
@@ -93,11 +104,11 @@ async function main(): Promise<void> {
 }
 
 function stages(): readonly Stage[] {
-  const all = [...QUICK, ...LONG]
+  const all = [...new Set([...QUICK, ...LONG])]
   if (values.changed) return all
   if (values.only === undefined) return values.long ? LONG : QUICK
   const names = all
-    .flatMap(({ waiting, computing = [] }) => [...waiting, ...computing])
+    .flatMap(({ waiting, computing = [] }) => [...waiting.flat(), ...computing])
     .map(({ name }) => name)
   if (!names.includes(values.only)) refuse(`there is no step '${values.only}'; there are ${names.join(', ')}`)
   return all

@@ -114,9 +114,7 @@ async function execute(
   const log = createWriteStream(logOf(name))
   const path = join(root, program!.includes('/') ? '' : 'node_modules/.bin', program!)
   const [file, ...rest] = [...(isBackground ? ['nice', '-n', '19'] : []), path, ...args]
-  // Steps that run side by side must not look for free ports in the same range.
-  const env = { ...(isBackground && { TEST_PORTS: '20000-29999' }), ...process.env }
-  const child = spawn(file!, rest, { cwd: root, env, stdio: ['ignore', 'pipe', 'pipe'] })
+  const child = spawn(file!, rest, { cwd: root, stdio: ['ignore', 'pipe', 'pipe'] })
   for (const stream of [child.stdout, child.stderr]) {
     stream.pipe(log, { end: false })
     if (isVerbose) stream.pipe(process.stdout, { end: false })

@@ -1,30 +1,30 @@
 /** A Java program from Kafka's ecosystem, run as a process. Maven downloads its jars at the first use. */
-import { type ChildProcess, spawn } from 'node:child_process'
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { onTestFinished } from 'vitest'
-import { findTool, runTool } from '../rig/tool.ts'
+import { downloadOnce, DOWNLOADS, SHORT_RUN_JVM } from '../rig/java.ts'
+import { findTool } from '../rig/tool.ts'
 
 const KAFKA_VERSION = '4.2.0'
-const CACHE = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'millrace/ecosystem')
-/** The first compiler tier and the simplest collector use the least CPU in a run of seconds. */
-const SHORT_RUN_JVM = ['-Xmx400m', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC']
+const CACHE = join(DOWNLOADS, 'ecosystem')
 const WAIT_MAX_MS = 120_000
 
 const dependency = (group: string, artifact: string, version: string): string =>
   `<dependency><groupId>${group}</groupId><artifactId>${artifact}</artifactId><version>${version}</version></dependency>`
 
 /** @returns the class path for these artifacts of `org.apache.kafka`; null, with a warning, if Java or Maven is missing */
-export async function kafkaClassPath(...artifacts: readonly string[]): Promise<string | null> {
+export function kafkaClassPath(...artifacts: readonly string[]): string | null {
   if (findTool('java', 'openjdk-17-jre-headless') === null) return null
   const jars = join(CACHE, `${artifacts.join('+')}-${KAFKA_VERSION}`)
-  if (existsSync(jars)) return `${jars}/*`
-  const maven = findTool('mvn', 'maven')
-  if (maven === null) return null
+  if (!existsSync(jars) && findTool('mvn', 'maven') === null) return null
+  downloadOnce(jars, (env) => download(artifacts, jars, env))
+  return `${jars}/*`
+}
 
+function download(artifacts: readonly string[], jars: string, env: NodeJS.ProcessEnv): void {
   mkdirSync(CACHE, { recursive: true })
   const work = mkdtempSync(join(CACHE, 'download-'))
   try {
@@ -39,11 +39,12 @@ export async function kafkaClassPath(...artifacts: readonly string[]): Promise<s
 <version>1</version><dependencies>${dependencies.join('')}</dependencies></project>`,
     )
     const goal = ['dependency:copy-dependencies', `-DoutputDirectory=${work}/jars`]
-    const { code, stdout, stderr } = await runTool(maven, ['-B', '-q', '-f', pom, ...goal])
-    if (code !== 0) throw new Error(`Maven failed: ${stdout.toString()}${stderr}`)
-    // Another checkout may have downloaded the same jars meanwhile.
-    if (!existsSync(jars)) renameSync(join(work, 'jars'), jars)
-    return `${jars}/*`
+    const { status, stdout, stderr } = spawnSync('mvn', ['-B', '-q', '-f', pom, ...goal], {
+      env,
+      encoding: 'utf8',
+    })
+    if (status !== 0) throw new Error(`Maven failed: ${stdout}${stderr}`)
+    renameSync(join(work, 'jars'), jars)
   } finally {
     rmSync(work, { recursive: true, force: true })
   }
@@ -56,7 +57,7 @@ export class JavaProgram {
 
   /** @param folder takes the program's temporary files, which a killed JVM leaves behind */
   constructor(classPath: string, folder: string, args: readonly string[]) {
-    const options = [...SHORT_RUN_JVM, `-Djava.io.tmpdir=${folder}`, '-cp', classPath]
+    const options = ['-Xmx400m', ...SHORT_RUN_JVM, `-Djava.io.tmpdir=${folder}`, '-cp', classPath]
     this.#child = spawn('java', [...options, ...args], { stdio: ['ignore', 'pipe', 'pipe'] })
     for (const stream of [this.#child.stdout!, this.#child.stderr!])
       stream.on('data', (text: Buffer) => (this.#output += text.toString()))

@@ -51,7 +51,7 @@ class Input {
   }
 }
 
-const classPath = await kafkaClassPath('kafka-streams')
+const classPath = kafkaClassPath('kafka-streams')
 
 it('Kafka Streams counts exactly after losing its local state and a broker', async ({ skip }) => {
   if (classPath === null) return skip('Java or Maven is not installed')

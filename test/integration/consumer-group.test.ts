@@ -1,5 +1,5 @@
 /** Our consumer in groups, against Millrace and Apache Kafka: members come, go and die, and every record is processed. */
-import { execFileSync, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -10,7 +10,7 @@ import { Producer } from '@millrace/producer-client'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { javaWorks } from '../oracle/comparison.ts'
 import { BrokerProcess, root } from '../rig/broker-process.ts'
-import { lowPort } from '../rig/kafka-cluster.ts'
+import { KafkaCluster } from '../rig/kafka-cluster.ts'
 import { findTool } from '../rig/tool.ts'
 
 const kcat = findTool('kcat', 'kcat')
@@ -30,16 +30,9 @@ async function millrace(): Promise<Deployment> {
 }
 
 async function kafka(): Promise<Deployment> {
-  const script = join(root, 'scripts/kafka')
-  const port = await lowPort([0, 1])
-  const env = {
-    ...process.env,
-    KAFKA_PORT: String(port),
-    KAFKA_DATA: join(root, '.cache/kafka-groups'),
-    KAFKA_PROPERTIES: 'group.initial.rebalance.delay.ms=0',
-  }
-  execFileSync(script, ['up'], { env, stdio: ['ignore', 'ignore', 'inherit'] })
-  return { bootstrap: `127.0.0.1:${port}`, stop: async () => execFileSync(script, ['down'], { env }) }
+  const settings = { 'group.initial.rebalance.delay.ms': 0 }
+  const cluster = await KafkaCluster.start({ name: 'kafka-groups', nodes: 1, settings })
+  return { bootstrap: `127.0.0.1:${cluster.port(1)}`, stop: () => cluster[Symbol.asyncDispose]() }
 }
 
 const deployments = [

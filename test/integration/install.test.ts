@@ -23,7 +23,7 @@ const tarball = (name: string): string => `file:${tarballs.get(name)}`
 
 beforeAll(() => {
   work = mkdtempSync(join(tmpdir(), 'millrace-install-'))
-  tarballs = pack(join(work, 'tarballs'))
+  tarballs = pack()
 }, TIMEOUT_MS)
 
 afterAll(() => rmSync(work, { recursive: true, force: true }))

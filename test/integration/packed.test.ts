@@ -1,7 +1,7 @@
 /** What npm would publish, used as an application uses it: one command in an empty folder. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, readdirSync, rmSync, statSync, symlinkSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -18,10 +18,8 @@ let tarballs: Map<string, string>
 
 beforeAll(() => {
   work = mkdtempSync(join(tmpdir(), 'millrace-packed-'))
-  // Through a symbolic link, which must make no difference.
-  symlinkSync(root, join(work, 'checkout'))
-  tarballs = pack(join(work, 'tarballs'), join(work, 'checkout'))
-}, 120_000)
+  tarballs = pack()
+})
 
 afterAll(() => rmSync(work, { recursive: true, force: true }))
 

@@ -13,7 +13,7 @@ let tarballs: Map<string, string>
 
 beforeAll(() => {
   work = mkdtempSync(join(tmpdir(), 'millrace-testkit-'))
-  tarballs = pack(join(work, 'tarballs'))
+  tarballs = pack()
 }, TIMEOUT_MS)
 
 afterAll(() => rmSync(work, { recursive: true, force: true }))

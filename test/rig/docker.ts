@@ -126,10 +126,12 @@ export class DockerEngine implements AsyncDisposable {
     const base = chosen ?? (await this.#makeBase())
     if (typeof base !== 'string') return base.problem
     const build = ['build', '-f', join(root, 'docker/Dockerfile'), '--build-arg', `BASE_IMAGE=${base}`]
-    if (this.#own !== null) build.push('--network', 'host')
+    // Our own engine has no bridge, so downloads go through this machine's network.
+    const forDownloads = this.#own === null ? [] : ['--network', 'host']
     // A tag keeps its layers, so the next build can reuse them.
-    await this.docker(...build, '--target', 'build', '-t', BUILD_STAGE, root)
-    await this.docker(...build, '-t', tag, root)
+    await this.docker(...build, ...forDownloads, '--target', 'build', '-t', BUILD_STAGE, root)
+    // The last stage runs a broker on the default ports, which other tests may use on this machine.
+    await this.docker(...build, '--network', 'none', '-t', tag, root)
     await this.#removeOlder(tag)
     return { tag }
   }

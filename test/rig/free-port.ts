@@ -4,37 +4,60 @@
  * They are below the ephemeral range (32768 on Linux, 49152 elsewhere). An ephemeral port can be lost while its server
  * is briefly down, because a connection to it may get that very port as its own. On a shared machine, give each user a
  * range: TEST_PORTS=29000-29999.
+ *
+ * Each port is the first of a block. A process claims the block by listening on its last port, so no other process gets
+ * it while the server is starting or down. The claim ends with the process.
  */
 import { once } from 'node:events'
-import { createServer } from 'node:net'
+import { createServer, type Server } from 'node:net'
 
 const [FIRST = 10_000, LAST = 19_999] = process.env['TEST_PORTS']?.split('-').map(Number) ?? []
-const END = LAST + 1
-/** A cluster that is given one port takes those behind it for its other nodes. */
-const STEP = 20
+/**
+ * Three nodes of Kafka use ports up to 21 behind the first. The controllers of `millrace dev` are 100 behind it, which
+ * is an unused part of another block.
+ */
+const BLOCK_PORTS = 24
+const FIRST_BLOCK = Math.ceil(FIRST / BLOCK_PORTS)
+const BLOCKS = Math.floor((LAST + 1) / BLOCK_PORTS) - FIRST_BLOCK
+/** A process gives up its oldest claims, so that it leaves blocks for the others. */
+const CLAIMS_MAX = BLOCKS / 4
 
-/** Each process starts at a different port. It never returns a port twice, because the first user may not have bound it yet. */
-let next = FIRST + ((process.pid * 7 * STEP) % (END - FIRST))
+const claims: Server[] = []
+/** Each process starts at a different block. */
+let turn = process.pid * 7
 
 export async function freePort(): Promise<number> {
-  for (let tries = 0; tries < (END - FIRST) / STEP; tries += 1) {
-    const port = next
-    next = port + STEP < END ? port + STEP : FIRST
-    if (await isFree(port)) return port
+  for (let tries = 0; tries < BLOCKS; tries += 1) {
+    const port = (FIRST_BLOCK + (turn++ % BLOCKS)) * BLOCK_PORTS
+    const claim = await listen(port + BLOCK_PORTS - 1)
+    if (claim === null) continue
+    if (await isFree(port)) {
+      if (claims.length >= CLAIMS_MAX) claims.shift()!.close()
+      claims.push(claim.unref())
+      return port
+    }
+    claim.close()
   }
-  throw new Error(`no port from ${FIRST} to ${END} is free`)
+  throw new Error(`no port from ${FIRST} to ${LAST} is free; set TEST_PORTS to a wider range`)
 }
 
 /** Listens there, instead of connecting to what may be somebody else's server. */
 export async function isFree(port: number): Promise<boolean> {
-  const server = createServer().listen({ host: '127.0.0.1', port, exclusive: true })
-  try {
-    await once(server, 'listening')
-  } catch {
-    // Somebody listens there.
-    return false
-  }
+  const server = await listen(port)
+  if (server === null) return false
   server.close()
   await once(server, 'close')
   return true
+}
+
+/** @returns null if the port is taken */
+async function listen(port: number): Promise<Server | null> {
+  const server = createServer((socket) => socket.destroy())
+  try {
+    await once(server.listen({ host: '127.0.0.1', port, exclusive: true }), 'listening')
+    return server
+  } catch {
+    // Somebody listens there.
+    return null
+  }
 }

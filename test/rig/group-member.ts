@@ -1,9 +1,9 @@
 /** A member of a consumer group as a process of its own: any program that prints each value that it gets on a line. */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { homedir } from 'node:os'
-import { join } from 'node:path'
 import { existsSync } from 'node:fs'
+import { downloadKafka, kafkaJars, SHORT_RUN_JVM } from './java.ts'
+import { exclusively } from './shared-folder.ts'
 import { findGo, findKafkaPython, findTool } from './tool.ts'
 
 export interface GroupClient {
@@ -16,12 +16,6 @@ export interface GroupClient {
 
 const script = (name: string): string =>
   new URL(`../integration/group-members/${name}`, import.meta.url).pathname
-/** Where `scripts/kafka setup` puts them. */
-const kafkaJars = join(
-  process.env['KAFKA_JARS'] ??
-    join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'millrace/kafka'),
-  '4.2.0',
-)
 
 export const groupClients: readonly GroupClient[] = [
   {
@@ -62,9 +56,10 @@ export const groupClients: readonly GroupClient[] = [
 export function kafkaTool(mainClass: string, args: readonly string[]): string[] | null {
   const java = findTool('java', 'openjdk-17-jre-headless')
   if (java === null) return null
-  if (existsSync(kafkaJars)) return [java, '-Xmx256m', '-cp', `${kafkaJars}/*`, mainClass, ...args]
-  console.warn('NOT TESTED: Apache Kafka is missing (scripts/kafka setup)')
-  return null
+  const jars = kafkaJars('4.2')
+  if (!existsSync(jars) && findTool('mvn', 'maven') === null) return null
+  downloadKafka('4.2')
+  return [java, '-Xmx256m', ...SHORT_RUN_JVM, '-cp', `${jars}/*`, mainClass, ...args]
 }
 
 export class GroupMember implements AsyncDisposable {
@@ -116,7 +111,8 @@ export const kafkaGo: GroupClient = {
     const go = findGo()
     if (go === null) return null
     const program = new URL('../../.cache/kafka-go-member', import.meta.url).pathname
-    execFileSync(go, ['build', '-buildvcs=false', '-o', program, '.'], { cwd: script('kafka-go') })
+    const build = ['build', '-buildvcs=false', '-o', program, '.']
+    exclusively(program, () => execFileSync(go, build, { cwd: script('kafka-go') }))
     return [program, ...args]
   },
 }

@@ -3,15 +3,16 @@
  * loading them would distort the measurements.
  */
 import { execFileSync, type ExecFileSyncOptions, spawnSync } from 'node:child_process'
-import { existsSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from './broker-process.ts'
 import { refuseArguments } from './script-arguments.ts'
+import { buildOnce, exclusively } from './shared-folder.ts'
 
 const mains = new Map<string, string>()
 
 /**
- * Compiles and bundles, once, which takes seconds.
+ * Compiles and bundles if the sources have changed, which takes seconds.
  * @param commit default: what is in this checkout; of another one a clone is made and kept in `.cache`, which takes a minute
  * @returns path of the script for Node
  */
@@ -24,22 +25,26 @@ export function installedMain(commit?: string): string {
 
 /** @returns the folder of this checkout, or of another commit's clone, with its packages compiled */
 export function compiledCheckout(commit?: string): string {
-  installedMain(commit)
-  return commit === undefined ? root : cloneOf(commit)
+  const checkout = commit === undefined ? root : cloneOf(commit)
+  compile(checkout)
+  return checkout
+}
+
+function compile(checkout: string): void {
+  const tsc = join(checkout, 'node_modules/typescript/bin/tsc')
+  execFileSync(process.execPath, [tsc, '-b'], { cwd: checkout, stdio: 'inherit' })
 }
 
 function install(checkout: string): string {
-  const options = { cwd: checkout, stdio: 'inherit' } as const
-  execFileSync(process.execPath, [join(checkout, 'node_modules/typescript/bin/tsc'), '-b'], options)
-  // Build in a separate folder, then move the result to a fixed path: Node caches compiled code by path.
-  const stage = join(checkout, `.cache/installed-${process.pid}`)
+  // A fixed path, because Node caches compiled code by path.
   const installed = join(checkout, '.cache/installed')
-  // Older commits don't know the flag, which only saves time.
-  const flags = checkout === root ? ['--program'] : []
-  execFileSync(join(checkout, 'scripts/stage'), [stage, ...flags], options)
-  symlinkSync(join(checkout, 'packages/cli/node_modules'), join(stage, 'packages/cli/node_modules'))
-  rmSync(installed, { recursive: true, force: true })
-  renameSync(stage, installed)
+  buildOnce(installed, checkout, () => {
+    compile(checkout)
+    // Older commits don't know the flag, which only saves time.
+    const flags = checkout === root ? ['--program'] : []
+    execFileSync(join(checkout, 'scripts/stage'), [installed, ...flags], { cwd: checkout, stdio: 'inherit' })
+    symlinkSync(join(checkout, 'packages/cli/node_modules'), join(installed, 'packages/cli/node_modules'))
+  })
   return join(installed, 'packages/cli/dist/main.js')
 }
 
@@ -57,7 +62,11 @@ export function hashOf(commit: string): string {
 function cloneOf(commit: string): string {
   const hash = hashOf(commit)
   const clone = join(root, '.cache/baseline', hash)
-  if (existsSync(join(clone, 'node_modules'))) return clone
+  exclusively(clone, () => existsSync(join(clone, 'node_modules')) || makeClone(hash, clone))
+  return clone
+}
+
+function makeClone(hash: string, clone: string): void {
   rmSync(clone, { recursive: true, force: true })
   execFileSync('git', ['clone', '--quiet', '--shared', '--no-checkout', root, clone], { stdio: 'inherit' })
   const options: ExecFileSyncOptions = { cwd: clone, stdio: ['ignore', 'ignore', 'inherit'] }
@@ -66,5 +75,4 @@ function cloneOf(commit: string): string {
     packageManager: string
   }
   execFileSync('npx', ['-y', packageManager, 'install', '--frozen-lockfile'], options)
-  return clone
 }

@@ -1,15 +1,32 @@
 /** Packages of this checkout as npm would publish them, installed as users install them. */
 import { execFile, execFileSync } from 'node:child_process'
-import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { root } from './broker-process.ts'
+import { buildOnce } from './shared-folder.ts'
 
 export const run = promisify(execFile)
 export const bin = (name: string): string => join(root, 'node_modules/.bin', name)
 
-/** Package managers find the Node of this repository first: the system's may be older than what we need. */
-export const npmEnv = { ...process.env, PATH: `${join(process.execPath, '..')}:${process.env['PATH']}` }
+export const npmEnv = {
+  ...process.env,
+  // Package managers find the Node of this repository first: the system's may be older than what we need.
+  PATH: `${join(process.execPath, '..')}:${process.env['PATH']}`,
+  // No test reads the answers to these requests.
+  npm_config_audit: 'false',
+  npm_config_update_notifier: 'false',
+}
 
 const MANAGERS = {
   npm: ['npm', 'install'],
@@ -20,9 +37,22 @@ const MANAGERS = {
 export type Manager = keyof typeof MANAGERS
 export const managers = Object.keys(MANAGERS) as Manager[]
 
-/** @returns path of each tarball by the name of its package */
-export function pack(folder: string, checkout = root): Map<string, string> {
-  execFileSync(join(checkout, 'scripts/pack'), [folder], { stdio: 'ignore' })
+/**
+ * Packs if the sources have changed. All tests share the tarballs, and only read them.
+ * @returns path of each tarball by the name of its package
+ */
+export function pack(): Map<string, string> {
+  const folder = join(root, '.cache/tarballs')
+  buildOnce(folder, root, () => {
+    const work = mkdtempSync(join(tmpdir(), 'millrace-pack-'))
+    try {
+      // Through a symbolic link, which must make no difference.
+      symlinkSync(root, join(work, 'checkout'))
+      execFileSync(join(work, 'checkout/scripts/pack'), [folder], { stdio: 'pipe' })
+    } finally {
+      rmSync(work, { recursive: true })
+    }
+  })
   return new Map(readdirSync(folder).map((file) => [packageOf(file), join(folder, file)]))
 }
 

@@ -9,17 +9,18 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { root } from './broker-process.ts'
 import { freePort, isFree } from './free-port.ts'
+import { downloadKafka, type KafkaVersion } from './java.ts'
+import { bequeath } from './last-will.ts'
+import { isAlive } from './shared-folder.ts'
 
 const run = promisify(execFile)
 const script = join(root, 'scripts/kafka')
-/** What scripts/kafka knows. */
-type KafkaVersion = '2.8' | '3.9' | '4.2'
 
 /** For one-minute runs, the JVM's quick compiler is good enough. The optimizing one would use up the CPUs. */
 const SHORT_RUN_JVM = '-XX:TieredStopAtLevel=1'
 
 export interface KafkaClusterOptions {
-  /** Name of the data folder in this checkout's cache. */
+  /** Name of the data folder in this checkout's cache. The port is appended, so two clusters may have the same name. */
   readonly name: string
   /** For every node: key and value. */
   readonly settings: Readonly<Record<string, string | number | boolean>>
@@ -35,11 +36,14 @@ export class KafkaCluster implements AsyncDisposable {
   readonly #data: string
   readonly #port: number
   readonly #env: NodeJS.ProcessEnv
+  /** Without it, the nodes and their data go away when this process is gone. */
+  readonly #disinherit: () => void
 
   private constructor(data: string, port: number, env: NodeJS.ProcessEnv) {
     this.#data = data
     this.#port = port
     this.#env = env
+    this.#disinherit = bequeath(['sh', '-c', '"$0" down; rm -rf "$KAFKA_DATA"', script], env)
   }
 
   /** Resolves when every broker accepts connections. */
@@ -50,8 +54,9 @@ export class KafkaCluster implements AsyncDisposable {
     nodes = 3,
     version = '4.2',
   }: KafkaClusterOptions): Promise<KafkaCluster> {
-    const data = join(root, '.cache', name)
+    downloadKafka(version)
     const port = await lowPort([1, 2, 3].slice(0, nodes).flatMap((id) => [offsetOf(id), offsetOf(id) + 1]))
+    const data = join(root, '.cache', `${name}-${port}`)
     const lines = Object.entries(settings).map(([key, value]) => `${key}=${value}`)
     if (listeners.length > 0) {
       const advertised = [`PLAINTEXT://127.0.0.1:${port}`, ...listeners].join()
@@ -106,6 +111,7 @@ export class KafkaCluster implements AsyncDisposable {
     for (const name of ['node1', 'node2', 'node3', 'zookeeper'])
       if (existsSync(join(this.#data, name, 'pid'))) await this.#killProcess(name)
     rmSync(this.#data, { recursive: true, force: true })
+    this.#disinherit()
   }
 
   /** @param name of its folder */
@@ -120,16 +126,6 @@ export class KafkaCluster implements AsyncDisposable {
 
 function offsetOf(id: number): number {
   return 10 * (id - 1)
-}
-
-function isAlive(pid: number): boolean {
-  try {
-    process.kill(pid, 0)
-    return true
-  } catch {
-    // there is no such process any more, which is the answer
-    return false
-  }
 }
 
 /** @param offsets ports that must be free, counted from the one that is returned */

@@ -1,0 +1,8 @@
+/** Compiles before any test file starts. Otherwise one file would run modules that another is still writing. */
+import { execFileSync } from 'node:child_process'
+import { join } from 'node:path'
+import { root } from './broker-process.ts'
+
+export function setup(): void {
+  execFileSync(join(root, 'scripts/millrace'), ['--version'], { stdio: ['ignore', 'ignore', 'inherit'] })
+}

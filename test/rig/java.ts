@@ -1,0 +1,33 @@
+/** What all tests with Java share: options for short runs, and jars that Maven downloads once for each user. */
+import { execFileSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { join } from 'node:path'
+import { root } from './broker-process.ts'
+import { exclusively } from './shared-folder.ts'
+
+export const DOWNLOADS = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'millrace')
+/** The first compiler tier and the simplest collector use the least CPU in a run of a minute. */
+export const SHORT_RUN_JVM = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-XX:-UsePerfData']
+
+/** What scripts/kafka knows. */
+const RELEASES = { '2.8': '2.8.2', '3.9': '3.9.1', '4.2': '4.2.0' } as const
+export type KafkaVersion = keyof typeof RELEASES
+
+/** Runs `download` if there are no `jars` yet. Maven runs take turns, because two can damage its local repository. */
+export function downloadOnce(jars: string, download: (env: NodeJS.ProcessEnv) => void): void {
+  if (existsSync(jars)) return
+  const env = { MAVEN_OPTS: SHORT_RUN_JVM.join(' '), ...process.env }
+  exclusively(join(DOWNLOADS, 'maven'), () => existsSync(jars) || download(env))
+}
+
+/** Where `scripts/kafka setup` puts them. */
+export function kafkaJars(version: KafkaVersion): string {
+  return join(process.env['KAFKA_JARS'] ?? join(DOWNLOADS, 'kafka'), RELEASES[version])
+}
+
+export function downloadKafka(version: KafkaVersion): void {
+  downloadOnce(kafkaJars(version), (env) => {
+    execFileSync(join(root, 'scripts/kafka'), ['setup', '--version', version], { env, stdio: 'pipe' })
+  })
+}
