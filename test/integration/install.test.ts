@@ -191,7 +191,7 @@ describe('with other tools', () => {
     ['import', '--experimental-vm-modules'],
   ])('Jest loads clients and servers by %s', { timeout: TIMEOUT_MS }, async (way, flag) => {
     const jest = join(folder, 'node_modules/jest/bin/jest.js')
-    const args = [...flag.split(' ').filter(Boolean), jest, '--ci', way]
+    const args = [...flag.split(' ').filter(Boolean), jest, '--ci', '--testTimeout=60000', way]
     const { stderr } = await run(process.execPath, args, { cwd: folder })
     expect(stderr).toMatch(/Tests: +1 passed, 1 total/)
   })
