@@ -25,6 +25,11 @@ export class MessageJob extends Job<Treatment> {
     super(offset, key, bytes, kind)
     this.message = message
   }
+
+  /** A message from a retry topic may be for another run's handler, which takes fewer messages or only one. */
+  override get batchSize(): number {
+    return this.kind.route.settings.batchSize
+  }
 }
 
 /** @throws what the application's function throws */

@@ -37,6 +37,11 @@ export class Job<Kind extends object = object> {
     this.bytes = bytes
     this.kind = kind
   }
+
+  /** The most jobs of its kind in one task, if that is fewer than the scheduler's `batchSize`. */
+  get batchSize(): number {
+    return Infinity
+  }
 }
 
 /** A task that is being filled. */

@@ -36,7 +36,7 @@ export class Task<Work extends Job = Job> implements DueEntry {
     // An array literal has room for one job, whereas `push` makes room for 17.
     if (this.jobs.length === 0) this.jobs = [job]
     else this.jobs.push(job)
-    this.isFull = job.isAlone || this.jobs.length >= this.#jobsMax
+    this.isFull = job.isAlone || this.jobs.length >= this.#jobsMax || this.jobs.length >= job.batchSize
   }
 
   /** Goes on with the first half of `jobs`. The second half follows when the first is finished. */
