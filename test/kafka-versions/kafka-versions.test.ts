@@ -13,6 +13,7 @@ import {
   type BrokerVersion,
 } from './broker-under-test.ts'
 import { groups } from './groups.ts'
+import { handlers } from './handlers.ts'
 import { kafkajsGuide } from './kafkajs-guide.ts'
 import { oldSegments } from './old-segments.ts'
 import { producing } from './producing.ts'
@@ -45,6 +46,7 @@ describe.each(versions)('against %s', (version) => {
   // Newer ones can't write them any more.
   if (version === '2.8') describe('reading old segments', () => oldSegments(current))
   describe('groups', () => groups(current))
+  describe('handlers', () => handlers(current))
   describe('administering', () => administering(current))
   if (version !== '2.8') describe('docs/kafkajs.md', () => kafkajsGuide(current))
   const isThorough = asked !== undefined && version !== 'millrace'
