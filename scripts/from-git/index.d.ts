@@ -3087,6 +3087,8 @@ declare class Cluster {
   retrying<T>(what: string, scope: CallScope, attempt: (signal: AbortSignal) => Promise<T>): Promise<T>;
   /** Closes the connections that were opened for `lane`. */
   closeLane(lane: string): void;
+  /** Closes each connection once its requests are answered. A later call connects again. */
+  disconnect(): void;
   /** Closes all connections; requests in flight reject. */
   close(): void;
 }
@@ -5148,6 +5150,8 @@ interface WorkStart {
   readonly note: string;
   /** The group's offset; −1 if it has none. */
   readonly storedOffset: number;
+  /** Whether the partition starts at its end, which the reader has yet to look up. */
+  readonly startsAtEnd: boolean;
   /** Aborts when the member no longer has the partition. */
   readonly lost: AbortSignal;
 }
@@ -5484,14 +5488,17 @@ declare class RunWork implements GroupWork {
   onBatch(batch: OpenBatch<unknown, unknown>): void;
   /** Resolves when the run should take the next batch; null if it should now. */
   room(): Promise<void> | null;
+  /** Resolves when no partition still has to look up the end at which it starts; null if none has to. */
+  endsFound(): Promise<void> | null;
   /** Ends the run at a record that can't be read, once the partition's earlier messages are finished and committed. */
   stopAfterBacklog(error: Error & {
     readonly offset?: number;
   }): Promise<void>;
   setPaused(isPaused: boolean): void;
+  outsideScheduler(change: () => void): void;
   attach(member: MemberDriver): void;
   readsFromBeginning(topic: string): boolean;
-  onStart(cursor: PartitionCursor, { note, storedOffset, lost }: WorkStart): void;
+  onStart(cursor: PartitionCursor, { note, storedOffset, startsAtEnd, lost }: WorkStart): void;
   onStep(mayDeliver: boolean): void;
   onDrop(cursor: PartitionCursor): void;
   progress(cursor: PartitionCursor): WorkProgress;
@@ -5552,7 +5559,8 @@ export declare class Run implements AsyncDisposable {
   constructor(plan: RunPlan);
   /**
    * Resolves when the retry and dead-letter topics exist, and the member has its first partitions, or when the run is closed
-   * before that. Rejects like `done` if the start fails; `done` then needs no handler of its own.
+   * before that. With `from: 'end'`, those partitions then miss no later message. Rejects like `done` if the start fails;
+   * `done` then needs no handler of its own.
    */
   get ready(): Promise<void>;
   /** The run's state, for a health check. Sends no request, and can be sent as JSON. */
@@ -5569,6 +5577,8 @@ export declare class Run implements AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void>;
   /** @internal Whether the caller runs in one of the member's callbacks, for which a close has to wait. */
   static isInCallback(run: Run): boolean;
+  /** @internal For tests: whether the run holds no job and no order key. */
+  static isAtRest(run: Run): boolean;
   /** @internal Closes the run, and waits for its end even in a callback. */
   static end(run: Run): Promise<void>;
 }
@@ -6219,6 +6229,8 @@ interface Requester {
   readonly remote: Endpoint;
   /** As in Kafka's ACLs. */
   readonly principal: string;
+  /** The client library's name, from its ApiVersions request (KIP-511). Empty or missing: it gave none. */
+  readonly clientSoftwareName?: string;
 }
 interface RequestContext {
   readonly requester: Requester;
