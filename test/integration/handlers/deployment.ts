@@ -13,10 +13,10 @@ export const WAIT = { timeout: 90_000, interval: 25 }
 const SETTINGS = { 'offsets.topic.num.partitions': 2, 'group.initial.rebalance.delay.ms': 0 }
 const GUEST = { username: 'guest', password: 'guest-password' }
 
-/** A user who may do only what `allow` has granted. */
+/** A login that may do only what `allow` has granted. */
 interface Guest {
   readonly login: ClientOptions
-  /** Grants an operation on all topics and groups whose names begin with these prefixes. */
+  /** Grants an operation on all topics and groups with these prefixes. */
   allow(operation: 'Read' | 'Write', prefixes: { topics: string[]; groups?: string[] }): Promise<unknown>
 }
 

@@ -5,7 +5,7 @@ import { type Deployment, WAIT } from './deployment.ts'
 import { DEAD_AT_ONCE, refuseBad } from './failures.ts'
 
 export function permissions(current: () => Deployment): void {
-  /** Creates the topic, whose second message fails. */
+  /** Creates the topic. Its second message fails. */
   async function guestOf(name: string): Promise<Consumer> {
     await current().create(name, ['good', 'bad', 'good'])
     return current().consumer(name, current().guest!.login)

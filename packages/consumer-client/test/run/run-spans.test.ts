@@ -1,18 +1,9 @@
 /** The spans of a run, as OpenTelemetry's own SDK exports them. */
-import * as api from '@opentelemetry/api'
-import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-node'
-import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
+import { recordSpans } from '../../../../test/rig/recorded-spans.ts'
 import { inSimulation, orders, range } from './run-rig.ts'
 
-const exporter = new InMemorySpanExporter()
-const provider = new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] })
-
-beforeAll(() => provider.register())
-beforeEach(() => exporter.reset())
-afterAll(async () => {
-  await provider.shutdown()
-  for (const part of [api.trace, api.context, api.propagation]) part.disable()
-})
+const { api, exporter } = recordSpans()
 
 /** The span of the sender of an order. */
 const senderOf = (order) => ({ traceId: `${order + 1}`.repeat(32), spanId: `${order + 1}`.repeat(16) })

@@ -1,4 +1,4 @@
-/** Runs of topics whose schema answers asynchronously. It turns 7 into `#7`, and refuses 13. */
+/** Runs of topics with an asynchronous schema. It turns 7 into `#7`, and refuses 13. */
 import { json, string, topic } from '@millrace/consumer-client'
 import { expect, it } from 'vitest'
 import { numberSchema } from '../../../client/test/serde/number-schema.ts'
