@@ -16,6 +16,7 @@ const systems = [
   'test/integration/empty-batches.test.ts',
   'test/integration/consumer-group.test.ts',
   'test/integration/dashboard.test.ts',
+  'test/integration/dashboard-actions.test.ts',
   'test/integration/group-chaos.test.ts',
   'test/integration/groups.test.ts',
   'test/integration/handlers.test.ts',

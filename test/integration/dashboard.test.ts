@@ -99,7 +99,8 @@ describe.skipIf(browser === null)('the dashboard', () => {
   it('sends a record again as it is, and edited', async () => {
     const { page, failures } = await open('/?topic=flights&record=0-0')
     await page.getByRole('button', { name: 'Send again' }).click()
-    await page.getByText('Sent: partition 0, offset 1').waitFor()
+    await page.getByRole('dialog').getByRole('button', { name: 'Send' }).click()
+    await page.locator('.notice').getByText('Sent to flights: partition 0, offset 1').waitFor()
     await page.getByRole('button', { name: 'Edit and send' }).click()
     await page.getByLabel('Value', { exact: true }).fill('edited')
     await page.getByRole('button', { name: 'Send', exact: true }).click()
@@ -134,14 +135,17 @@ describe.skipIf(browser === null)('the dashboard', () => {
     await once(site, 'listening')
     await using admin = new Admin({ bootstrap })
     await admin.createTopics([{ name: 'guarded', partitions: 1 }])
-    const url = `${served.url}/dashboard/record?topic=guarded&partition=0&offset=0`
     const headers = { 'x-millrace-dashboard': '1' }
-    const body = JSON.stringify({ topic: 'guarded', partition: 0, key: null, value: 'a', headers: [] })
+    const body = JSON.stringify({ topic: 'guarded', partition: 0, offset: 0, value: 'a' })
     const post = { method: 'POST', headers, body }
     const statusesFrom = async (address: string): Promise<unknown[]> => {
       await using page = (await openPage(browser as Browser, address)).page
       const statuses: unknown[] = []
-      for (const init of [post, { headers }, { ...post, mode: 'no-cors' as const }])
+      for (const [path, init] of [
+        ['actions/send-record', post],
+        ['read-record', post],
+        ['actions/send-record', { ...post, mode: 'no-cors' }],
+      ] as const)
         statuses.push(
           await page.evaluate(
             (asked) =>
@@ -149,7 +153,7 @@ describe.skipIf(browser === null)('the dashboard', () => {
                 ({ status }) => status,
                 () => 'blocked',
               ),
-            { url, init },
+            { url: `${served.url}/dashboard/${path}`, init },
           ),
         )
       return statuses

@@ -14,13 +14,14 @@ import {
   HttpRoutes,
 } from '@millrace/base/node/http-routes'
 import { parseBootstrap, formatEndpoint } from '@millrace/client'
-import { Clients, RECORD_BYTES_MAX } from './clients.ts'
+import { actionRoutes } from './actions/action-table.ts'
+import { Clients } from './clients.ts'
 import { answerJson } from './http/answer.ts'
 import { LineStream } from './http/line-stream.ts'
-import { parseJsonBody, requirePage } from './http/page-request.ts'
+import { parseJsonBody, REQUEST_BYTES_MAX, requirePage } from './http/page-request.ts'
 import { pageFiles } from './page-files.ts'
+import { questionRoutes } from './questions.ts'
 import { parseFilter } from './records/filter.ts'
-import { parseSendRequest, readRecord, sendRecord } from './records/one-record.ts'
 import { parseSearchRequest } from './records/search-request.ts'
 import { search } from './records/search.ts'
 import { ClusterWatch } from './watch/cluster-watch.ts'
@@ -28,7 +29,7 @@ import { ClusterWatch } from './watch/cluster-watch.ts'
 export interface DashboardOptions {
   /** Bootstrap brokers, as `host:port,host:port`. */
   readonly bootstrap: string | readonly string[]
-  /** Whether sending records is forbidden. Default false. */
+  /** Whether all actions are forbidden, such as sending a record or deleting a topic. Default false. */
   readonly readOnly?: boolean | undefined
 }
 
@@ -41,10 +42,6 @@ export interface Dashboard {
   /** Closes open streams and the cluster clients. */
   close(): Promise<void>
 }
-
-/** Base64 makes a record a third larger, and JSON adds some more. */
-const BODY_BYTES_MAX = 2 * RECORD_BYTES_MAX
-const QUESTION_BYTES_MAX = 1024 * 1024
 
 /**
  * The server must check that the sender is allowed at all, for example by the `Host` header. The dashboard itself only
@@ -100,17 +97,15 @@ class ClusterDashboard implements Dashboard {
       {
         methods: ['POST'],
         path: '/dashboard/search',
-        bodyBytesMax: QUESTION_BYTES_MAX,
+        bodyBytesMax: REQUEST_BYTES_MAX,
         answer: (call, body) => this.#search(call, body),
       },
-      { methods: ['GET'], path: '/dashboard/record', answer: (call) => this.#readRecord(call) },
-      {
-        methods: ['POST'],
-        path: '/dashboard/record',
-        bodyBytesMax: BODY_BYTES_MAX,
-        check: () => this.#requireWritable(),
-        answer: (call, body) => this.#sendRecord(call, body),
-      },
+      ...questionRoutes(this.#clients),
+      ...actionRoutes({
+        clients: this.#clients,
+        isReadOnly: this.#isReadOnly,
+        onDone: (text) => this.#watch.showAction(text),
+      }),
     ]
     return routes.map((route) => ({
       ...route,
@@ -144,24 +139,6 @@ class ClusterDashboard implements Dashboard {
       throw new HttpError(400, (error as Error).message)
     }
     await search(this.#clients, asked, this.#open(response))
-  }
-
-  async #readRecord({ request, response }: HttpCall): Promise<void> {
-    const query = new URL(request.url ?? '', 'http://localhost').searchParams
-    const [partition, offset] = [Number(query.get('partition')), Number(query.get('offset'))]
-    if (!Number.isSafeInteger(partition) || !Number.isSafeInteger(offset) || partition < 0 || offset < 0)
-      throw new HttpError(400, 'partition and offset must be numbers')
-    const place = { topic: query.get('topic') ?? '', partition, offset }
-    answerJson(response, 200, await readRecord(this.#clients.consumer, place))
-  }
-
-  #requireWritable(): void {
-    if (this.#isReadOnly) throw new HttpError(403, 'this dashboard is read-only: nothing can be sent from it')
-  }
-
-  async #sendRecord({ response }: HttpCall, body: Buffer): Promise<void> {
-    const record = parseSendRequest(parseJsonBody(body))
-    answerJson(response, 200, await sendRecord(this.#clients.admin, this.#clients.producer, record))
   }
 
   #open(response: ServerResponse): LineStream {

@@ -46,6 +46,8 @@ button:hover { border-color: var(--accent); color: var(--accent); }
 button.quiet { border-color: transparent; background: none; color: var(--soft); padding: 3px 8px; }
 button.quiet:hover { color: var(--accent); }
 button.main { background: var(--accent); border-color: var(--accent); color: var(--card); }
+button.main.harmful { background: var(--bad); border-color: var(--bad); }
+button[aria-disabled='true'] { opacity: 0.45; cursor: default; }
 ::placeholder { color: var(--soft); opacity: 1; }
 
 main { max-width: 1080px; margin: 0 auto; padding: 28px 24px 64px; }
@@ -70,8 +72,9 @@ section > header > input { margin-left: auto; width: 220px; }
 .throughput { margin-top: 4px; color: var(--soft); }
 .throughput strong { color: var(--ink); font-weight: 600; }
 .problems { margin-top: 10px; display: grid; grid-template-columns: minmax(0, 1fr); gap: 14px; max-width: 74ch; }
-.problems .waiting { margin-top: 4px; color: var(--accent); }
-.problems .waiting a { text-decoration: underline; }
+.problems .waiting { margin-top: 6px; display: flex; flex-wrap: wrap; align-items: center; gap: 4px 12px; }
+.problems .waiting button, .group .actions button { padding: 2px 10px; font-size: 13px; }
+.problems .waiting a { color: var(--accent); text-decoration: underline; }
 .verdict .others { margin-top: 14px; }
 .problems li + li { margin-left: 40px; padding-top: 14px; border-top: 1px solid var(--line); }
 .problems .what { font-weight: 600; margin-bottom: 2px; }
@@ -193,6 +196,45 @@ summary { cursor: pointer; color: var(--soft); }
 .draft .field > input, .draft textarea { font: 13px/1.5 var(--mono); width: 100%; resize: vertical; }
 .draft .null { padding-top: 5px; color: var(--soft); }
 .draft .header { display: flex; gap: 8px; margin: 0 0 8px 70px; align-items: center; }
+.tools { margin: -8px 0 8px -9px; gap: 0; font-size: 13px; }
+.group .actions { margin: 0 8px 6px 26px; font-size: 13px; }
+.empty { display: grid; justify-items: center; gap: 12px; padding: 32px 16px; color: var(--soft); border: 1px dashed var(--line); border-radius: 10px; }
+.record dt button.quiet { margin-left: 4px; padding-block: 0; }
+.record dd pre.hex { white-space: pre; overflow-x: auto; }
+button.fold { padding: 0 4px; border: 0; border-radius: 4px; background: var(--sunk); color: var(--soft); }
+button.fold:hover { color: var(--accent); }
+button.fold:focus-visible { outline-offset: -2px; }
+
+dialog {
+  width: min(640px, 100vw - 24px); max-width: none; max-height: none; margin: 8vh auto auto; padding: 0;
+  color: inherit; background: var(--card); border: 1px solid var(--line); border-radius: 12px; overflow-wrap: anywhere;
+}
+dialog::backdrop { background: light-dark(#1b1c1e55, #000000a0); }
+dialog form { display: flex; flex-direction: column; gap: 12px; max-height: 84dvh; padding: 20px; overflow-y: auto; }
+dialog h2 { font-size: 17px; }
+dialog h2:focus-visible { outline: none; }
+dialog .body { display: grid; grid-template-columns: minmax(0, 1fr); gap: 12px; margin: -4px; padding: 4px; min-height: 48px; overflow-y: auto; }
+dialog footer { display: flex; justify-content: end; gap: 8px; margin-top: 4px; }
+dialog .same { color: var(--soft); font-size: 12.5px; }
+dialog .command { margin-top: 4px; }
+dialog .command code { flex: 1; max-height: 86px; white-space: pre-wrap; color: var(--ink); }
+dialog p .named { font-weight: 600; }
+.labelled { display: grid; gap: 4px; min-width: 0; align-content: end; }
+.labelled > span { color: var(--soft); font-size: 13px; }
+.labelled + .note, .labelled + .refusal { margin-top: -6px; font-size: 12.5px; }
+.pair { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 190px), 1fr)); gap: 12px 8px; }
+.caution { padding: 8px 12px; border-radius: 6px; background: color-mix(in srgb, var(--warning) 13%, var(--card)); }
+.refusal { color: var(--bad); }
+.record-line { font: 12.5px/1.5 var(--mono); max-height: 72px; padding: 6px 10px; border: 1px solid var(--line); border-radius: 6px; overflow: auto; }
+.plan { width: 100%; font-size: 13px; }
+.plan th { text-align: left; font-weight: 500; color: var(--soft); white-space: nowrap; }
+.plan th, .plan td { padding: 4px 10px 4px 0; border-bottom: 1px solid var(--line); vertical-align: top; }
+.configs li { display: grid; grid-template-columns: minmax(0, 1fr) 170px 132px; gap: 2px 10px; align-items: center; padding: 3px 0; font-size: 13px; }
+.configs .own label { font-weight: 650; }
+.configs input { font: 12.5px/1.5 var(--mono); padding: 3px 8px; }
+.configs input[readonly] { border-color: transparent; }
+.configs .note { font-size: 12.5px; }
+.configs button.quiet { color: var(--accent); padding-block: 0; }
 
 .notice { position: fixed; left: 50%; bottom: 24px; translate: -50% 0; background: var(--ink); color: var(--paper); border-radius: 8px; padding: 8px 16px; max-width: min(90vw, 560px); }
 .notice:empty { visibility: hidden; }
@@ -229,7 +271,15 @@ summary { cursor: pointer; color: var(--soft); }
   .brokers .legend { gap: 8px; }
   .draft .field { grid-template-columns: minmax(0, 1fr) auto; gap: 4px; }
   .draft .field > :nth-child(2) { grid-row: 2; grid-column: 1 / -1; }
-  .draft .header { margin-left: 0; }
+  .draft .header, .group .actions { margin-left: 0; }
+  .record { padding-inline: 12px; }
+  .record dd pre.hex { font-size: 12px; }
+  section > header:has(input) { flex-wrap: wrap; gap: 8px; }
+  section > header > input { flex: 1 1 160px; }
+  dialog { margin-top: 12px; }
+  dialog form { padding: 16px; max-height: calc(100dvh - 26px); }
+  .configs li { grid-template-columns: minmax(0, 1fr) 124px; padding: 5px 0; }
+  .configs label { grid-column: 1 / -1; }
 }
 @media (prefers-reduced-motion: no-preference) { .meter { transition: background-size 0.15s linear; } }
 `

@@ -41,6 +41,20 @@ export class ClusterStore {
     return Date.now() + this.#aheadMs
   }
 
+  /** Where commands connect. */
+  get addresses(): readonly string[] {
+    return this.cluster?.addresses ?? []
+  }
+
+  /** Whether to offer actions. The server decides whether they run. */
+  get canAct(): boolean {
+    return this.cluster?.isReadOnly === false
+  }
+
+  canChange(topic: string): boolean {
+    return this.canAct && this.topics.get(topicKey(topic))?.isInternal === false
+  }
+
   start(): void {
     document.addEventListener('visibilitychange', () => {
       clearTimeout(this.#hiding)

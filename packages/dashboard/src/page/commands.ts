@@ -1,17 +1,63 @@
 /** Lines to paste: into a terminal, or into a program. Pure. */
+import type { PlanQuestion } from '../shared/action-view.ts'
 import { plainText } from '../shared/plain-text.ts'
-import type { RecordView } from '../shared/record-view.ts'
+import type { SendRequest } from '../shared/record-view.ts'
 import { shellWord } from '../shared/shell-word.ts'
 
+/** Null: the option is left out. True: it takes no value. A list repeats it. */
+type OptionValue = string | number | true | null | readonly string[]
+
+interface LineRecord extends Omit<SendRequest, 'topic'> {
+  readonly timestamp?: number
+}
+
+/** A `millrace` command about one topic or group. */
+export function millrace(
+  command: string,
+  name: string,
+  options: Readonly<Record<string, OptionValue>>,
+  addresses: readonly string[],
+): string {
+  const flags = Object.entries({ ...options, bootstrap: addresses.join(',') }).flatMap(([option, given]) =>
+    [given as OptionValue].flat().flatMap((value) => {
+      if (value === null) return []
+      if (value === true) return [`--${option}`]
+      return [`--${option}${String(value).startsWith('-') ? '=' : ' '}${shellWord(String(value))}`]
+    }),
+  )
+  // A name that begins with a dash would be read as an option.
+  const words = name.startsWith('-') ? [...flags, '--', shellWord(name)] : [shellWord(name), ...flags]
+  return ['millrace', command, ...words].join(' ')
+}
+
 /** An object in one line, as `millrace produce --json` takes it and `consume --output json` prints it. */
-export function recordJson({ partition, timestamp, key, value, headers }: RecordView): string {
-  const fields = { partition, ...(timestamp < 0 ? {} : { timestamp }), key, value, headers }
+export function recordJson({ partition, timestamp = -1, key, value, headers }: LineRecord): string {
+  const fields = {
+    partition: partition ?? undefined,
+    ...(timestamp < 0 ? {} : { timestamp }),
+    key,
+    value,
+    headers,
+  }
   // Escaping does not change the value: JSON allows an escape for any character.
   return plainText(JSON.stringify(fields))
 }
 
-export function sendCommand(topic: string, record: RecordView, addresses: readonly string[]): string {
-  return `printf '%s\\n' ${shellWord(recordJson(record))} | millrace produce ${shellWord(topic)} --json --bootstrap ${addresses.join(',')}`
+export function sendCommand(topic: string, record: LineRecord, addresses: readonly string[]): string {
+  return `printf '%s\\n' ${shellWord(recordJson(record))} | ${millrace('produce', topic, { json: true }, addresses)}`
+}
+
+export function resetCommand(
+  { group, topic, partition, to }: PlanQuestion,
+  addresses: readonly string[],
+): string {
+  const position = 'offset' in to ? to.offset : to.kind === 'time' ? new Date(to.time).toISOString() : to.kind
+  const options = {
+    topic: partition === null ? topic : `${topic}:${partition}`,
+    to: position,
+    execute: true,
+  } as const
+  return millrace('group reset-offsets', group, options, addresses)
 }
 
 export interface Recipe {

@@ -5,7 +5,7 @@ import type { PageContext } from './page-context.ts'
 const LAYERS: readonly { shown(context: PageContext): string | null; readonly target: string }[] = [
   { shown: ({ place }) => place.topic, target: '#records' },
   { shown: ({ place: { record } }) => record && `${record.partition}-${record.offset}`, target: '#record' },
-  { shown: ({ draft }) => draft && 'draft', target: '.draft :is(input, textarea):enabled' },
+  { shown: ({ draft }) => draft && 'draft', target: '.draft :is(input, textarea)' },
 ]
 
 export class Focus {
@@ -28,11 +28,12 @@ export class Focus {
       // focus.
       const opener = this.#openers[changed]
       if (opener instanceof HTMLElement && opener.isConnected) opener.focus()
-      else if (changed > 0) focusLayer(changed - 1)
+      else focusLayer(shown.findLastIndex((each) => each !== null))
     }
   }
 }
 
+/** @param depth −1: the page itself */
 function focusLayer(depth: number): void {
-  document.querySelector<HTMLElement>(LAYERS[depth]!.target)?.focus()
+  document.querySelector<HTMLElement>(LAYERS[depth]?.target ?? 'h1')?.focus()
 }

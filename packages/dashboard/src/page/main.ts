@@ -1,5 +1,6 @@
 /** The page's entry point: navigation, state and rendering. */
 import { ClusterStore, HIDDEN_MS } from './cluster-store.ts'
+import { act, type Dialog, OpenDialog, sentenceOf } from './dialog.ts'
 import { h, render } from './element.ts'
 import { Focus } from './focus.ts'
 import type { Draft, PageContext } from './page-context.ts'
@@ -11,16 +12,17 @@ import { topics } from './parts/topics.ts'
 import { verdict } from './parts/verdict.ts'
 import { OVERVIEW, parsePlace, type Place, placeAddress } from './place.ts'
 import { RecordSearch } from './record-search.ts'
-import type { RecordView, SearchRequest, SendAnswer } from '../shared/record-view.ts'
+import type { RecordView, SearchRequest } from '../shared/record-view.ts'
 import { ask } from './server.ts'
 
 /** Wait this long after typing, or each letter of a filter would start a new search. */
 const TYPING_MS = 300
 const NOTICE_MS = 2500
+const NOTICE_MS_PER_CHARACTER = 50
 
 /** The callbacks are arrow function fields, because the page's parts destructure them. */
 class Page implements PageContext {
-  readonly store = new ClusterStore(() => this.#draw())
+  readonly store = new ClusterStore(() => this.draw())
   place: Place = parsePlace(location.search)
   search: RecordSearch | null = null
   record: RecordView | string | null = null
@@ -28,6 +30,8 @@ class Page implements PageContext {
   notice: string | null = null
   readonly #root = document.getElementById('page')!
   readonly #focus = new Focus()
+  #dialog: OpenDialog | null = null
+  #isSending = false
   #isDrawing = false
   #typing = 0
   #hiding = 0
@@ -35,7 +39,10 @@ class Page implements PageContext {
   #noticing = 0
 
   start(): void {
-    addEventListener('popstate', () => this.#arrive(parsePlace(location.search)))
+    addEventListener('popstate', () => {
+      this.#dialog?.close()
+      this.#arrive(parsePlace(location.search))
+    })
     addEventListener('keydown', (event) => this.#onKey(event))
     document.addEventListener('visibilitychange', () => this.#onVisibility())
     this.store.start()
@@ -52,26 +59,59 @@ class Page implements PageContext {
 
   readonly edit = (draft: Draft | null): void => {
     this.draft = draft
-    this.#draw()
+    this.draw()
   }
 
   readonly copy = (text: string, what: string): void => {
-    if (!isSecureContext) return this.#tell('Browsers allow copying only on localhost or over HTTPS')
+    if (!isSecureContext) return this.tell('Browsers allow copying only on localhost or over HTTPS')
     navigator.clipboard.writeText(text).then(
-      () => this.#tell(what === 'Copy' ? 'Copied' : what.replace('Copy', 'Copied')),
-      () => this.#tell('The browser did not allow copying'),
+      () => this.tell(what === 'Copy' ? 'Copied' : what.replace('Copy', 'Copied')),
+      () => this.tell('The browser did not allow copying'),
     )
   }
 
   readonly send = (record: Draft): void => {
-    const { topic } = this.place
-    ask<SendAnswer>('/dashboard/record', { topic, ...record }).then(
-      ({ partition, offset }) => {
-        this.draft = null
-        this.#tell(`Sent: partition ${partition}, offset ${offset}`)
+    if (this.#isSending) return
+    this.#isSending = true
+    act('send-record', { topic: this.place.topic ?? '', ...record })
+      .then(
+        (text) => {
+          this.draft = null
+          this.tell(text)
+        },
+        (error: unknown) => this.tell(`Not sent: ${sentenceOf(error)}`),
+      )
+      .finally(() => (this.#isSending = false))
+  }
+
+  readonly open = (dialog: Dialog): void => {
+    this.#dialog ??= new OpenDialog(this, dialog, () => {
+      this.#dialog = null
+      this.draw()
+    })
+    this.draw()
+  }
+
+  readonly tell = (notice: string): void => {
+    this.notice = notice
+    clearTimeout(this.#noticing)
+    this.#noticing = setTimeout(
+      () => {
+        this.notice = null
+        this.draw()
       },
-      (error: unknown) => this.#tell(`Not sent: ${(error as Error).message}`),
+      NOTICE_MS + notice.length * NOTICE_MS_PER_CHARACTER,
     )
+    this.draw()
+  }
+
+  readonly draw = (): void => {
+    if (this.#isDrawing) return
+    this.#isDrawing = true
+    requestAnimationFrame(() => {
+      this.#isDrawing = false
+      this.#focus.follow(this, () => this.#render())
+    })
   }
 
   #arrive(place: Place, isFirst = false): void {
@@ -84,15 +124,15 @@ class Page implements PageContext {
       else this.#search()
     }
     if (isFirst || recordOf(before) !== recordOf(place)) this.#readRecord()
-    this.#draw()
+    this.draw()
   }
 
   #search(): void {
     const { topic, partition, from, filter } = this.place
     this.search?.close()
     const request: SearchRequest = { topic: topic ?? '', partition, from, filter, positions: null }
-    this.search = topic === null ? null : new RecordSearch(request, () => this.#draw())
-    this.#draw()
+    this.search = topic === null ? null : new RecordSearch(request, () => this.draw())
+    this.draw()
   }
 
   /** Stops following live records while the tab is hidden. An unfinished search continues. */
@@ -109,17 +149,17 @@ class Page implements PageContext {
     this.record = this.draft = null
     if (topic === null || record === null) return
     const asked = recordOf(this.place)
-    const query = new URLSearchParams({ topic, partition: `${record.partition}`, offset: `${record.offset}` })
-    void ask<RecordView>(`/dashboard/record?${query}`)
+    void ask<RecordView>('/dashboard/read-record', { topic, ...record })
       .catch((error: unknown) => (error as Error).message)
       .then((answer) => {
         if (recordOf(this.place) !== asked) return
         this.record = answer
-        this.#draw()
+        this.draw()
       })
   }
 
   #onKey(event: KeyboardEvent): void {
+    if (this.#dialog !== null) return
     const isTyping = (event.target as HTMLElement).matches('input, textarea, select')
     if (event.key === 'Escape' && this.draft !== null) this.edit(null)
     else if (event.key === 'Escape' && this.place.record !== null) this.go({ record: null })
@@ -130,26 +170,6 @@ class Page implements PageContext {
         .querySelector<HTMLElement>(this.place.topic === null ? 'input[type=search]' : 'input.filter')
         ?.focus()
     }
-  }
-
-  #tell(notice: string): void {
-    this.notice = notice
-    clearTimeout(this.#noticing)
-    this.#noticing = setTimeout(() => {
-      this.notice = null
-      this.#draw()
-    }, NOTICE_MS)
-    this.#draw()
-  }
-
-  /** Schedules one render for all changes before the next frame. */
-  #draw(): void {
-    if (this.#isDrawing) return
-    this.#isDrawing = true
-    requestAnimationFrame(() => {
-      this.#isDrawing = false
-      this.#focus.follow(this, () => this.#render())
-    })
   }
 
   #render(): void {
@@ -164,7 +184,7 @@ class Page implements PageContext {
         h(
           'div',
           { class: 'overview' },
-          h('h1', { class: 'unseen' }, 'Millrace'),
+          h('h1', { class: 'unseen', tabindex: -1 }, 'Millrace'),
           verdict(this),
           isEmpty && connect(this, true),
           !isEmpty && topics(this),
@@ -175,7 +195,9 @@ class Page implements PageContext {
         topic !== null && records(this, topic),
       ),
       h('p', { class: 'notice', role: 'status' }, this.notice),
+      this.#dialog?.describe() ?? null,
     )
+    this.#dialog?.show(this.#root)
   }
 }
 

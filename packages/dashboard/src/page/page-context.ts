@@ -1,10 +1,14 @@
 /** The state and actions that every part of the page can use. */
 import type { ClusterStore } from './cluster-store.ts'
+import type { Dialog } from './dialog.ts'
 import type { Description } from './element.ts'
 import { h } from './element.ts'
 import { type Place, placeAddress } from './place.ts'
 import type { RecordSearch } from './record-search.ts'
 import type { RecordView, SendRequest } from '../shared/record-view.ts'
+
+/** A command can hold a whole record. Its button copies all of it. */
+const COMMAND_CHARACTERS = 1000
 
 /** A record that is being edited before it is sent. */
 export type Draft = Omit<SendRequest, 'topic'>
@@ -15,6 +19,7 @@ export interface PageContext {
   readonly search: RecordSearch | null
   /** The open record: null while it loads, or a string if it could not be read. */
   readonly record: RecordView | string | null
+  /** An edited copy of the open record, or a new record if none is open. */
   readonly draft: Draft | null
   /** A short-lived message about the last action. */
   readonly notice: string | null
@@ -23,6 +28,10 @@ export interface PageContext {
   edit(draft: Draft | null): void
   copy(text: string, what: string): void
   send(record: Draft): void
+  open(dialog: Dialog): void
+  tell(notice: string): void
+  /** Schedules one render for all changes before the next frame. */
+  draw(): void
 }
 
 /** A real link, so that it can also be opened in another tab. */
@@ -40,6 +49,16 @@ export function link(
   return h('a', { href: placeAddress({ ...place, ...change }), onclick, ...properties }, ...children)
 }
 
-export function copyButton(context: PageContext, text: string, label = 'Copy'): Description {
-  return h('button', { type: 'button', class: 'quiet', onclick: () => context.copy(text, label) }, label)
+export function button(label: string, onclick: () => void, className = ''): Description {
+  return h('button', { key: label, type: 'button', class: className, onclick }, label)
+}
+
+/** @param text a function, if the text is expensive to make */
+export function copyButton(context: PageContext, text: string | (() => string), label = 'Copy'): Description {
+  return button(label, () => context.copy(typeof text === 'string' ? text : text(), label), 'quiet')
+}
+
+export function commandLine(context: PageContext, command: string): Description {
+  const shown = command.length > COMMAND_CHARACTERS ? `${command.slice(0, COMMAND_CHARACTERS)}…` : command
+  return h('p', { class: 'command' }, h('code', null, shown), copyButton(context, command))
 }

@@ -28,6 +28,11 @@ export const OVERVIEW: Place = {
   showsInternal: false,
 }
 
+/** The change that opens a topic afresh, or closes it. */
+export function topicPlace(topic: string | null): Partial<Place> {
+  return { topic, record: null, filter: '', partition: null, from: { kind: 'newest' } }
+}
+
 export function parsePlace(search: string): Place {
   const query = new URLSearchParams(search)
   const partition = query.get('partition')

@@ -47,7 +47,7 @@ export interface ProblemView {
   readonly command: string | null
   readonly topic: string | null
   /** The record of `topic` at which a group is stuck. */
-  readonly record: { readonly partition: number; readonly offset: number } | null
+  readonly record: { readonly group: string; readonly partition: number; readonly offset: number } | null
 }
 
 export interface BrokerView {
@@ -132,7 +132,7 @@ interface ReadPartitionView {
   readonly member: string | null
 }
 
-export type EventKind = 'broker' | 'election' | 'isr' | 'rebalance' | 'topic' | 'watch'
+export type EventKind = 'broker' | 'election' | 'isr' | 'rebalance' | 'topic' | 'watch' | 'action'
 
 export interface EventView {
   /** Increases with each event. */

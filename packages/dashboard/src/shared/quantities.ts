@@ -65,6 +65,11 @@ export function fullTime(at: number): string {
   return `${dayOf(date)} ${time}.${String(date.getMilliseconds()).padStart(3, '0')}`
 }
 
+/** As the value of a `datetime-local` input. */
+export function localTime(at: number): string {
+  return fullTime(at).slice(0, 19).replace(' ', 'T')
+}
+
 function dayOf(date: Date): string {
   return [date.getFullYear(), twoDigits(date.getMonth() + 1), twoDigits(date.getDate())].join('-')
 }

@@ -75,11 +75,6 @@ export interface SendRequest {
   readonly headers: readonly HeaderView[]
 }
 
-export interface SendAnswer {
-  readonly partition: number
-  readonly offset: number
-}
-
 export interface Refusal {
   readonly error: string
 }

@@ -201,6 +201,10 @@ export class ClusterMemory {
     this.#groupFailures = { count: (this.#groupFailures?.count ?? 0) + 1, reason }
   }
 
+  seeAction(now: number, text: string): void {
+    this.#happened(now, [{ kind: 'action', text }])
+  }
+
   seeSizes(sizes: SizesSeen): void {
     this.#sizes = sizes
   }

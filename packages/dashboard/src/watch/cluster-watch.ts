@@ -3,6 +3,7 @@
  *
  * Invariant: without viewers no request is sent and no timer runs.
  */
+import { setTimeout as delay } from 'node:timers/promises'
 import type { Admin } from '@millrace/client'
 import type { ClusterUpdate, ReadingView, TopicView } from '../shared/cluster-view.ts'
 import { readingKey, topicKey } from '../shared/cluster-view.ts'
@@ -21,6 +22,9 @@ const TELL_EVERY_MS = 2500
  * For estimating a poll's cost: this many partitions in a response cost about as much as one more request.
  */
 const PARTITIONS_PER_ANSWER = 30
+
+/** An action's answer waits at most this long for the polls that show its effect. */
+const SHOW_ACTION_MS = 1000
 
 interface Told {
   version: number
@@ -70,6 +74,14 @@ export class ClusterWatch {
       void this.close()
       this.#views.forgetGone()
     }
+  }
+
+  /** Adds an action to the timeline, and shows its effect to the viewers without waiting for the next polls. */
+  async showAction(text: string): Promise<void> {
+    this.#memory.seeAction(Date.now(), text)
+    const polled = Promise.all(this.#polls.map((poll) => poll.again()))
+    await Promise.race([polled, delay(SHOW_ACTION_MS, undefined, { ref: false })])
+    if (this.#viewers.size > 0) this.#tell()
   }
 
   async close(): Promise<void> {

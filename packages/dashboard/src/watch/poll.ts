@@ -18,6 +18,10 @@ export class Poll {
   readonly #options: PollOptions
   #abort: AbortController | null = null
   #running: Promise<void> = Promise.resolve()
+  /** Ends the pause between two rounds. */
+  #wake: AbortController | null = null
+  /** Callers of `again` that wait for the next round. */
+  readonly #waiting: (() => void)[] = []
 
   constructor(options: PollOptions) {
     this.#options = options
@@ -34,21 +38,34 @@ export class Poll {
   stop(): Promise<void> {
     this.#abort?.abort()
     this.#abort = null
+    this.#wake?.abort()
     return this.#running
+  }
+
+  /** Runs a round as soon as possible. Resolves when it is over, or when the poll has stopped. */
+  again(): Promise<void> {
+    if (this.#abort === null) return Promise.resolve()
+    this.#wake?.abort()
+    return new Promise((resolve) => this.#waiting.push(resolve))
   }
 
   async #repeat(signal: AbortSignal): Promise<void> {
     const { everyMs, run, onFailure } = this.#options
     while (!signal.aborted) {
+      const waiting = this.#waiting.splice(0)
       let answers = 0
       try {
         answers = await run(signal)
       } catch (error) {
         if (!signal.aborted) onFailure(error)
       }
+      for (const resolve of waiting) resolve()
+      if (this.#waiting.length > 0 || signal.aborted) continue
       const restMs = Math.min(LONGEST_MS, Math.max(everyMs, (answers * ANSWER_CPU_MS) / CPU_SHARE))
-      // The delay rejects when the poll is stopped, and the loop then ends.
-      await delay(restMs, undefined, { signal, ref: false }).catch(() => undefined)
+      this.#wake = new AbortController()
+      // The delay rejects when the poll is stopped or woken.
+      await delay(restMs, undefined, { signal: this.#wake.signal, ref: false }).catch(() => undefined)
     }
+    for (const resolve of this.#waiting.splice(0)) resolve()
   }
 }

@@ -263,7 +263,7 @@ function standingStill(reading: ReadingView, standstill: StandstillView): Proble
         : `Its committed offset has not moved in ${where}. A consumer may hang at a record, or fail on it again and again.`,
     command: `millrace group describe ${shellWord(group)} --watch`,
     topic,
-    record: { partition, offset },
+    record: { group, partition, offset },
   }
 }
 

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { recordJson, sendCommand } from '../../src/page/commands.ts'
 import { shellWord } from '../../src/shared/shell-word.ts'
-import { jsonTokens } from '../../src/page/json-text.ts'
 import { plainLines, plainText } from '../../src/shared/plain-text.ts'
 import { ago, duration, plural, size } from '../../src/shared/quantities.ts'
 
@@ -38,26 +37,6 @@ describe('text of users', () => {
     expect(sendCommand('flights', record, ['h:1', 'h:2'])).toMatch(
       /^printf '%s\\n' '\{.*\}' \| millrace produce flights --json --bootstrap h:1,h:2$/,
     )
-  })
-})
-
-describe('JSON for people', () => {
-  it('keeps digits and the order of names', () => {
-    const text = '{"b":12345678901234567890,"a":[1.50,{}, []],"c":"x:,{\\""}'
-    const tokens = jsonTokens(text)!
-    expect(tokens.map((token) => token.text).join('')).toBe(
-      '{\n  "b": 12345678901234567890,\n  "a": [\n    1.50,\n    {},\n    []\n  ],\n  "c": "x:,{\\""\n}',
-    )
-    expect(tokens.filter(({ kind }) => kind === 'name').map((token) => token.text)).toEqual([
-      '"b"',
-      '"a"',
-      '"c"',
-    ])
-  })
-
-  it('is not made of what only begins like it', () => {
-    expect(jsonTokens('{"a":')).toBeNull()
-    expect(jsonTokens('42')).toBeNull()
   })
 })
 

@@ -65,7 +65,7 @@ export const listenerKeys = {
   }),
   'dashboard.read.only': booleanKey({
     default: false,
-    text: 'Whether the dashboard of `http.listeners` only shows records, and sends none. (ours)',
+    text: 'Whether the dashboard of `http.listeners` only shows the cluster. It then refuses all actions, such as sending a record, deleting a topic or resetting offsets. (ours)',
   }),
 }
 

@@ -1,7 +1,8 @@
 /** Lines to paste, for each client, with this cluster's address. */
 import { recipes } from '../commands.ts'
+import { createTopicDialog } from '../dialogs/topic-dialogs.ts'
 import { type Description, h } from '../element.ts'
-import { copyButton, type PageContext } from '../page-context.ts'
+import { button, copyButton, type PageContext } from '../page-context.ts'
 
 /** @param isOpen true while the cluster has no topics to show */
 export function connect(context: PageContext, isOpen: boolean): Description | null {
@@ -20,7 +21,12 @@ export function connect(context: PageContext, isOpen: boolean): Description | nu
     return h(
       'section',
       { class: 'connect', 'aria-labelledby': 'connect' },
-      h('header', null, h('h2', { id: 'connect' }, 'Send the first record')),
+      h(
+        'header',
+        null,
+        h('h2', { id: 'connect' }, 'Send the first record'),
+        context.store.canAct && button('New topic', () => context.open(createTopicDialog(context)), 'quiet'),
+      ),
       h('p', { class: 'hint' }, 'Any of these creates a topic and reads it again. It appears here at once.'),
       list,
     )

@@ -1,20 +1,23 @@
 /** The form for editing a record before sending it. Binary fields can't be edited and stay as they are. */
+import { sendCommand } from '../commands.ts'
 import { type Description, h } from '../element.ts'
-import type { Draft, PageContext } from '../page-context.ts'
+import { button, copyButton, type Draft, type PageContext } from '../page-context.ts'
 import type { FieldView, HeaderView } from '../../shared/record-view.ts'
 
-export function draftForm(context: PageContext, draft: Draft): Description {
+export function draftForm(context: PageContext, topic: string, draft: Draft): Description {
   const { edit, send } = context
-  const change = (part: Partial<Draft>): void => edit({ ...draft, ...part })
+  // Several events can arrive before the next drawing, so handlers don't use `draft`.
+  const current = (): Draft => context.draft ?? draft
+  const change = (part: Partial<Draft>): void => edit({ ...current(), ...part })
   const changeHeader = (index: number, part: Partial<HeaderView>): void =>
-    change({ headers: draft.headers.with(index, { ...draft.headers[index]!, ...part }) })
+    change({ headers: current().headers.with(index, { ...current().headers[index]!, ...part }) })
   return h(
     'form',
     {
       class: 'draft',
       onsubmit: (event: Event) => {
         event.preventDefault()
-        send(draft)
+        send(current())
       },
     },
     fieldInput('Key', draft.key, (key) => change({ key, partition: null })),
@@ -32,7 +35,7 @@ export function draftForm(context: PageContext, draft: Draft): Description {
           {
             type: 'button',
             class: 'quiet',
-            onclick: () => change({ headers: draft.headers.toSpliced(index, 1) }),
+            onclick: () => change({ headers: current().headers.toSpliced(index, 1) }),
           },
           'Remove',
         ),
@@ -42,12 +45,9 @@ export function draftForm(context: PageContext, draft: Draft): Description {
       'p',
       { key: 'actions', class: 'actions' },
       h('button', { class: 'main' }, 'Send'),
-      h(
-        'button',
-        { type: 'button', onclick: () => change({ headers: [...draft.headers, { key: '', value: '' }] }) },
-        'Add a header',
-      ),
-      h('button', { type: 'button', onclick: () => edit(null) }, 'Cancel'),
+      button('Add a header', () => change({ headers: [...current().headers, { key: '', value: '' }] })),
+      button('Cancel', () => edit(null)),
+      copyButton(context, () => sendCommand(topic, current(), context.store.addresses), 'Copy as command'),
       h(
         'span',
         { class: 'note' },
@@ -71,7 +71,7 @@ function fieldInput(
         id,
         rows: isLong ? 8 : false,
         value: field ?? '',
-        disabled: field === null,
+        placeholder: field === null && 'null',
         spellcheck: 'false',
         oninput: (event: Event) => onChange((event.target as HTMLInputElement).value),
       })

@@ -1,15 +1,21 @@
 /** One whole record, with buttons to copy it, send it again, or edit it. */
 import { recordJson, sendCommand } from '../commands.ts'
-import { type Description, h } from '../element.ts'
-import { jsonTokens } from '../json-text.ts'
-import { copyButton, link, type PageContext } from '../page-context.ts'
-import { plainLines, plainText } from '../../shared/plain-text.ts'
-import { ago, fullTime, size } from '../../shared/quantities.ts'
-import type { FieldView, RecordView } from '../../shared/record-view.ts'
+import { copyDialog } from '../dialogs/copy-dialog.ts'
+import { type Child, type Description, h } from '../element.ts'
+import { button, copyButton, link, type PageContext } from '../page-context.ts'
+import { plainText } from '../../shared/plain-text.ts'
+import { ago, fullTime } from '../../shared/quantities.ts'
+import type { RecordView } from '../../shared/record-view.ts'
 import { draftForm } from './draft-form.ts'
+import { FieldText } from './field-text.ts'
 
-/** Longer values would take seconds to draw. */
-const SHOWN_CHARACTERS = 100_000
+interface Texts {
+  readonly key: FieldText
+  readonly value: FieldText
+  readonly headers: readonly FieldText[]
+}
+
+const textsOf = new WeakMap<RecordView, Texts>()
 
 export function recordDetail(context: PageContext, topic: string): Description {
   const { record, place, draft } = context
@@ -27,15 +33,36 @@ export function recordDetail(context: PageContext, topic: string): Description {
     typeof record === 'string' && h('p', { class: 'progress error', role: 'alert' }, record),
     record !== null &&
       typeof record === 'object' &&
-      (draft === null ? view(context, topic, record) : draftForm(context, draft)),
+      (draft === null ? view(context, topic, record) : draftForm(context, topic, draft)),
   )
 }
 
-function view(context: PageContext, topic: string, record: RecordView): Child[] {
+export function recordFields({ draw }: PageContext, record: RecordView): Description {
+  const texts = textsOf.get(record) ?? {
+    key: new FieldText(record.key, draw),
+    value: new FieldText(record.value, draw),
+    headers: record.headers.map(({ value }) => new FieldText(value, draw)),
+  }
+  textsOf.set(record, texts)
+  return h(
+    'dl',
+    null,
+    h('dt', null, 'Key'),
+    h('dd', null, texts.key.describe()),
+    record.headers.map((header, index) => [
+      h('dt', { key: `header ${index}`, class: 'header' }, h('bdi', null, plainText(header.key))),
+      h('dd', { key: `header ${index}` }, texts.headers[index]!.describe()),
+    ]),
+    h('dt', { key: 'value' }, 'Value', texts.value.facts()),
+    h('dd', { key: 'value' }, texts.value.describe()),
+  )
+}
+
+function view(context: PageContext, topic: string, record: RecordView): Child {
   const { store } = context
   const { timestamp, key, value, headers, partition } = record
-  const isReadOnly = store.cluster?.isReadOnly ?? true
-  const again = { partition, key, value, headers }
+  const canWrite = store.canChange(topic)
+  const copy = (isElsewhere: boolean) => () => context.open(copyDialog(context, topic, record, isElsewhere))
   return [
     h(
       'p',
@@ -45,49 +72,12 @@ function view(context: PageContext, topic: string, record: RecordView): Child[] 
     h(
       'p',
       { class: 'actions' },
-      copyButton(context, recordJson(record), 'Copy as JSON'),
-      copyButton(context, sendCommand(topic, record, store.cluster?.addresses ?? []), 'Copy as command'),
-      !isReadOnly && h('button', { type: 'button', onclick: () => context.send(again) }, 'Send again'),
-      !isReadOnly && h('button', { type: 'button', onclick: () => context.edit(again) }, 'Edit and send'),
+      canWrite && button('Send again', copy(false)),
+      canWrite && button('Edit and send', () => context.edit({ partition, key, value, headers })),
+      store.canAct && button('Send to another topic', copy(true)),
+      copyButton(context, () => recordJson(record), 'Copy as JSON'),
+      copyButton(context, () => sendCommand(topic, record, store.addresses), 'Copy as command'),
     ),
-    h(
-      'dl',
-      null,
-      h('dt', null, 'Key'),
-      h('dd', null, field(key)),
-      headers.map((header, index) => [
-        h('dt', { key: `header ${index}`, class: 'header' }, h('bdi', null, plainText(header.key))),
-        h('dd', { key: `header ${index}` }, field(header.value)),
-      ]),
-      h('dt', { key: 'value' }, `Value${sizeText(value)}`),
-      h('dd', { key: 'value' }, field(value)),
-    ),
+    recordFields(context, record),
   ]
-}
-
-type Child = Parameters<typeof h>[2]
-
-function sizeText(value: FieldView): string {
-  if (value === null) return ''
-  const bytes =
-    typeof value === 'string' ? new TextEncoder().encode(value).length : (value.base64.length * 3) / 4
-  return `, ${size(Math.floor(bytes))}`
-}
-
-function field(value: FieldView): Description {
-  if (value === null) return h('pre', { class: 'null' }, 'null')
-  if (typeof value !== 'string')
-    return h('pre', { tabindex: 0 }, h('span', { class: 'note' }, 'bytes, in base64\n'), cut(value.base64))
-  const tokens = value.length > SHOWN_CHARACTERS ? null : jsonTokens(value)
-  if (tokens === null) return h('pre', { tabindex: 0, dir: 'auto' }, cut(plainLines(value)))
-  return h(
-    'pre',
-    { tabindex: 0 },
-    tokens.map(({ kind, text }) => (kind === 'mark' ? text : h('span', { class: kind }, plainText(text)))),
-  )
-}
-
-function cut(text: string): string {
-  if (text.length <= SHOWN_CHARACTERS) return text
-  return `${text.slice(0, SHOWN_CHARACTERS)}\n… ${size(text.length - SHOWN_CHARACTERS)} more: copy it to see all`
 }

@@ -1,18 +1,24 @@
 /** A topic's records: the start position, the filter, and the matches. */
 import type { TopicView } from '../../shared/cluster-view.ts'
 import { topicKey } from '../../shared/cluster-view.ts'
+import { configDialog } from '../dialogs/config-dialog.ts'
+import { deleteTopicDialog } from '../dialogs/topic-dialogs.ts'
 import { type Description, h } from '../element.ts'
-import { link, type PageContext } from '../page-context.ts'
+import { button, type Draft, link, type PageContext } from '../page-context.ts'
 import { plainText } from '../../shared/plain-text.ts'
-import { clockTime, count, fullTime, plural, shortCount } from '../../shared/quantities.ts'
-import type { FieldView, RecordPreview, StartPoint } from '../../shared/record-view.ts'
+import { clockTime, count, fullTime, localTime, plural, shortCount } from '../../shared/quantities.ts'
+import type { RecordPreview, StartPoint } from '../../shared/record-view.ts'
 import type { RecordSearch } from '../record-search.ts'
+import { topicPlace } from '../place.ts'
+import { draftForm } from './draft-form.ts'
+import { oneLine } from './field-text.ts'
 import { recordDetail } from './record-detail.ts'
 
 const HOUR_MS = 3_600_000
+const NEW_RECORD: Draft = { partition: null, key: null, value: '', headers: [] }
 
 export function records(context: PageContext, name: string): Description {
-  const { store, place, search } = context
+  const { store, place, search, draft } = context
   const topic = store.topics.get(topicKey(name))
   return h(
     'section',
@@ -21,21 +27,57 @@ export function records(context: PageContext, name: string): Description {
       'header',
       null,
       h('h2', { id: 'records', tabindex: -1 }, h('bdi', null, plainText(name))),
-      link(
-        context,
-        { topic: null, record: null, filter: '', partition: null, from: { kind: 'newest' } },
-        { class: 'close', 'aria-label': 'Close the topic' },
-        '×',
-      ),
+      link(context, topicPlace(null), { class: 'close', 'aria-label': 'Close the topic' }, '×'),
     ),
     topic === undefined && store.cluster?.isComplete === true
       ? h('p', { class: 'none' }, 'There is no such topic.')
       : [
+          topicActions(context, name),
           controls(context, topic),
           search !== null && progress(context, search),
-          search !== null && list(context, search),
+          search !== null && (isEmpty(topic, search) ? firstRecord(context, name) : list(context, search)),
         ],
     place.record !== null && recordDetail(context, name),
+    place.record === null && draft !== null && newRecord(context, name, draft),
+  )
+}
+
+function topicActions(context: PageContext, name: string): Description {
+  const canChange = context.store.canChange(name)
+  return h(
+    'p',
+    { key: 'actions', class: 'actions tools' },
+    canChange && button('New record', () => writeRecord(context), 'quiet'),
+    button('Configs', () => context.open(configDialog(context, name)), 'quiet'),
+    canChange && button('Delete topic', () => context.open(deleteTopicDialog(context, name)), 'quiet'),
+  )
+}
+
+function writeRecord(context: PageContext): void {
+  if (context.place.record !== null) context.go({ record: null })
+  context.edit(NEW_RECORD)
+}
+
+function isEmpty(topic: TopicView | undefined, { rows }: RecordSearch): boolean {
+  return rows.length === 0 && topic?.records === 0
+}
+
+function firstRecord(context: PageContext, name: string): Description | null {
+  if (context.draft !== null) return null
+  return h(
+    'p',
+    { key: 'empty', class: 'empty' },
+    'This topic has no records.',
+    context.store.canChange(name) && button('Send the first record', () => writeRecord(context), 'main'),
+  )
+}
+
+function newRecord(context: PageContext, name: string, draft: Draft): Description {
+  return h(
+    'article',
+    { key: 'new', class: 'record', 'aria-labelledby': 'new-record' },
+    h('header', null, h('h3', { id: 'new-record' }, 'New record')),
+    draftForm(context, name, draft),
   )
 }
 
@@ -129,10 +171,6 @@ function startInput(from: StartPoint, go: PageContext['go']): Description | null
   return null
 }
 
-function localTime(time: number): string {
-  return fullTime(time).slice(0, 19).replace(' ', 'T')
-}
-
 function progress(context: PageContext, search: RecordSearch): Description {
   const { state, counts, error } = search
   if (error !== null) return h('p', { class: 'progress error', role: 'alert' }, error)
@@ -203,11 +241,6 @@ function row(context: PageContext, record: RecordPreview): Description {
       h('span', { class: value === null ? 'value null' : 'value' }, oneLine(value)),
     ),
   )
-}
-
-function oneLine(field: FieldView): Description | string {
-  if (field === null) return 'null'
-  return h('bdi', null, typeof field === 'string' ? plainText(field) : `base64 ${field.base64}`)
 }
 
 /** Moves through the list with the up and down arrow keys. */

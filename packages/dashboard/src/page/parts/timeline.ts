@@ -13,6 +13,7 @@ const KINDS: Readonly<Record<EventKind, string>> = {
   rebalance: 'rebalance',
   topic: 'topic',
   watch: 'dashboard',
+  action: 'dashboard',
 }
 
 export function timeline({ store }: PageContext): Description {

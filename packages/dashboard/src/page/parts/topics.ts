@@ -1,9 +1,12 @@
 /** The topics with their traffic, and below each one the groups that read it, worst first. */
 import type { ReadingView, TopicView } from '../../shared/cluster-view.ts'
+import { offsetDialog } from '../dialogs/offset-dialog.ts'
+import { createTopicDialog } from '../dialogs/topic-dialogs.ts'
 import { type Description, h } from '../element.ts'
-import { link, type PageContext } from '../page-context.ts'
+import { button, link, type PageContext } from '../page-context.ts'
 import { plainText } from '../../shared/plain-text.ts'
 import { ago, count, perSecond, plural, shortCount, size } from '../../shared/quantities.ts'
+import { topicPlace } from '../place.ts'
 import { listTopics, STEADY_PER_SECOND } from '../topic-order.ts'
 import { sparkline } from './sparkline.ts'
 
@@ -23,6 +26,7 @@ export function topics(context: PageContext): Description {
       'header',
       null,
       h('h2', { id: 'topics' }, 'Topics'),
+      store.canAct && button('New topic', () => context.open(createTopicDialog(context)), 'quiet'),
       (all.length - internal + store.readings.size > MANY_ROWS || place.find !== '') &&
         h('input', {
           type: 'search',
@@ -75,7 +79,7 @@ function topicItem(context: PageContext, topic: TopicView, groups: readonly Read
         null,
         link(
           context,
-          { topic: name, record: null, filter: '', partition: null, from: { kind: 'newest' } },
+          topicPlace(name),
           { ...(isOpen ? { 'aria-current': 'true' } : {}) },
           h('bdi', null, plainText(name)),
         ),
@@ -123,6 +127,16 @@ function groupItem(context: PageContext, reading: ReadingView): Description {
       h('span', { class: 'members' }, who),
     ),
     isOpen && partitionTable(reading),
+    isOpen && context.store.canAct && groupActions(context, reading),
+  )
+}
+
+function groupActions(context: PageContext, { group, topic }: ReadingView): Description {
+  const reset = { group, topic, partition: null, to: { kind: 'earliest' } } as const
+  return h(
+    'p',
+    { key: 'actions', class: 'actions' },
+    button('Reset offsets', () => context.open(offsetDialog(context, reset))),
   )
 }
 

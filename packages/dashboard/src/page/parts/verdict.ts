@@ -1,7 +1,8 @@
 /** The cluster's overall state and its problems. */
 import type { ProblemView } from '../../shared/cluster-view.ts'
+import { offsetDialog } from '../dialogs/offset-dialog.ts'
 import { type Description, h } from '../element.ts'
-import { copyButton, link, type PageContext } from '../page-context.ts'
+import { button, commandLine, link, type PageContext } from '../page-context.ts'
 import { clockTime, duration, perSecond, plural } from '../../shared/quantities.ts'
 
 const MARKS = { good: '✓', warning: '!', bad: '×', unknown: '…' } as const
@@ -77,7 +78,7 @@ function problemItem(context: PageContext, problem: ProblemView, isFirst: boolea
       h('p', { class: 'what' }, topic === null ? what : link(context, { topic, record: null }, {}, what)),
     h('p', { class: 'help' }, h('span', { class: 'since' }, age), ' ', help),
     topic !== null && record !== null && recordLink(context, topic, record),
-    command !== null && h('p', { class: 'command' }, h('code', null, command), copyButton(context, command)),
+    command !== null && commandLine(context, command),
   )
 }
 
@@ -86,8 +87,20 @@ function recordLink(
   topic: string,
   record: NonNullable<ProblemView['record']>,
 ): Description {
-  const { partition, offset } = record
-  const place = { topic, record, partition, filter: '', from: { kind: 'offset', offset } } as const
+  const { group, partition, offset } = record
+  const skip = { group, topic, partition, to: { kind: 'skip', offset } } as const
+  const place = {
+    topic,
+    record: { partition, offset },
+    partition,
+    filter: '',
+    from: { kind: 'offset', offset },
+  } as const
   const text = `Open the first record that waits: partition ${partition}, offset ${offset}`
-  return h('p', { class: 'waiting' }, link(context, place, {}, text))
+  return h(
+    'p',
+    { class: 'waiting' },
+    link(context, place, {}, text),
+    context.store.canAct && button('Skip it', () => context.open(offsetDialog(context, skip))),
+  )
 }

@@ -1,0 +1,53 @@
+/**
+ * Everything that the dashboard can change in a cluster.
+ *
+ * Invariant: no other route writes, and no action runs before `requireAllowed` has passed.
+ */
+import { HttpError, type HttpRoute } from '@millrace/base/node/http-routes'
+import type { Clients } from '../clients.ts'
+import { answerJson } from '../http/answer.ts'
+import { parseJsonBody, REQUEST_BYTES_MAX } from '../http/page-request.ts'
+import { type ActionAnswer, type ActionName, actionPath, type ActionRequests } from '../shared/action-view.ts'
+import type { Action } from './action.ts'
+import { alterOffsets } from './offset-actions.ts'
+import { copyRecord, sendRecord } from './record-actions.ts'
+import { alterTopic, createTopic, deleteTopic } from './topic-actions.ts'
+
+export const ACTIONS: { readonly [Name in ActionName]: Action<ActionRequests[Name]> } = {
+  'send-record': sendRecord,
+  'copy-record': copyRecord,
+  'create-topic': createTopic,
+  'delete-topic': deleteTopic,
+  'alter-topic': alterTopic,
+  'alter-offsets': alterOffsets,
+}
+
+export interface ActionOptions {
+  readonly clients: Clients
+  readonly isReadOnly: boolean
+  /** Called after each action that succeeded. The answer waits for it. */
+  onDone(text: string): Promise<void>
+}
+
+export function actionRoutes(options: ActionOptions): HttpRoute[] {
+  return (Object.keys(ACTIONS) as ActionName[]).map((name) => actionRoute(name, options))
+}
+
+function actionRoute<Name extends ActionName>(name: Name, options: ActionOptions): HttpRoute {
+  const action: Action<ActionRequests[Name]> = ACTIONS[name]
+  return {
+    methods: ['POST'],
+    path: actionPath(name),
+    bodyBytesMax: action.bodyBytesMax ?? REQUEST_BYTES_MAX,
+    check: () => requireAllowed(options),
+    answer: async ({ response }, body) => {
+      const text = await action.run(options.clients, action.parse(parseJsonBody(body)))
+      await options.onDone(text)
+      answerJson(response, 200, { text } satisfies ActionAnswer)
+    },
+  }
+}
+
+function requireAllowed({ isReadOnly }: ActionOptions): void {
+  if (isReadOnly) throw new HttpError(403, 'this dashboard is read-only, because dashboard.read.only is set')
+}

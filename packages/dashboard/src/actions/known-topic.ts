@@ -1,0 +1,39 @@
+/** Finds the topic that an action is about, and refuses one that it must not touch. */
+import { HttpError } from '@millrace/base/node/http-routes'
+import { type Admin, BrokerError, type TopicDescription } from '@millrace/client'
+import type { RequestFields } from '../http/request-fields.ts'
+import type { TopicIdentity } from '../shared/action-view.ts'
+import { nameIn } from '../shared/plain-text.ts'
+
+export function parseIdentity(fields: RequestFields): TopicIdentity {
+  return { topic: fields.text('topic'), topicId: fields.text('topicId') }
+}
+
+/** @throws HttpError if there is no such topic */
+export async function describeTopic(admin: Admin, topic: string): Promise<TopicDescription> {
+  try {
+    const [described] = await admin.describeTopics([topic])
+    return described!
+  } catch (error) {
+    if (!(error instanceof BrokerError) || error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
+    throw new HttpError(404, `there is no topic ${nameIn(topic)}: check the name, or create it first`)
+  }
+}
+
+/** @throws HttpError unless the topic is still the one that the user looked at */
+export async function describeSameTopic(
+  admin: Admin,
+  { topic, topicId }: TopicIdentity,
+): Promise<TopicDescription> {
+  const described = await describeTopic(admin, topic)
+  if (described.topicId === topicId) return described
+  throw new HttpError(
+    409,
+    `${topic} was deleted and created again in the meantime: look at the new one first`,
+  )
+}
+
+/** @throws HttpError for a topic that holds the cluster's own state */
+export function requireOrdinary({ name, isInternal }: TopicDescription): void {
+  if (isInternal) throw new HttpError(403, `${name} belongs to the cluster, so the dashboard only shows it`)
+}

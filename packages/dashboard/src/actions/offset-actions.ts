@@ -1,0 +1,185 @@
+/**
+ * Plans a group's new offsets in one topic, and carries a plan out.
+ *
+ * Invariant: only the offsets that the user saw are written, and only while the plan's starting point still holds.
+ */
+import { HttpError } from '@millrace/base/node/http-routes'
+import { type Admin, BrokerError, type OffsetQuery } from '@millrace/client'
+import type { Clients } from '../clients.ts'
+import { RequestFields } from '../http/request-fields.ts'
+import { firstRecord } from '../records/one-record.ts'
+import { type RawRecord, recordPreview } from '../records/record-fields.ts'
+import type { OffsetPlan, OffsetRequest, OffsetTarget, PlanQuestion } from '../shared/action-view.ts'
+import { nameIn } from '../shared/plain-text.ts'
+import { plural } from '../shared/quantities.ts'
+import type { Action } from './action.ts'
+import { describeSameTopic, describeTopic, parseIdentity } from './known-topic.ts'
+
+/** A group's position in a partition, and the partition's bounds. */
+interface Position {
+  readonly partition: number
+  readonly committed: number | null
+  readonly startOffset: number
+  readonly endOffset: number
+}
+
+export const alterOffsets: Action<OffsetRequest> = {
+  parse(body) {
+    const fields = new RequestFields(body)
+    const changes = fields.list('changes').map((each) => ({
+      partition: each.integer('partition'),
+      from: each.integerOrNull('from'),
+      to: each.integer('to'),
+    }))
+    if (new Set(changes.map(({ partition }) => partition)).size < changes.length)
+      throw new HttpError(400, 'changes must name each partition once')
+    return { ...parseIdentity(fields), group: fields.text('group'), changes }
+  },
+  async run({ admin }, request) {
+    const { group, topic, changes } = request
+    const partitions = changes.map(({ partition }) => partition)
+    requirePartitions(topic, partitions, (await describeSameTopic(admin, request)).partitions.length)
+    const members = await membersOf(admin, group)
+    if (members.length > 0)
+      throw new HttpError(
+        409,
+        `group ${nameIn(group)} has ${plural(members.length, 'member')}: stop its consumers first`,
+      )
+    const positions = await positionsOf(admin, group, topic, partitions)
+    for (const [index, { partition, from, to }] of changes.entries()) {
+      const { committed, startOffset, endOffset } = positions[index]!
+      if (committed !== from) throw stale(`the group’s offset in partition ${partition} has changed`)
+      if (to < startOffset || to > endOffset) throw stale(`partition ${partition} has no offset ${to}`)
+    }
+    await admin.alterGroupOffsets(
+      group,
+      changes.map(({ partition, to }) => ({ topic, partition, offset: to })),
+    )
+    const { partition, to } = changes[0]!
+    const where =
+      changes.length === 1
+        ? `to offset ${to} of ${topic}-${partition}`
+        : `in ${changes.length} partitions of ${topic}`
+    return `Moved group ${nameIn(group)} ${where}`
+  },
+}
+
+export function parsePlanQuestion(body: unknown): PlanQuestion {
+  const fields = new RequestFields(body)
+  const [partition, to] = [fields.integerOrNull('partition'), parseTarget(fields.object('to'))]
+  if (to.kind === 'skip' && partition === null) throw new HttpError(400, 'a skip needs a partition')
+  return { group: fields.text('group'), topic: fields.text('topic'), partition, to }
+}
+
+/** Changes nothing. Offsets outside the log are moved to its start or end, as by `millrace group reset-offsets`. */
+export async function planOffsets(clients: Clients, question: PlanQuestion): Promise<OffsetPlan> {
+  const { admin } = clients
+  const { group, topic, partition: only, to: target } = question
+  const described = await describeTopic(admin, topic)
+  const partitions = only === null ? described.partitions.map(({ partition }) => partition) : [only]
+  requirePartitions(topic, partitions, described.partitions.length)
+  const members = await membersOf(admin, group)
+  const positions = await positionsOf(admin, group, topic, partitions)
+  const skipped =
+    target.kind === 'skip' ? await waitingRecord(clients, topic, positions[0]!, target.offset) : null
+  const wanted = skipped === null ? await targetsOf(admin, topic, positions, target) : [skipped.offset + 1]
+  const changes = positions.map(({ partition, committed, startOffset, endOffset }, index) => {
+    const to = Math.min(Math.max(wanted[index]!, startOffset), endOffset)
+    const distance = committed === null ? null : to - Math.max(committed, startOffset)
+    return { partition, from: committed, to, distance, lag: endOffset - to }
+  })
+  const { topicId } = described
+  return { group, topic, topicId, changes, members, skipped: skipped && recordPreview(skipped) }
+}
+
+function parseTarget(fields: RequestFields): OffsetTarget {
+  const kind = fields.text('kind')
+  if (kind === 'earliest' || kind === 'latest') return { kind }
+  if (kind === 'time') return { kind, time: fields.integer('time') }
+  if (kind === 'offset' || kind === 'skip') return { kind, offset: fields.integer('offset') }
+  throw new HttpError(400, 'kind must be earliest, latest, time, offset or skip')
+}
+
+function requirePartitions(topic: string, partitions: readonly number[], count: number): void {
+  const missing = partitions.find((partition) => partition >= count)
+  if (missing !== undefined) throw new HttpError(400, `${topic} has no partition ${missing}`)
+}
+
+function stale(reason: string): HttpError {
+  return new HttpError(
+    409,
+    `the plan is out of date, because ${reason}. Nothing was changed: check the new plan`,
+  )
+}
+
+/** @throws HttpError for an unknown group, which a commit would create */
+async function membersOf(admin: Admin, group: string): Promise<string[]> {
+  try {
+    const [described] = await admin.describeGroups([group])
+    return described!.members.map(({ clientId, host }) => `${clientId} (${host})`)
+  } catch (error) {
+    if (!(error instanceof BrokerError) || error.code !== 'GROUP_ID_NOT_FOUND') throw error
+    throw new HttpError(404, `there is no group ${nameIn(group)}`)
+  }
+}
+
+async function positionsOf(
+  admin: Admin,
+  group: string,
+  topic: string,
+  partitions: readonly number[],
+): Promise<Position[]> {
+  const [offsets, starts, ends] = await Promise.all([
+    admin.listGroupOffsets(group),
+    offsetsAt(admin, topic, partitions, 'beginning'),
+    offsetsAt(admin, topic, partitions, 'end'),
+  ])
+  const ofTopic = offsets.filter((place) => place.topic === topic)
+  const committed = new Map(ofTopic.map(({ partition, offset }) => [partition, offset]))
+  return partitions.map((partition, index) => ({
+    partition,
+    committed: committed.get(partition) ?? null,
+    startOffset: starts[index]!,
+    endOffset: ends[index]!,
+  }))
+}
+
+/** The group's next record. @throws HttpError unless the group still waits at `offset` */
+async function waitingRecord(
+  { consumer }: Clients,
+  topic: string,
+  { partition, committed, startOffset, endOffset }: Position,
+  offset: number,
+): Promise<RawRecord> {
+  if (committed === null || Math.max(committed, startOffset) !== offset)
+    throw new HttpError(409, `the group no longer waits at offset ${offset}, so there is nothing to skip`)
+  const record =
+    offset < endOffset ? await firstRecord(consumer, { topic, partition, offset }, endOffset) : null
+  if (record === null) throw new HttpError(409, `no record waits in partition ${partition}`)
+  return record
+}
+
+async function targetsOf(
+  admin: Admin,
+  topic: string,
+  positions: readonly Position[],
+  target: OffsetTarget,
+): Promise<number[]> {
+  if ('offset' in target) return positions.map(() => target.offset)
+  if (target.kind !== 'time')
+    return positions.map(({ startOffset, endOffset }) => (target.kind === 'latest' ? endOffset : startOffset))
+  const partitions = positions.map(({ partition }) => partition)
+  const found = await offsetsAt(admin, topic, partitions, { timestamp: target.time })
+  // −1: all records are older.
+  return found.map((offset, index) => (offset < 0 ? positions[index]!.endOffset : offset))
+}
+
+async function offsetsAt(
+  admin: Admin,
+  topic: string,
+  partitions: readonly number[],
+  at: OffsetQuery['at'],
+): Promise<number[]> {
+  const found = await admin.listOffsets(partitions.map((partition) => ({ topic, partition, at })))
+  return found.map(({ offset }) => offset)
+}

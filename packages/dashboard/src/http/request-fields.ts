@@ -1,0 +1,49 @@
+/** Reads the fields of a JSON request, and refuses those of the wrong type. Pure. */
+import { HttpError } from '@millrace/base/node/http-routes'
+
+/** Every method throws an `HttpError` that names the field. */
+export class RequestFields {
+  readonly #fields: Readonly<Record<string, unknown>>
+
+  constructor(body: unknown) {
+    if (typeof body !== 'object' || body === null) throw new HttpError(400, 'the request must be an object')
+    this.#fields = body as Record<string, unknown>
+  }
+
+  text(name: string): string {
+    const value = this.#fields[name]
+    if (typeof value !== 'string') throw new HttpError(400, `${name} must be text`)
+    return value
+  }
+
+  textOrNull(name: string): string | null {
+    return this.#fields[name] === null ? null : this.text(name)
+  }
+
+  integer(name: string, min = 0, max = Number.MAX_SAFE_INTEGER): number {
+    const value = this.#fields[name]
+    if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max) return value
+    const range = max === Number.MAX_SAFE_INTEGER ? `${min} or more` : `from ${min} to ${max}`
+    throw new HttpError(400, `${name} must be a whole number, ${range}`)
+  }
+
+  integerOrNull(name: string, min?: number, max?: number): number | null {
+    return this.#fields[name] === null ? null : this.integer(name, min, max)
+  }
+
+  object(name: string): RequestFields {
+    return new RequestFields(this.#fields[name])
+  }
+
+  objectOrNull(name: string): RequestFields | null {
+    return this.#fields[name] === null ? null : this.object(name)
+  }
+
+  /** A list of at least one object. */
+  list(name: string): RequestFields[] {
+    const value = this.#fields[name]
+    if (!Array.isArray(value) || value.length === 0)
+      throw new HttpError(400, `${name} must be a list that is not empty`)
+    return value.map((item) => new RequestFields(item))
+  }
+}

@@ -1,0 +1,35 @@
+/** Explains the values of topic configs, and which changes delete records. Pure. */
+import type { ConfigChange } from '../shared/action-view.ts'
+import { duration, size } from '../shared/quantities.ts'
+
+/** Kafka writes "no limit" as the largest 64-bit number, too. */
+const UNLIMITED_MIN = 2 ** 62
+
+/** A time or size in the unit that people use; null for other values. */
+export function configMeaning(name: string, value: string): string | null {
+  if (!/\.(?:ms|bytes)$/.test(name) || !/^(?:\d+|-1)$/.test(value)) return null
+  const number = Number(value)
+  if (number >= UNLIMITED_MIN || (number < 0 && name.includes('retention'))) return 'no limit'
+  if (number < 1000) return null
+  return name.endsWith('.ms') ? duration(number) : size(number)
+}
+
+/** A change back to the default gets the warning too, because the page does not know that value. */
+export function configWarning({ name, from, to }: ConfigChange): string | null {
+  if (name === 'retention.ms' || name === 'retention.bytes') {
+    if (to !== null && limitOf(to) >= limitOf(from)) return null
+    return 'Records beyond the new retention are deleted. This can’t be undone.'
+  }
+  if (name !== 'cleanup.policy') return null
+  const gains = (policy: string): boolean => from?.includes(policy) !== true && (to?.includes(policy) ?? true)
+  const effects = [
+    gains('compact') &&
+      'Compaction keeps only the last record of each key, and removes records without a key.',
+    gains('delete') && 'Records beyond the topic’s retention are deleted.',
+  ].filter((effect) => effect !== false)
+  return effects.length === 0 ? null : `${effects.join(' ')} This can’t be undone.`
+}
+
+function limitOf(value: string | null): number {
+  return Number(value) < 0 ? Infinity : Number(value)
+}

@@ -1,0 +1,155 @@
+/**
+ * The modal dialog in which the user confirms an action. The browser keeps the focus inside it, and gives it back on
+ * closing.
+ *
+ * Invariant: one action runs at a time, and its outcome is shown even if the dialog was closed meanwhile.
+ */
+import type { ActionAnswer, ActionName, ActionRequests } from '../shared/action-view.ts'
+import { actionPath } from '../shared/action-view.ts'
+import { type Child, type Description, h } from './element.ts'
+import { commandLine, type PageContext } from './page-context.ts'
+import { ask } from './server.ts'
+
+/** Describes the dialog from its current state, which it keeps in its closure. */
+export type Dialog = () => DialogView
+
+export interface DialogView {
+  readonly title: Child
+  readonly body: Child
+  /** The command that does the same; null if there is none. */
+  readonly command: string | null
+  /** Null: the dialog only shows something. */
+  readonly button: DialogButton | null
+  /** Replaces Cancel in a second step. */
+  readonly onBack?: (() => void) | undefined
+}
+
+interface DialogButton {
+  readonly label: string
+  readonly isReady: boolean
+  /** Whether records may be lost or skipped. */
+  readonly isHarmful?: boolean
+  /** @returns what was done, which closes the dialog; null to stay open */
+  press(): Promise<string> | null
+}
+
+/** @returns what was done. @throws Error with the server's refusal */
+export async function act<Name extends ActionName>(
+  name: Name,
+  request: ActionRequests[Name],
+): Promise<string> {
+  return (await ask<ActionAnswer>(actionPath(name), request)).text
+}
+
+let dialogsOpened = 0
+
+export class OpenDialog {
+  readonly #context: PageContext
+  readonly #dialog: Dialog
+  readonly #onClose: () => void
+  readonly #key = ++dialogsOpened
+  #element: HTMLDialogElement | null = null
+  #isBusy = false
+  #isClosed = false
+  #error: string | null = null
+
+  constructor(context: PageContext, dialog: Dialog, onClose: () => void) {
+    this.#context = context
+    this.#dialog = dialog
+    this.#onClose = onClose
+  }
+
+  describe(): Description {
+    const { title, body, command, button, onBack } = this.#dialog()
+    const onsubmit = (event: Event): void => {
+      event.preventDefault()
+      void this.#press()
+    }
+    const leave = onBack === undefined ? (button === null ? 'Close' : 'Cancel') : 'Back'
+    const onLeave = (): void => {
+      this.#error = null
+      if (onBack === undefined) this.close()
+      else onBack()
+    }
+    return h(
+      'dialog',
+      {
+        key: this.#key,
+        'aria-labelledby': 'dialog-title',
+        oncancel: () => this.close(),
+        onclose: () => this.close(),
+      },
+      h(
+        'form',
+        { onsubmit },
+        h('h2', { id: 'dialog-title', tabindex: -1 }, title),
+        h('div', { class: 'body' }, body),
+        this.#error !== null && h('p', { key: 'error', class: 'refusal', role: 'alert' }, this.#error),
+        command !== null &&
+          h('div', { key: 'command', class: 'same' }, 'In a terminal:', commandLine(this.#context, command)),
+        h(
+          'footer',
+          null,
+          h('button', { key: 'leave', type: 'button', onclick: onLeave }, leave),
+          button !== null &&
+            h(
+              'button',
+              {
+                // A new label is a new button, so that a second Enter or click can't confirm the next step.
+                key: button.label,
+                class: button.isHarmful === true ? 'main harmful' : 'main',
+                // A disabled button would lose the focus.
+                'aria-disabled': String(!button.isReady || this.#isBusy),
+                onclick: (event: MouseEvent) => void (event.detail > 1 && event.preventDefault()),
+              },
+              this.#isBusy ? 'Working…' : button.label,
+            ),
+        ),
+      ),
+    )
+  }
+
+  /** Called after each drawing. Opens the dialog, and takes the focus back if its element was removed. */
+  show(root: Element): void {
+    const isOpening = this.#element === null
+    const element = (this.#element ??= root.querySelector('dialog')!)
+    if (isOpening) element.showModal()
+    else if (element.contains(document.activeElement)) return
+    const first = element.querySelector<HTMLElement>('[data-first]')
+    ;(first ?? element.querySelector<HTMLElement>('h2'))?.focus()
+  }
+
+  close(): void {
+    if (this.#isClosed) return
+    this.#isClosed = true
+    this.#element?.close()
+    this.#onClose()
+  }
+
+  async #press(): Promise<void> {
+    const { button } = this.#dialog()
+    if (button === null || !button.isReady || this.#isBusy) return
+    this.#error = null
+    const doing = button.press()
+    this.#isBusy = doing !== null
+    this.#context.draw()
+    if (doing === null) return
+    try {
+      this.#context.tell(await doing)
+      this.close()
+    } catch (error) {
+      this.#error = sentenceOf(error)
+      if (this.#isClosed) this.#context.tell(`${button.label}: ${this.#error}`)
+    }
+    this.#isBusy = false
+    this.#context.draw()
+  }
+}
+
+export function sentenceOf(error: unknown): string {
+  // This is how fetch fails when the connection breaks.
+  if (error instanceof TypeError)
+    return 'The broker did not answer. Check what has happened before you try again.'
+  const { message } = error as Error
+  return /[.?!]$/.test(message) ? message : `${message}.`
+}

@@ -1,0 +1,157 @@
+/** A topic's configs. Changes are listed for review before they are saved. */
+import type { ConfigChange, ConfigView, TopicDetails } from '../../shared/action-view.ts'
+import { plainText } from '../../shared/plain-text.ts'
+import { millrace } from '../commands.ts'
+import { configMeaning, configWarning } from '../config-text.ts'
+import { act, type Dialog, type DialogView } from '../dialog.ts'
+import { type Child, type Description, h } from '../element.ts'
+import type { PageContext } from '../page-context.ts'
+import { Question } from '../question.ts'
+import { caution, input, name, table, unanswered } from './dialog-parts.ts'
+
+/** These come first, after the configs that the topic sets. */
+const COMMON = [
+  'cleanup.policy',
+  'retention.ms',
+  'retention.bytes',
+  'max.message.bytes',
+  'min.insync.replicas',
+]
+
+export function configDialog(context: PageContext, topic: string): Dialog {
+  const editor = new ConfigEditor(context, topic)
+  return () => editor.view()
+}
+
+class ConfigEditor {
+  readonly #context: PageContext
+  readonly #topic: string
+  readonly #details: Question<TopicDetails>
+  /** New value by name; null: back to the default. */
+  readonly #edits = new Map<string, string | null>()
+  #isReviewing = false
+
+  constructor(context: PageContext, topic: string) {
+    this.#context = context
+    this.#topic = topic
+    this.#details = new Question('/dashboard/topic', context.draw)
+    this.#details.ask({ topic })
+  }
+
+  view(): DialogView {
+    const { answer, isWaiting } = this.#details
+    const changes = this.#changes()
+    const title = ['Configs of ', name(this.#topic)]
+    const command = this.#command(changes)
+    if (answer === null) return { title, command, body: unanswered(this.#details), button: null }
+    const isReady = changes.length > 0 && !isWaiting
+    if (!this.#isReviewing) {
+      const button = { label: 'Review changes', isReady, press: () => this.#review(true) }
+      return { title, command, body: this.#list(answer.configs), button: this.#isEditable ? button : null }
+    }
+    const warnings = [...new Set(changes.flatMap((change) => configWarning(change) ?? []))]
+    const rows = changes.map(({ name: key, from, to }) => [
+      key,
+      valueText(key, from),
+      to === null ? 'the default' : valueText(key, to),
+    ])
+    return {
+      title,
+      command,
+      body: [table(['Config', 'Now', 'New'], rows), warnings.map((warning) => caution(warning))],
+      button: {
+        label: 'Save',
+        isReady,
+        isHarmful: warnings.length > 0,
+        press: () => this.#save(answer, changes),
+      },
+      onBack: () => this.#review(false),
+    }
+  }
+
+  get #isEditable(): boolean {
+    return this.#context.store.canChange(this.#topic)
+  }
+
+  #review(isReviewing: boolean): null {
+    this.#isReviewing = isReviewing
+    this.#context.draw()
+    return null
+  }
+
+  async #save({ topic, topicId }: TopicDetails, changes: readonly ConfigChange[]): Promise<string> {
+    try {
+      return await act('alter-topic', { topic, topicId, changes })
+    } catch (error) {
+      // Somebody else may have changed a value, and the review must show it.
+      this.#details.ask({ topic })
+      throw error
+    }
+  }
+
+  #changes(): ConfigChange[] {
+    return (this.#details.answer?.configs ?? []).flatMap(({ name: key, value }) => {
+      const edit = this.#edits.get(key)
+      const to = typeof edit === 'string' ? edit.trim() : edit
+      return to === undefined || to === value ? [] : [{ name: key, from: value, to }]
+    })
+  }
+
+  #command(changes: readonly ConfigChange[]): string {
+    const { addresses } = this.#context.store
+    if (changes.length === 0) return millrace('topic describe', this.#topic, { configs: true }, addresses)
+    const set = changes.flatMap(({ name: key, to }) => (to === null ? [] : [`${key}=${to}`]))
+    const unset = changes.filter(({ to }) => to === null).map((change) => change.name)
+    return millrace('topic alter', this.#topic, { set, unset }, addresses)
+  }
+
+  #list(configs: readonly ConfigView[]): Description {
+    const rank = ({ name: key, isOwn }: ConfigView): number => (isOwn ? 0 : COMMON.includes(key) ? 1 : 2)
+    const sorted = configs.toSorted((one, other) => rank(one) - rank(other))
+    return h(
+      'ul',
+      { class: 'configs' },
+      sorted.map((config) => this.#row(config)),
+    )
+  }
+
+  #row({ name: key, value, isOwn, isReadOnly }: ConfigView): Description {
+    const edit = this.#edits.get(key)
+    const text = edit === undefined ? (value ?? '') : (edit ?? '')
+    const isEditable = this.#isEditable && !isReadOnly
+    const isSet = edit === undefined || edit === value ? isOwn : edit !== null
+    const id = `config-${key}`
+    const change = (to: string | null): void => {
+      if (to === null && !isOwn) this.#edits.delete(key)
+      else this.#edits.set(key, to)
+      this.#context.draw()
+    }
+    const onReset = (): void => {
+      change(null)
+      document.getElementById(id)?.focus()
+    }
+    return h(
+      'li',
+      { key, class: isSet ? 'own' : '' },
+      h('label', { for: id }, plainText(key)),
+      input(text, change, { id, readonly: !isEditable, placeholder: edit === null && 'the default' }),
+      h(
+        'span',
+        { class: 'note' },
+        [configMeaning(key, text), isSet ? null : 'default'].filter((part) => part !== null).join(' · '),
+        isSet &&
+          isEditable &&
+          h(
+            'button',
+            { type: 'button', class: 'quiet', 'aria-label': `Reset ${key}`, onclick: onReset },
+            'Reset',
+          ),
+      ),
+    )
+  }
+}
+
+function valueText(key: string, value: string | null): Child {
+  const meaning = configMeaning(key, value ?? '')
+  return [plainText(value ?? '–'), meaning !== null && h('span', { class: 'note' }, ` (${meaning})`)]
+}

@@ -1,0 +1,68 @@
+/** Sends a stored record again, to its own topic or to another. */
+import { topicKey } from '../../shared/cluster-view.ts'
+import type { RecordView } from '../../shared/record-view.ts'
+import { sendCommand } from '../commands.ts'
+import { act, type Dialog } from '../dialog.ts'
+import { h } from '../element.ts'
+import type { PageContext } from '../page-context.ts'
+import { input, labelled, name, recordLine } from './dialog-parts.ts'
+
+const SUGGESTIONS_MAX = 50
+
+/** @param isElsewhere whether the user chooses the topic */
+export function copyDialog(
+  context: PageContext,
+  topic: string,
+  record: RecordView,
+  isElsewhere: boolean,
+): Dialog {
+  const { store } = context
+  const { partition, offset, key, value, headers } = record
+  let typed = isElsewhere ? '' : topic
+  const onInput = (text: string): void => {
+    typed = text
+    context.draw()
+  }
+  /** Quoting a large record takes too long to repeat at every drawing. */
+  let quoted: { readonly to: string; readonly command: string } | null = null
+  return () => {
+    const to = typed.trim()
+    const names = [...store.topics.values()].filter((each) => !each.isInternal).map((each) => each.name)
+    const suggested = names.filter((each) => each !== topic && each.includes(to)).toSorted()
+    const isKnown = store.topics.has(topicKey(to))
+    if (quoted?.to !== to) {
+      const copy = { partition: to === topic ? partition : null, key, value, headers }
+      quoted = { to, command: sendCommand(to === '' ? 'TOPIC' : to, copy, store.addresses) }
+    }
+    const where = to === topic ? `It goes to partition ${partition}.` : 'The key decides the partition.'
+    return {
+      title: isElsewhere ? 'Send to another topic' : ['Send again to ', name(topic), '?'],
+      body: [
+        recordLine(record),
+        isElsewhere && [
+          labelled('Topic', input(typed, onInput, { list: 'topic-names', 'data-first': true })),
+          h(
+            'datalist',
+            { id: 'topic-names' },
+            suggested.slice(0, SUGGESTIONS_MAX).map((each) => h('option', { key: each, value: each })),
+          ),
+          !isKnown &&
+            to !== '' &&
+            suggested.length === 0 &&
+            h('p', { key: 'unknown', class: 'refusal' }, 'There is no such topic.'),
+        ],
+        h(
+          'p',
+          { key: 'note', class: 'note' },
+          `The copy has the same bytes in key, value and headers, and a new time. ${where} It can’t be taken back.`,
+        ),
+      ],
+      command: quoted.command,
+      button: {
+        label: 'Send',
+        isReady: isKnown,
+        press: () => act('copy-record', { topic, partition, offset, to }),
+      },
+    }
+  }
+}

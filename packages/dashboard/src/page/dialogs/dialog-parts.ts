@@ -1,0 +1,76 @@
+/** The elements that several dialogs use. */
+import { plainText } from '../../shared/plain-text.ts'
+import type { RecordView } from '../../shared/record-view.ts'
+import { type Child, type Description, h, type Properties } from '../element.ts'
+import { oneLine } from '../parts/field-text.ts'
+import type { Question } from '../question.ts'
+
+export function name(text: string): Description {
+  return h('bdi', { class: 'named' }, plainText(text))
+}
+
+export function labelled(label: Child, input: Description): Description {
+  return h('label', { class: 'labelled' }, h('span', null, label), input)
+}
+
+export function input(
+  value: string,
+  onInput: (text: string) => void,
+  properties: Properties = {},
+): Description {
+  return h('input', {
+    value,
+    autocomplete: 'off',
+    autocapitalize: 'off',
+    spellcheck: 'false',
+    oninput: (event: Event) => onInput((event.target as HTMLInputElement).value),
+    ...properties,
+  })
+}
+
+export function caution(...children: readonly Child[]): Description {
+  return h('p', { class: 'caution' }, ...children)
+}
+
+/** What to show while a question has no answer. */
+export function unanswered({ error }: Question<unknown>): Description {
+  if (error === null) return h('p', { key: 'unanswered', class: 'none' }, 'Asking the cluster…')
+  return h('p', { key: 'refused', class: 'refusal', role: 'alert' }, error)
+}
+
+export function recordLine({ partition, offset, key, value }: RecordView): Description {
+  return h(
+    'p',
+    { class: 'record-line' },
+    h('span', { class: 'note' }, `${partition}·${offset} `),
+    key !== null && h('strong', null, oneLine(key), ' '),
+    oneLine(value),
+  )
+}
+
+export function table(heads: readonly string[], rows: readonly (readonly Child[])[]): Description {
+  return h(
+    'table',
+    { class: 'plan' },
+    h(
+      'thead',
+      null,
+      h(
+        'tr',
+        null,
+        heads.map((head) => h('th', { scope: 'col' }, head)),
+      ),
+    ),
+    h(
+      'tbody',
+      null,
+      rows.map((cells) =>
+        h(
+          'tr',
+          null,
+          cells.map((cell) => h('td', null, cell)),
+        ),
+      ),
+    ),
+  )
+}

@@ -1,0 +1,196 @@
+/** Resets a group's offsets in one topic, or skips the record at which it stands. The plan comes first. */
+import type { OffsetPlan, OffsetTarget, PlannedChange, PlanQuestion } from '../../shared/action-view.ts'
+import { readingKey, topicKey } from '../../shared/cluster-view.ts'
+import { plainText } from '../../shared/plain-text.ts'
+import { count, localTime, plural } from '../../shared/quantities.ts'
+import { resetCommand } from '../commands.ts'
+import { act, type Dialog, type DialogView } from '../dialog.ts'
+import { type Child, type Description, h } from '../element.ts'
+import type { PageContext } from '../page-context.ts'
+import { Question } from '../question.ts'
+import { input, labelled, name, recordLine, table, unanswered } from './dialog-parts.ts'
+
+const HOUR_MS = 3_600_000
+const MEMBERS_NAMED = 3
+const KINDS = { earliest: 'The beginning', latest: 'The end', time: 'A time', offset: 'An offset' } as const
+
+export function offsetDialog(context: PageContext, question: PlanQuestion): Dialog {
+  const planner = new Planner(context, question)
+  return () => planner.view()
+}
+
+class Planner {
+  readonly #context: PageContext
+  readonly #plan: Question<OffsetPlan>
+  #question: PlanQuestion
+  /** The time or offset as typed, and whether it is one. */
+  #typed = ''
+  #isValid = true
+  /** The group's members when the plan was asked for, according to the cluster's updates. */
+  #members: number | undefined
+
+  constructor(context: PageContext, question: PlanQuestion) {
+    this.#context = context
+    this.#question = question
+    this.#plan = new Question('/dashboard/offset-plan', context.draw)
+    this.#replan()
+  }
+
+  view(): DialogView {
+    if (this.#members !== this.#currentMembers()) this.#replan()
+    const { group, to } = this.#question
+    const plan = this.#isValid ? this.#plan.answer : null
+    const isSkip = to.kind === 'skip'
+    const isReady = plan !== null && !this.#plan.isWaiting && plan.members.length === 0 && !isIdle(plan)
+    return {
+      title: isSkip ? ['Skip a record for ', name(group), '?'] : ['Reset the offsets of ', name(group)],
+      body: [
+        !isSkip && this.#controls(),
+        !this.#isValid &&
+          h('p', { class: 'none' }, to.kind === 'time' ? 'Enter a time.' : 'Enter an offset.'),
+        this.#isValid && (plan === null ? unanswered(this.#plan) : planView(plan)),
+      ],
+      command:
+        plan &&
+        resetCommand({ ...this.#question, to: commandTarget(to, plan) }, this.#context.store.addresses),
+      button: {
+        label: isSkip ? 'Skip the record' : 'Reset offsets',
+        isHarmful: true,
+        isReady,
+        press: () => this.#carryOut(plan!),
+      },
+    }
+  }
+
+  async #carryOut({ group, topic, topicId, changes }: OffsetPlan): Promise<string> {
+    try {
+      return await act('alter-offsets', { group, topic, topicId, changes })
+    } catch (error) {
+      this.#replan()
+      throw error
+    }
+  }
+
+  #currentMembers(): number | undefined {
+    return this.#context.store.readings.get(readingKey(this.#question))?.members
+  }
+
+  #replan(change: Partial<PlanQuestion> = {}): void {
+    this.#question = { ...this.#question, ...change }
+    this.#members = this.#currentMembers()
+    if (this.#isValid) this.#plan.ask(this.#question)
+    else this.#plan.cancel()
+    this.#context.draw()
+  }
+
+  #choose(kind: keyof typeof KINDS, typed: string): void {
+    this.#typed = typed
+    // A time without a zone is parsed as local time, as intended.
+    const number = kind === 'time' ? Date.parse(typed) : /^\d+$/.test(typed) ? Number(typed) : NaN
+    const to =
+      kind === 'time' ? { kind, time: number } : kind === 'offset' ? { kind, offset: number } : { kind }
+    this.#isValid = kind === 'earliest' || kind === 'latest' || (Number.isSafeInteger(number) && number >= 0)
+    this.#replan({ to })
+  }
+
+  #controls(): Description {
+    const { store } = this.#context
+    const { topic, partition, to } = this.#question
+    const { kind } = to
+    const partitions = store.topics.get(topicKey(topic))?.partitions ?? []
+    const onKind = (value: string): void =>
+      this.#choose(value as keyof typeof KINDS, value === 'time' ? localTime(store.now - HOUR_MS) : '')
+    const onPartition = (value: string): void =>
+      this.#replan({ partition: value === '' ? null : Number(value) })
+    const choices = partitions.map((_, index) => [String(index), `Partition ${index}`] as const)
+    return h(
+      'div',
+      { class: 'pair' },
+      labelled('Continue from', select(kind, Object.entries(KINDS), onKind, true)),
+      labelled(
+        ['In ', name(topic)],
+        select(String(partition ?? ''), [['', 'All partitions'], ...choices], onPartition),
+      ),
+      (kind === 'time' || kind === 'offset') &&
+        labelled(
+          kind === 'time' ? 'Local time' : 'Offset',
+          input(this.#typed, (text) => this.#choose(kind, text), {
+            key: kind,
+            ...(kind === 'time' ? { type: 'datetime-local', step: 1 } : { type: 'number', min: 0 }),
+          }),
+        ),
+    )
+  }
+}
+
+function select(
+  value: string,
+  options: readonly (readonly [value: string, text: string])[],
+  onChange: (value: string) => void,
+  isFirst = false,
+): Description {
+  const onchange = (event: Event): void => onChange((event.target as HTMLSelectElement).value)
+  return h(
+    'select',
+    { value, onchange, 'data-first': isFirst },
+    options.map(([key, text]) => h('option', { key, value: key }, text)),
+  )
+}
+
+function planView(plan: OffsetPlan): Child {
+  const { changes, members, skipped } = plan
+  const rows = changes.map((change) => [
+    change.partition,
+    change.from === null ? '–' : count(change.from),
+    count(change.to),
+    effectOf(change),
+  ])
+  return [
+    members.length > 0 && membersCaution(members),
+    skipped !== null && recordLine(skipped),
+    table(['Partition', 'Now', 'New', 'Effect'], rows),
+    h('p', { key: 'summary', 'aria-live': 'polite' }, summaryOf(plan)),
+  ]
+}
+
+function membersCaution(members: readonly string[]): Description {
+  const more = members.length > MEMBERS_NAMED ? ', …' : ''
+  return h(
+    'div',
+    { key: 'members', class: 'caution', role: 'alert' },
+    h('strong', null, 'Stop the group’s consumers first.'),
+    ` Offsets can change only while a group has no members, and this one has ${count(members.length)}: `,
+    h('bdi', null, plainText(members.slice(0, MEMBERS_NAMED).join(', ')) + more),
+    '. The plan is made again when they have left. Start them again afterwards.',
+  )
+}
+
+function effectOf({ distance, lag }: PlannedChange): string {
+  if (distance === null) return `starts here, ${count(lag)} behind`
+  if (distance === 0) return 'none'
+  return distance > 0 ? `skips ${count(distance)}` : `reads ${count(-distance)} again`
+}
+
+function summaryOf(plan: OffsetPlan): Child {
+  if (plan.skipped !== null)
+    return ['The group never handles this record. It stays in ', name(plan.topic), ' for other groups.']
+  if (isIdle(plan)) return 'The group is already there.'
+  const total = (sign: number): number =>
+    plan.changes.reduce((sum, { distance }) => sum + Math.max(0, sign * (distance ?? 0)), 0)
+  const effects = [
+    total(1) > 0 && `skips ${plural(total(1), 'record')}`,
+    total(-1) > 0 && `handles ${plural(total(-1), 'record')} again`,
+  ].filter((effect) => effect !== false)
+  return effects.length === 0
+    ? 'The group continues from the new offsets.'
+    : `The group ${effects.join(' and ')}.`
+}
+
+function isIdle({ changes }: OffsetPlan): boolean {
+  return changes.every(({ from, to }) => from === to)
+}
+
+/** An offset is given as planned, because the command would read a very large one as a time. */
+function commandTarget(to: OffsetTarget, { changes }: OffsetPlan): OffsetTarget {
+  return 'offset' in to ? { kind: 'offset', offset: Math.max(...changes.map((change) => change.to)) } : to
+}

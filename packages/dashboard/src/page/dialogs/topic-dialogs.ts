@@ -1,0 +1,117 @@
+/** The dialogs that create and delete a topic. */
+import { PARTITIONS_MAX, type TopicDetails } from '../../shared/action-view.ts'
+import { topicKey } from '../../shared/cluster-view.ts'
+import { plural } from '../../shared/quantities.ts'
+import { millrace } from '../commands.ts'
+import { act, type Dialog } from '../dialog.ts'
+import { type Child, h } from '../element.ts'
+import type { PageContext } from '../page-context.ts'
+import { OVERVIEW, topicPlace } from '../place.ts'
+import { Question } from '../question.ts'
+import { caution, input, labelled, name, unanswered } from './dialog-parts.ts'
+
+const GROUPS_NAMED = 5
+
+export function createTopicDialog(context: PageContext): Dialog {
+  const { store } = context
+  const typed = { topic: '', partitions: '', replicationFactor: '' }
+  const field = (
+    key: keyof typeof typed,
+    properties: Parameters<typeof input>[2],
+  ): ReturnType<typeof input> => {
+    const onInput = (text: string): void => {
+      typed[key] = text
+      context.draw()
+    }
+    return input(typed[key], onInput, properties)
+  }
+  const number = { type: 'number', min: 1, placeholder: 'default' }
+  return () => {
+    const topic = typed.topic.trim()
+    const [partitions, replicationFactor] = [numberOf(typed.partitions), numberOf(typed.replicationFactor)]
+    const isLegal = /^[\w.-]{0,249}$/.test(topic)
+    const options = { partitions, 'replication-factor': replicationFactor }
+    const press = async (): Promise<string> => {
+      const text = await act('create-topic', { topic, partitions, replicationFactor })
+      context.go(topicPlace(topic))
+      return text
+    }
+    return {
+      title: 'Create a topic',
+      body: [
+        labelled(
+          'Name',
+          field('topic', {
+            'data-first': true,
+            'aria-describedby': 'name-rule',
+            'aria-invalid': String(!isLegal),
+          }),
+        ),
+        h(
+          'p',
+          { id: 'name-rule', class: isLegal ? 'note' : 'refusal' },
+          'A name has up to 249 ASCII letters, digits, dots, dashes and underscores.',
+        ),
+        h(
+          'div',
+          { class: 'pair' },
+          labelled('Partitions', field('partitions', { ...number, max: PARTITIONS_MAX })),
+          labelled(
+            'Copies of each',
+            field('replicationFactor', { ...number, max: store.cluster?.brokers.length }),
+          ),
+        ),
+      ],
+      command: millrace('topic create', topic === '' ? 'NAME' : topic, options, store.addresses),
+      button: { label: 'Create', isReady: topic !== '' && isLegal, press },
+    }
+  }
+}
+
+export function deleteTopicDialog(context: PageContext, topic: string): Dialog {
+  const details = new Question<TopicDetails>('/dashboard/topic', context.draw)
+  details.ask({ topic })
+  let typed = ''
+  const onInput = (text: string): void => {
+    typed = text
+    context.draw()
+  }
+  const press = async (): Promise<string> => {
+    const text = await act('delete-topic', { topic, topicId: details.answer!.topicId })
+    context.go(OVERVIEW)
+    return text
+  }
+  return () => ({
+    title: ['Delete ', name(topic), '?'],
+    body: [
+      caution(losses(context, topic), ' This can’t be undone.'),
+      labelled('Type the topic’s name to confirm', input(typed, onInput, { 'data-first': true })),
+      details.error !== null && unanswered(details),
+    ],
+    command: millrace('topic delete', topic, {}, context.store.addresses),
+    button: {
+      label: 'Delete the topic',
+      isHarmful: true,
+      isReady: details.answer !== null && typed.trim() === topic,
+      press,
+    },
+  })
+}
+
+function losses({ store }: PageContext, topic: string): Child {
+  const records = store.topics.get(topicKey(topic))?.records ?? null
+  const groups = [...store.readings.values()].filter((reading) => reading.topic === topic)
+  const named = groups.slice(0, GROUPS_NAMED).map(({ group }, index) => [index > 0 && ', ', name(group)])
+  return [
+    `The topic is deleted with ${records === null ? 'all its records' : `its ${plural(records, 'record')}`}.`,
+    groups.length > 0 && [
+      groups.length === 1 ? ' It is read by the group ' : ' It is read by the groups ',
+      named,
+      groups.length > GROUPS_NAMED ? ` and ${groups.length - GROUPS_NAMED} more.` : '.',
+    ],
+  ]
+}
+
+function numberOf(text: string): number | null {
+  return text === '' ? null : Number(text)
+}

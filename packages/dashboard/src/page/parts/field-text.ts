@@ -1,0 +1,90 @@
+/** A record's key, value or header on the page: as JSON, as text, or in hex. */
+import { plainLines, plainText } from '../../shared/plain-text.ts'
+import { size } from '../../shared/quantities.ts'
+import type { FieldView } from '../../shared/record-view.ts'
+import { type Child, type Description, h } from '../element.ts'
+import { byteLength, firstBytes, hexDump, hexPairs, isBinary } from '../hex-text.ts'
+import { JsonOutline, type Token } from '../json-outline.ts'
+
+/** Longer values would take seconds to draw. */
+const SHOWN_CHARACTERS = 100_000
+const SHOWN_BYTES = 16_384
+const LINE_BYTES = 64
+const NARROW = '(max-width: 700px)'
+
+export function oneLine(field: FieldView): Description | string {
+  if (field === null) return 'null'
+  if (typeof field === 'string' && !isBinary(field)) return h('bdi', null, plainText(field.slice(0, 400)))
+  return h('span', null, h('span', { class: 'note' }, 'hex '), hexPairs(firstBytes(field, LINE_BYTES)))
+}
+
+/** One whole field. It remembers what the user has unfolded, and whether they chose hex. */
+export class FieldText {
+  readonly #field: FieldView
+  readonly #onChange: () => void
+  readonly #outline: JsonOutline | null
+  readonly #bytes: number
+  #isHex: boolean
+
+  constructor(field: FieldView, onChange: () => void) {
+    this.#field = field
+    this.#onChange = onChange
+    this.#outline = typeof field === 'string' ? JsonOutline.of(field) : null
+    this.#bytes = field === null ? 0 : byteLength(field)
+    this.#isHex = field !== null && isBinary(field)
+  }
+
+  /** The size, and a switch between text and hex if the bytes are UTF-8. */
+  facts(): Child {
+    if (this.#field === null) return null
+    const onclick = this.#changing(() => (this.#isHex = !this.#isHex))
+    const label = this.#isHex ? 'Show as text' : 'Show as hex'
+    const isText = typeof this.#field === 'string' && this.#bytes > 0
+    return [
+      `, ${size(this.#bytes)}`,
+      isText && h('button', { type: 'button', class: 'quiet', onclick }, label),
+    ]
+  }
+
+  describe(): Description {
+    const field = this.#field
+    if (field === null) return h('pre', { class: 'null' }, 'null')
+    if (this.#isHex || typeof field !== 'string') {
+      const dump = hexDump(firstBytes(field, SHOWN_BYTES), matchMedia(NARROW).matches ? 8 : 16)
+      return h('pre', { tabindex: 0, class: 'hex' }, dump, rest(this.#bytes - SHOWN_BYTES))
+    }
+    const outline = this.#outline
+    if (outline !== null)
+      return h(
+        'pre',
+        { tabindex: 0 },
+        outline.tokens().map((token) => this.#token(outline, token)),
+      )
+    const text = plainLines(field.slice(0, SHOWN_CHARACTERS))
+    return h('pre', { tabindex: 0, dir: 'auto' }, text, rest(field.length - SHOWN_CHARACTERS))
+  }
+
+  #token(outline: JsonOutline, token: Token): Child {
+    if (token.kind === 'mark') return token.text
+    if (!('index' in token)) return h('span', { class: token.kind }, plainText(token.text))
+    const { kind, index, text } = token
+    const onclick = this.#changing(() => (kind === 'fold' ? outline.toggle(index) : outline.showMore(index)))
+    const state = token.kind === 'fold' && String(token.isOpen)
+    return h(
+      'button',
+      { key: `${kind} ${index}`, type: 'button', class: 'fold', 'aria-expanded': state, onclick },
+      text,
+    )
+  }
+
+  #changing(change: () => unknown): () => void {
+    return () => {
+      change()
+      this.#onChange()
+    }
+  }
+}
+
+function rest(bytes: number): string {
+  return bytes > 0 ? `\n… ${size(bytes)} more: copy it to see all` : ''
+}

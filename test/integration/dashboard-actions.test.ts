@@ -1,0 +1,427 @@
+/** The dashboard's actions in a real browser, as a node serves them, and who can't use them. */
+import { execFile } from 'node:child_process'
+import { once } from 'node:events'
+import { createServer, request as httpRequest, type Server } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { promisify } from 'node:util'
+import { Admin } from '@millrace/client'
+import { Consumer } from '@millrace/consumer-client'
+import { Producer } from '@millrace/producer-client'
+import type { Browser, Locator, Page } from 'playwright-core'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { ACTIONS } from '../../packages/dashboard/src/actions/action-table.ts'
+import { type RunningServer, startEmbeddedServer } from '../../packages/server/src/index.ts'
+import { COMPILED_MAIN } from '../rig/cluster.ts'
+import { openBrowser, openPage } from '../rig/dashboard-page.ts'
+
+const browser = await openBrowser()
+const HTTP = { 'http.listeners': '127.0.0.1:0' }
+const BYTES = Buffer.from([0, 0xff, 0xfe, 0x41, 0x42, 0x80])
+
+let server: RunningServer
+let bootstrap: string
+let admin: Admin
+let producer: Producer
+/** All tests use one tab, because a new one loads every script again. */
+let tab: Awaited<ReturnType<typeof openPage>> | undefined
+
+beforeAll(async () => {
+  server = await startEmbeddedServer({ settings: HTTP })
+  bootstrap = server.bootstrap
+  admin = new Admin({ bootstrap })
+  producer = new Producer({ bootstrap, lingerMs: 0 })
+})
+
+afterAll(async () => {
+  await Promise.all([producer?.close(), admin?.close(), browser?.close()])
+  await server?.close()
+})
+
+describe.skipIf(browser === null)('topics in the dashboard', () => {
+  it('creates a topic and its first record with the keyboard alone', async () => {
+    const page = await open('/')
+    const opener = page.getByRole('button', { name: 'New topic' })
+    await opener.press('Enter')
+    await hasFocus(page.getByRole('dialog', { name: 'Create a topic' }).getByLabel('Name'))
+    await page.keyboard.press('Escape')
+    await hasFocus(opener)
+    await opener.press('Enter')
+    await hasFocus(page.getByLabel('Name'))
+    await typeFields(page, 'fresh', '2')
+    await page.getByText(`millrace topic create fresh --partitions 2 --bootstrap ${bootstrap}`).waitFor()
+    await page.keyboard.press('Enter')
+    await hasFocus(page.getByRole('heading', { name: 'fresh', level: 2 }))
+    await page.getByRole('button', { name: 'Send the first record' }).press('Enter')
+    await hasFocus(page.getByLabel('Key', { exact: true }))
+    await typeFields(page, 'k', '', 'hello')
+    await page.getByRole('button', { name: 'Send', exact: true }).press('Enter')
+    await page.getByRole('link', { name: /hello/ }).waitFor()
+    expect(await admin.listTopics()).toContainEqual(expect.objectContaining({ name: 'fresh', partitions: 2 }))
+    expect(await stored('fresh')).toMatchObject([{ key: Buffer.from('k'), value: Buffer.from('hello') }])
+  })
+
+  it('deletes a topic only after its name is typed, and not a later one of that name', async () => {
+    await filled('doomed', 3)
+    const page = await open('/?topic=doomed')
+    const confirm = async (): Promise<void> => {
+      await page.getByRole('button', { name: 'Delete topic' }).click()
+      await hasFocus(page.getByLabel('Type the topic’s name'))
+      await page.keyboard.type('doome\nd')
+      await ready(page, 'Delete the topic').waitFor()
+    }
+    await confirm()
+    await admin.deleteTopics(['doomed'])
+    await filled('doomed', 1)
+    await page.keyboard.press('Enter')
+    await page.getByRole('dialog').getByText('was deleted and created again').waitFor()
+    expect(await stored('doomed')).toHaveLength(1)
+    await page.getByRole('button', { name: 'Cancel' }).click()
+    await confirm()
+    await page.keyboard.press('Enter')
+    await notice(page, 'Deleted doomed')
+    await page.locator('.timeline').getByText('Deleted doomed').waitFor()
+    expect((await admin.listTopics()).map(({ name }) => name)).not.toContain('doomed')
+  })
+
+  it('changes configs after a review, and refuses a bad value or one that has changed meanwhile', async () => {
+    await admin.createTopics([{ name: 'tuned', configs: { 'segment.ms': '3600000' } }])
+    const page = await open('/?topic=tuned')
+    const save = async (value: string): Promise<void> => {
+      await page.getByLabel('retention.ms', { exact: true }).fill(value)
+      await page.getByRole('button', { name: 'Review changes' }).click()
+      await page.getByText('Records beyond the new retention are deleted').waitFor()
+      await page.getByRole('button', { name: 'Save' }).click()
+    }
+    await page.getByRole('button', { name: 'Configs' }).click()
+    await page.getByRole('button', { name: 'Reset segment.ms' }).click()
+    await save('soon')
+    await page
+      .getByRole('dialog')
+      .getByRole('alert')
+      .getByText(/retention\.ms/)
+      .waitFor()
+    await ready(page, 'Save').waitFor()
+    await admin.alterConfigs([{ type: 'topic', name: 'tuned', set: { 'retention.ms': '7200000' } }])
+    await page.getByRole('button', { name: 'Back' }).click()
+    await save('60000')
+    await page.getByText('retention.ms has changed in the meantime').waitFor()
+    await page.getByRole('cell', { name: '7200000 (2 h)' }).waitFor()
+    await page.getByText('millrace topic alter tuned --set retention.ms=60000 --unset segment.ms').waitFor()
+    await page.getByRole('button', { name: 'Save' }).click()
+    await notice(page, 'Changed retention.ms, segment.ms of tuned')
+    expect(await ownConfigs(admin, 'tuned')).toEqual(['retention.ms=60000'])
+  })
+})
+
+describe.skipIf(browser === null)('records in the dashboard', () => {
+  it('shows bytes in hex, and sends them unchanged to another topic, as its command does', async () => {
+    await admin.createTopics([
+      { name: 'raw', partitions: 3 },
+      { name: 'raw-copy', partitions: 1 },
+    ])
+    const headers = [
+      { key: 'h', value: BYTES },
+      { key: 'h', value: null },
+    ]
+    const record = { key: Buffer.from('\ufeffk'), value: BYTES, headers }
+    await producer.send('raw', { partition: 2, ...record })
+    const page = await open('/?topic=raw&record=2-0')
+    await page
+      .getByText(/^0000 +00 ff fe 41 42 80 +\.\.\.AB\.$/)
+      .last()
+      .waitFor()
+    await page.getByRole('button', { name: 'Send to another topic' }).click()
+    await page.getByLabel('Topic', { exact: true }).fill('raw-copy')
+    await page.getByText('millrace produce raw-copy').waitFor()
+    await runCommand(page)
+    await page.getByRole('button', { name: 'Send', exact: true }).click()
+    await notice(page, 'Sent to raw-copy: partition 0, offset 1')
+    expect(await stored('raw-copy')).toEqual([record, record])
+  })
+
+  it('folds large JSON, and unfolds what is asked for', async () => {
+    await admin.createTopics([{ name: 'large', partitions: 1 }])
+    const items = Array.from({ length: 20_000 }, (_, id) => ({ id, name: `item-${id}` }))
+    await producer.send('large', { value: JSON.stringify({ order: 7, items }) })
+    const page = await open('/?topic=large&record=0-0')
+    await page.getByRole('button', { name: '[ 20,000 items ]' }).press('Enter')
+    await hasFocus(page.getByRole('button', { name: '[', expanded: true }))
+    await page.getByRole('button', { name: '… 19,800 more items' }).click()
+    await page.getByRole('button', { name: '… 19,600 more items' }).waitFor()
+    await page.getByRole('button', { name: '{ 2 fields }' }).last().click()
+    await page.getByText('"item-399"').waitFor()
+    await page.getByRole('button', { name: 'Show as hex' }).click()
+    await page.getByText(/^0000 +7b 22 6f/).waitFor()
+  })
+})
+
+describe.skipIf(browser === null)('offsets in the dashboard', () => {
+  it('resets offsets by a plan, and refuses a plan that is out of date', async () => {
+    const group = "-it's $(mine)"
+    await filled('ledger', 10)
+    await commit(group, 'ledger', 8)
+    const page = await open(`/?${new URLSearchParams({ group, of: 'ledger' })}`)
+    await page.getByRole('button', { name: 'Reset offsets' }).click()
+    await page.getByText('The group handles 8 records again.').waitFor()
+    await page.getByLabel('Continue from').selectOption('An offset')
+    await page.getByRole('spinbutton', { name: 'Offset' }).fill('5')
+    await page.getByText('The group handles 3 records again.').waitFor()
+    await commit(group, 'ledger', 1)
+    await ready(page, 'Reset offsets').click()
+    await page.getByText('plan is out of date').waitFor()
+    await page.getByText('The group skips 4 records.').waitFor()
+    expect(await committed(group)).toEqual([1])
+    await runCommand(page)
+    expect(await committed(group)).toEqual([5])
+    await commit(group, 'ledger', 1)
+    await ready(page, 'Reset offsets').click()
+    await notice(page, 'to offset 5 of ledger-0')
+    expect(await committed(group)).toEqual([5])
+  })
+
+  it('skips the record at which a group stands, once its consumers have stopped', async () => {
+    await filled('orders', 5)
+    await commit('hung', 'orders', 2)
+    await using consumer = new Consumer({ bootstrap, group: 'hung', clientId: 'worker' })
+    await consumer.subscribe('orders', { commit: 'manual' }).messages().next()
+    const page = await open('/')
+    await page.getByRole('link', { name: /hung 3 behind/ }).waitFor()
+    moveClock(31_000)
+    const problem = page.locator('.problems li').filter({ hasText: 'describe hung' })
+    await problem.getByRole('button', { name: 'Skip it' }).click()
+    await page.getByText(/Stop the group’s consumers first.*worker/).waitFor()
+    await page.getByRole('dialog').getByText('value-2').waitFor()
+    expect(await ready(page, 'Skip the record').count()).toBe(0)
+    const { topicId } = (await admin.describeTopics(['orders']))[0]!
+    const forced = { group: 'hung', topic: 'orders', topicId, changes: [{ partition: 0, from: 2, to: 3 }] }
+    expect(await post(page, '/dashboard/actions/alter-offsets', forced)).toBe(409)
+    await consumer.close()
+    await ready(page, 'Skip the record').click()
+    await notice(page, 'to offset 3 of orders-0')
+    expect(await committed('hung')).toEqual([3])
+    const again = { group: 'hung', topic: 'orders', partition: 0, to: { kind: 'skip', offset: 2 } }
+    expect(await post(page, '/dashboard/offset-plan', again)).toBe(409)
+  })
+})
+
+describe.skipIf(browser === null)("the dashboard's guards", () => {
+  it('refuses malformed requests, unknown names, and changes to internal topics', async () => {
+    const page = await open('/')
+    const { requests, state } = await everyAction(server, 'checked')
+    const before = await state()
+    for (const path of Object.keys(requests))
+      for (const body of [null, [], {}, { topic: 7 }]) expect(await post(page, path, body)).toBe(400)
+    const { name: topic, topicId } = (await admin.listTopics()).find(({ isInternal }) => isInternal)!
+    const changed = (name: string, change: object): Promise<unknown> =>
+      post(page, `/dashboard/actions/${name}`, { ...requests[`/dashboard/actions/${name}`], ...change })
+    for (const name of ['delete-topic', 'alter-topic', 'send-record'])
+      expect(await changed(name, { topic, topicId })).toBe(403)
+    expect(await changed('copy-record', { to: 'misspelt' })).toBe(404)
+    expect(await changed('alter-offsets', { group: 'misspelt' })).toBe(404)
+    expect(await changed('alter-offsets', { changes: [{ partition: 0, from: 1, to: 99 }] })).toBe(409)
+    expect(await state()).toEqual(before)
+  })
+
+  it('offers no action and runs none if dashboard.read.only is set', async () => {
+    await using node = await startEmbeddedServer({ settings: { ...HTTP, 'dashboard.read.only': 'true' } })
+    const { requests, state } = await everyAction(node, 'kept')
+    const before = await state()
+    const { page } = await openPage(
+      browser as Browser,
+      `http://${node.httpListener}/?topic=kept&record=0-0&group=kept&of=kept`,
+    )
+    await page.getByRole('columnheader', { name: 'Next offset' }).waitFor()
+    await page.getByRole('button', { name: 'Configs' }).click()
+    expect(await page.getByLabel('retention.ms', { exact: true }).isEditable()).toBe(false)
+    const labels = await page.locator('button').allTextContents()
+    expect(labels.filter((label) => !/^(Copy|Configs|Close|Stop|Show)/.test(label))).toEqual([])
+    for (const [path, body] of Object.entries(requests)) expect(await post(page, path, body)).toBe(403)
+    await page.close()
+    expect(await state()).toEqual(before)
+  })
+
+  it("lets another site's page do nothing: by fetch, by form, in a frame, or under its own host name", async () => {
+    const { requests, state } = await everyAction(server, 'guarded')
+    const before = await state()
+    const own = `http://${server.httpListener}`
+    const port = await otherSite()
+    // Chromium resolves all names that end in .localhost to this machine.
+    for (const site of [`http://127.0.0.1:${port}`, `http://other.localhost:${port}`]) {
+      await using page = (await openPage(browser as Browser, site)).page
+      for (const [path, body] of Object.entries(requests)) {
+        expect(await post(page, own + path, body)).toBe('blocked')
+        expect(await post(page, own + path, body, 'no-cors')).toBeOneOf(['blocked', 0])
+        expect(await submitForm(page, own + path, body)).toBe(403)
+        if (site.includes('other')) expect(await post(page, path, body)).toBe(403)
+      }
+      const refusal = page.waitForEvent('console', (line) =>
+        /X-Frame-Options|frame-ancestors/.test(line.text()),
+      )
+      await page.setContent(`<iframe src="${own}/"></iframe>`)
+      await refusal
+    }
+    expect(await state()).toEqual(before)
+    // The same requests work from the dashboard's own page, and each changes the state.
+    const page = await open('/')
+    for (const [path, body] of Object.entries(requests)) {
+      const last = await state()
+      expect([path, await post(page, path, body)]).toEqual([path, 200])
+      expect(await state()).not.toEqual(last)
+    }
+  })
+})
+
+/** A page that must end without exceptions and policy violations. The browser also logs each refusal. */
+async function open(path: string): Promise<Page> {
+  const { page, failures } = (tab ??= await openPage(browser as Browser, 'about:blank'))
+  await page.goto(`http://${server.httpListener}${path}`)
+  onTestFinished(() => {
+    expect(failures.splice(0).filter((text) => !text.includes('the server responded with a status'))).toEqual([])
+  })
+  return page
+}
+
+/** Types each text, with Tab between them. */
+async function typeFields(page: Page, ...texts: readonly string[]): Promise<void> {
+  for (const [index, text] of texts.entries()) {
+    if (index > 0) await page.keyboard.press('Tab')
+    await page.keyboard.type(text)
+  }
+}
+
+function hasFocus(element: Locator): Promise<void> {
+  return element.and(element.page().locator(':focus')).waitFor()
+}
+
+function ready(page: Page, name: string): Locator {
+  return page.getByRole('dialog').getByRole('button', { name, disabled: false })
+}
+
+function notice(page: Page, text: string): Promise<void> {
+  return page.locator('.notice').getByText(text).waitFor()
+}
+
+/** Runs the command that the dialog shows, in a shell. */
+async function runCommand(page: Page): Promise<void> {
+  const command = await page.getByRole('dialog').locator('code').textContent()
+  const script = `millrace() { "$0" "$MAIN" "$@"; }; ${command}`
+  await promisify(execFile)('sh', ['-c', script, process.execPath], { env: { ...process.env, MAIN: COMPILED_MAIN } })
+}
+
+/** The node runs in this process, so its dashboard sees this time pass at once. */
+function moveClock(aheadMs: number): void {
+  const now = Date.now.bind(Date)
+  const clock = vi.spyOn(Date, 'now').mockImplementation(() => now() + aheadMs)
+  onTestFinished(() => clock.mockRestore())
+}
+
+async function filled(topic: string, records: number): Promise<void> {
+  await admin.createTopics([{ name: topic, partitions: 1 }])
+  await using writer = new Producer({ bootstrap })
+  await writer.sendMany(
+    topic,
+    Array.from({ length: records }, (_, id) => ({ value: `value-${id}` })),
+  )
+}
+
+async function stored(topic: string): Promise<object[]> {
+  await using consumer = new Consumer({ bootstrap })
+  const [described] = await admin.describeTopics([topic])
+  const places = described!.partitions.map(({ partition }) => ({ topic, partition, from: 'beginning', until: 'end' }) as const)
+  const messages = await Array.fromAsync(consumer.assign(places))
+  return messages.map(({ key, value, headers }) => ({ key, value, headers: [...headers] }))
+}
+
+function commit(group: string, topic: string, offset: number): Promise<void> {
+  return admin.alterGroupOffsets(group, [{ topic, partition: 0, offset }])
+}
+
+async function committed(group: string): Promise<number[]> {
+  return (await admin.listGroupOffsets(group)).map(({ offset }) => offset)
+}
+
+async function ownConfigs(client: Admin, name: string): Promise<string[]> {
+  const [described] = await client.describeConfigs([{ type: 'topic', name }])
+  const own = described!.configs.filter(({ source }) => source === 'dynamic-topic')
+  return own.map((config) => `${config.name}=${config.value}`)
+}
+
+/** A valid request for each action by its path, and a function that reads everything that they would change. */
+async function everyAction(node: RunningServer, topic: string) {
+  const options = { bootstrap: node.bootstrap }
+  await using client = new Admin(options)
+  await using writer = new Producer(options)
+  const configs = { 'retention.ms': '-1' }
+  const [kept, spare] = await client.createTopics([
+    { name: topic, partitions: 1, configs },
+    { name: `${topic}-spare` },
+  ])
+  await writer.send(topic, { value: 'a' })
+  await client.alterGroupOffsets(topic, [{ topic, partition: 0, offset: 1 }])
+  const { topicId } = kept!
+  const bodies = {
+    'send-record': { topic, partition: 0, key: null, value: 'b', headers: [] },
+    'copy-record': { topic, partition: 0, offset: 0, to: topic },
+    'create-topic': { topic: `${topic}-new`, partitions: 1, replicationFactor: null },
+    'delete-topic': { topic: spare!.name, topicId: spare!.topicId },
+    'alter-topic': { topic, topicId, changes: [{ name: 'retention.ms', from: '-1', to: '86400000' }] },
+    'alter-offsets': { group: topic, topic, topicId, changes: [{ partition: 0, from: 1, to: 0 }] },
+  }
+  expect(Object.keys(bodies)).toEqual(Object.keys(ACTIONS))
+  const state = async (): Promise<unknown> => {
+    await using reader = new Admin(options)
+    return await Promise.all([
+      reader.listTopics(),
+      reader.listOffsets([{ topic, partition: 0, at: 'end' }]),
+      reader.listGroupOffsets(topic),
+      ownConfigs(reader, topic),
+    ])
+  }
+  const entries = Object.entries(bodies).map(([name, body]) => [`/dashboard/actions/${name}`, body])
+  return { requests: Object.fromEntries(entries) as Record<string, object>, state }
+}
+
+/** @returns the status, or `blocked` if the browser shows the page no answer */
+function post(page: Page, url: string, body: unknown, mode: 'cors' | 'no-cors' = 'cors'): Promise<unknown> {
+  const init = { method: 'POST', mode, headers: { 'x-millrace-dashboard': '1' }, body: JSON.stringify(body) }
+  return page.evaluate(
+    (asked) =>
+      fetch(asked.url, asked.init).then(
+        ({ status }) => status,
+        () => 'blocked',
+      ),
+    { url, init },
+  )
+}
+
+/** A plain-text form sends `NAME=VALUE`, which is valid JSON if the equals sign falls inside a string. */
+async function submitForm(page: Page, action: string, body: object): Promise<number> {
+  const name = `${JSON.stringify(body).slice(0, -1)},"rest":"`
+  await page.setContent(`<iframe name="answer"></iframe>
+    <form method="post" enctype="text/plain" target="answer" action="${action}"><input name='${name}' value='"}'></form>`)
+  const answer = page.waitForResponse(action)
+  await page.evaluate('document.forms[0].submit()')
+  return (await answer).status()
+}
+
+/**
+ * Serves an empty page, and passes `/dashboard/` on to the node with the browser's own `Host` header. That is what
+ * the node sees after a site has pointed its name at the node's address.
+ * @returns the port
+ */
+async function otherSite(): Promise<number> {
+  const site: Server = createServer((request, response) => {
+    const { url = '', method, headers } = request
+    if (!url.startsWith('/dashboard/'))
+      return void response.setHeader('Content-Type', 'text/html').end('<p>another site')
+    const passed = httpRequest(
+      `http://${server.httpListener}${url}`,
+      { method, headers, agent: false },
+      (answer) => answer.pipe(response.writeHead(answer.statusCode!, answer.headers)),
+    )
+    request.pipe(passed)
+  })
+  await once(site.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => site.close().closeAllConnections())
+  return (site.address() as AddressInfo).port
+}
