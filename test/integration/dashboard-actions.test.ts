@@ -16,6 +16,7 @@ import { openBrowser, openPage } from '../rig/dashboard-page.ts'
 
 const browser = await openBrowser()
 const HTTP = { 'http.listeners': '127.0.0.1:0' }
+const POLL = { timeout: 30_000 }
 const BYTES = Buffer.from([0, 0xff, 0xfe, 0x41, 0x42, 0x80])
 
 let server: RunningServer
@@ -204,6 +205,60 @@ describe.skipIf(browser === null)('offsets in the dashboard', () => {
   })
 })
 
+describe.skipIf(browser === null)('dead letters in the dashboard', () => {
+  it('shows their errors, and redrives one, and then all that the plan showed', async () => {
+    await filled('charges', 53)
+    const handled: string[] = []
+    let isMended = false
+    const charge = ({ value }: { readonly value: Buffer | null }): void => {
+      if (!isMended || `${value}` === 'late') throw new RangeError(`<b>${value}</b> was declined`)
+      handled.push(`${value}`)
+    }
+    await using consumer = new Consumer({ bootstrap, group: 'billing' })
+    await using _ = consumer.run('charges', charge, {
+      from: 'beginning',
+      retry: { attempts: 1 },
+      onFailure: 'dead-letter',
+    })
+    const waiting = async (): Promise<unknown> => (await consumer.deadLetters().count())?.waiting
+    await expect.poll(waiting, POLL).toBe(53)
+    isMended = true
+    const page = await open('/')
+    await page.getByRole('link', { name: '53 dead letters of billing' }).click()
+    expect(await page.locator('.topic h3').allTextContents()).not.toContain('dlq.billing')
+    await page.getByRole('button', { name: 'Next page' }).click()
+    await page.getByRole('link', { name: 'RangeError: <b>value-51</b> was declined' }).click()
+    await page.getByRole('link', { name: 'charges, partition 0, offset 51' }).waitFor()
+    await page.getByRole('button', { name: 'Redrive', exact: true }).click()
+    await page.getByText('millrace dead-letters redrive billing --at 0:51 --execute').waitFor()
+    await ready(page, 'Redrive').click()
+    await page.getByText('This letter was redriven.').waitFor()
+    await expect.poll(() => handled, POLL).toEqual(['value-51'])
+    await page.getByRole('button', { name: 'Redrive all' }).click()
+    await page.getByText('52 letters go to retry.billing.0').waitFor()
+    await producer.send('charges', { value: 'late' })
+    await expect.poll(waiting, POLL).toBe(53)
+    await ready(page, 'Redrive').click()
+    await notice(page, 'Redrove 52 dead letters')
+    await page.getByText('1 letter waits in dlq.billing').waitFor()
+    await page.getByRole('link', { name: '<b>late</b> was declined' }).waitFor()
+    await expect.poll(() => handled.length, POLL).toBe(53)
+    expect(new Set(handled).size).toBe(53)
+  })
+
+  it('counts messages that are not due yet as waiting for a retry, and not as lag', async () => {
+    await filled('mails', 2)
+    await using consumer = new Consumer({ bootstrap, group: 'mailer' })
+    const options = { from: 'beginning', retry: { attempts: 1, delaysMs: [3_600_000] } } as const
+    await using run = consumer.run('mails', () => Promise.reject(new Error('later')), options)
+    await run.ready
+    await expect.poll(() => stored('retry.mailer.3600000'), POLL).toHaveLength(2)
+    const page = await open('/?group=mailer&of=mails')
+    await page.getByText('delays retries by 1 h: 2 not due yet').waitFor()
+    await page.getByText('2 messages wait for a retry').waitFor()
+  })
+})
+
 describe.skipIf(browser === null)("the dashboard's guards", () => {
   it('refuses malformed requests, unknown names, and changes to internal topics', async () => {
     const page = await open('/')
@@ -234,6 +289,10 @@ describe.skipIf(browser === null)("the dashboard's guards", () => {
     await page.getByRole('button', { name: 'Configs' }).click()
     expect(await page.getByLabel('retention.ms', { exact: true }).isEditable()).toBe(false)
     const labels = await page.locator('button').allTextContents()
+    await page.goto(`http://${node.httpListener}/?letters=kept&record=0-0`)
+    await page.getByText('Given up after').waitFor()
+    await page.getByRole('list', { name: 'Dead letters' }).waitFor()
+    labels.push(...(await page.locator('button').allTextContents()))
     expect(labels.filter((label) => !/^(Copy|Configs|Close|Stop|Show)/.test(label))).toEqual([])
     for (const [path, body] of Object.entries(requests)) expect(await post(page, path, body)).toBe(403)
     await page.close()
@@ -276,7 +335,9 @@ async function open(path: string): Promise<Page> {
   const { page, failures } = (tab ??= await openPage(browser as Browser, 'about:blank'))
   await page.goto(`http://${server.httpListener}${path}`)
   onTestFinished(() => {
-    expect(failures.splice(0).filter((text) => !text.includes('the server responded with a status'))).toEqual([])
+    expect(failures.splice(0).filter((text) => !text.includes('the server responded with a status'))).toEqual(
+      [],
+    )
   })
   return page
 }
@@ -305,7 +366,9 @@ function notice(page: Page, text: string): Promise<void> {
 async function runCommand(page: Page): Promise<void> {
   const command = await page.getByRole('dialog').locator('code').textContent()
   const script = `millrace() { "$0" "$MAIN" "$@"; }; ${command}`
-  await promisify(execFile)('sh', ['-c', script, process.execPath], { env: { ...process.env, MAIN: COMPILED_MAIN } })
+  await promisify(execFile)('sh', ['-c', script, process.execPath], {
+    env: { ...process.env, MAIN: COMPILED_MAIN },
+  })
 }
 
 /** The node runs in this process, so its dashboard sees this time pass at once. */
@@ -327,7 +390,9 @@ async function filled(topic: string, records: number): Promise<void> {
 async function stored(topic: string): Promise<object[]> {
   await using consumer = new Consumer({ bootstrap })
   const [described] = await admin.describeTopics([topic])
-  const places = described!.partitions.map(({ partition }) => ({ topic, partition, from: 'beginning', until: 'end' }) as const)
+  const places = described!.partitions.map(
+    ({ partition }) => ({ topic, partition, from: 'beginning', until: 'end' }) as const,
+  )
   const messages = await Array.fromAsync(consumer.assign(places))
   return messages.map(({ key, value, headers }) => ({ key, value, headers: [...headers] }))
 }
@@ -355,8 +420,12 @@ async function everyAction(node: RunningServer, topic: string) {
   const [kept, spare] = await client.createTopics([
     { name: topic, partitions: 1, configs },
     { name: `${topic}-spare` },
+    { name: `dlq.${topic}`, partitions: 1 },
   ])
   await writer.send(topic, { value: 'a' })
+  const origin = Object.entries({ group: topic, topic, partition: '0', offset: '0' })
+  const headers = origin.map(([key, value]) => ({ key: `__dlq.errors.${key}`, value }))
+  await writer.send(`dlq.${topic}`, { value: 'a', headers })
   await client.alterGroupOffsets(topic, [{ topic, partition: 0, offset: 1 }])
   const { topicId } = kept!
   const bodies = {
@@ -366,6 +435,7 @@ async function everyAction(node: RunningServer, topic: string) {
     'delete-topic': { topic: spare!.name, topicId: spare!.topicId },
     'alter-topic': { topic, topicId, changes: [{ name: 'retention.ms', from: '-1', to: '86400000' }] },
     'alter-offsets': { group: topic, topic, topicId, changes: [{ partition: 0, from: 1, to: 0 }] },
+    redrive: { group: topic, at: null, to: 'source', until: [{ partition: 0, offset: 1 }] },
   }
   expect(Object.keys(bodies)).toEqual(Object.keys(ACTIONS))
   const state = async (): Promise<unknown> => {

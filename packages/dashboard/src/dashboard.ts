@@ -69,7 +69,7 @@ class ClusterDashboard implements Dashboard {
   constructor({ bootstrap, readOnly = false }: DashboardOptions) {
     this.#clients = new Clients(bootstrap)
     this.#isReadOnly = readOnly
-    this.#watch = new ClusterWatch(() => this.#clients.admin, {
+    this.#watch = new ClusterWatch(this.#clients, {
       bootstrap: parseBootstrap(bootstrap).map(formatEndpoint),
       isReadOnly: readOnly,
     })

@@ -1,5 +1,6 @@
 /** The page's questions that get a single answer. None changes the cluster, so a read-only dashboard answers them too. */
 import type { HttpRoute } from '@millrace/base/node/http-routes'
+import { listLetters, planRedrive, readLetter } from './actions/letter-actions.ts'
 import { parsePlanQuestion, planOffsets } from './actions/offset-actions.ts'
 import { topicDetails } from './actions/topic-actions.ts'
 import type { Clients } from './clients.ts'
@@ -9,11 +10,17 @@ import { RequestFields } from './http/request-fields.ts'
 import { parseRecordPlace, readRecord } from './records/one-record.ts'
 import { recordView } from './records/record-fields.ts'
 
-const QUESTIONS: Readonly<Record<string, (clients: Clients, body: unknown) => Promise<object>>> = {
-  '/dashboard/read-record': async ({ consumer }, body) =>
-    recordView(await readRecord(consumer, parseRecordPlace(new RequestFields(body)))),
-  '/dashboard/topic': ({ admin }, body) => topicDetails(admin, new RequestFields(body).text('topic')),
-  '/dashboard/offset-plan': (clients, body) => planOffsets(clients, parsePlanQuestion(body)),
+/** @param signal aborts when the page no longer waits for the answer */
+type Question = (clients: Clients, fields: RequestFields, signal: AbortSignal) => Promise<object>
+
+const QUESTIONS: Readonly<Record<string, Question>> = {
+  '/dashboard/read-record': async ({ consumer }, fields) =>
+    recordView(await readRecord(consumer, parseRecordPlace(fields))),
+  '/dashboard/topic': ({ admin }, fields) => topicDetails(admin, fields.text('topic')),
+  '/dashboard/offset-plan': (clients, fields) => planOffsets(clients, parsePlanQuestion(fields)),
+  '/dashboard/letters': ({ consumer }, fields, signal) => listLetters(consumer, fields, signal),
+  '/dashboard/letter': ({ consumer }, fields) => readLetter(consumer, fields),
+  '/dashboard/redrive-plan': ({ consumer }, fields, signal) => planRedrive(consumer, fields, signal),
 }
 
 export function questionRoutes(clients: Clients): HttpRoute[] {
@@ -21,7 +28,14 @@ export function questionRoutes(clients: Clients): HttpRoute[] {
     methods: ['POST'],
     path,
     bodyBytesMax: REQUEST_BYTES_MAX,
-    answer: async ({ response }, body) =>
-      answerJson(response, 200, await question(clients, parseJsonBody(body))),
+    answer: async ({ response }, body) => {
+      const leaving = new AbortController()
+      response.on('close', () => leaving.abort())
+      answerJson(
+        response,
+        200,
+        await question(clients, new RequestFields(parseJsonBody(body)), leaving.signal),
+      )
+    },
   }))
 }

@@ -9,6 +9,7 @@ import { answerJson } from '../http/answer.ts'
 import { parseJsonBody, REQUEST_BYTES_MAX } from '../http/page-request.ts'
 import { type ActionAnswer, type ActionName, actionPath, type ActionRequests } from '../shared/action-view.ts'
 import type { Action } from './action.ts'
+import { redrive } from './letter-actions.ts'
 import { alterOffsets } from './offset-actions.ts'
 import { copyRecord, sendRecord } from './record-actions.ts'
 import { alterTopic, createTopic, deleteTopic } from './topic-actions.ts'
@@ -20,6 +21,7 @@ export const ACTIONS: { readonly [Name in ActionName]: Action<ActionRequests[Nam
   'delete-topic': deleteTopic,
   'alter-topic': alterTopic,
   'alter-offsets': alterOffsets,
+  redrive,
 }
 
 export interface ActionOptions {

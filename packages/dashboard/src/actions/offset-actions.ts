@@ -64,8 +64,7 @@ export const alterOffsets: Action<OffsetRequest> = {
   },
 }
 
-export function parsePlanQuestion(body: unknown): PlanQuestion {
-  const fields = new RequestFields(body)
+export function parsePlanQuestion(fields: RequestFields): PlanQuestion {
   const [partition, to] = [fields.integerOrNull('partition'), parseTarget(fields.object('to'))]
   if (to.kind === 'skip' && partition === null) throw new HttpError(400, 'a skip needs a partition')
   return { group: fields.text('group'), topic: fields.text('topic'), partition, to }

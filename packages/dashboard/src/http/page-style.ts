@@ -198,6 +198,15 @@ summary { cursor: pointer; color: var(--soft); }
 .draft .header { display: flex; gap: 8px; margin: 0 0 8px 70px; align-items: center; }
 .tools { margin: -8px 0 8px -9px; gap: 0; font-size: 13px; }
 .group .actions { margin: 0 8px 6px 26px; font-size: 13px; }
+.mention { margin-top: 2px; color: var(--soft); }
+:is(.mention, .failures, .owned, .letters .progress, .record .when) a { color: var(--accent); }
+.failures, .owned { margin: 0 8px 4px 34px; color: var(--soft); font-size: 12.5px; overflow-wrap: anywhere; }
+.owned { margin: 0 8px 8px 32px; }
+.letters .progress { flex-wrap: wrap; margin-bottom: 4px; }
+.pages:not(:empty) { margin-top: 10px; }
+.pages { margin-bottom: 0; }
+.failure { font-weight: 600; overflow-wrap: anywhere; }
+.stack pre { margin-top: 6px; padding: 8px 10px; border-radius: 6px; background: var(--sunk); overflow: auto; max-height: 40vh; }
 .empty { display: grid; justify-items: center; gap: 12px; padding: 32px 16px; color: var(--soft); border: 1px dashed var(--line); border-radius: 10px; }
 .record dt button.quiet { margin-left: 4px; padding-block: 0; }
 .record dd pre.hex { white-space: pre; overflow-x: auto; }
@@ -244,7 +253,7 @@ dialog p .named { font-weight: 600; }
   .with-topic .records { position: sticky; top: 28px; align-self: start; max-height: calc(100vh - 56px); overflow-y: auto; padding: 4px; }
 }
 @media (max-width: 1239px) {
-  .with-topic .overview > :not(.verdict, h1), .with-topic .problems, .with-topic .others, .with-topic .throughput { display: none; }
+  .with-topic .overview > :not(.verdict, h1), .with-topic .problems, .with-topic .others, .with-topic .throughput, .with-topic .mention { display: none; }
   .with-topic .verdict { margin-bottom: 20px; }
   .with-topic .verdict .sentence { font-size: 16px; }
 }
@@ -272,6 +281,8 @@ dialog p .named { font-weight: 600; }
   .draft .field { grid-template-columns: minmax(0, 1fr) auto; gap: 4px; }
   .draft .field > :nth-child(2) { grid-row: 2; grid-column: 1 / -1; }
   .draft .header, .group .actions { margin-left: 0; }
+  .failures { margin-left: 28px; }
+  .owned { margin-left: 6px; }
   .record { padding-inline: 12px; }
   .record dd pre.hex { font-size: 12px; }
   section > header:has(input) { flex-wrap: wrap; gap: 8px; }

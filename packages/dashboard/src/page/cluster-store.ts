@@ -27,6 +27,7 @@ export class ClusterStore {
   lostSince: number | null = null
   /** How far the server's clock is ahead of the browser's. */
   #aheadMs = 0
+  #owned: ReadonlyMap<string | undefined, readonly TopicView[]> = new Map()
   readonly #onChange: () => void
   #abort: AbortController | null = null
   #hiding = 0
@@ -53,6 +54,11 @@ export class ClusterStore {
 
   canChange(topic: string): boolean {
     return this.canAct && this.topics.get(topicKey(topic))?.isInternal === false
+  }
+
+  /** The retry and dead-letter topics of a group. */
+  topicsOf(group: string): readonly TopicView[] {
+    return this.#owned.get(group) ?? []
   }
 
   start(): void {
@@ -112,6 +118,9 @@ export class ClusterStore {
       this.topics.delete(key)
       this.readings.delete(key)
     }
+    const owned = [...this.topics.values()].filter(({ owner }) => owner !== null)
+    owned.sort((one, other) => one.name.localeCompare(other.name, 'en', { numeric: true }))
+    this.#owned = Map.groupBy(owned, ({ owner }) => owner?.group)
     this.events = [...this.events, ...events].slice(-EVENTS_MAX)
     this.#onChange()
   }

@@ -3,7 +3,10 @@ import type { PageContext } from './page-context.ts'
 
 /** The parts that open on top of each other: what each shows (null when closed), and the element that takes the focus. */
 const LAYERS: readonly { shown(context: PageContext): string | null; readonly target: string }[] = [
-  { shown: ({ place }) => place.topic, target: '#records' },
+  {
+    shown: ({ place }) => place.topic ?? (place.letters && `letters of ${place.letters}`),
+    target: '#records',
+  },
   { shown: ({ place: { record } }) => record && `${record.partition}-${record.offset}`, target: '#record' },
   { shown: ({ draft }) => draft && 'draft', target: '.draft :is(input, textarea)' },
 ]

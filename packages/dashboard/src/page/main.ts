@@ -3,9 +3,11 @@ import { ClusterStore, HIDDEN_MS } from './cluster-store.ts'
 import { act, type Dialog, OpenDialog, sentenceOf } from './dialog.ts'
 import { h, render } from './element.ts'
 import { Focus } from './focus.ts'
+import { LetterBrowser } from './letter-browser.ts'
 import type { Draft, PageContext } from './page-context.ts'
 import { brokers } from './parts/brokers.ts'
 import { connect } from './parts/connect.ts'
+import { letters } from './parts/letters.ts'
 import { records } from './parts/records.ts'
 import { timeline } from './parts/timeline.ts'
 import { topics } from './parts/topics.ts'
@@ -25,6 +27,7 @@ class Page implements PageContext {
   readonly store = new ClusterStore(() => this.draw())
   place: Place = parsePlace(location.search)
   search: RecordSearch | null = null
+  letters: LetterBrowser | null = null
   record: RecordView | string | null = null
   draft: Draft | null = null
   notice: string | null = null
@@ -123,6 +126,10 @@ class Page implements PageContext {
       if (isTyping) this.#typing = setTimeout(() => this.#search(), TYPING_MS)
       else this.#search()
     }
+    if (place.letters !== (this.letters?.group ?? null)) {
+      this.letters?.close()
+      this.letters = place.letters === null ? null : new LetterBrowser(place.letters, this.draw)
+    }
     if (isFirst || recordOf(before) !== recordOf(place)) this.#readRecord()
     this.draw()
   }
@@ -147,6 +154,7 @@ class Page implements PageContext {
   #readRecord(): void {
     const { topic, record } = this.place
     this.record = this.draft = null
+    this.letters?.open(record)
     if (topic === null || record === null) return
     const asked = recordOf(this.place)
     void ask<RecordView>('/dashboard/read-record', { topic, ...record })
@@ -163,7 +171,7 @@ class Page implements PageContext {
     const isTyping = (event.target as HTMLElement).matches('input, textarea, select')
     if (event.key === 'Escape' && this.draft !== null) this.edit(null)
     else if (event.key === 'Escape' && this.place.record !== null) this.go({ record: null })
-    else if (event.key === 'Escape' && this.place.topic !== null && !isTyping) this.go(OVERVIEW)
+    else if (event.key === 'Escape' && hasPanel(this.place) && !isTyping) this.go(OVERVIEW)
     else if (event.key === '/' && !isTyping) {
       event.preventDefault()
       this.#root
@@ -180,7 +188,7 @@ class Page implements PageContext {
       this.#root,
       h(
         'main',
-        { class: topic === null ? '' : 'with-topic' },
+        { class: hasPanel(this.place) ? 'with-topic' : '' },
         h(
           'div',
           { class: 'overview' },
@@ -193,6 +201,7 @@ class Page implements PageContext {
           !isEmpty && connect(this, false),
         ),
         topic !== null && records(this, topic),
+        this.letters !== null && letters(this, this.letters),
       ),
       h('p', { class: 'notice', role: 'status' }, this.notice),
       this.#dialog?.describe() ?? null,
@@ -205,8 +214,12 @@ function searchOf({ topic, partition, from, filter }: Place): string {
   return JSON.stringify([topic, partition, from, filter])
 }
 
-function recordOf({ topic, record }: Place): string {
-  return JSON.stringify([topic, record])
+function hasPanel(place: Place): boolean {
+  return place.topic !== null || place.letters !== null
+}
+
+function recordOf(place: Place): string {
+  return JSON.stringify([place.topic, place.letters, place.record])
 }
 
 function titleOf({ place, store }: PageContext): string {

@@ -3,6 +3,7 @@ import type { ClusterStore } from './cluster-store.ts'
 import type { Dialog } from './dialog.ts'
 import type { Description } from './element.ts'
 import { h } from './element.ts'
+import type { LetterBrowser } from './letter-browser.ts'
 import { type Place, placeAddress } from './place.ts'
 import type { RecordSearch } from './record-search.ts'
 import type { RecordView, SendRequest } from '../shared/record-view.ts'
@@ -17,6 +18,7 @@ export interface PageContext {
   readonly store: ClusterStore
   readonly place: Place
   readonly search: RecordSearch | null
+  readonly letters: LetterBrowser | null
   /** The open record: null while it loads, or a string if it could not be read. */
   readonly record: RecordView | string | null
   /** An edited copy of the open record, or a new record if none is open. */

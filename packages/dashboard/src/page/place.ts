@@ -1,14 +1,17 @@
 /** The page's navigation state, and its URL. Pure. */
+import type { RecordPlace } from '../shared/action-view.ts'
 import type { StartPoint } from '../shared/record-view.ts'
 
 export interface Place {
   /** Null: the overview. */
   readonly topic: string | null
+  /** The group with the dead letters that are shown in place of a topic. */
+  readonly letters: string | null
   readonly from: StartPoint
   /** Null: all. */
   readonly partition: number | null
   readonly filter: string
-  /** The open record. */
+  /** The open record or dead letter. */
   readonly record: { readonly partition: number; readonly offset: number } | null
   /** The expanded group, and the topic that it is listed under. */
   readonly group: { readonly topic: string; readonly group: string } | null
@@ -19,6 +22,7 @@ export interface Place {
 
 export const OVERVIEW: Place = {
   topic: null,
+  letters: null,
   from: { kind: 'newest' },
   partition: null,
   filter: '',
@@ -30,7 +34,16 @@ export const OVERVIEW: Place = {
 
 /** The change that opens a topic afresh, or closes it. */
 export function topicPlace(topic: string | null): Partial<Place> {
-  return { topic, record: null, filter: '', partition: null, from: { kind: 'newest' } }
+  return { topic, letters: null, record: null, filter: '', partition: null, from: { kind: 'newest' } }
+}
+
+/** The change that opens a record, at the top of its partition's list. */
+export function recordPlace({ topic, partition, offset }: RecordPlace): Partial<Place> {
+  return { ...topicPlace(topic), record: { partition, offset }, partition, from: { kind: 'offset', offset } }
+}
+
+export function lettersPlace(group: string): Partial<Place> {
+  return { ...topicPlace(null), letters: group }
 }
 
 export function parsePlace(search: string): Place {
@@ -40,6 +53,7 @@ export function parsePlace(search: string): Place {
   const [group, groupTopic] = [query.get('group'), query.get('of')]
   return {
     topic: query.get('topic'),
+    letters: query.has('topic') ? null : query.get('letters'),
     from: parseStart(query.get('from') ?? ''),
     partition: partition !== null && /^\d+$/.test(partition) ? Number(partition) : null,
     filter: query.get('filter') ?? '',
@@ -53,6 +67,7 @@ export function parsePlace(search: string): Place {
 /** The URL of a place. Default values are left out. */
 export function placeAddress({
   topic,
+  letters,
   from,
   partition,
   filter,
@@ -67,8 +82,8 @@ export function placeAddress({
     if (from.kind !== 'newest') query.set('from', startText(from))
     if (partition !== null) query.set('partition', String(partition))
     if (filter !== '') query.set('filter', filter)
-    if (record !== null) query.set('record', `${record.partition}-${record.offset}`)
-  }
+  } else if (letters !== null) query.set('letters', letters)
+  if (record !== null && query.size > 0) query.set('record', `${record.partition}-${record.offset}`)
   if (group !== null) {
     query.set('group', group.group)
     query.set('of', group.topic)

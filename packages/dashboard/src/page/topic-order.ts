@@ -26,8 +26,14 @@ export function listTopics(
   const wanted = find.trim().toLowerCase()
   const isWanted = (name: string): boolean => name.toLowerCase().includes(wanted)
   const byTopic = Map.groupBy(readings, ({ topic }) => topic)
-  const found = [...topics].flatMap((topic) => {
+  const all = [...topics]
+  const ordinary = all.filter(({ owner }) => !owner)
+  const listedGroups = new Set(
+    ordinary.flatMap(({ name }) => byTopic.get(name) ?? []).map(({ group }) => group),
+  )
+  const found = all.flatMap((topic) => {
     if (topic.isInternal && !showsInternal) return []
+    if (wanted === '' && isUnderGroup(topic, byTopic.get(topic.name) ?? [], listedGroups)) return []
     const isNamed = isWanted(topic.name)
     const groups = (byTopic.get(topic.name) ?? []).filter(({ group }) => isNamed || isWanted(group))
     if (!isNamed && groups.length === 0) return []
@@ -39,6 +45,16 @@ export function listTopics(
     .slice(0, max)
     .toSorted((one, other) => other.rank - one.rank || byName(one, other))
   return { shown, leftOut: found.length - shown.length }
+}
+
+/** A retry or dead-letter topic appears under its group, unless that would hide a problem, a reader, or the topic. */
+function isUnderGroup(
+  { owner, partitions }: TopicView,
+  readings: readonly ReadingView[],
+  listedGroups: ReadonlySet<string>,
+): boolean {
+  if (!owner || !listedGroups.has(owner.group) || partitions.some(({ leader }) => leader < 0)) return false
+  return readings.every((reading) => reading.group === owner.group && !isInTrouble(reading))
 }
 
 function rankOf(topic: TopicView, groups: readonly ReadingView[], traffic: number): number {

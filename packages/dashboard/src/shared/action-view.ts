@@ -1,4 +1,5 @@
 /** The JSON messages about actions between page and server. An action changes the cluster; a question only reads it. */
+import type { RedriveRequest } from './letter-view.ts'
 import type { RecordPreview, SendRequest } from './record-view.ts'
 
 /** The request of each action, by its name. The page posts it to `actionPath(name)`. */
@@ -9,6 +10,7 @@ export interface ActionRequests {
   readonly 'delete-topic': TopicIdentity
   readonly 'alter-topic': ConfigRequest
   readonly 'alter-offsets': OffsetRequest
+  readonly redrive: RedriveRequest
 }
 
 export type ActionName = keyof ActionRequests

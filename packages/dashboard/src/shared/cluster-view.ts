@@ -31,6 +31,8 @@ export interface ClusterView {
   readonly problems: readonly ProblemView[]
   readonly brokers: readonly BrokerView[]
   readonly controllers: readonly ControllerView[]
+  /** One for each group that has a dead-letter topic. */
+  readonly deadLetters: readonly DeadLettersView[]
   /** Whether topics and groups have been looked at yet. */
   readonly isComplete: boolean
 }
@@ -68,9 +70,26 @@ interface ControllerView {
   readonly isAway: boolean
 }
 
+export interface DeadLettersView {
+  readonly group: string
+  readonly topic: string
+  /** Letters that were not redriven; null if they could not be counted. */
+  readonly waiting: number | null
+}
+
+/** The group that keeps its failed messages in a topic. */
+export interface TopicOwner {
+  readonly group: string
+  /** `redriven`: the topic remembers which dead letters were redriven. */
+  readonly role: 'retry' | 'dead-letters' | 'redriven'
+  /** A record is due this long after its timestamp. */
+  readonly delayMs: number
+}
+
 export interface TopicView {
   readonly name: string
   readonly isInternal: boolean
+  readonly owner: TopicOwner | null
   readonly partitions: readonly PartitionView[]
   /** Null: not known yet. */
   readonly recordsPerSecond: number | null
@@ -100,6 +119,8 @@ export interface ReadingView {
   /** All members of the group, including those that don't read this topic. */
   readonly members: number
   readonly lag: number | null
+  /** Records in one of the group's retry topics that are not due yet. They are no part of the lag. */
+  readonly delayed: number
   /** Positive if the group is falling behind; null if not known yet. */
   readonly lagPerSecond: number | null
   /** Null if commits advance, no records wait, or the group has not been watched for long enough. */

@@ -6,10 +6,19 @@
  */
 import type { ClusterDescription, QuorumDescription, TopicDescription } from '@millrace/client'
 import { formatEndpoint } from '@millrace/client'
-import type { BrokerView, ClusterView, EventView, ReadingView, TopicView } from '../shared/cluster-view.ts'
+import type {
+  BrokerView,
+  ClusterView,
+  DeadLettersView,
+  EventView,
+  TopicOwner,
+  ReadingView,
+  TopicView,
+} from '../shared/cluster-view.ts'
 import { readingKey } from '../shared/cluster-view.ts'
 import { brokerChanges, type Change, controllerChange, groupChanges, topicChanges } from './changes.ts'
 import { type GroupSeen, type Offsets, placeKey, type SizesSeen } from './cluster-reader.ts'
+import { topicOwners } from './group-topics.ts'
 import { ProblemDates } from './problem-dates.ts'
 import { type Facts, problemsOf, silentControllers } from './problems.ts'
 import { type Reading, readingsOf } from './readings.ts'
@@ -57,6 +66,10 @@ export class ClusterMemory {
    * show lag for a group that keeps up.
    */
   #endsAtGroups: Offsets = new Map()
+  /** Where the due records of retry topics ended at the last group poll. */
+  #dueEnds: Offsets = new Map()
+  #owners: ReadonlyMap<string, TopicOwner> = new Map()
+  #deadLetters: readonly DeadLettersView[] = []
   readonly #lags = new Map<string, Series>()
   readonly #standstills = new Standstills()
   /** Consecutive failed polls of the groups. */
@@ -124,6 +137,7 @@ export class ClusterMemory {
     for (const name of this.#written.keys()) if (!topics.has(name)) this.#forgetTopic(name)
     this.#topics = topics
     this.#minimums = minimums
+    this.#owners = topicOwners(topics.keys(), this.#groups ?? [])
   }
 
   /** Partitions missing from `starts` keep their previous start offset. */
@@ -177,6 +191,7 @@ export class ClusterMemory {
     ends: Offsets,
     starts: Offsets = new Map(),
     failure: string | null = null,
+    dueEnds: Offsets = new Map(),
   ): void {
     if (failure === null) this.#groupFailures = null
     else this.seeGroupsFail(failure)
@@ -187,6 +202,8 @@ export class ClusterMemory {
     this.#starts = new Map([...this.#starts, ...starts])
     if (this.#groups !== null) this.#happened(now, groupChanges(this.#groups, groups))
     this.#groups = groups
+    this.#owners = topicOwners(this.#topics?.keys() ?? [], groups)
+    this.#dueEnds = dueEnds
     this.#endsAtGroups = new Map([...(this.#ends ?? []), ...ends])
     const readings = this.readings()
     this.#standstills.see(now, readings)
@@ -199,6 +216,10 @@ export class ClusterMemory {
 
   seeGroupsFail(reason: string): void {
     this.#groupFailures = { count: (this.#groupFailures?.count ?? 0) + 1, reason }
+  }
+
+  seeDeadLetters(deadLetters: readonly DeadLettersView[]): void {
+    this.#deadLetters = deadLetters
   }
 
   seeAction(now: number, text: string): void {
@@ -233,7 +254,9 @@ export class ClusterMemory {
     })
     const isComplete =
       this.#cluster !== null && this.#topics !== null && this.#ends !== null && this.#groups !== null
-    const topics = [...(this.#topics?.values() ?? [])].filter(({ isInternal }) => !isInternal).length
+    const topics = [...(this.#topics?.values() ?? [])].filter(
+      ({ name, isInternal }) => !isInternal && !this.#owners.has(name),
+    ).length
     const numbers = {
       brokers: addresses.length,
       topics,
@@ -247,6 +270,7 @@ export class ClusterMemory {
       problems: this.#dates.date(problems, now, this.#lookingSince),
       brokers,
       controllers: this.#controllerViews(),
+      deadLetters: this.#deadLetters,
       isComplete,
     }
   }
@@ -268,6 +292,7 @@ export class ClusterMemory {
       return {
         name,
         isInternal,
+        owner: this.#owners.get(name) ?? null,
         partitions: views,
         recordsPerSecond: series?.perSecond() ?? null,
         rates: series?.rates() ?? [],
@@ -283,7 +308,11 @@ export class ClusterMemory {
     if (topics === null) return []
     return (this.#groups ?? [])
       .flatMap((group) =>
-        readingsOf(group, topics, this.#starts, this.#silentGroups.has(group) ? new Map() : ends),
+        readingsOf(group, topics, this.#owners, {
+          starts: this.#starts,
+          ends: this.#silentGroups.has(group) ? new Map() : ends,
+          dueEnds: this.#dueEnds,
+        }),
       )
       .map((reading) => ({
         ...reading,

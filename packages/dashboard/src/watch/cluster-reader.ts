@@ -10,6 +10,7 @@ import type {
   QuorumDescription,
   TopicDescription,
 } from '@millrace/client'
+import type { Consumer } from '@millrace/consumer-client'
 
 /** A broker that does not answer must not delay the page. */
 const TIMEOUT_MS = 3000
@@ -20,6 +21,12 @@ const TIMEOUT_MS = 3000
 const SIZES_TIMEOUT_MS = 8000
 const GROUPS_AT_ONCE = 16
 const MINIMUM_KEY = 'min.insync.replicas'
+
+/** Each use reads the field again, because a client may be a new one after a pause. */
+export interface WatchClients {
+  readonly admin: Admin
+  readonly consumer: Consumer
+}
 
 export interface GroupSeen extends GroupDescription {
   readonly offsets: readonly { readonly topic: string; readonly partition: number; readonly offset: number }[]
@@ -44,24 +51,24 @@ export function placeKey(topic: string, partition: number): string {
 }
 
 export class ClusterReader {
-  readonly #admin: () => Admin
+  readonly #clients: WatchClients
 
-  constructor(admin: () => Admin) {
-    this.#admin = admin
+  constructor(clients: WatchClients) {
+    this.#clients = clients
   }
 
   describeCluster(signal: AbortSignal): Promise<ClusterDescription> {
-    return this.#admin().describeCluster({ includeFenced: true, timeoutMs: TIMEOUT_MS, signal })
+    return this.#clients.admin.describeCluster({ includeFenced: true, timeoutMs: TIMEOUT_MS, signal })
   }
 
   describeQuorum(signal: AbortSignal): Promise<QuorumDescription> {
-    return this.#admin().describeQuorum({ timeoutMs: TIMEOUT_MS, signal })
+    return this.#clients.admin.describeQuorum({ timeoutMs: TIMEOUT_MS, signal })
   }
 
   async describeTopics(signal: AbortSignal): Promise<ReadonlyMap<string, TopicDescription>> {
     const options = { timeoutMs: TIMEOUT_MS, signal }
-    const listed = await this.#admin().listTopics(options)
-    const topics = await this.#admin().describeTopics(
+    const listed = await this.#clients.admin.listTopics(options)
+    const topics = await this.#clients.admin.describeTopics(
       listed.map(({ name }) => name),
       options,
     )
@@ -77,6 +84,37 @@ export class ClusterReader {
   ): Promise<Offsets> {
     const found = await this.#listOffsets(topics, at, signal, onUnanswered)
     return new Map(found.map(({ topic, partition, offset }) => [placeKey(topic, partition), offset]))
+  }
+
+  /**
+   * Where the due records of a retry topic end: at the first one that is newer than `dueTime`, or else at `ends`.
+   * Partitions without an answer are left out.
+   */
+  async dueEnds(
+    topic: TopicDescription,
+    dueTime: number,
+    ends: Offsets,
+    signal: AbortSignal,
+    onUnanswered: OnUnanswered,
+  ): Promise<[key: string, offset: number][]> {
+    const found = await this.#listOffsets(
+      [topic],
+      { timestamp: Math.max(0, dueTime + 1) },
+      signal,
+      onUnanswered,
+    )
+    return found.flatMap(({ partition, offset }) => {
+      const key = placeKey(topic.name, partition)
+      const end = ends.get(key)
+      return end === undefined ? [] : [[key, offset < 0 ? end : Math.min(offset, end)]]
+    })
+  }
+
+  /** @returns null if they can't be counted. The list of the group's letters then shows the reason. */
+  async waitingLetters(group: string, signal: AbortSignal): Promise<number | null> {
+    const counting = this.#clients.consumer.deadLetters({ group }).count({ timeoutMs: TIMEOUT_MS, signal })
+    const [counted] = await answered([counting], signal, () => {})
+    return counted === undefined ? null : (counted?.waiting ?? 0)
   }
 
   /** The timestamp of each topic's newest record. Topics without records are left out. */
@@ -95,15 +133,15 @@ export class ClusterReader {
   async minimums(names: readonly string[], signal: AbortSignal): Promise<ReadonlyMap<string, number>> {
     const resources = names.map((name) => ({ type: 'topic' as const, name }))
     const options = { names: [MINIMUM_KEY], timeoutMs: TIMEOUT_MS, signal }
-    const described = await this.#admin().describeConfigs(resources, options)
+    const described = await this.#clients.admin.describeConfigs(resources, options)
     return new Map(described.map(({ name, configs }) => [name, Number(configs[0]?.value ?? 1)]))
   }
 
   /** Groups are left out when their coordinator does not answer. */
   async groups(signal: AbortSignal, onUnanswered: OnUnanswered): Promise<GroupSeen[]> {
     const options = { timeoutMs: TIMEOUT_MS, signal }
-    const { brokers } = await this.#admin().describeCluster(options)
-    const asked = brokers.map(({ nodeId: broker }) => this.#admin().listGroups({ ...options, broker }))
+    const { brokers } = await this.#clients.admin.describeCluster(options)
+    const asked = brokers.map(({ nodeId: broker }) => this.#clients.admin.listGroups({ ...options, broker }))
     const listings = (await answered(asked, signal, onUnanswered)).flat()
     // While a group's coordinator moves, two brokers may list it.
     const byName = new Map(listings.map((listing) => [listing.group, listing]))
@@ -117,7 +155,10 @@ export class ClusterReader {
   }
 
   async sizes(signal: AbortSignal): Promise<SizesSeen> {
-    const { replicas } = await this.#admin().describeReplicas(null, { timeoutMs: SIZES_TIMEOUT_MS, signal })
+    const { replicas } = await this.#clients.admin.describeReplicas(null, {
+      timeoutMs: SIZES_TIMEOUT_MS,
+      signal,
+    })
     const ofBrokers = new Map<number, number>()
     const ofTopics = new Map<string, number>()
     const faults = new Map<string, string>()
@@ -138,7 +179,9 @@ export class ClusterReader {
     onUnanswered: OnUnanswered = () => {},
   ): Promise<FoundOffset[]> {
     const options = { timeoutMs: TIMEOUT_MS, signal }
-    const asked = queriesByLeader(topics, at).map((queries) => this.#admin().listOffsets(queries, options))
+    const asked = queriesByLeader(topics, at).map((queries) =>
+      this.#clients.admin.listOffsets(queries, options),
+    )
     return (await answered(asked, signal, onUnanswered)).flat()
   }
 
@@ -151,8 +194,8 @@ export class ClusterReader {
         // A group without members needs no describe request: the listing has all its information.
         state === 'Empty'
           ? [{ ...listing, assignor: '', members: [], waitingFor: null }]
-          : this.#admin().describeGroups([group], options),
-        this.#admin().listGroupOffsets(group, options),
+          : this.#clients.admin.describeGroups([group], options),
+        this.#clients.admin.listGroupOffsets(group, options),
       ])
       return { ...described!, offsets }
     } catch (error) {

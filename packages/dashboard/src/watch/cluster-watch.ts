@@ -4,11 +4,12 @@
  * Invariant: without viewers no request is sent and no timer runs.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Admin } from '@millrace/client'
-import type { ClusterUpdate, ReadingView, TopicView } from '../shared/cluster-view.ts'
+import type { TopicDescription } from '@millrace/client'
+import type { ClusterUpdate, ReadingView, TopicOwner, TopicView } from '../shared/cluster-view.ts'
 import { readingKey, topicKey } from '../shared/cluster-view.ts'
 import { ClusterMemory, type MemoryOptions } from './cluster-memory.ts'
-import { ClusterReader } from './cluster-reader.ts'
+import { ClusterReader, type Offsets, placeKey, type WatchClients } from './cluster-reader.ts'
+import { topicOwners } from './group-topics.ts'
 import { Poll } from './poll.ts'
 import { SharedViews } from './shared-views.ts'
 
@@ -22,6 +23,8 @@ const TELL_EVERY_MS = 2500
  * For estimating a poll's cost: this many partitions in a response cost about as much as one more request.
  */
 const PARTITIONS_PER_ANSWER = 30
+/** Counting a group's dead letters takes about this many requests. */
+const ANSWERS_PER_COUNT = 8
 
 /** An action's answer waits at most this long for the polls that show its effect. */
 const SHOW_ACTION_MS = 1000
@@ -40,9 +43,8 @@ export class ClusterWatch {
   #timer: NodeJS.Timeout | null = null
   #isSoon = false
 
-  /** @param admin returns the client, which may be a new one after a pause */
-  constructor(admin: () => Admin, options: MemoryOptions) {
-    this.#reader = new ClusterReader(admin)
+  constructor(clients: WatchClients, options: MemoryOptions) {
+    this.#reader = new ClusterReader(clients)
     this.#memory = new ClusterMemory(options)
     this.#polls = this.#questions().map(
       ([everyMs, run, onFailure = () => undefined]) =>
@@ -156,15 +158,47 @@ export class ClusterWatch {
     let failure: string | null = null
     const onUnanswered = (error: unknown): void => void (failure ??= (error as Error).message)
     const groups = await this.#reader.groups(signal, onUnanswered)
-    const read = new Set(groups.flatMap(({ offsets }) => offsets.map(({ topic }) => topic)))
     const known = this.#memory.topics ?? (await this.#reader.describeTopics(signal))
-    const topics = [...known.values()].filter(({ name }) => read.has(name))
+    const owners = topicOwners(known.keys(), groups)
+    const read = new Set(groups.flatMap(({ offsets }) => offsets.map(({ topic }) => topic)))
+    const topics = [...known.values()].filter(({ name }) => read.has(name) || owners.has(name))
     const [starts, ends] = await Promise.all([
       this.#reader.offsets(topics, 'beginning', signal, onUnanswered),
       this.#reader.offsets(topics, 'end', signal, onUnanswered),
     ])
-    this.#memory.seeGroups(Date.now(), groups, ends, starts, failure)
-    return groups.length * 4 + (starts.size + ends.size) / PARTITIONS_PER_ANSWER
+    const dueEnds = await Promise.all(
+      topics.flatMap((topic) => {
+        const delayMs = owners.get(topic.name)?.delayMs ?? 0
+        return delayMs === 0
+          ? []
+          : [this.#reader.dueEnds(topic, Date.now() - delayMs, ends, signal, onUnanswered)]
+      }),
+    )
+    this.#memory.seeGroups(Date.now(), groups, ends, starts, failure, new Map(dueEnds.flat()))
+    const letterAnswers = await this.#lookAtLetters(topics, owners, ends, signal)
+    return (
+      groups.length * 4 + dueEnds.length + letterAnswers + (starts.size + ends.size) / PARTITIONS_PER_ANSWER
+    )
+  }
+
+  async #lookAtLetters(
+    topics: readonly TopicDescription[],
+    owners: ReadonlyMap<string, TopicOwner>,
+    ends: Offsets,
+    signal: AbortSignal,
+  ): Promise<number> {
+    let answers = 0
+    const counts = topics.flatMap(({ name: topic, partitions }) => {
+      const owner = owners.get(topic)
+      if (owner?.role !== 'dead-letters') return []
+      const { group } = owner
+      if (partitions.every(({ partition }) => ends.get(placeKey(topic, partition)) === 0))
+        return [Promise.resolve({ group, topic, waiting: 0 })]
+      answers += ANSWERS_PER_COUNT
+      return [this.#reader.waitingLetters(group, signal).then((waiting) => ({ group, topic, waiting }))]
+    })
+    this.#memory.seeDeadLetters(await Promise.all(counts))
+    return answers
   }
 
   async #lookAtSizes(signal: AbortSignal): Promise<number> {

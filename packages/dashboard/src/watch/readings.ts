@@ -1,16 +1,23 @@
 /** Each group's offsets and lag in the topics that it reads. Pure. */
 import type { TopicDescription } from '@millrace/client'
-import type { ReadingView } from '../shared/cluster-view.ts'
+import type { ReadingView, TopicOwner } from '../shared/cluster-view.ts'
 import { type GroupSeen, type Offsets, placeKey } from './cluster-reader.ts'
 
 export type Reading = Omit<ReadingView, 'lagPerSecond' | 'standstill'>
+
+interface Bounds {
+  readonly starts: Offsets
+  readonly ends: Offsets
+  /** In retry topics with a delay, the offset of the first record that is not due. */
+  readonly dueEnds: Offsets
+}
 
 /** One reading for each existing topic that the group reads or has offsets for. */
 export function readingsOf(
   { group, state, members, offsets }: GroupSeen,
   topics: ReadonlyMap<string, TopicDescription>,
-  starts: Offsets,
-  ends: Offsets,
+  topicOwners: ReadonlyMap<string, TopicOwner>,
+  { starts, ends, dueEnds }: Bounds,
 ): Reading[] {
   const owners = ownersOf(members)
   const committed = new Map(
@@ -20,19 +27,25 @@ export function readingsOf(
   return [...new Set(places.map(({ topic }) => topic))].flatMap((topic) => {
     const described = topics.get(topic)
     if (described === undefined) return []
-    const partitions = described.partitions.flatMap(({ partition }) => {
+    const owner = topicOwners.get(topic)
+    const hasDelay = owner?.group === group && owner.delayMs > 0
+    let delayed = 0
+    const partitions = described.partitions.flatMap(({ partition }): Reading['partitions'] => {
       const key = placeKey(topic, partition)
       const offset = committed.get(key) ?? null
       const member = owners.get(key) ?? null
       if (offset === null && member === null) return []
       const end = ends.get(key)
-      const start = starts.get(key) ?? 0
-      const lag = offset === null || end === undefined ? null : Math.max(0, end - Math.max(offset, start))
+      const dueEnd = hasDelay ? dueEnds.get(key) : end
+      if (end === undefined || dueEnd === undefined) return [{ partition, offset, member, lag: null }]
+      const next = Math.max(offset ?? 0, starts.get(key) ?? 0)
+      delayed += Math.max(0, end - Math.max(next, dueEnd))
+      const lag = offset === null ? null : Math.max(0, dueEnd - next)
       return [{ partition, offset, member, lag }]
     })
     const lags = partitions.flatMap(({ lag }) => (lag === null ? [] : [lag]))
     const lag = lags.length === 0 ? null : lags.reduce((total, one) => total + one, 0)
-    return [{ group, topic, state, members: members.length, lag, partitions }]
+    return [{ group, topic, state, members: members.length, lag, delayed, partitions }]
   })
 }
 

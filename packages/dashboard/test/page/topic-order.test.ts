@@ -42,3 +42,25 @@ it('finds groups and topics, in upper or lower case', () => {
   expect(listed('bill', 100)).toEqual(['zones Billing'])
   expect(listed('ZONE', 100)).toEqual(['zones Billing audit'])
 })
+
+it("leaves a group's own topics to the group, unless that would hide something", () => {
+  const owned = (name: string, group: string): TopicView => ({
+    ...topic(name),
+    owner: { group, role: 'retry', delayMs: 0 },
+  })
+  const topics = [
+    topic('zones'),
+    ...['calm', 'stuck', 'watched'].map((name) => owned(name, 'audit')),
+    owned('orphan', 'old'),
+  ]
+  const readings = [
+    ...READINGS,
+    { topic: 'calm', group: 'audit', standstill: null },
+    { topic: 'stuck', group: 'audit', standstill: {} },
+    { topic: 'watched', group: 'alerts', standstill: null },
+  ] as ReadingView[]
+  const names = (find: string): string[] =>
+    listTopics(topics, readings, { find, showsInternal: false }, 100).shown.map((each) => each.topic.name)
+  expect(names('')).toEqual(['stuck', 'zones', 'orphan', 'watched'])
+  expect(names('calm')).toEqual(['calm'])
+})

@@ -1,4 +1,5 @@
 import type { Admin, OffsetQuery } from '@millrace/client'
+import type { Consumer } from '@millrace/consumer-client'
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
 import type { ClusterUpdate, ReadingView, TopicView } from '../../src/shared/cluster-view.ts'
 import { ClusterWatch } from '../../src/watch/cluster-watch.ts'
@@ -55,7 +56,7 @@ function watchTwoBrokers(state: { silent: number | null; full?: number }) {
     listGroupOffsets: (group: string) =>
       answer([idOf(group)], [{ topic: 'a', partition: idOf(group), offset: 4 }]),
   } as unknown as Admin
-  const watch = new ClusterWatch(() => admin, { bootstrap: [], isReadOnly: false })
+  const watch = new ClusterWatch({ admin, consumer: {} as Consumer }, { bootstrap: [], isReadOnly: false })
   onTestFinished(() => watch.close())
   const seen = {
     cluster: null as ClusterUpdate['cluster'] | null,

@@ -28,6 +28,35 @@ export function input(
   })
 }
 
+/** @param isFirst whether it gets the focus when the dialog opens */
+export function select(
+  value: string,
+  options: readonly (readonly [value: string, text: string])[],
+  onChange: (value: string) => void,
+  isFirst = false,
+): Description {
+  const onchange = (event: Event): void => onChange((event.target as HTMLSelectElement).value)
+  return h(
+    'select',
+    { value, onchange, 'data-first': isFirst },
+    options.map(([key, text]) => h('option', { key, value: key }, text)),
+  )
+}
+
+export function errorText({
+  exception,
+  message,
+}: {
+  readonly exception: string
+  readonly message: string
+}): Description {
+  return h(
+    'bdi',
+    null,
+    plainText([exception, message].filter((part) => part !== '').join(': ') || 'no error given'),
+  )
+}
+
 export function caution(...children: readonly Child[]): Description {
   return h('p', { class: 'caution' }, ...children)
 }

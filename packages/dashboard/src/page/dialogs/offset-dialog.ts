@@ -8,7 +8,7 @@ import { act, type Dialog, type DialogView } from '../dialog.ts'
 import { type Child, type Description, h } from '../element.ts'
 import type { PageContext } from '../page-context.ts'
 import { Question } from '../question.ts'
-import { input, labelled, name, recordLine, table, unanswered } from './dialog-parts.ts'
+import { input, labelled, name, recordLine, select, table, unanswered } from './dialog-parts.ts'
 
 const HOUR_MS = 3_600_000
 const MEMBERS_NAMED = 3
@@ -121,20 +121,6 @@ class Planner {
         ),
     )
   }
-}
-
-function select(
-  value: string,
-  options: readonly (readonly [value: string, text: string])[],
-  onChange: (value: string) => void,
-  isFirst = false,
-): Description {
-  const onchange = (event: Event): void => onChange((event.target as HTMLSelectElement).value)
-  return h(
-    'select',
-    { value, onchange, 'data-first': isFirst },
-    options.map(([key, text]) => h('option', { key, value: key }, text)),
-  )
 }
 
 function planView(plan: OffsetPlan): Child {

@@ -11,6 +11,11 @@ import { Question } from '../question.ts'
 import { caution, input, labelled, name, unanswered } from './dialog-parts.ts'
 
 const GROUPS_NAMED = 5
+const NEEDS = {
+  retry: 'for messages that wait for a retry',
+  'dead-letters': 'for its dead letters',
+  redriven: 'to know which dead letters were redriven',
+} as const
 
 export function createTopicDialog(context: PageContext): Dialog {
   const { store } = context
@@ -99,16 +104,19 @@ export function deleteTopicDialog(context: PageContext, topic: string): Dialog {
 }
 
 function losses({ store }: PageContext, topic: string): Child {
+  const owner = store.topics.get(topicKey(topic))?.owner ?? null
   const records = store.topics.get(topicKey(topic))?.records ?? null
   const groups = [...store.readings.values()].filter((reading) => reading.topic === topic)
   const named = groups.slice(0, GROUPS_NAMED).map(({ group }, index) => [index > 0 && ', ', name(group)])
   return [
     `The topic is deleted with ${records === null ? 'all its records' : `its ${plural(records, 'record')}`}.`,
-    groups.length > 0 && [
-      groups.length === 1 ? ' It is read by the group ' : ' It is read by the groups ',
-      named,
-      groups.length > GROUPS_NAMED ? ` and ${groups.length - GROUPS_NAMED} more.` : '.',
-    ],
+    owner !== null && [' The group ', name(owner.group), ` needs it ${NEEDS[owner.role]}.`],
+    owner === null &&
+      groups.length > 0 && [
+        groups.length === 1 ? ' It is read by the group ' : ' It is read by the groups ',
+        named,
+        groups.length > GROUPS_NAMED ? ` and ${groups.length - GROUPS_NAMED} more.` : '.',
+      ],
   ]
 }
 

@@ -244,7 +244,7 @@ function row(context: PageContext, record: RecordPreview): Description {
 }
 
 /** Moves through the list with the up and down arrow keys. */
-function moveFocus(event: KeyboardEvent): void {
+export function moveFocus(event: KeyboardEvent): void {
   const step =
     event.key === 'ArrowDown'
       ? 'nextElementSibling'

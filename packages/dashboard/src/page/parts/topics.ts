@@ -8,6 +8,7 @@ import { plainText } from '../../shared/plain-text.ts'
 import { ago, count, perSecond, plural, shortCount, size } from '../../shared/quantities.ts'
 import { topicPlace } from '../place.ts'
 import { listTopics, STEADY_PER_SECOND } from '../topic-order.ts'
+import { groupFailures, groupTopics } from './group-failures.ts'
 import { sparkline } from './sparkline.ts'
 
 /** Most topics to list; more would be slow to redraw every second. The search field finds the rest. */
@@ -64,6 +65,7 @@ function topicItem(context: PageContext, topic: TopicView, groups: readonly Read
   const isOpen = context.place.topic === name
   const leaderless = partitions.filter(({ leader }) => leader < 0).length
   const facts = [
+    topic.owner === null ? null : `of group ${plainText(topic.owner.group)}`,
     plural(partitions.length, 'partition'),
     records === null ? null : `${shortCount(records)} records`,
     sizeBytes === null ? null : size(sizeBytes),
@@ -126,7 +128,9 @@ function groupItem(context: PageContext, reading: ReadingView): Description {
       h('span', { class: 'direction' }, text),
       h('span', { class: 'members' }, who),
     ),
+    groupFailures(context, group),
     isOpen && partitionTable(reading),
+    isOpen && groupTopics(context, group),
     isOpen && context.store.canAct && groupActions(context, reading),
   )
 }

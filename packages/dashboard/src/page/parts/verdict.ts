@@ -4,6 +4,8 @@ import { offsetDialog } from '../dialogs/offset-dialog.ts'
 import { type Description, h } from '../element.ts'
 import { button, commandLine, link, type PageContext } from '../page-context.ts'
 import { clockTime, duration, perSecond, plural } from '../../shared/quantities.ts'
+import { recordPlace } from '../place.ts'
+import { waitingLetters } from './group-failures.ts'
 
 const MARKS = { good: '✓', warning: '!', bad: '×', unknown: '…' } as const
 /**
@@ -40,6 +42,7 @@ export function verdict(context: PageContext): Description {
           { class: 'help' },
           'The data below is from before that. The page resumes when the broker answers, and the other brokers serve the same page.',
         ),
+    lostSince === null && waitingLetters(context),
     problems.length > 0 &&
       h(
         'ul',
@@ -75,7 +78,11 @@ function problemItem(context: PageContext, problem: ProblemView, isFirst: boolea
     'li',
     { key: id, class: level },
     !isFirst &&
-      h('p', { class: 'what' }, topic === null ? what : link(context, { topic, record: null }, {}, what)),
+      h(
+        'p',
+        { class: 'what' },
+        topic === null ? what : link(context, { topic, letters: null, record: null }, {}, what),
+      ),
     h('p', { class: 'help' }, h('span', { class: 'since' }, age), ' ', help),
     topic !== null && record !== null && recordLink(context, topic, record),
     command !== null && commandLine(context, command),
@@ -89,13 +96,7 @@ function recordLink(
 ): Description {
   const { group, partition, offset } = record
   const skip = { group, topic, partition, to: { kind: 'skip', offset } } as const
-  const place = {
-    topic,
-    record: { partition, offset },
-    partition,
-    filter: '',
-    from: { kind: 'offset', offset },
-  } as const
+  const place = recordPlace({ topic, partition, offset })
   const text = `Open the first record that waits: partition ${partition}, offset ${offset}`
   return h(
     'p',

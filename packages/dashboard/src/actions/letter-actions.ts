@@ -1,0 +1,111 @@
+/** Lists a group's dead letters, plans a redrive, and carries it out. The consumer client does the work. */
+import { HttpError } from '@millrace/base/node/http-routes'
+import type { Consumer, DeadLetter } from '@millrace/consumer-client'
+import { RequestFields } from '../http/request-fields.ts'
+import { recordPreview, recordView } from '../records/record-fields.ts'
+import type {
+  LetterDetails,
+  LetterLine,
+  LetterPage,
+  LetterPlace,
+  RedrivePlanView,
+  RedriveQuestion,
+  RedriveRequest,
+} from '../shared/letter-view.ts'
+import { nameIn } from '../shared/plain-text.ts'
+import { plural } from '../shared/quantities.ts'
+import type { Action } from './action.ts'
+
+const PAGE_LETTERS = 50
+const ERRORS_SHOWN = 5
+/** Other programs may write longer error messages than `consumer.run` does. */
+const MESSAGE_CHARACTERS = 1024
+/** A redrive reports its failure after this long, and can be repeated for the rest. */
+const REDRIVE_TIMEOUT_MS = 10 * 60_000
+const READ_TIMEOUT_MS = 60_000
+
+export const redrive: Action<RedriveRequest> = {
+  parse(body) {
+    const fields = new RequestFields(body)
+    return { ...parseRedriveQuestion(fields), until: fields.list('until').map(parsePlace) }
+  },
+  async run({ consumer }, { group, at, to, until }) {
+    const options = { at: at ?? undefined, to, until, timeoutMs: REDRIVE_TIMEOUT_MS }
+    const { sent } = await consumer.deadLetters({ group }).redrive(options)
+    if (sent === 0)
+      throw new HttpError(409, 'nothing was sent, because the letters were redriven in the meantime')
+    return `Redrove ${plural(sent, 'dead letter')} of group ${nameIn(group)}`
+  },
+}
+
+/** @param signal ends the reading when the page is gone */
+export async function listLetters(
+  consumer: Consumer,
+  fields: RequestFields,
+  signal: AbortSignal,
+): Promise<LetterPage> {
+  const after = fields.objectOrNull('after')
+  const options = {
+    after: after === null ? undefined : parsePlace(after),
+    timeoutMs: READ_TIMEOUT_MS,
+    signal,
+  }
+  const letters: LetterLine[] = []
+  for await (const letter of consumer.deadLetters({ group: fields.text('group') }).list(options)) {
+    if (letters.length === PAGE_LETTERS) return { letters, hasMore: true }
+    letters.push(lineOf(letter))
+  }
+  return { letters, hasMore: false }
+}
+
+export async function readLetter(consumer: Consumer, fields: RequestFields): Promise<LetterDetails> {
+  const letters = consumer.deadLetters({ group: fields.text('group') })
+  const letter = await letters.get(parsePlace(fields), { timeoutMs: READ_TIMEOUT_MS })
+  const { partition, offset, timestamp, key, value, originalHeaders: headers, failure, isRedriven } = letter
+  return {
+    ...lineOf(letter),
+    attempts: failure.deliveryCount,
+    stacktrace: failure.stacktrace,
+    isRedriven,
+    record: recordView({ partition, offset, timestamp, key, value, headers }),
+  }
+}
+
+export async function planRedrive(
+  consumer: Consumer,
+  fields: RequestFields,
+  signal: AbortSignal,
+): Promise<RedrivePlanView> {
+  const question = parseRedriveQuestion(fields)
+  const { group, at, to } = question
+  const plan = await consumer
+    .deadLetters({ group })
+    .plan({ at: at ?? undefined, to, timeoutMs: READ_TIMEOUT_MS, signal })
+  const { letters, unreadable, until } = plan
+  const targets = [...new Set(plan.sources.map(({ target }) => target))]
+  return { ...question, until, letters, unreadable, targets, errors: plan.errors.slice(0, ERRORS_SHOWN) }
+}
+
+function parseRedriveQuestion(fields: RequestFields): RedriveQuestion {
+  const [group, at, to] = [fields.text('group'), fields.objectOrNull('at'), fields.text('to')]
+  if (to !== 'group' && to !== 'source') throw new HttpError(400, 'to must be group or source')
+  return { group, at: at && parsePlace(at), to }
+}
+
+function parsePlace(fields: RequestFields): LetterPlace {
+  return { partition: fields.integer('partition'), offset: fields.integer('offset') }
+}
+
+function lineOf(letter: DeadLetter): LetterLine {
+  const { partition, offset, timestamp, key } = recordPreview(letter)
+  const { origin, exception, message } = letter.failure
+  return {
+    partition,
+    offset,
+    timestamp,
+    key,
+    origin,
+    exception,
+    message: message.slice(0, MESSAGE_CHARACTERS),
+  }
+}

@@ -1,0 +1,77 @@
+/** Sends one dead letter back, or all that wait. The plan comes first. */
+import type { LetterPlace, RedrivePlanView, RedriveQuestion } from '../../shared/letter-view.ts'
+import { count, plural } from '../../shared/quantities.ts'
+import { millrace } from '../commands.ts'
+import { act, type Dialog } from '../dialog.ts'
+import { type Child, h } from '../element.ts'
+import type { PageContext } from '../page-context.ts'
+import { Question } from '../question.ts'
+import { caution, errorText, labelled, name, select, table, unanswered } from './dialog-parts.ts'
+
+const TARGETS = { group: 'This group only', source: 'The original topic, for every group' } as const
+
+/** @param at null for all letters that wait */
+export function redriveDialog(context: PageContext, group: string, at: LetterPlace | null): Dialog {
+  const plan = new Question<RedrivePlanView>('/dashboard/redrive-plan', context.draw)
+  let to: RedriveQuestion['to'] = 'group'
+  const replan = (target: string): void => {
+    to = target as typeof to
+    plan.ask({ group, at, to })
+    context.draw()
+  }
+  const press = async (): Promise<string> => {
+    try {
+      return await act('redrive', { group, at, to, until: plan.answer!.until })
+    } catch (error) {
+      // Some letters may have been sent.
+      replan(to)
+      throw error
+    } finally {
+      context.letters?.refresh()
+    }
+  }
+  replan(to)
+  return () => {
+    const { answer, isWaiting } = plan
+    const options = {
+      at: at && `${at.partition}:${at.offset}`,
+      to: to === 'group' ? null : to,
+      execute: true,
+    } as const
+    return {
+      title: [at === null ? 'Redrive the dead letters of ' : 'Redrive a dead letter of ', name(group), '?'],
+      body: [
+        labelled('Send to', select(to, Object.entries(TARGETS), replan, true)),
+        answer === null ? unanswered(plan) : planView(context, answer),
+      ],
+      command: millrace('dead-letters redrive', group, options, context.store.addresses),
+      button: { label: 'Redrive', isReady: answer !== null && answer.letters > 0 && !isWaiting, press },
+    }
+  }
+}
+
+function planView({ store }: PageContext, plan: RedrivePlanView): Child {
+  const { group, to, letters, targets, errors, unreadable } = plan
+  const leftOut =
+    unreadable > 0 &&
+    caution(`Left out: ${plural(unreadable, 'record')} without a dead letter’s headers or its message.`)
+  if (letters === 0) return [h('p', { key: 'summary' }, 'No letter waits here any more.'), leftOut]
+  const others = errors.reduce((rest, error) => rest - error.letters, letters)
+  const rows = errors.map((error): Child[] => [count(error.letters), errorText(error)])
+  const isIdle = [...store.readings.values()].some(
+    (reading) => reading.group === group && reading.members === 0,
+  )
+  return [
+    table(['Letters', 'Error'], others > 0 ? [...rows, [count(others), 'other errors']] : rows),
+    h(
+      'p',
+      { key: 'summary', 'aria-live': 'polite' },
+      `${plural(letters, 'letter')} ${letters === 1 ? 'goes' : 'go'} to `,
+      targets.map((target, index) => [index > 0 && ', ', name(target)]),
+      '. This can’t be undone. A message that fails again becomes a new dead letter.',
+      isIdle && ' The group has no members now, and gets the messages when it runs again.',
+    ),
+    to === 'source' && caution('Every group that reads the original topic handles these messages again.'),
+    leftOut,
+  ]
+}

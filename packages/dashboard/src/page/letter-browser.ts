@@ -1,0 +1,66 @@
+/** The page's side of a group's dead letters: one page of the list, and the open letter. */
+import type { LetterDetails, LetterPage, LetterPlace } from '../shared/letter-view.ts'
+import { Question } from './question.ts'
+
+export class LetterBrowser {
+  readonly group: string
+  readonly page: Question<LetterPage>
+  readonly letter: Question<LetterDetails>
+  /** The last letter of each earlier page. */
+  readonly #turned: LetterPlace[] = []
+  #open: LetterPlace | null = null
+  /** How many letters waited when the list was read. */
+  #waiting: number | null = null
+
+  constructor(group: string, onChange: () => void) {
+    this.group = group
+    this.page = new Question('/dashboard/letters', onChange)
+    this.letter = new Question('/dashboard/letter', onChange)
+    this.#readPage()
+  }
+
+  get hasEarlier(): boolean {
+    return this.#turned.length > 0
+  }
+
+  /** Reads the list again if the number of waiting letters has changed. */
+  follow(waiting: number | null): void {
+    if (waiting === this.#waiting || this.page.isWaiting) return
+    this.#waiting = waiting
+    this.#readPage()
+  }
+
+  turn(isForwards: boolean): void {
+    const last = this.page.answer?.letters.at(-1)
+    if (this.page.isWaiting) return
+    if (isForwards && last !== undefined)
+      this.#turned.push({ partition: last.partition, offset: last.offset })
+    else this.#turned.pop()
+    this.#readPage()
+  }
+
+  open(place: LetterPlace | null): void {
+    this.#open = place
+    this.letter.answer = this.letter.error = null
+    this.#readLetter()
+  }
+
+  refresh(): void {
+    this.#readPage()
+    this.#readLetter()
+  }
+
+  close(): void {
+    this.page.cancel()
+    this.letter.cancel()
+  }
+
+  #readPage(): void {
+    this.page.ask({ group: this.group, after: this.#turned.at(-1) ?? null })
+  }
+
+  #readLetter(): void {
+    if (this.#open === null) this.letter.cancel()
+    else this.letter.ask({ group: this.group, ...this.#open })
+  }
+}

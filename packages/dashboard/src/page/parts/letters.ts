@@ -1,0 +1,142 @@
+/** A group's dead letters with their errors, and the open letter. */
+import type { LetterDetails, LetterLine } from '../../shared/letter-view.ts'
+import { plainLines, plainText } from '../../shared/plain-text.ts'
+import { ago, clockTime, fullTime, plural } from '../../shared/quantities.ts'
+import { millrace } from '../commands.ts'
+import { errorText, name, unanswered } from '../dialogs/dialog-parts.ts'
+import { redriveDialog } from '../dialogs/redrive-dialog.ts'
+import { type Child, type Description, h } from '../element.ts'
+import type { LetterBrowser } from '../letter-browser.ts'
+import { button, copyButton, link, type PageContext } from '../page-context.ts'
+import { recordPlace, topicPlace } from '../place.ts'
+import { oneLine } from './field-text.ts'
+import { recordFields } from './record-detail.ts'
+import { moveFocus } from './records.ts'
+
+export function letters(context: PageContext, browser: LetterBrowser): Description {
+  const { store, place } = context
+  const { group, page } = browser
+  const counted = store.cluster?.deadLetters.find((each) => each.group === group)
+  const waiting = counted?.waiting ?? null
+  browser.follow(waiting)
+  const hasLetters = (page.answer?.letters.length ?? 0) > 0 || browser.hasEarlier
+  return h(
+    'section',
+    { key: 'letters', class: 'records letters', 'aria-labelledby': 'records' },
+    h(
+      'header',
+      null,
+      h('h2', { id: 'records', tabindex: -1 }, 'Dead letters of ', name(group)),
+      link(context, topicPlace(null), { class: 'close', 'aria-label': 'Close the dead letters' }, '×'),
+    ),
+    h(
+      'div',
+      { class: 'progress' },
+      h(
+        'p',
+        null,
+        counted !== undefined && [
+          waiting === null
+            ? 'They are in '
+            : `${plural(waiting, 'letter')} ${waiting === 1 ? 'waits' : 'wait'} in `,
+          link(context, topicPlace(counted.topic), {}, counted.topic),
+          '.',
+        ],
+      ),
+      copyButton(context, millrace('dead-letters list', group, {}, store.addresses), 'Copy as command'),
+      store.canAct &&
+        hasLetters &&
+        button('Redrive all', () => context.open(redriveDialog(context, group, null))),
+    ),
+    list(context, browser),
+    place.record !== null && detail(context, browser),
+  )
+}
+
+function list(context: PageContext, browser: LetterBrowser): Child {
+  const { answer } = browser.page
+  if (answer === null) return unanswered(browser.page)
+  return [
+    answer.letters.length === 0
+      ? h(
+          'p',
+          { key: 'none', class: 'empty' },
+          browser.hasEarlier ? 'No further letter waits.' : 'No dead letter waits.',
+        )
+      : h(
+          'ol',
+          { class: 'rows', 'aria-label': 'Dead letters', onkeydown: moveFocus },
+          answer.letters.map((letter) => row(context, letter)),
+        ),
+    h(
+      'p',
+      { key: 'pages', class: 'actions pages' },
+      browser.hasEarlier && button('Previous page', () => browser.turn(false)),
+      answer.hasMore && button('Next page', () => browser.turn(true)),
+    ),
+  ]
+}
+
+function row(context: PageContext, letter: LetterLine): Description {
+  const { partition, offset, timestamp, key, origin } = letter
+  const open = context.place.record
+  return h(
+    'li',
+    { key: `${partition}-${offset}` },
+    link(
+      context,
+      { record: { partition, offset } },
+      open?.partition === partition && open.offset === offset ? { 'aria-current': 'true' } : {},
+      h('span', { class: 'time' }, clockTime(timestamp, context.store.now)),
+      h('span', { class: 'place' }, plainText(origin.topic)),
+      h('span', { class: key === null ? 'key null' : 'key' }, oneLine(key)),
+      h('span', { class: 'value' }, errorText(letter)),
+    ),
+  )
+}
+
+function detail(context: PageContext, { group, letter }: LetterBrowser): Description {
+  const { partition, offset } = context.place.record!
+  return h(
+    'article',
+    { class: 'record', key: `${partition}-${offset}`, 'aria-labelledby': 'record' },
+    h(
+      'header',
+      null,
+      h('h3', { id: 'record', tabindex: -1 }, `Letter ${partition}:${offset}`),
+      link(context, { record: null }, { class: 'close', 'aria-label': 'Close the letter' }, '×'),
+    ),
+    letter.answer === null ? unanswered(letter) : view(context, group, letter.answer),
+  )
+}
+
+function view(context: PageContext, group: string, letter: LetterDetails): Child {
+  const { partition, offset, timestamp, origin, attempts, stacktrace, isRedriven, record } = letter
+  const redrive = (): void => context.open(redriveDialog(context, group, { partition, offset }))
+  const source = `${plainText(origin.topic)}, partition ${origin.partition}, offset ${origin.offset}`
+  return [
+    h('p', { class: 'failure' }, errorText(letter)),
+    h(
+      'p',
+      { class: 'when' },
+      `Given up after ${plural(attempts, 'attempt')}: ${fullTime(timestamp)}, ${ago(timestamp, context.store.now)}. From `,
+      link(context, recordPlace(origin), {}, source),
+      '.',
+    ),
+    h(
+      'p',
+      { class: 'actions' },
+      isRedriven
+        ? h('strong', null, 'This letter was redriven.')
+        : context.store.canAct && button('Redrive', redrive),
+    ),
+    stacktrace !== '' &&
+      h(
+        'details',
+        { class: 'stack' },
+        h('summary', null, 'Stack trace'),
+        h('pre', { tabindex: 0 }, plainLines(stacktrace)),
+      ),
+    recordFields(context, record),
+  ]
+}

@@ -1,0 +1,75 @@
+import type { Admin, OffsetQuery } from '@millrace/client'
+import type { Consumer } from '@millrace/consumer-client'
+import { expect, it } from 'vitest'
+import { ClusterMemory } from '../../src/watch/cluster-memory.ts'
+import { ClusterReader, type GroupSeen } from '../../src/watch/cluster-reader.ts'
+import { topicOwners } from '../../src/watch/group-topics.ts'
+
+const START = 1_000_000
+const RETRY = 'retry.billing.60000'
+
+it('finds the owner of a topic only if the group exists, also with dots in its name', () => {
+  const own = ['dlq.eu.billing', 'retry.eu.billing.0', 'retry.eu.billing.500', 'retry.eu.billing.redriven']
+  const others = [
+    'dlq.orders',
+    'retry.eu.500',
+    'retry.eu.billing.05',
+    'retry.eu.billing.-1',
+    'retry.eu.billing',
+    'x.eu.billing',
+  ]
+  expect(
+    [...topicOwners([...own, ...others], [{ group: 'eu.billing' }])].map(([topic, { role, delayMs }]) => [
+      topic,
+      role,
+      delayMs,
+    ]),
+  ).toEqual([
+    [own[0], 'dead-letters', 0],
+    [own[1], 'retry', 0],
+    [own[2], 'retry', 500],
+    [own[3], 'redriven', 0],
+  ])
+})
+
+/** The group stays at offset 0 of the retry topic, which gets a record each second from `START` on. */
+async function watched(group: string, seconds: number): Promise<ClusterMemory> {
+  const memory = new ClusterMemory({ bootstrap: [], isReadOnly: false })
+  const topic = { name: RETRY, partitions: [{ partition: 0, leader: 1, isr: [1], replicas: [1] }] } as never
+  const listOffsets = async (queries: readonly OffsetQuery[]) =>
+    queries.map(({ at, ...place }) => {
+      const { timestamp } = at as { timestamp: number }
+      return { ...place, offset: Math.max(0, Math.ceil((timestamp - START) / 1000)) }
+    })
+  const reader = new ClusterReader({ admin: { listOffsets } as unknown as Admin, consumer: {} as Consumer })
+  const offsets = [{ topic: RETRY, partition: 0, offset: 0 }]
+  const groups = [
+    { group, members: [], offsets },
+    { group: 'billing', members: [], offsets: [] },
+  ]
+  memory.seeTopics(START, new Map([[RETRY, topic]]), new Map())
+  for (let second = 0; second <= seconds; second += 4) {
+    const now = START + second * 1000
+    const ends = new Map([[`${RETRY} 0`, second + 1]])
+    const dueEnds = await reader.dueEnds(topic, now - 60_000, ends, new AbortController().signal, () => {})
+    memory.seeGroups(now, groups as unknown as GroupSeen[], ends, new Map(), null, new Map(dueEnds))
+  }
+  return memory
+}
+
+it('messages in a retry topic are no lag and no problem until they are due', async () => {
+  const memory = await watched('billing', 56)
+  expect(memory.readings()).toMatchObject([{ lag: 0, delayed: 57, standstill: null }])
+  expect(memory.clusterView(START + 56_000).problems).toEqual([])
+})
+
+it('a group stands still in its retry topic from the time at which a message is due', async () => {
+  const memory = await watched('billing', 92)
+  expect(memory.readings()).toMatchObject([{ lag: 33, delayed: 60, standstill: { since: START + 60_000 } }])
+})
+
+it("another group's retry topic has no delay for its readers", async () => {
+  expect((await watched('audit', 32)).readings()).toMatchObject([
+    { lag: 33, delayed: 0, standstill: { since: START } },
+  ])
+})
