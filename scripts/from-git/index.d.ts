@@ -5763,6 +5763,8 @@ export declare class Consumer {
 export declare function deadLetterTopic(group: string): string;
 /** The topic in which a group's messages wait for this long. With 0, it is the topic for redriven dead letters. */
 export declare function retryTopic(group: string, delayMs: number): string;
+/** The topic that remembers which of a group's dead letters were redriven. The group does not read it. */
+export declare function redrivenTopic(group: string): string;
 /**
  * An object, a `Map`, the Fetch API's `Headers`, or the headers of a consumed message. To use a name more than once,
  * pass a list.

@@ -46,6 +46,7 @@ export const {
   raw,
   rawTopic,
   readFailure,
+  redrivenTopic,
   retryTopic,
   startCluster,
   startEmbeddedServer,

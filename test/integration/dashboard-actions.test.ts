@@ -48,6 +48,9 @@ describe.skipIf(browser === null)('topics in the dashboard', () => {
     await hasFocus(opener)
     await opener.press('Enter')
     await hasFocus(page.getByLabel('Name'))
+    await page.keyboard.press('Shift+Tab')
+    expect(await page.locator('main :focus').count()).toBe(0)
+    await page.getByLabel('Name').focus()
     await typeFields(page, 'fresh', '2')
     await page.getByText(`millrace topic create fresh --partitions 2 --bootstrap ${bootstrap}`).waitFor()
     await page.keyboard.press('Enter')
@@ -215,11 +218,12 @@ describe.skipIf(browser === null)('dead letters in the dashboard', () => {
       handled.push(`${value}`)
     }
     await using consumer = new Consumer({ bootstrap, group: 'billing' })
-    await using _ = consumer.run('charges', charge, {
+    await using run = consumer.run('charges', charge, {
       from: 'beginning',
       retry: { attempts: 1 },
       onFailure: 'dead-letter',
     })
+    await run.ready
     const waiting = async (): Promise<unknown> => (await consumer.deadLetters().count())?.waiting
     await expect.poll(waiting, POLL).toBe(53)
     isMended = true
@@ -233,6 +237,7 @@ describe.skipIf(browser === null)('dead letters in the dashboard', () => {
     await page.getByText('millrace dead-letters redrive billing --at 0:51 --execute').waitFor()
     await ready(page, 'Redrive').click()
     await page.getByText('This letter was redriven.').waitFor()
+    await hasFocus(page.getByRole('heading', { name: 'Letter 0:51' }))
     await expect.poll(() => handled, POLL).toEqual(['value-51'])
     await page.getByRole('button', { name: 'Redrive all' }).click()
     await page.getByText('52 letters go to retry.billing.0').waitFor()
@@ -244,6 +249,11 @@ describe.skipIf(browser === null)('dead letters in the dashboard', () => {
     await page.getByRole('link', { name: '<b>late</b> was declined' }).waitFor()
     await expect.poll(() => handled.length, POLL).toBe(53)
     expect(new Set(handled).size).toBe(53)
+    await page.getByRole('button', { name: 'Redrive all' }).click()
+    await page.getByLabel('Send to').selectOption('source')
+    await page.getByText('1 letter goes to charges').waitFor()
+    await runCommand(page)
+    expect(await stored('charges')).toHaveLength(55)
   })
 
   it('counts messages that are not due yet as waiting for a retry, and not as lag', async () => {
@@ -310,9 +320,9 @@ describe.skipIf(browser === null)("the dashboard's guards", () => {
       for (const [path, body] of Object.entries(requests)) {
         expect(await post(page, own + path, body)).toBe('blocked')
         expect(await post(page, own + path, body, 'no-cors')).toBeOneOf(['blocked', 0])
-        expect(await submitForm(page, own + path, body)).toBe(403)
         if (site.includes('other')) expect(await post(page, path, body)).toBe(403)
       }
+      expect(await submitForms(page, own, requests)).toEqual(Object.keys(requests).map(() => 403))
       const refusal = page.waitForEvent('console', (line) =>
         /X-Frame-Options|frame-ancestors/.test(line.text()),
       )
@@ -465,13 +475,16 @@ function post(page: Page, url: string, body: unknown, mode: 'cors' | 'no-cors' =
 }
 
 /** A plain-text form sends `NAME=VALUE`, which is valid JSON if the equals sign falls inside a string. */
-async function submitForm(page: Page, action: string, body: object): Promise<number> {
-  const name = `${JSON.stringify(body).slice(0, -1)},"rest":"`
-  await page.setContent(`<iframe name="answer"></iframe>
-    <form method="post" enctype="text/plain" target="answer" action="${action}"><input name='${name}' value='"}'></form>`)
-  const answer = page.waitForResponse(action)
-  await page.evaluate('document.forms[0].submit()')
-  return (await answer).status()
+async function submitForms(page: Page, origin: string, requests: Record<string, object>): Promise<number[]> {
+  const forms = Object.entries(requests).map(
+    ([path, body]) => `<iframe name="${path}"></iframe>
+      <form method="post" enctype="text/plain" target="${path}" action="${origin}${path}">
+      <input name='${JSON.stringify(body).slice(0, -1)},"rest":"' value='"}'></form>`,
+  )
+  await page.setContent(forms.join(''))
+  const answers = Object.keys(requests).map((path) => page.waitForResponse(origin + path))
+  await page.evaluate('for (const form of document.forms) form.submit()')
+  return (await Promise.all(answers)).map((answer) => answer.status())
 }
 
 /**

@@ -90,7 +90,7 @@ section > header > input { margin-left: auto; width: 220px; }
   display: grid; align-items: center; gap: 2px var(--gap); padding: 10px 16px;
   grid-template-columns: minmax(0, 1fr) 96px 76px 150px;
 }
-.with-topic .topic > .row { grid-template-columns: minmax(0, 1fr) 96px 130px; }
+.with-topic .topic > .row { grid-template-columns: minmax(0, 1fr) 96px 150px; }
 .with-topic .topic .rate { grid-row: 1; }
 .with-topic .topic .last { grid-row: 2; grid-column: 3; }
 .topic h3 { overflow-wrap: anywhere; font-size: 15px; }
@@ -199,6 +199,7 @@ summary { cursor: pointer; color: var(--soft); }
 .tools { margin: -8px 0 8px -9px; gap: 0; font-size: 13px; }
 .group .actions { margin: 0 8px 6px 26px; font-size: 13px; }
 .mention { margin-top: 2px; color: var(--soft); }
+.problems ~ .mention { margin-top: 14px; }
 :is(.mention, .failures, .owned, .letters .progress, .record .when) a { color: var(--accent); }
 .failures, .owned { margin: 0 8px 4px 34px; color: var(--soft); font-size: 12.5px; overflow-wrap: anywhere; }
 .owned { margin: 0 8px 8px 32px; }
@@ -224,20 +225,24 @@ dialog h2 { font-size: 17px; }
 dialog h2:focus-visible { outline: none; }
 dialog .body { display: grid; grid-template-columns: minmax(0, 1fr); gap: 12px; margin: -4px; padding: 4px; min-height: 48px; overflow-y: auto; }
 dialog footer { display: flex; justify-content: end; gap: 8px; margin-top: 4px; }
-dialog .same { color: var(--soft); font-size: 12.5px; }
+dialog .same { padding-top: 10px; border-top: 1px solid var(--line); color: var(--soft); font-size: 12.5px; }
 dialog .command { margin-top: 4px; }
-dialog .command code { flex: 1; max-height: 86px; white-space: pre-wrap; color: var(--ink); }
+dialog .command code { flex: 1; max-height: 106px; white-space: pre-wrap; color: var(--ink); }
+dialog .command span { display: inline-block; }
 dialog p .named { font-weight: 600; }
 .labelled { display: grid; gap: 4px; min-width: 0; align-content: end; }
 .labelled > span { color: var(--soft); font-size: 13px; }
 .labelled + .note, .labelled + .refusal { margin-top: -6px; font-size: 12.5px; }
-.pair { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 190px), 1fr)); gap: 12px 8px; }
+.pair { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 240px), 1fr)); gap: 12px 8px; }
 .caution { padding: 8px 12px; border-radius: 6px; background: color-mix(in srgb, var(--warning) 13%, var(--card)); }
 .refusal { color: var(--bad); }
-.record-line { font: 12.5px/1.5 var(--mono); max-height: 72px; padding: 6px 10px; border: 1px solid var(--line); border-radius: 6px; overflow: auto; }
+.record-line { font: 12.5px/1.5 var(--mono); padding: 6px 10px; border: 1px solid var(--line); border-radius: 6px; }
+.record-line > span { display: -webkit-box; -webkit-box-orient: vertical; -webkit-line-clamp: 3; overflow: hidden; }
 .plan { width: 100%; font-size: 13px; }
 .plan th { text-align: left; font-weight: 500; color: var(--soft); white-space: nowrap; }
 .plan th, .plan td { padding: 4px 10px 4px 0; border-bottom: 1px solid var(--line); vertical-align: top; }
+.plan td:first-child { overflow-wrap: normal; }
+.plan .note { white-space: nowrap; }
 .configs li { display: grid; grid-template-columns: minmax(0, 1fr) 170px 132px; gap: 2px 10px; align-items: center; padding: 3px 0; font-size: 13px; }
 .configs .own label { font-weight: 650; }
 .configs input { font: 12.5px/1.5 var(--mono); padding: 3px 8px; }

@@ -106,6 +106,8 @@ export class OpenDialog {
             ),
         ),
       ),
+      // The page's own notice is behind the dialog, where screen readers don't see it.
+      h('p', { class: 'notice', role: 'status' }, this.#context.notice),
     )
   }
 
@@ -138,18 +140,18 @@ export class OpenDialog {
       this.#context.tell(await doing)
       this.close()
     } catch (error) {
-      this.#error = sentenceOf(error)
-      if (this.#isClosed) this.#context.tell(`${button.label}: ${this.#error}`)
+      this.#error = `That failed: ${reasonOf(error)}`
+      if (this.#isClosed) this.#context.tell(this.#error)
     }
     this.#isBusy = false
     this.#context.draw()
   }
 }
 
-export function sentenceOf(error: unknown): string {
+export function reasonOf(error: unknown): string {
   // This is how fetch fails when the connection breaks.
   if (error instanceof TypeError)
-    return 'The broker did not answer. Check what has happened before you try again.'
+    return 'the broker did not answer. Check what has happened before you try again.'
   const { message } = error as Error
   return /[.?!]$/.test(message) ? message : `${message}.`
 }

@@ -14,6 +14,12 @@ const LAYERS: readonly { shown(context: PageContext): string | null; readonly ta
 export class Focus {
   #shown: readonly (string | null)[] = LAYERS.map(() => null)
   readonly #openers: (Element | null)[] = []
+  #isDialogGone = false
+
+  /** The browser returns the focus to the dialog's button, but the action may have removed that button. */
+  onDialogClosed(): void {
+    this.#isDialogGone = true
+  }
 
   /** Draws the page, and then moves the focus if a layer was opened or closed. */
   follow(context: PageContext, draw: () => void): void {
@@ -22,7 +28,13 @@ export class Focus {
     const shown = LAYERS.map((layer) => layer.shown(context))
     const changed = shown.findIndex((each, depth) => each !== this.#shown[depth])
     this.#shown = shown
-    if (changed < 0) return
+    const mayBeLost = this.#isDialogGone || active?.isConnected === false
+    this.#isDialogGone = false
+    if (changed < 0) {
+      if (mayBeLost && document.activeElement === document.body)
+        focusLayer(topOf(shown), { preventScroll: true })
+      return
+    }
     if (shown[changed] !== null) {
       this.#openers[changed] = active
       focusLayer(changed)
@@ -31,12 +43,16 @@ export class Focus {
       // focus.
       const opener = this.#openers[changed]
       if (opener instanceof HTMLElement && opener.isConnected) opener.focus()
-      else focusLayer(shown.findLastIndex((each) => each !== null))
+      else focusLayer(topOf(shown))
     }
   }
 }
 
+function topOf(shown: readonly (string | null)[]): number {
+  return shown.findLastIndex((each) => each !== null)
+}
+
 /** @param depth −1: the page itself */
-function focusLayer(depth: number): void {
-  document.querySelector<HTMLElement>(LAYERS[depth]?.target ?? 'h1')?.focus()
+function focusLayer(depth: number, options: FocusOptions = {}): void {
+  document.querySelector<HTMLElement>(LAYERS[depth]?.target ?? 'h1')?.focus(options)
 }

@@ -1,6 +1,6 @@
 /** The page's entry point: navigation, state and rendering. */
 import { ClusterStore, HIDDEN_MS } from './cluster-store.ts'
-import { act, type Dialog, OpenDialog, sentenceOf } from './dialog.ts'
+import { act, type Dialog, OpenDialog, reasonOf } from './dialog.ts'
 import { h, render } from './element.ts'
 import { Focus } from './focus.ts'
 import { LetterBrowser } from './letter-browser.ts'
@@ -82,7 +82,7 @@ class Page implements PageContext {
           this.draft = null
           this.tell(text)
         },
-        (error: unknown) => this.tell(`Not sent: ${sentenceOf(error)}`),
+        (error: unknown) => this.tell(`Not sent: ${reasonOf(error)}`),
       )
       .finally(() => (this.#isSending = false))
   }
@@ -90,6 +90,7 @@ class Page implements PageContext {
   readonly open = (dialog: Dialog): void => {
     this.#dialog ??= new OpenDialog(this, dialog, () => {
       this.#dialog = null
+      this.#focus.onDialogClosed()
       this.draw()
     })
     this.draw()
@@ -203,7 +204,7 @@ class Page implements PageContext {
         topic !== null && records(this, topic),
         this.letters !== null && letters(this, this.letters),
       ),
-      h('p', { class: 'notice', role: 'status' }, this.notice),
+      h('p', { class: 'notice', role: 'status' }, this.#dialog === null && this.notice),
       this.#dialog?.describe() ?? null,
     )
     this.#dialog?.show(this.#root)

@@ -62,5 +62,7 @@ export function copyButton(context: PageContext, text: string | (() => string), 
 
 export function commandLine(context: PageContext, command: string): Description {
   const shown = command.length > COMMAND_CHARACTERS ? `${command.slice(0, COMMAND_CHARACTERS)}…` : command
-  return h('p', { class: 'command' }, h('code', null, shown), copyButton(context, command))
+  // A line must not break inside a word such as `--set`.
+  const words = shown.split(' ').map((word, index) => [index > 0 && ' ', h('span', null, word)])
+  return h('p', { class: 'command' }, h('code', null, words), copyButton(context, command))
 }

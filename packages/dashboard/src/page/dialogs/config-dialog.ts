@@ -51,7 +51,7 @@ class ConfigEditor {
     }
     const warnings = [...new Set(changes.flatMap((change) => configWarning(change) ?? []))]
     const rows = changes.map(({ name: key, from, to }) => [
-      key,
+      key.split(/(?<=\.)/).map((part) => [part, h('wbr', null)]),
       valueText(key, from),
       to === null ? 'the default' : valueText(key, to),
     ])
@@ -153,5 +153,5 @@ class ConfigEditor {
 
 function valueText(key: string, value: string | null): Child {
   const meaning = configMeaning(key, value ?? '')
-  return [plainText(value ?? '–'), meaning !== null && h('span', { class: 'note' }, ` (${meaning})`)]
+  return [plainText(value ?? '–'), meaning !== null && [' ', h('span', { class: 'note' }, `(${meaning})`)]]
 }

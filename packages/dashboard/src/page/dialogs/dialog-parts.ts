@@ -71,9 +71,13 @@ export function recordLine({ partition, offset, key, value }: RecordView): Descr
   return h(
     'p',
     { class: 'record-line' },
-    h('span', { class: 'note' }, `${partition}·${offset} `),
-    key !== null && h('strong', null, oneLine(key), ' '),
-    oneLine(value),
+    h(
+      'span',
+      null,
+      h('span', { class: 'note' }, `${partition}·${offset} `),
+      key !== null && h('strong', null, oneLine(key), ' '),
+      oneLine(value),
+    ),
   )
 }
 

@@ -145,9 +145,9 @@ function membersCaution(members: readonly string[]): Description {
     'div',
     { key: 'members', class: 'caution', role: 'alert' },
     h('strong', null, 'Stop the group’s consumers first.'),
-    ` Offsets can change only while a group has no members, and this one has ${count(members.length)}: `,
+    ` Offsets can change only while a group has no members. This one has ${plural(members.length, 'member')}: `,
     h('bdi', null, plainText(members.slice(0, MEMBERS_NAMED).join(', ')) + more),
-    '. The plan is made again when they have left. Start them again afterwards.',
+    '. The plan updates when the group is empty.',
   )
 }
 

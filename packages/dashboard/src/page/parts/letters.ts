@@ -119,7 +119,9 @@ function view(context: PageContext, group: string, letter: LetterDetails): Child
     h(
       'p',
       { class: 'when' },
-      `Given up after ${plural(attempts, 'attempt')}: ${fullTime(timestamp)}, ${ago(timestamp, context.store.now)}. From `,
+      `Given up after ${plural(attempts, 'attempt')}: ${fullTime(timestamp)}, ${ago(timestamp, context.store.now)}.`,
+      h('br', null),
+      'From ',
       link(context, recordPlace(origin), {}, source),
       '.',
     ),

@@ -42,7 +42,6 @@ export function verdict(context: PageContext): Description {
           { class: 'help' },
           'The data below is from before that. The page resumes when the broker answers, and the other brokers serve the same page.',
         ),
-    lostSince === null && waitingLetters(context),
     problems.length > 0 &&
       h(
         'ul',
@@ -55,6 +54,7 @@ export function verdict(context: PageContext): Description {
         { class: 'help others' },
         `And ${plural(problems.length - PROBLEMS_MAX, 'more problem')}: the groups below are marked.`,
       ),
+    lostSince === null && waitingLetters(context),
   )
 }
 
