@@ -91,7 +91,7 @@ export interface PlanQuestion {
   readonly to: OffsetTarget
 }
 
-export interface OffsetChange {
+interface OffsetChange {
   readonly partition: number
   /** The committed offset; null if the group has none. */
   readonly from: number | null
