@@ -1,4 +1,4 @@
-/** The dashboard's actions in a real browser, as a node serves them, and who can't use them. */
+/** The dashboard's actions in a real browser, as a node serves them, and the guards around them. */
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer, request as httpRequest, type Server } from 'node:http'

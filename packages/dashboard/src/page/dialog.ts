@@ -6,32 +6,10 @@
  */
 import type { ActionAnswer, ActionName, ActionRequests } from '../shared/action-view.ts'
 import { actionPath } from '../shared/action-view.ts'
-import { type Child, type Description, h } from './element.ts'
+import type { Dialog } from './dialog-view.ts'
+import { type Description, h } from './element.ts'
 import { commandLine, type PageContext } from './page-context.ts'
 import { ask } from './server.ts'
-
-/** Describes the dialog from its current state, which it keeps in its closure. */
-export type Dialog = () => DialogView
-
-export interface DialogView {
-  readonly title: Child
-  readonly body: Child
-  /** The command that does the same; null if there is none. */
-  readonly command: string | null
-  /** Null: the dialog only shows something. */
-  readonly button: DialogButton | null
-  /** Replaces Cancel in a second step. */
-  readonly onBack?: (() => void) | undefined
-}
-
-interface DialogButton {
-  readonly label: string
-  readonly isReady: boolean
-  /** Whether records may be lost or skipped. */
-  readonly isHarmful?: boolean
-  /** @returns what was done, which closes the dialog; null to stay open */
-  press(): Promise<string> | null
-}
 
 /** @returns what was done. @throws Error with the server's refusal */
 export async function act<Name extends ActionName>(

@@ -1,6 +1,7 @@
 /** The page's entry point: navigation, state and rendering. */
 import { ClusterStore, HIDDEN_MS } from './cluster-store.ts'
-import { act, type Dialog, OpenDialog, reasonOf } from './dialog.ts'
+import type { Dialog } from './dialog-view.ts'
+import { act, OpenDialog, reasonOf } from './dialog.ts'
 import { h, render } from './element.ts'
 import { Focus } from './focus.ts'
 import { LetterBrowser } from './letter-browser.ts'

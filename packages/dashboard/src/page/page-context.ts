@@ -1,6 +1,6 @@
 /** The state and actions that every part of the page can use. */
 import type { ClusterStore } from './cluster-store.ts'
-import type { Dialog } from './dialog.ts'
+import type { Dialog } from './dialog-view.ts'
 import type { Description } from './element.ts'
 import { h } from './element.ts'
 import type { LetterBrowser } from './letter-browser.ts'
