@@ -67,6 +67,8 @@ export class ClusterView {
   readonly #consumer: Consumer
   readonly #reading: ReadingMembers
   readonly #pace: Pace
+  /** The latest call of `createTopic` for each name. The next call for that name waits for it. */
+  readonly #creating = new Map<string, Promise<void>>()
 
   constructor(
     options: ClientOptions & { readonly bootstrap: string; readonly env: ClientEnv },
@@ -87,7 +89,15 @@ export class ClusterView {
   }
 
   async createTopic(name: string, { partitions = 1, replicas, config }: NewTestTopic = {}): Promise<void> {
-    await this.#admin.createTopics([{ name, partitions, replicationFactor: replicas, configs: config }])
+    const topics = [{ name, partitions, replicationFactor: replicas, configs: config }]
+    const create = async (): Promise<void> => {
+      // A try may succeed after its short timeout. So if the topic is new, finding it in a retry is no error.
+      const isNew = !(await this.#topics()).includes(name)
+      await this.#admin.createTopics(topics, { ifNotExists: isNew })
+    }
+    const creating = (this.#creating.get(name) ?? Promise.resolve()).then(create, create)
+    this.#creating.set(name, creating)
+    await creating
   }
 
   /** @throws Error when there is no such topic */
