@@ -3936,6 +3936,8 @@ declare class Job<Kind extends object = object> {
   lane: Lane<Job> | null;
   behind: Job | null;
   constructor(offset: number, key: OrderKey | null, bytes: number, kind: Kind);
+  /** The most jobs of its kind in one task, if that is fewer than the scheduler's `batchSize`. */
+  get batchSize(): number;
 }
 /** A task that is being filled. */
 interface Task$1 {
@@ -5415,6 +5417,8 @@ declare class MessageJob extends Job<Treatment> {
   /** How many attempts failed before the message went to a retry topic. */
   deliveryCount: number;
   constructor(offset: number, key: OrderKey | null, bytes: number, kind: Treatment, message: AnyMessage);
+  /** A message from a retry topic may be for another run's handler, which takes fewer messages or only one. */
+  get batchSize(): number;
 }
 type MessageTask = Task<MessageJob>;
 interface Thrown {
@@ -5563,6 +5567,8 @@ export declare class Run implements AsyncDisposable {
    * `done` then needs no handler of its own.
    */
   get ready(): Promise<void>;
+  /** The partitions that this member has at the moment, including those of retry topics. */
+  get partitions(): readonly TopicPartition[];
   /** The run's state, for a health check. Sends no request, and can be sent as JSON. */
   status(): RunStatus;
   /** Starts no more attempts, except those that a handover needs. The member keeps its partitions. */

@@ -1,6 +1,6 @@
 /** What `Consumer.run` returns: a group member that passes its messages to a handler, from its start until it is closed. */
 import { ClosedError } from '@millrace/client'
-import type { Cluster } from '@millrace/client'
+import type { Cluster, TopicPartition } from '@millrace/client'
 import type { OpenBatch } from '../delivery/open-batch.ts'
 import type { GroupReader } from '../group/group-reader.ts'
 import type { MemberDriver } from '../group/member-driver.ts'
@@ -98,6 +98,11 @@ export class Run implements AsyncDisposable {
       this.#joined.promise.then(() => null),
       this.#ended.then(() => this.#failure),
     ]).then((failure) => (failure === null ? undefined : this.done)))
+  }
+
+  /** The partitions that this member has at the moment, including those of retry topics. */
+  get partitions(): readonly TopicPartition[] {
+    return this.#member?.reader.partitions ?? []
   }
 
   /** The run's state, for a health check. Sends no request, and can be sent as JSON. */

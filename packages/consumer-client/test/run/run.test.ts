@@ -77,6 +77,7 @@ describe('order and concurrency', () => {
       const run = consumer().run(orders, () => {})
       run.pause()
       await run.ready
+      expect(run.partitions).toEqual([{ topic: 'orders', partition: 0 }])
       await send(5)
       await sim.sleep(5000)
       expect(run.status()).toMatchObject({ handled: 0, waiting: 5 })
