@@ -5,7 +5,7 @@
  * Owns: the places, the tasks that wait for a retry, the batch that is filling up. Must not know: messages, promises,
  * timers, the group.
  * Invariants: at most `concurrency` attempts run at once. An attempt keeps its place and its order keys until it is
- * reported, even after its partition is gone. Partitions take turns.
+ * reported, even after its partition is gone. Partitions take turns, but those that are being handed over come first.
  */
 import { DueHeap } from '@millrace/base'
 import { Line } from './line.ts'
@@ -94,7 +94,8 @@ export class Scheduler<Work extends Job> {
   wake(line: Line): void {
     if (line.isAwake || line.isClosed) return
     line.isAwake = true
-    this.#awake.push(line)
+    if (line.isDraining) this.#awake.unshift(line)
+    else this.#awake.push(line)
   }
 
   wakeAll(): void {
@@ -261,7 +262,7 @@ export class Scheduler<Work extends Job> {
       const line = awake[0]!
       if ((line.isDraining || !this.#isPaused) && !this.#isBehindLingering(line)) line.fill(task)
       if (line.isOverBudget) this.#hasLineOverBudget = true
-      if (task.isFull && awake.length === 1) return
+      if (task.isFull && (awake.length === 1 || line.isDraining)) return
       awake.shift()
       if (task.isFull) awake.push(line)
       else line.isAwake = false

@@ -1,4 +1,6 @@
 import { expect, it } from 'vitest'
+import { Job } from '../../src/run/line.ts'
+import { Scheduler } from '../../src/run/scheduler.ts'
 import { SchedulerModel } from './scheduler-model.ts'
 
 const SEEDS = 2000
@@ -16,4 +18,28 @@ it('the scheduler keeps order and limits, commits only finished jobs, never stal
   }
   const outcomes = ['finished', 'retry', 'again', 'halve', 'copy', 'abandon']
   expect(seen).toEqual(new Set([...outcomes, 'drained', 'drain in a pause']))
+})
+
+it('a partition that is being handed over gets the free places first, so that the others do not use up its drainMs', () => {
+  const limits = { concurrency: 2, aheadMax: 1000, waitingBytesMax: Infinity, isSequential: false }
+  const scheduler = new Scheduler({ ...limits, batchSize: 1, batchWaitMs: 0 }, () => {})
+  const kind = {}
+  const add = (name, keys) => {
+    const jobs = keys.map((key, offset) => new Job(offset, key, 1, kind))
+    const line = scheduler.add(name, { next: () => jobs.shift() ?? null })
+    scheduler.wake(line)
+    return line
+  }
+  const leaving = add('leaving', ['hot', 'hot', 'hot', 'hot', 'cold'])
+  let task = scheduler.next(1)
+  scheduler.onSettled(scheduler.next(1), { kind: 'finished' })
+  for (const name of ['a', 'b', 'c']) add(name, [null, null, null, null])
+  scheduler.drain(leaving)
+  const started = []
+  for (scheduler.onSettled(task, { kind: 'finished' }); !leaving.isClosed;) {
+    task = scheduler.next(1)
+    started.push(task.jobs[0].line.name)
+    scheduler.onSettled(task, { kind: 'finished' })
+  }
+  expect(started).toEqual(['leaving', 'leaving', 'leaving'])
 })
