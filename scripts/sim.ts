@@ -6,9 +6,10 @@
  *   pnpm sim --minutes 10              fresh seeds until the time is up, or Ctrl-C
  *   pnpm sim --replay FILE [--chart]   a saved scenario
  *   pnpm sim --scripted [ID…]          scenarios written by hand
- *   pnpm sim --known                   for the check: saved and scripted scenarios, known rude seeds, and the first seeds
- *   pnpm sim --check --seeds 1..500    for the long check: 50 seeds twice, some planted bugs, and then these seeds
+ *   pnpm sim --known                   for the check: saved and scripted scenarios, known seeds of applications, and the first seeds
+ *   pnpm sim --check --seeds 1..500    for the long check: 50 seeds twice, planted bugs, handlers, and then these seeds
  *   with --rude                        runs misbehaving applications against the consumer (with --seed, --seeds or --minutes)
+ *   with --handlers                    the same for applications that use run and runBatches
  *   with --workers N (2)               worker processes for many seeds
  *   with --keep DIR, --no-shrink       where to save the first violation's shrunken scenario; skip shrinking
  *
@@ -25,10 +26,11 @@ import { combinedHash, runBatch, type SeedLine, summary } from './sim/batch.ts'
 import { checkKnown, checkRepeatable } from './sim/check-parts.ts'
 import { huntSample } from './sim/hunt.ts'
 import { keepShrunk, printViolation, readScenario, REGRESSIONS } from './sim/report.ts'
-import { huntRude, KNOWN_RUDE_SEEDS, seedsOf } from './sim/rude.ts'
+import { type Cast, huntRude, KNOWN_HANDLER_SEEDS, KNOWN_RUDE_SEEDS, seedsOf } from './sim/rude.ts'
 
 const SEED_LIMIT = 2 ** 31
 const KNOWN_SEEDS: SeedRange = { from: 6000, to: 6029 }
+const CHECKED_HANDLER_SEEDS: SeedRange = { from: 100, to: 129 }
 const monoMs = performance.now.bind(performance)
 
 const { values, positionals } = scriptArguments(import.meta.filename, {
@@ -44,6 +46,7 @@ const { values, positionals } = scriptArguments(import.meta.filename, {
     chart: { type: 'boolean', default: false },
     scripted: { type: 'boolean', default: false },
     rude: { type: 'boolean', default: false },
+    handlers: { type: 'boolean', default: false },
     'no-shrink': { type: 'boolean', default: false },
     keep: { type: 'string', default: REGRESSIONS },
   },
@@ -59,7 +62,8 @@ async function main(): Promise<boolean> {
     usageError(`only one of ${asked.map((mode) => `--${mode}`).join(' and ')} can be done`)
   if (positionals.length > 0 && !values.scripted) usageError(`what is ${positionals.join(' ')}?`)
   const range = values.seeds === undefined ? null : seedRangeOf('--seeds', values.seeds)
-  if (values.rude) return await rude(range)
+  if (values.rude && values.handlers) usageError('only one of --rude and --handlers can be done')
+  if (values.rude || values.handlers) return await rude(values.rude ? 'rude' : 'handlers', range)
   if (values.check) return await check(range ?? usageError('--check needs --seeds'))
   if (values.known) return await checkAllKnown()
   if (values.scripted) return await runWritten(positionals)
@@ -71,14 +75,17 @@ async function main(): Promise<boolean> {
   return await runOne(drawScenario(seed), !values['no-shrink'])
 }
 
-function rude(range: SeedRange | null): Promise<boolean> {
+function rude(cast: Cast, range: SeedRange | null): Promise<boolean> {
   if (values.check || values.known || values.scripted || values.replay !== undefined)
-    usageError('--rude goes with --seed, --seeds or --minutes')
-  if (range !== null) return huntRude(seedsOf(range))
+    usageError(`--${cast} goes with --seed, --seeds or --minutes`)
+  if (range !== null) return huntRude(cast, seedsOf(cast, range))
   if (values.minutes !== undefined)
-    return huntRude(seedsOf({ from: freshSeed(), seconds: durationOf('--minutes', values.minutes) * 60 }))
+    return huntRude(
+      cast,
+      seedsOf(cast, { from: freshSeed(), seconds: durationOf('--minutes', values.minutes) * 60 }),
+    )
   const seed = values.seed === undefined ? freshSeed() : seedOf('--seed', values.seed)
-  return huntRude(seedsOf({ from: seed, to: seed }))
+  return huntRude(cast, seedsOf(cast, { from: seed, to: seed }))
 }
 
 async function runOne(scenario: Scenario, shrink: boolean): Promise<boolean> {
@@ -164,11 +171,16 @@ async function checkAllKnown(): Promise<boolean> {
     checkKnown('regressions', 'regressions'),
     checkKnown('scripted', 'scripted'),
   ])
-  return [...known, await huntRude(KNOWN_RUDE_SEEDS), await batch(KNOWN_SEEDS)].every(Boolean)
+  const applications = [
+    await huntRude('rude', KNOWN_RUDE_SEEDS),
+    await huntRude('handlers', KNOWN_HANDLER_SEEDS),
+  ]
+  return [...known, ...applications, await batch(KNOWN_SEEDS)].every(Boolean)
 }
 
 async function check(range: SeedRange): Promise<boolean> {
-  return [await checkRepeatable(), await huntSample(workers), await batch(range)].every(Boolean)
+  const handlers = await huntRude('handlers', seedsOf('handlers', CHECKED_HANDLER_SEEDS))
+  return [handlers, await checkRepeatable(), await huntSample(workers), await batch(range)].every(Boolean)
 }
 
 function freshSeed(): number {

@@ -26,9 +26,10 @@ export interface SeedLine {
  * - `scripted`: whole clusters in hand-written scenarios.
  * - `regressions`: whole clusters in saved scenarios.
  * - `rude`: applications that misbehave, by seed.
+ * - `handlers`: the same with `run` and `runBatches`.
  * - A core's name: that core alone, in text scenarios and by seed.
  */
-export type RunKind = 'seeds' | 'scripted' | 'regressions' | 'rude' | CoreName
+export type RunKind = 'seeds' | 'scripted' | 'regressions' | 'rude' | 'handlers' | CoreName
 
 export interface WorkerRange {
   readonly from: number

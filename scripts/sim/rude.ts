@@ -1,8 +1,16 @@
 /** Seeds of applications that misbehave, one after the other in this process. */
+import { drawHandlerPlan } from '../../test/sim/rude/handlers/handler-plan.ts'
 import { drawRudePlan } from '../../test/sim/rude/plan.ts'
-import { runRudeSeed } from '../../test/sim/rude/simulated-stage.ts'
+import { runHandlerSeed, runRudeSeed } from '../../test/sim/rude/simulated-stage.ts'
 
 const monoMs = performance.now.bind(performance)
+
+/** `rude` applications use loops, and `handlers` use `run` and `runBatches`. Each has plans of its own for a seed. */
+export const CASTS = {
+  rude: { draw: drawRudePlan, run: runRudeSeed },
+  handlers: { draw: drawHandlerPlan, run: runHandlerSeed },
+}
+export type Cast = keyof typeof CASTS
 
 interface RudeRange {
   readonly from: number
@@ -14,14 +22,20 @@ interface RudeRange {
 /** For the check: seeds that have found a fault, and those that find the consumer's planted bugs. */
 export const KNOWN_RUDE_SEEDS: readonly number[] = [1, 3, 8, 10, 19, 24, 67, 421]
 
-export function* seedsOf({ from, to = Infinity, seconds = Infinity }: RudeRange): Generator<number> {
+/** The same for `run` and `runBatches`. In seed 37, a message kills the process. */
+export const KNOWN_HANDLER_SEEDS: readonly number[] = [1, 4, 7, 16, 37]
+
+export function* seedsOf(
+  cast: Cast,
+  { from, to = Infinity, seconds = Infinity }: RudeRange,
+): Generator<number> {
   const endMs = monoMs() + seconds * 1000
-  if (from === to) console.log(JSON.stringify(drawRudePlan(from)))
+  if (from === to) console.log(JSON.stringify(CASTS[cast].draw(from)))
   for (let seed = from; seed <= to && monoMs() < endMs; seed++) yield seed
 }
 
 /** Prints a line for each broken promise, and a summary. @returns whether nothing broke */
-export async function huntRude(seeds: Iterable<number>): Promise<boolean> {
+export async function huntRude(cast: Cast, seeds: Iterable<number>): Promise<boolean> {
   const counts = new Map<string, number>()
   let [count, failed, handled] = [0, 0, 0]
   let from: number | undefined
@@ -30,7 +44,7 @@ export async function huntRude(seeds: Iterable<number>): Promise<boolean> {
     count += 1
     let violations: ReadonlyMap<string, string>
     try {
-      const judge = await runRudeSeed(seed)
+      const judge = await CASTS[cast].run(seed)
       violations = judge.violations
       handled += judge.handledCount
     } catch (error) {
@@ -39,13 +53,13 @@ export async function huntRude(seeds: Iterable<number>): Promise<boolean> {
     if (violations.size > 0) failed += 1
     for (const [promise, text] of violations) {
       counts.set(promise, (counts.get(promise) ?? 0) + 1)
-      console.log(`--rude --seed ${seed}: [${promise}] ${text}`)
+      console.log(`--${cast} --seed ${seed}: [${promise}] ${text}`)
     }
   }
   const kinds = [...counts]
     .map(([promise, count]) => ` ${promise}: ${count}`)
     .toSorted()
     .join()
-  console.log(`rude: ${count} seeds from ${from}, ${handled} messages, ${failed} with violations${kinds}`)
+  console.log(`${cast}: ${count} seeds from ${from}, ${handled} messages, ${failed} with violations${kinds}`)
   return failed === 0
 }

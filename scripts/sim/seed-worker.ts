@@ -11,6 +11,7 @@ import { installMutant, MUTANT_VARIABLE } from '../../test/sim/mutants/mutant-ho
 import { catalogue } from '../../test/sim/mutants/catalogue.ts'
 import type { SeedLine } from './batch.ts'
 import { type CoreFailure, type CoreName, CORES } from './core-run.ts'
+import type { Cast } from './rude.ts'
 
 const { values } = parseArgs({
   options: {
@@ -36,7 +37,7 @@ const NOTHING = { seed: 0, hash: '0', events: 0, virtualMs: 0, faults: {}, viola
 const core = CORES.find((name) => name === values.kind)
 if (values.kind === 'scripted') await runScenarios()
 else if (values.kind === 'regressions') await runRegressions()
-else if (values.kind === 'rude') await runRude()
+else if (values.kind === 'rude' || values.kind === 'handlers') await runRude(values.kind)
 else if (core !== undefined) await runCore(core)
 else await runSeeds()
 
@@ -86,11 +87,11 @@ async function orBrokenHarness(seed: number, run: () => Promise<SeedLine>): Prom
   }
 }
 
-async function runRude(): Promise<void> {
-  const { runRudeSeed } = await import('../../test/sim/rude/simulated-stage.ts')
+async function runRude(cast: Cast): Promise<void> {
+  const { CASTS } = await import('./rude.ts')
   for (const seed of seeds()) {
     const line = await orBrokenHarness(seed, async () => {
-      const broken = [...(await runRudeSeed(seed)).violations]
+      const broken = [...(await CASTS[cast].run(seed)).violations]
       if (broken.length === 0) return { ...NOTHING, seed }
       const message = broken.map(([promise, text]) => `[${promise}] ${text}`).join('\n')
       const invariant = broken

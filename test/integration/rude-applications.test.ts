@@ -1,6 +1,8 @@
 /** The simulator's misbehaving applications and their judge, in real time against Apache Kafka. */
 import { nodeEnv } from '@millrace/base/node'
 import { Admin } from '@millrace/client'
+import { playHandlerPlan } from '../sim/rude/handlers/handler-director.ts'
+import { drawHandlerPlan } from '../sim/rude/handlers/handler-plan.ts'
 import { drawRudePlan } from '../sim/rude/plan.ts'
 import { playRudePlan } from '../sim/rude/director.ts'
 import type { Stage } from '../sim/rude/stage.ts'
@@ -32,15 +34,24 @@ it.runIf(javaWorks())(
         const isListed = async () => (await admin.listTopics()).some((topic) => topic.name === name)
         await expect.poll(isListed, { timeout: stage.patienceMs }).toBe(exists)
       },
+      kill() {
+        throw new Error('brief plans have no deaths')
+      },
       strike() {
         throw new Error('brief plans have no faults')
       },
     }
-    const judges = await Promise.all(SEEDS.map((seed) => playRudePlan(drawRudePlan(seed, true), stage, env)))
-    const violations = judges.flatMap((judge, i) =>
-      [...judge.violations].map(([promise, text]) => `seed ${SEEDS[i]}: [${promise}] ${text}`),
-    )
-    expect(violations).toEqual([])
-    for (const judge of judges) expect(judge.handledCount).toBeGreaterThan(0)
+    const casts = {
+      rude: (seed: number) => playRudePlan(drawRudePlan(seed, true), stage, env),
+      handlers: (seed: number) => playHandlerPlan(drawHandlerPlan(seed, true), stage, env),
+    }
+    for (const [cast, play] of Object.entries(casts)) {
+      const judges = await Promise.all(SEEDS.map(play))
+      const violations = judges.flatMap((judge, i) =>
+        [...judge.violations].map(([promise, text]) => `${cast} seed ${SEEDS[i]}: [${promise}] ${text}`),
+      )
+      expect(violations).toEqual([])
+      for (const judge of judges) expect(judge.handledCount).toBeGreaterThan(0)
+    }
   },
 )

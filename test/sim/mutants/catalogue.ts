@@ -8,12 +8,13 @@ import { clusterMutants } from './cluster-mutants.ts'
 import { consumerMutants } from './consumer-mutants.ts'
 import { driverMutants } from './driver-mutants.ts'
 import { groupMutants } from './group-mutants.ts'
+import { handlerMutants } from './handler-mutants.ts'
 import { producerMutants } from './producer-mutants.ts'
 import { raftMutants } from './raft-mutants.ts'
 import { replicationMutants } from './replication-mutants.ts'
 import { topicMutants } from './topic-mutants.ts'
 
-export { consumerMutants }
+export { consumerMutants, handlerMutants }
 
 export const catalogue: readonly Mutant[] = [
   ...raftMutants,
@@ -24,4 +25,5 @@ export const catalogue: readonly Mutant[] = [
   ...topicMutants,
   ...groupMutants,
   ...consumerMutants,
+  ...handlerMutants,
 ]

@@ -8,11 +8,14 @@
  *
  * - `seed`: a whole cluster with random faults.
  * - `rude seed`: applications that misuse the consumer.
+ * - `handlers seed`: applications that misuse `run` and `runBatches`.
  * - `core seed`: the random test of the one core that the bug patches: `raft`, `replication` or `coordinator`.
  * - `scenario`: a whole cluster, scripted in `test/sim/scripted`.
  * - `core scenario`: a core, scripted in `test/sim/core` or `test/scenario`.
  */
-export type RunName = `${'' | 'rude ' | 'core '}seed ${number}` | `${'' | 'core '}scenario ${string}`
+export type RunName =
+  | `${'' | 'rude ' | 'handlers ' | 'core '}seed ${number}`
+  | `${'' | 'core '}scenario ${string}`
 
 interface Edit {
   /** Path from the root of the repository. */

@@ -9,7 +9,7 @@
  */
 import type { RudePlan } from './plan.ts'
 
-export type ConsumerPromise = `C${1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9}`
+export type ConsumerPromise = `C${1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9}` | `H${1 | 2 | 3 | 4 | 5}`
 
 /** A record. Its value is unique, and begins with the generation of its topic. */
 export interface Place {
@@ -40,7 +40,7 @@ export class Judge {
   readonly #owners = new Map<number, Map<string, number>>()
   readonly #openCalls = new Set<{ readonly what: string }>()
 
-  constructor(plan: RudePlan, nowMs: () => number) {
+  constructor(plan: Pick<RudePlan, 'faults' | 'hangs' | 'topicChange'>, nowMs: () => number) {
     this.isStrict = plan.faults.length === 0 && !plan.hangs
     this.keepsPartitions = this.isStrict && plan.topicChange !== 'recreate'
     this.#nowMs = nowMs

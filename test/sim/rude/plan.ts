@@ -21,7 +21,8 @@ export interface Life {
 }
 
 export interface RudeFault {
-  readonly kind: 'broker-crash' | 'outage' | 'cut-off'
+  /** A `cut-off` separates a slot from all brokers, and a `cut-link` from one. `pause` and `kill` hit a slot's process. */
+  readonly kind: 'broker-crash' | 'outage' | 'cut-off' | 'cut-link' | 'pause' | 'kill'
   readonly pauseBeforeMs: number
   readonly durationMs: number
   /** The broker or the slot, modulo their number. */
@@ -49,7 +50,7 @@ export const SESSION_MS = 6000
 /** `maxPollIntervalMs` in plans with hanging handlers; all others have the default. */
 export const HANG_LIMIT_MS = 15_000
 
-const ASSIGNORS: readonly AssignorName[] = ['cooperative-sticky', 'range', 'roundrobin']
+export const ASSIGNORS: readonly AssignorName[] = ['cooperative-sticky', 'range', 'roundrobin']
 
 /** @param isBrief for runs in real time: about ten seconds long, without faults or hanging handlers */
 export function drawRudePlan(seed: number, isBrief = false): RudePlan {

@@ -16,6 +16,8 @@ export interface Stage {
    * it, and that broker acknowledges records into the old log meanwhile.
    */
   awaitTopic?(name: string, exists: boolean): Promise<void>
+  /** Kills the machine's process, and starts an empty one. `onDead` is called in between. */
+  kill(machine: string, onDead: () => void): void
   /** Begins a fault. @returns a function that ends it */
   strike(fault: RudeFault): () => void
 }
