@@ -10,6 +10,7 @@ export interface CrashNotesOptions {
   readonly aheadMax: number
   /** Commits the partition's progress with its note. */
   readonly commit: (feed: PartitionFeed) => Promise<void>
+  readonly feeds: () => readonly PartitionFeed[]
   readonly warn: (cause: string, text: string) => void
   readonly stop: (error: Error) => void
 }
@@ -26,6 +27,8 @@ export class CrashNotes {
   readonly #begunAtMs = new Map<PartitionFeed, number>()
   /** The names of the partitions that this run has lost without a last commit. It knows that they did not kill it. */
   readonly #lost = new Set<string>()
+  /** The offsets of fatal messages that no commit has passed yet. */
+  readonly #fatal = new WeakMap<PartitionFeed, number>()
   #timer: TimerId | null = null
 
   constructor(options: CrashNotesOptions) {
@@ -56,6 +59,7 @@ export class CrashNotes {
     // Half an interval, so that the first periodic commit after the start counts.
     const livedMs = env.clock.monoMs() - (this.#begunAtMs.get(feed) ?? Infinity)
     if (livedMs >= group.commitIntervalMs / 2) feed.guard.onSurvived(offset)
+    if (offset > (this.#fatal.get(feed) ?? Infinity)) void this.#clearOthers(feed)
     return feed.guard.noteAt(offset)
   }
 
@@ -78,9 +82,9 @@ export class CrashNotes {
   }
 
   /** A message of this partition has killed the process, and goes to `onFailure`. */
-  onFatal(feed: PartitionFeed, all: readonly PartitionFeed[]): void {
-    feed.guard.onEnd()
-    for (const other of all) if (other !== feed) other.guard.onCleared()
+  onFatal(feed: PartitionFeed, offset: number): void {
+    feed.guard.onFatal()
+    this.#fatal.set(feed, offset)
   }
 
   onLost(feed: PartitionFeed): void {
@@ -94,6 +98,18 @@ export class CrashNotes {
     if (this.#begunAtMs.size > 0 || this.#timer === null) return
     this.#options.env.timers.cancel(this.#timer)
     this.#timer = null
+  }
+
+  /**
+   * The other partitions stop running alone once the commit has passed the fatal message. If they did so earlier, a
+   * second such message among theirs could kill each owner before that commit, and would never be found.
+   */
+  async #clearOthers(feed: PartitionFeed): Promise<void> {
+    this.#fatal.delete(feed)
+    // The member is in the middle of a step.
+    await Promise.resolve()
+    if (!(await this.commit(feed))) return
+    for (const other of this.#options.feeds()) if (other !== feed) other.guard.onCleared()
   }
 
   #maybeCommitEagerly(): void {

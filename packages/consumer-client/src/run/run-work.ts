@@ -98,6 +98,7 @@ export class RunWork implements GroupWork {
       aheadMax: settings.aheadMax,
       commit: ({ cursor: { topic, partition, position }, line }) =>
         this.#member.commit({ topic, partition, endOffset: position, signal: this.#byLine.get(line)!.lost }),
+      feeds: () => this.#feeds,
       warn: (cause, text) => cluster.warnings.warn(cause, text),
       stop,
     })
@@ -255,7 +256,7 @@ export class RunWork implements GroupWork {
     const { kind, isAlone, line } = task.jobs[0]!
     if (kind.problem !== null) {
       const isCrash = isAlone && this.#byLine.get(line)!.feed.guard.isFatal(task.jobs[0]!.offset)
-      if (isCrash) this.#notes.onFatal(this.#byLine.get(line)!.feed, this.#feeds)
+      if (isCrash) this.#notes.onFatal(this.#byLine.get(line)!.feed, task.jobs[0]!.offset)
       this.failures.onThrown(task, { error: kind.problem.error, wasInterrupted: false })
     } else if (isAlone) void this.#startAlone(task)
     else this.#attempts.start(task, nowMs)

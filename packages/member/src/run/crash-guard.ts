@@ -31,6 +31,8 @@ export class CrashGuard {
   #crashes = 0
   /** Whether `#crashes` counts an attempt of this owner, which is still running. */
   #isBegun = false
+  /** Whether this owner has passed the message at `#suspectOffset` to `onFailure`. */
+  #isConvicted = false
   #suspectOffset: number
   #startOffset = Infinity
 
@@ -87,6 +89,7 @@ export class CrashGuard {
     this.#crashes = (offset === this.#suspectOffset ? this.#crashes : 0) + 1
     this.#suspectOffset = offset
     this.#isBegun = true
+    this.#isConvicted = false
   }
 
   /** The attempt has ended, and the process lives. */
@@ -95,7 +98,12 @@ export class CrashGuard {
     this.#isBegun = false
   }
 
-  /** A fatal message was found in another partition, so this one's messages need not run alone. */
+  /** The fatal message goes to `onFailure`. Its count stays until the commit has passed it, in case of another crash. */
+  onFatal(): void {
+    this.#isConvicted = true
+  }
+
+  /** Another partition has committed past a fatal message, so this one's messages need not run alone. */
   onCleared(): void {
     if (this.#crashes === 0) this.#aloneEndOffset = -1
   }
@@ -104,6 +112,8 @@ export class CrashGuard {
   onCleanHandover(): void {
     if (this.#isBegun) this.#crashes--
     this.#isBegun = false
+    // If the run has stopped at the fatal message, a mended handler must get it again.
+    if (this.#isConvicted) this.#crashes = 0
     if (this.#startOffset !== Infinity) this.#tries = 0
   }
 }

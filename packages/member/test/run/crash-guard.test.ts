@@ -26,7 +26,7 @@ class Partition {
     commit(this.offset)
     for (let offset = this.offset; offset < END; offset++) {
       if (guard.isFatal(offset)) {
-        guard.onEnd()
+        guard.onFatal()
         this.blamed.push(offset)
         commit(offset + 1)
         continue
@@ -86,6 +86,15 @@ describe('the crash guard', () => {
     expect(guard.noteAt(7)).toBe('alone:20 crashes:2')
     guard.onCleanHandover()
     expect(guard.noteAt(7)).toBe('alone:20 crashes:1')
+  })
+
+  it('keeps the count of a fatal message through a crash, and forgets it when the run stops there', () => {
+    const guard = new CrashGuard('alone:20 crashes:2', 7)
+    guard.onStart({ offset: 7, suspectEndOffset: 17, hasSurvived: false })
+    guard.onFatal()
+    expect(guard.noteAt(7)).toBe('alone:20 crashes:2')
+    guard.onCleanHandover()
+    expect(guard.noteAt(7)).toBe('alone:20 crashes:0')
   })
 
   it.each(['', 'checkpoint', 'tries:', 'tries:-1', 'tries:2 ', 'alone:9', '{"tries":2}'])(
