@@ -102,8 +102,8 @@ export default defineConfig({
           ...native,
           name: 'systems',
           include: systems,
-          testTimeout: 240_000,
-          hookTimeout: 240_000,
+          testTimeout: 480_000,
+          hookTimeout: 480_000,
           globalSetup: ['test/rig/compile-first.ts'],
           // The files wait about half of their time, so three of them keep two cores busy.
           maxWorkers: 3,

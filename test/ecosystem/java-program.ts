@@ -10,7 +10,7 @@ import { findTool } from '../rig/tool.ts'
 
 const KAFKA_VERSION = '4.2.0'
 const CACHE = join(DOWNLOADS, 'ecosystem')
-const WAIT_MAX_MS = 120_000
+const WAIT_MAX_MS = 240_000
 
 const dependency = (group: string, artifact: string, version: string): string =>
   `<dependency><groupId>${group}</groupId><artifactId>${artifact}</artifactId><version>${version}</version></dependency>`

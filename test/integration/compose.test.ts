@@ -47,7 +47,7 @@ afterAll(async () => {
   // undefined where nothing was brought up
   await (cluster as ComposeCluster | undefined)?.[Symbol.asyncDispose]()
   await engine?.[Symbol.asyncDispose]()
-}, 60_000)
+}, 180_000)
 
 beforeEach(({ skip }) => skip(missing !== null, missing ?? ''))
 

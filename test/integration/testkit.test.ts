@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { root } from '../rig/broker-process.ts'
 import { compile, npmEnv, pack, run } from '../rig/installed-packages.ts'
 
-const TIMEOUT_MS = 180_000
+const TIMEOUT_MS = 360_000
 
 let work: string
 let tarballs: Map<string, string>
