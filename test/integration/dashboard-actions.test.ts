@@ -165,8 +165,13 @@ describe.skipIf(browser === null)('offsets in the dashboard', () => {
     await filled('ledger', 10)
     await commit(group, 'ledger', 8)
     const page = await open(`/?${new URLSearchParams({ group, of: 'ledger' })}`)
-    await page.getByRole('button', { name: 'Reset offsets' }).click()
+    await page.getByRole('button', { name: 'Reset offsets' }).focus()
+    await page.keyboard.down('Enter')
     await page.getByText('The group handles 8 records again.').waitFor()
+    // A key that is held down repeats, and must not confirm the plan.
+    await ready(page, 'Reset offsets').focus()
+    await page.keyboard.down('Enter')
+    await page.keyboard.up('Enter')
     await page.getByLabel('Continue from').selectOption('An offset')
     await page.getByRole('spinbutton', { name: 'Offset' }).fill('5')
     await page.getByText('The group handles 3 records again.').waitFor()
@@ -190,7 +195,10 @@ describe.skipIf(browser === null)('offsets in the dashboard', () => {
     await consumer.subscribe('orders', { commit: 'manual' }).messages().next()
     const page = await open('/')
     await page.getByRole('link', { name: /hung 3 behind/ }).waitFor()
+    // After each action, the dashboard polls at once.
+    const poll = (): Promise<unknown> => post(page, '/dashboard/actions/send-record', { topic: 'orders' })
     moveClock(31_000)
+    await poll()
     const problem = page.locator('.problems li').filter({ hasText: 'describe hung' })
     await problem.getByRole('button', { name: 'Skip it' }).click()
     await page.getByText(/Stop the group’s consumers first.*worker/).waitFor()
@@ -200,6 +208,7 @@ describe.skipIf(browser === null)('offsets in the dashboard', () => {
     const forced = { group: 'hung', topic: 'orders', topicId, changes: [{ partition: 0, from: 2, to: 3 }] }
     expect(await post(page, '/dashboard/actions/alter-offsets', forced)).toBe(409)
     await consumer.close()
+    await poll()
     await ready(page, 'Skip the record').click()
     await notice(page, 'to offset 3 of orders-0')
     expect(await committed('hung')).toEqual([3])

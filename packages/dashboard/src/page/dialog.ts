@@ -59,7 +59,7 @@ export class OpenDialog {
       },
       h(
         'form',
-        { onsubmit },
+        { onsubmit, onkeydown: ignoreStrayEnter },
         h('h2', { id: 'dialog-title', tabindex: -1 }, title),
         h('div', { class: 'body' }, body),
         this.#error !== null && h('p', { key: 'error', class: 'refusal', role: 'alert' }, this.#error),
@@ -124,6 +124,12 @@ export class OpenDialog {
     this.#isBusy = false
     this.#context.draw()
   }
+}
+
+/** Some browsers submit a form on Enter in a select, and the Enter that opened the dialog may still be held down. */
+function ignoreStrayEnter(event: KeyboardEvent): void {
+  if (event.key === 'Enter' && (event.repeat || event.target instanceof HTMLSelectElement))
+    event.preventDefault()
 }
 
 export function reasonOf(error: unknown): string {
