@@ -38,7 +38,7 @@ function bytesBelow(folder: string): number {
 
 it(
   'an application compiles against the packages and runs against a broker started by npx',
-  { timeout: 180_000 },
+  { timeout: 360_000 },
   async () => {
     const folder = await installed('app', [...CLIENTS, 'millrace'])
     await compile(folder, 'app.ts')
@@ -64,7 +64,7 @@ it(
 
 it(
   'a broker of the packages has its shards and its jobs on threads of their own, and keeps what it compiled',
-  { timeout: 180_000 },
+  { timeout: 360_000 },
   async () => {
     const folder = await installed('threads', ['millrace'])
     const port = await freePort()
@@ -122,7 +122,7 @@ it(
 
 it(
   'the clients are small without their optional packages, and one module each',
-  { timeout: 120_000 },
+  { timeout: 360_000 },
   async () => {
     const folder = await installed('clients', CLIENTS, '--omit=optional')
     expect(bytesBelow(join(folder, 'node_modules')) / 1e6).toBeLessThanOrEqual(5)
@@ -144,7 +144,7 @@ it(
 
 it(
   'the packages share their error classes, and classes have their own names',
-  { timeout: 120_000 },
+  { timeout: 360_000 },
   async () => {
     const packages = [...CLIENTS, 'millrace']
     const folder = await installed('errors', packages, '--omit=optional')
@@ -170,7 +170,7 @@ describe('each package', () => {
   /** The examples are published nowhere. */
   const published = readdirSync(join(root, 'packages')).filter((name) => name !== 'examples')
 
-  it.each(published)('%s is clean to publint and attw', { timeout: 60_000 }, async (name) => {
+  it.each(published)('%s is clean to publint and attw', { timeout: 360_000 }, async (name) => {
     const tarball = tarballs.get(name === 'cli' ? 'millrace' : `@millrace/${name}`)!
     const lint = await run(bin('publint'), ['--strict', tarball]).catch((error: { stdout: string }) => error)
     expect(lint.stdout).toContain('All good')

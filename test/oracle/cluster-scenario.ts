@@ -92,7 +92,11 @@ export async function createAssigned(
     const { errorCode, errorMessage } = response.topics[0]!
     const isThere = errorCode === ErrorCode.NONE || (mayExist && errorCode === ErrorCode.TOPIC_ALREADY_EXISTS)
     if (isThere) break
-    // On a busy machine.
+    // Both errors happen on a busy machine.
+    if (errorCode === ErrorCode.NOT_CONTROLLER) {
+      await delay(LOOK_INTERVAL_MS)
+      continue
+    }
     if (errorCode !== ErrorCode.REQUEST_TIMED_OUT)
       throw new Error(`topic ${name}: ${errorName(errorCode)} ${errorMessage}`)
     mayExist = true
