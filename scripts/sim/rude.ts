@@ -22,8 +22,8 @@ interface RudeRange {
 /** For the check: seeds that have found a fault, and those that find the consumer's planted bugs. */
 export const KNOWN_RUDE_SEEDS: readonly number[] = [1, 3, 8, 10, 19, 24, 67, 421]
 
-/** The same for `run` and `runBatches`. In seed 333, two messages kill the process. */
-export const KNOWN_HANDLER_SEEDS: readonly number[] = [1, 4, 7, 16, 333]
+/** The same for `run` and `runBatches`. In the last two, messages kill the process. */
+export const KNOWN_HANDLER_SEEDS: readonly number[] = [1, 4, 7, 16, 333, 449]
 
 export function* seedsOf(
   cast: Cast,

@@ -47,6 +47,8 @@ export class PartitionFeed implements Feed {
   #heldJob: MessageJob | null = null
   #isWaiting = false
   #hasBegun = false
+  /** Whether the latest job runs alone. */
+  #wasAlone = false
   /** The time at which `#held` is due, on the monotonic clock; null until that is worked out. */
   #dueAtMs: number | null = null
   #timer: TimerId | null = null
@@ -77,6 +79,8 @@ export class PartitionFeed implements Feed {
     if (this.#isWaiting) return null
     const message = this.#held ?? this.#shift()
     if (message === null) return null
+    // After the messages that run alone, the guard starts again. Otherwise a crash right behind them would not count.
+    if (this.#wasAlone && !this.guard.isAlone(message.offset)) this.#wasAlone = this.#hasBegun = false
     if (this.#hasBegun && this.#delayMs === null) {
       this.#held = null
       return this.#jobFor(message.offset, message, this.#host.treatment)
@@ -156,7 +160,7 @@ export class PartitionFeed implements Feed {
 
   /** @param offset the offset in this partition, which differs from the message's if this is a retry topic */
   #jobFor(offset: number, message: AnyMessage, treatment: Treatment): MessageJob {
-    const isAlone = this.guard.isAlone(offset)
+    const isAlone = (this.#wasAlone = this.guard.isAlone(offset))
     let kind = isAlone && this.guard.isFatal(offset) ? fatal(treatment, message) : treatment
     let key = null
     try {

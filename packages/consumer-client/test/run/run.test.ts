@@ -418,6 +418,23 @@ describe('a message that kills the process', () => {
     ),
   )
 
+  it('is found right behind the messages that an earlier owner has chosen to run alone', () =>
+    inSimulation(async ({ sim, consumer, send, letters }) => {
+      await send(1)
+      const handler = async ({ offset }) => {
+        if (offset === 1 || starts <= 3) await sim.restart('app')
+      }
+      let starts = 0
+      sim.start('app', () => {
+        starts++
+        // The fourth owner has only offset 0 to run alone.
+        return consumer().run(orders, handler, { onFailure: 'dead-letter', aheadMax: 1 }).done
+      })
+      await send(1, { from: 1 })
+      await sim.sleep(120_000)
+      expect((await letters()).map(({ value }) => String(value))).toEqual(['1'])
+    }))
+
   it('kills of an idle member, or after progress, raise no suspicion', () =>
     inSimulation(async ({ sim, consumer, send, warnings }) => {
       sim.start('app', () => consumer().run(orders, () => {}).done)

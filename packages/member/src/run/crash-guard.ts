@@ -7,6 +7,7 @@
  * 2. The third owner in a row runs the next messages alone. Before each attempt it commits `alone:END crashes:N`, and
  *    afterwards `crashes:0`. So a later owner reads how often the process died with the message at the committed offset.
  * 3. A message with two such crashes is not run again.
+ * 4. After the last message that runs alone, the owner begins again with step 1.
  *
  * Any other metadata counts as no note.
  */
