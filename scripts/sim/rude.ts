@@ -23,7 +23,7 @@ interface RudeRange {
 export const KNOWN_RUDE_SEEDS: readonly number[] = [1, 3, 8, 10, 19, 24, 67, 421]
 
 /** The same for `run` and `runBatches`. In the last two, messages kill the process. */
-export const KNOWN_HANDLER_SEEDS: readonly number[] = [1, 4, 7, 16, 333, 449]
+export const KNOWN_HANDLER_SEEDS: readonly number[] = [1, 4, 5, 333, 449]
 
 export function* seedsOf(
   cast: Cast,

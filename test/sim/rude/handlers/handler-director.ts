@@ -65,7 +65,7 @@ class HandlerDirector {
   #partitions: number
   #written = 0
   #started = 0
-  #isLiving = true
+  #busySlots = SLOTS
   #isStriking = true
 
   constructor(plan: HandlerPlan, stage: Stage, env: Env) {
@@ -85,6 +85,9 @@ class HandlerDirector {
         for (const place of offsets)
           if (worker && place.topic === topic) judge.onCommitted(worker, place.partition, place.offset)
       }),
+      onClientEvent('dead-letter', ({ group, partition, offset }) => {
+        if (group === topic) judge.onDeadLetter(partition, offset)
+      }),
       onClientEvent('handler-error', ({ client: { clientId }, partition, offset, error }) => {
         const worker = this.#workers.get(clientId)
         if (worker && codeOf(error) === 'HANDLER_CRASHED') judge.onBlamed(worker, partition, offset)
@@ -94,9 +97,8 @@ class HandlerDirector {
 
   async play(): Promise<HandlerJudge> {
     await this.#createTopic()
-    const slots = Promise.all(Array.from({ length: SLOTS }, (_, slot) => this.#live(slot)))
-    const living = slots.then(() => (this.#isLiving = false))
-    await Promise.all([living, this.#writeAndChange(), this.#strike(), this.#redriveNowAndThen()])
+    const slots = Array.from({ length: SLOTS }, (_, slot) => this.#live(slot))
+    await Promise.all([...slots, this.#writeAndChange(), this.#strike(), this.#redriveNowAndThen()])
     if (this.#scene.judge.violations.size === 0) await this.#finish()
     return this.#scene.judge
   }
@@ -118,8 +120,9 @@ class HandlerDirector {
       const endMs = clock.monoMs() + life.durationMs
       this.#start(life)
       await this.#supervise(life, life.durationMs, () => clock.monoMs() >= endMs)
-      if (!(await this.#stop(slot))) return
+      if (!(await this.#stop(slot))) break
     }
+    this.#busySlots -= 1
   }
 
   #start(life: HandlerLife): void {
@@ -189,7 +192,7 @@ class HandlerDirector {
     const { clock } = this.#env
     const changeAtMs = clock.monoMs() + this.#scene.plan.changeAtMs
     let isChanged = false
-    for (let round = 0; !isChanged || this.#isLiving; round++) {
+    for (let round = 0; !isChanged || this.#busySlots > 0; round++) {
       if (this.#written < RECORDS_MAX) await this.#write(round % 16 === 0 ? 20 : 1 + (round % 2))
       await sleep(this.#env, WRITE_EVERY_MS)
       // If a fault interrupted an admin call, the judge could not know which topic exists.
@@ -262,7 +265,7 @@ class HandlerDirector {
   async #redriveNowAndThen(): Promise<void> {
     const { plan, judge } = this.#scene
     if (!plan.redrives || plan.onFailure !== 'dead-letter') return
-    for (let round = 0; round < 4 && this.#isLiving; round++) {
+    for (let round = 0; round < 4 && this.#busySlots > 0; round++) {
       await sleep(this.#env, 3000)
       if (!judge.unfinished.some(({ isGivenUp }) => isGivenUp)) continue
       judge.hasRedriven = true

@@ -74,6 +74,8 @@ export class HandlerJudge extends Judge {
   readonly #fates = new Map<string, Fate>()
   /** The acknowledged records of the present topic that are neither handled nor put aside. */
   readonly #open = new Set<Fate>()
+  /** The records that go straight to the dead-letter topic, until their letters are acknowledged. */
+  readonly #uncopied = new Set<Fate>()
 
   constructor(plan: HandlerPlan, nowMs: () => number) {
     super({ ...plan, hangs: plan.hangs || plan.killers.length > 0 }, nowMs)
@@ -110,6 +112,7 @@ export class HandlerJudge extends Judge {
     this.generation += 1
     this.acknowledged = []
     this.#open.clear()
+    this.#uncopied.clear()
   }
 
   onTenure(worker: Worker, partition: number): void {
@@ -147,6 +150,7 @@ export class HandlerJudge extends Judge {
     if (result === 'handled') {
       for (const fate of fates) fate.isHandled = true
       for (const fate of fates) this.#open.delete(fate)
+      for (const fate of fates) this.#uncopied.delete(fate)
     } else if (result === 'interrupted' || fates.length > 1) return
     else if (result === 'refused' || number >= attempts + delaysMs.length) this.#giveUp(worker, fates[0]!)
     else if (number >= attempts) this.#putAside(fates[0]!)
@@ -160,9 +164,14 @@ export class HandlerJudge extends Judge {
     for (const fate of fates) this.#giveUp(worker, fate)
   }
 
+  onDeadLetter(partition: number, offset: number): void {
+    for (const fate of this.#uncopied)
+      if (fate.partition === partition && fate.offset === offset) this.#uncopied.delete(fate)
+  }
+
   onCommitted(worker: Worker, partition: number, offset: number): void {
     if (worker.tenures.get(partition)?.generation !== this.generation) return
-    for (const fate of this.#open)
+    for (const fate of [...this.#open, ...this.#uncopied])
       if (fate.partition === partition && fate.offset < offset)
         return this.violate('H1', `${worker.name} committed ${offset}, and ${nameOf(fate)} is not finished`)
   }
@@ -174,12 +183,15 @@ export class HandlerJudge extends Judge {
 
   #giveUp(worker: Worker, fate: Fate): void {
     if (this.#plan.onFailure === 'stop') return this.excuse(worker)
+    const isDirect = this.#open.has(fate) || this.#uncopied.has(fate)
     fate.isGivenUp = true
     this.#putAside(fate)
+    if (isDirect && this.#plan.onFailure === 'dead-letter') this.#uncopied.add(fate)
   }
 
   #putAside(fate: Fate): void {
     fate.isPutAside = true
+    this.#uncopied.delete(fate)
     this.#open.delete(fate)
   }
 

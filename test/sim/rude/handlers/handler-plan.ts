@@ -10,7 +10,7 @@ export interface HandlerLife {
   readonly slot: number
   readonly pauseBeforeMs: number
   readonly durationMs: number
-  /** Who closes the run. The last four are the application's functions that a run calls. */
+  /** How the run is closed. The last four are the application's functions that a run calls. */
   readonly stop: 'signal' | 'run' | 'consumer' | 'twice' | 'callback' | 'handler' | 'when' | 'order'
   readonly isStatic: boolean
   readonly order: Order

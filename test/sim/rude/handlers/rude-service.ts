@@ -1,4 +1,4 @@
-/** One process with a `run` or `runBatches`, whose handler fails, hangs, computes, ignores its signal or dies. */
+/** One process with a `run` or `runBatches`. Its handler fails, hangs, computes, ignores its signal or dies. */
 import { type Env, type Rng, seededRng } from '@millrace/base'
 import type { TopicPartition } from '@millrace/client'
 import { type BatchAttempt, Consumer, type Message, Run } from '@millrace/consumer-client'
@@ -187,9 +187,8 @@ export class RudeService {
   }
 
   #checkStatus(): void {
-    const { member: _member, lag, ...counts } = this.run.status()
-    for (const [name, count] of Object.entries({ ...counts, lag: lag ?? 0 }))
-      if (!Number.isInteger(count) || count < 0)
+    for (const [name, count] of Object.entries(this.run.status()))
+      if (typeof count === 'number' && !(Number.isInteger(count) && count >= 0))
         this.#scene.judge.violate('C9', `${this.worker.name} was given ${count} as ${name}`)
   }
 
