@@ -353,6 +353,8 @@ describe.skipIf(browser === null)("the dashboard's guards", () => {
 async function open(path: string): Promise<Page> {
   const { page, failures } = (tab ??= await openPage(browser as Browser, 'about:blank'))
   await page.goto(`http://${server.httpListener}${path}`)
+  // Buttons appear when the next poll finds a new topic, and would move others away during a click.
+  if (path.includes('topic=')) await page.getByRole('button', { name: 'Delete topic' }).waitFor()
   onTestFinished(() => {
     expect(failures.splice(0).filter((text) => !text.includes('the server responded with a status'))).toEqual(
       [],
