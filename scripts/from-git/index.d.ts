@@ -5061,7 +5061,7 @@ export declare class Reader<Key, Value, Item = Message<Key, Value>, Batch = Mess
   /** Bytes that were fetched and not delivered yet. */
   get prefetchedBytes(): number;
   /**
-   * Finds the partitions now instead of at the first message.
+   * Finds the partitions now instead of at the first message. With `from: 'end'`, the reader then misses no later record.
    *
    * @throws BrokerError UNKNOWN_TOPIC_OR_PARTITION for a missing topic that is not waited for, ConfigError for a
    * missing partition
@@ -5250,7 +5250,10 @@ export declare class GroupReader<Key, Value, Item = Message<Key, Value>, Batch =
   constructor(reader: Reader<Key, Value, Item, Batch>, member: MemberDriver, { clock, signal, onClosed }: GroupReaderOptions);
   /** What this member reads at the moment. */
   get partitions(): readonly TopicPartition[];
-  /** Joins the group now instead of at the first message. Resolves with the first assignment. */
+  /**
+   * Joins the group now instead of at the first message. Resolves with the first assignment. With `from: 'end'`, its
+   * partitions then miss no later record.
+   */
   connect(): Promise<void>;
   /** The same as iterating over the reader. */
   messages(): AsyncIterableIterator<Item>;

@@ -14,6 +14,7 @@ import { batchIterator, handingIterator, messageIterator } from './delivery/iter
 import type { IterationHooks } from './delivery/iterators.ts'
 import { MessagesInHand } from './delivery/messages-in-hand.ts'
 import type { OpenBatch } from './delivery/open-batch.ts'
+import { endArrival } from './fetch/end-arrival.ts'
 import { EndWatch } from './fetch/end-watch.ts'
 import { FetchTroubles } from './fetch/fetch-troubles.ts'
 import { Fetcher } from './fetch/fetcher.ts'
@@ -202,12 +203,18 @@ export class Reader<
   }
 
   /**
-   * Finds the partitions now instead of at the first message.
+   * Finds the partitions now instead of at the first message. With `from: 'end'`, the reader then misses no later record.
    *
    * @throws BrokerError UNKNOWN_TOPIC_OR_PARTITION for a missing topic that is not waited for, ConfigError for a
    * missing partition
    */
   async connect(): Promise<void> {
+    await this.#connect()
+    const lookUp = (): void => this.#fetcher.lookUpSeeks()
+    await endArrival(this.#cluster, () => this.#cursors.values(), lookUp, this.#closing.signal)
+  }
+
+  async #connect(): Promise<void> {
     this.#requireOpen()
     this.#starting ??= this.#start().finally(() => (this.#starting = null))
     await abortable(this.#starting, this.#closing.signal)
@@ -351,7 +358,7 @@ export class Reader<
   /** Connects, but ignores the error if the reader was closed meanwhile. A close ends iteration without an error. */
   async #connectUnlessClosed(): Promise<void> {
     try {
-      await this.connect()
+      await this.#connect()
     } catch (error) {
       // A member that is closing still has to leave its group, and its loop ends after that.
       if (error instanceof ClosedError && this.#plan.source !== undefined) this.#isReady = true

@@ -73,7 +73,10 @@ export class GroupReader<
     return this.#reader.partitions
   }
 
-  /** Joins the group now instead of at the first message. Resolves with the first assignment. */
+  /**
+   * Joins the group now instead of at the first message. Resolves with the first assignment. With `from: 'end'`, its
+   * partitions then miss no later record.
+   */
   connect(): Promise<void> {
     return this.#member.callback.isCaller ? Promise.resolve() : this.#reader.connect()
   }
