@@ -3979,6 +3979,8 @@ declare class Line {
   constructor(name: string, feed: Feed, budget: WaitingBudget, { aheadMax, isSequential }: LineLimits);
   /** The lowest offset of an unfinished job; Infinity if there is none. */
   get unfinishedOffset(): number;
+  /** The first of its unfinished jobs; null if it has none. */
+  get first(): Job | null;
   /** Whether a handover now would repeat a message: one is being worked on, or a finished one lies above an unfinished one. */
   get isHolding(): boolean;
   /** How many order keys have unfinished jobs. */
@@ -4447,6 +4449,8 @@ export declare class Message<Key, Value, Name extends string = string> {
   constructor(source: MessageSource<Key, Value>, record: MessageRecord);
   /** @internal The key as a string with one character for each byte, to compare keys by; null if there is no key. */
   static keyBytes(message: Message<unknown, unknown>): string | null;
+  /** @internal The same record, to be decoded again. */
+  static fresh(message: Message<unknown, unknown>): Message<unknown, unknown>;
   get topic(): Name;
   get partition(): number;
   get offset(): Offset;
@@ -5328,7 +5332,7 @@ interface RetryOptions {
 interface HandlerOptions {
   /** How many attempts run at once. A message that waits for a retry takes no place. Default 1. */
   readonly concurrency?: number | undefined;
-  /** Aborts an attempt's `signal` after this long. Default: no limit. */
+  /** Aborts an attempt's `signal` after this long. Default: shortly before the consumer's `maxPollIntervalMs`. */
   readonly timeoutMs?: number | undefined;
   /** How often and when a failed message is tried again. Default: three attempts in place. */
   readonly retry?: RetryOptions | undefined;
@@ -5413,12 +5417,16 @@ interface Treatment {
     readonly error: unknown;
     readonly mayBeSkipped: boolean;
   } | null;
+  /** If true, an earlier attempt has succeeded after the partition was lost, and the job is finished without another. */
+  readonly hasSucceeded?: true;
 }
 declare class MessageJob extends Job<Treatment> {
   /** The message as it was first stored, even if it comes from a retry topic. */
-  readonly message: AnyMessage;
+  message: AnyMessage;
   /** How many attempts failed before the message went to a retry topic. */
   deliveryCount: number;
+  /** The time of its first failure, on the monotonic clock; null if it has not failed. */
+  failedAtMs: number | null;
   constructor(offset: number, key: OrderKey | null, bytes: number, kind: Treatment, message: AnyMessage);
   /** A message from a retry topic may be for another run's handler, which takes fewer messages or only one. */
   get batchSize(): number;
@@ -5492,6 +5500,9 @@ declare class RunWork implements GroupWork {
     readonly unfinished: number;
     readonly running: number;
   };
+  /** The longest time for which a partition's first unfinished message has been failing; 0 if none has failed. */
+  get failingMs(): number;
+  get isSearching(): boolean;
   onBatch(batch: OpenBatch<unknown, unknown>): void;
   /** Resolves when the run should take the next batch; null if it should now. */
   room(): Promise<void> | null;
@@ -5518,6 +5529,10 @@ interface RunStatus {
   readonly waiting: number;
   /** How long the oldest running attempt has taken so far; 0 if none runs. */
   readonly oldestMs: number;
+  /** How long a message that holds up its partition's commit has been failing; 0 if there is none. */
+  readonly failingMs: number;
+  /** Whether messages run one at a time, to find one that kills the process. */
+  readonly isSearching: boolean;
   /** The unfinished messages in this member's partitions, including retry topics; null if that is not known now. */
   readonly lag: number | null;
   /** The messages that a handler has finished since the start. */

@@ -55,6 +55,11 @@ export class Message<Key, Value, Name extends string = string> {
     return message.#record.keyLatin1()
   }
 
+  /** @internal The same record, to be decoded again. */
+  static fresh(message: Message<unknown, unknown>): Message<unknown, unknown> {
+    return new Message(message.#source, message.#record)
+  }
+
   get topic(): Name {
     return this.#source.topic as Name
   }

@@ -5,7 +5,8 @@
  * Only the last header of each name belongs to the copy. Earlier ones are the record's own, as when one group's handler
  * fails on another group's dead letter.
  */
-import { messageOf } from '@millrace/base'
+import { inspect } from 'node:util'
+import { isError, messageOf } from '@millrace/base'
 import type { TopicPartition } from '@millrace/client'
 import type { MessageHeader } from '../message.ts'
 
@@ -52,19 +53,35 @@ const CAUSES_MAX = 4
 /** The fields of a `Failure` that describe an error. Anything can be thrown, so this accepts any value. */
 export function describeError(error: unknown): Pick<Failure, 'message' | 'exception' | 'stacktrace'> {
   try {
-    const stacks: string[] = []
-    for (let each = error; each instanceof Error && stacks.length < CAUSES_MAX; each = each.cause)
-      stacks.push(each.stack ?? each.message)
-    const exception = error instanceof Error ? error.name : typeof error
-    return {
-      message: `${messageOf(error)}`,
-      exception: `${exception}`,
-      stacktrace: stacks.join('\nCaused by: '),
-    }
+    const exception = isError(error) ? error.name : typeof error
+    const stacktrace = isError(error) ? stackText(error, CAUSES_MAX) : ''
+    return { message: `${messageText(error)}`, exception: `${exception}`, stacktrace }
   } catch {
     // A getter or `toString` of the thrown value has thrown. The copy must be written all the same.
     return { message: 'the thrown value has no text', exception: typeof error, stacktrace: '' }
   }
+}
+
+function messageText(error: unknown): string {
+  if (!isError(error))
+    return typeof error === 'string' ? error : inspect(error, { depth: 1, breakLength: Infinity })
+  // A failed connection to a name with several addresses is an AggregateError without a message.
+  return error.message === '' ? innerErrors(error).map(messageOf).join('; ') : error.message
+}
+
+/** The error's stack, and those of its causes. Other properties are left out, because they may hold credentials. */
+function stackText(error: unknown, depth: number): string {
+  if (!isError(error)) return messageText(error)
+  const causes =
+    depth <= 1 ? [] : [...innerErrors(error), ...(error.cause === undefined ? [] : [error.cause])]
+  return [error.stack ?? error.message, ...causes.map((cause) => stackText(cause, depth - 1))].join(
+    '\nCaused by: ',
+  )
+}
+
+function innerErrors(error: Error): unknown[] {
+  const { errors } = error as Partial<AggregateError>
+  return Array.isArray(errors) ? errors.slice(0, CAUSES_MAX) : []
 }
 
 export function failureHeaders(failure: Failure): MessageHeader[] {

@@ -67,6 +67,15 @@ export class Attempts {
     this.#await(running, result)
   }
 
+  startedBefore(ms: number): readonly Pick<Running, 'task' | 'startedMs'>[] {
+    return this.#running.filter(({ startedMs }) => startedMs <= ms)
+  }
+
+  abortTask(task: MessageTask, reason: Error): void {
+    const running = this.#running.find((each) => each.task === task)
+    if (running !== undefined) RunningAttempt.abort(running.attempt, reason)
+  }
+
   /** Aborts the attempts that have a message of this line. */
   abort(line: Line, reason: Error): void {
     const affected = this.#running.filter(({ task }) => task.jobs.some((job) => job.line === line))

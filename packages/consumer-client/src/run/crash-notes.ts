@@ -8,6 +8,8 @@ export interface CrashNotesOptions {
   readonly env: Pick<ClientEnv, 'clock' | 'timers'>
   readonly group: ResolvedGroupOptions
   readonly aheadMax: number
+  /** How many messages the run can work on at once. */
+  readonly runningMax: number
   /** Commits the partition's progress with its note. */
   readonly commit: (feed: PartitionFeed) => Promise<void>
   readonly feeds: () => readonly PartitionFeed[]
@@ -18,6 +20,11 @@ export interface CrashNotesOptions {
 /** The interval between commits while a guard is suspicious. */
 const EAGER_COMMIT_MS = 50
 const AGAIN_MS = 200
+/**
+ * A search ends without a result after this long, if twice `runningMax` messages have run alone by then. The previous
+ * owner committed eagerly, so a cause is among the first messages. Without a cause, a search only slows the run down.
+ */
+const SEARCH_MS = 30_000
 /** These failures of a commit pass: the partition will be dropped, its topic is gone, or the brokers are away. */
 const PASSING: ReadonlySet<string> = new Set(['PARTITION_LOST', 'TIMEOUT'])
 
@@ -30,9 +37,18 @@ export class CrashNotes {
   /** The offsets of fatal messages that no commit has passed yet. */
   readonly #fatal = new WeakMap<PartitionFeed, number>()
   #timer: TimerId | null = null
+  /** The latest search for a message that kills the process. */
+  #search = { sinceMs: 0, attempts: 0, hasFound: false }
 
   constructor(options: CrashNotesOptions) {
     this.#options = options
+  }
+
+  /** Whether messages run one at a time. */
+  get isSearching(): boolean {
+    return this.#options
+      .feeds()
+      .some((feed) => feed.guard.isSearching && feed.guard.isAlone(nextOffset(feed)))
   }
 
   /** Resolves when the partition's first message may run. */
@@ -40,11 +56,14 @@ export class CrashNotes {
     const { env, group, aheadMax, warn } = this.#options
     const { guard, cursor } = feed
     const name = partitionName(cursor)
+    const wasSearching = this.isSearching
     const suspectEndOffset = Math.min(offset + aheadMax, cursor.readableEnd)
     guard.onStart({ offset, suspectEndOffset, hasSurvived: this.#lost.delete(name) })
     if (guard.isAlone(offset)) {
       const text = `members of group ${group.group} keep dying after offset ${offset} of ${name}. To find the message that kills them, this one runs the next messages one at a time`
       warn(`run:alone:${name}`, text)
+      if (!wasSearching) this.#search = { sinceMs: env.clock.monoMs(), attempts: 0, hasFound: false }
+      this.#search.hasFound = false
     }
     // The scheduler is asking for a job, and a commit would make the member call back into it.
     await Promise.resolve()
@@ -59,7 +78,7 @@ export class CrashNotes {
     // Half an interval, so that the first periodic commit after the start counts.
     const livedMs = env.clock.monoMs() - (this.#begunAtMs.get(feed) ?? Infinity)
     if (livedMs >= group.commitIntervalMs / 2) feed.guard.onSurvived(offset)
-    if (offset > (this.#fatal.get(feed) ?? Infinity)) void this.#clearOthers(feed)
+    if (offset > (this.#fatal.get(feed) ?? Infinity)) void this.#endSearch(feed)
     return feed.guard.noteAt(offset)
   }
 
@@ -87,6 +106,16 @@ export class CrashNotes {
     this.#fatal.set(feed, offset)
   }
 
+  /** An attempt that ran alone has ended, and the process lives. */
+  onRanAlone(): void {
+    const { env, runningMax, feeds } = this.#options
+    const search = this.#search
+    const isOver = ++search.attempts >= 2 * runningMax && env.clock.monoMs() - search.sinceMs >= SEARCH_MS
+    if (!isOver && !search.hasFound) return
+    for (const feed of feeds())
+      if (search.hasFound || feed.guard.hasAdvanced(nextOffset(feed))) feed.guard.onCleared()
+  }
+
   onLost(feed: PartitionFeed): void {
     if (this.#begunAtMs.has(feed)) this.#lost.add(partitionName(feed.cursor))
   }
@@ -101,15 +130,16 @@ export class CrashNotes {
   }
 
   /**
-   * The other partitions stop running alone once the commit has passed the fatal message. If they did so earlier, a
-   * second such message among theirs could kill each owner before that commit, and would never be found.
+   * The search ends once the commit has passed the fatal message. If it ended earlier, a second such message in another
+   * partition could kill each owner before that commit, and would never be found.
    */
-  async #clearOthers(feed: PartitionFeed): Promise<void> {
+  async #endSearch(feed: PartitionFeed): Promise<void> {
     this.#fatal.delete(feed)
     // The member is in the middle of a step.
     await Promise.resolve()
     if (!(await this.commit(feed))) return
-    for (const other of this.#options.feeds()) if (other !== feed) other.guard.onCleared()
+    this.#search.hasFound = true
+    for (const other of this.#options.feeds()) other.guard.onCleared()
   }
 
   #maybeCommitEagerly(): void {
@@ -130,4 +160,8 @@ export class CrashNotes {
       feed.guard.isSuspicious && atMs > sinceMs ? feed : [],
     )
   }
+}
+
+function nextOffset({ unfinishedOffset, cursor }: PartitionFeed): number {
+  return Math.min(unfinishedOffset, cursor.position)
 }

@@ -7,6 +7,7 @@ import type { Scheduler, Verdict } from '@millrace/member'
 import { HandlerError } from '../errors.ts'
 import { describeError } from '../failures/failure-headers.ts'
 import { retryTopic } from '../failures/topic-names.ts'
+import { Message } from '../message.ts'
 import { attemptNumber } from './attempts.ts'
 import type { MessageTask, Thrown } from './attempts.ts'
 import type { MessageJob } from './message-job.ts'
@@ -38,6 +39,11 @@ export class FailedAttempts {
 
   onThrown(task: MessageTask, { error, wasInterrupted }: Thrown): void {
     const { cluster, scheduler, group } = this.#options
+    for (const job of task.jobs) {
+      // The handler may have changed the decoded value.
+      job.message = Message.fresh(job.message)
+      if (!wasInterrupted) job.failedAtMs ??= cluster.env.clock.monoMs()
+    }
     if (wasInterrupted || task.jobs.every(({ line }) => line.isClosed))
       return scheduler.onSettled(task, { kind: 'again' })
     const { topic, partition, offset } = task.jobs[0]!.message

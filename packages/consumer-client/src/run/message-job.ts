@@ -13,13 +13,17 @@ export interface Treatment {
   readonly delayCount: number
   /** If set, the handler does not get the message, which goes straight to `onFailure` with this error. */
   readonly problem: { readonly error: unknown; readonly mayBeSkipped: boolean } | null
+  /** If true, an earlier attempt has succeeded after the partition was lost, and the job is finished without another. */
+  readonly hasSucceeded?: true
 }
 
 export class MessageJob extends Job<Treatment> {
   /** The message as it was first stored, even if it comes from a retry topic. */
-  readonly message: AnyMessage
+  message: AnyMessage
   /** How many attempts failed before the message went to a retry topic. */
   deliveryCount = 0
+  /** The time of its first failure, on the monotonic clock; null if it has not failed. */
+  failedAtMs: number | null = null
 
   constructor(offset: number, key: OrderKey | null, bytes: number, kind: Treatment, message: AnyMessage) {
     super(offset, key, bytes, kind)
@@ -32,12 +36,12 @@ export class MessageJob extends Job<Treatment> {
   }
 }
 
-/** @throws what the application's function throws */
-export function orderKey(order: RunSettings['order'], message: AnyMessage): OrderKey | null {
+/** @returns undefined if the application's function does @throws what that function throws */
+export function orderKey(order: RunSettings['order'], message: AnyMessage): OrderKey | null | undefined {
   if (order === 'key') return Message.keyBytes(message)
   if (typeof order !== 'function') return null
-  const key: unknown = order(message) ?? null
-  if (key === null || typeof key === 'string' || typeof key === 'number') return key
+  const key: unknown = order(message)
+  if (key === null || key === undefined || typeof key === 'string' || typeof key === 'number') return key
   if (typeof key === 'bigint' || typeof key === 'boolean') return String(key)
   if (Buffer.isBuffer(key)) return key.toString('latin1')
   // Objects are compared by identity, so each message would have a key of its own, and no order.

@@ -7,7 +7,7 @@
  */
 import type { ClientEnv, TimerId } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
-import type { CrashGuard, Feed, Line } from '@millrace/member'
+import type { CrashGuard, Feed, Line, OrderKey } from '@millrace/member'
 import type { PartitionCursor } from '../fetch/partition-cursor.ts'
 import { Backlog } from './backlog.ts'
 import { MessageJob, orderKey } from './message-job.ts'
@@ -27,10 +27,14 @@ export interface FeedHost {
   readonly wake: (feed: PartitionFeed) => void
   /** The backlog has shrunk, or the feed has begun or ended a wait for a message's time. */
   readonly onBacklogChanged: (feed: PartitionFeed) => void
+  readonly hasSucceeded: (line: Line, offset: number, message: AnyMessage) => boolean
+  readonly onOrderUndefined: (message: AnyMessage) => void
   readonly onUnreadable: (error: unknown) => void
 }
 
 const TIMER_MS_MAX = 2 ** 31 - 1
+/** How often a retried message looks for its topic's run, if that has not started. */
+const RUN_POLL_MS = 200
 
 export class PartitionFeed implements Feed {
   readonly cursor: PartitionCursor
@@ -111,11 +115,10 @@ export class PartitionFeed implements Feed {
       return this.#waitFor(this.#host.onFirstMessage(this, message.offset))
     }
     if (this.#heldJob === null) {
-      const {
-        message: restored,
-        kind,
-        deliveryCount,
-      } = this.#host.retryRecords.restore(message, this.#delayMs === 0)
+      const { env, retryRecords } = this.#host
+      const found = retryRecords.restore(message, this.#delayMs === 0, env.clock.monoMs())
+      if (found === null) return this.#sleep(RUN_POLL_MS)
+      const { message: restored, kind, deliveryCount } = found
       const hold = (ready: AnyMessage): void => {
         this.#heldJob = this.#jobFor(message.offset, ready, kind)
         this.#heldJob.deliveryCount = deliveryCount
@@ -143,38 +146,45 @@ export class PartitionFeed implements Feed {
   #isDue({ timestamp }: AnyMessage): boolean {
     const delayMs = this.#delayMs
     if (delayMs === null) return true
-    const { clock, timers } = this.#host.env
+    const { clock } = this.#host.env
     const nowMs = clock.monoMs()
     // The writer's clock may be ahead of ours, so never wait longer than the delay itself.
     this.#dueAtMs ??= nowMs + Math.min(delayMs, timestamp + delayMs - clock.wallMs())
     if (this.#dueAtMs <= nowMs) return true
+    this.#sleep(Math.min(TIMER_MS_MAX, Math.ceil(this.#dueAtMs - nowMs)))
+    return false
+  }
+
+  #sleep(durationMs: number): null {
     this.#isWaiting = true
-    this.#timer = timers.after(Math.min(TIMER_MS_MAX, Math.ceil(this.#dueAtMs - nowMs)), () => {
+    this.#timer = this.#host.env.timers.after(durationMs, () => {
       this.#timer = null
       this.#host.onBacklogChanged(this)
       this.#goOn()
     })
     this.#host.onBacklogChanged(this)
-    return false
+    return null
   }
 
   /** @param offset the offset in this partition, which differs from the message's if this is a retry topic */
   #jobFor(offset: number, message: AnyMessage, treatment: Treatment): MessageJob {
     const isAlone = (this.#wasAlone = this.guard.isAlone(offset))
     let kind = isAlone && this.guard.isFatal(offset) ? fatal(treatment, message) : treatment
-    let key = null
+    if (this.#host.hasSucceeded(this.line, offset, message)) kind = { ...treatment, hasSucceeded: true }
+    let key: OrderKey | null | undefined = null
     try {
       if (kind.problem === null) key = orderKey(kind.route.settings.order, message)
     } catch (error) {
       kind = { ...kind, problem: { error, mayBeSkipped: true } }
     }
-    const job = new MessageJob(offset, key, this.backlog.messageBytes, kind, message)
+    if (key === undefined) this.#host.onOrderUndefined(message)
+    const job = new MessageJob(offset, key ?? null, this.backlog.messageBytes, kind, message)
     job.isAlone = isAlone
     return job
   }
 }
 
 function fatal(treatment: Treatment, message: AnyMessage): Treatment {
-  const text = `the process has died twice while its handler had only the message at offset ${message.offset} of ${partitionName(message)}`
+  const text = `the process has died or hung twice while its handler had only the message at offset ${message.offset} of ${partitionName(message)}`
   return { ...treatment, problem: { error: new MillraceError('HANDLER_CRASHED', text), mayBeSkipped: true } }
 }

@@ -1,5 +1,6 @@
 /** Makes a run's route from the arguments of `Consumer.run`. */
 import { ConfigError, rawTopic } from '@millrace/client'
+import type { Serde } from '@millrace/client'
 import { retryDelayMs } from '../failures/topic-names.ts'
 import type { ResolvedGroupOptions } from '../group/group-options.ts'
 import type { Subscription } from '../subscription.ts'
@@ -38,13 +39,32 @@ export function planRoute(
     throw new ConfigError(
       `${own} is a retry topic of this group, which ${method} reads by itself: leave it out`,
     )
-  const untyped = rawTopic('')
+  const untyped = withCopies(rawTopic(''))
+  const typed = new Map([...serdes].map(([name, topic]) => [name, withCopies(topic)]))
   return {
     handler: handler as Route['handler'],
     isBatch,
     settings,
     topics,
     pattern: pattern && ((topic) => pattern(topic) && !isOwn(topic)),
-    serdesOf: (topic) => serdes.get(topic) ?? untyped,
+    serdesOf: (topic) => typed.get(topic) ?? untyped,
+  }
+}
+
+type Serdes = ReturnType<Route['serdesOf']>
+
+/** A handler may change a buffer that it gets. It must be a copy, because retries and dead letters need the stored bytes. */
+function withCopies({ key, value }: Serdes): Serdes {
+  return { key: copying(key), value: copying(value) }
+}
+
+function copying(serde: Serde<unknown, never>): Serde<unknown, never> {
+  if (serde.validation !== undefined) return serde
+  return {
+    encode: (value) => serde.encode(value),
+    decode(stored) {
+      const decoded = serde.decode(stored)
+      return decoded === stored && stored !== null ? Buffer.from(stored) : decoded
+    },
   }
 }

@@ -14,7 +14,13 @@ export interface Restored {
   readonly deliveryCount: number
 }
 
+/** How long a message waits for its topic's run. A program starts and closes its runs one after another. */
+const RUN_WAIT_MS = 60_000
+const MISSING_TOPICS_MAX = 100
+
 export class RetryRecords {
+  /** The time at which each topic without a run was first met. */
+  readonly #missingSinceMs = new Map<string, number>()
   readonly #own: Route
   readonly #find: (topic: string) => Route | undefined
   /** One object for each route and `delayCount`, so that such messages can share a batch. */
@@ -26,8 +32,11 @@ export class RetryRecords {
     this.#find = find
   }
 
-  /** @param isRedriven whether it was a dead letter, which starts again with its first attempt */
-  restore(copy: AnyMessage, isRedriven: boolean): Restored {
+  /**
+   * @param isRedriven whether it was a dead letter, which starts again with its first attempt
+   * @returns null if the consumer has no run for the message's topic now, but may still start one
+   */
+  restore(copy: AnyMessage, isRedriven: boolean, nowMs: number): Restored | null {
     const { failure, headers } = readFailure(copy.headers)
     if (failure === null)
       return this.#refused(
@@ -36,6 +45,8 @@ export class RetryRecords {
       )
     const { topic, partition, offset } = failure.origin
     const route = this.#find(topic)
+    if (route !== undefined) this.#missingSinceMs.delete(topic)
+    else if (this.#isAwaited(topic, nowMs)) return null
     const { key, value } = route?.serdesOf(topic) ?? rawTopic(topic)
     const source = { topic, partition, key, value, lost: copy.signal }
     const { raw } = copy
@@ -48,7 +59,7 @@ export class RetryRecords {
       valueBuffer: () => raw.value,
     }
     if (route === undefined) {
-      const reason = `comes from topic ${topic}, for which this consumer has no run. All members of a group share its retry topics: give each service a group of its own`
+      const reason = `comes from topic ${topic}, for which this consumer has had no run for a minute. All members of a group share its retry topics: start the same runs in each, or give each service a group of its own`
       return { ...this.#refused(copy, reason), message: new Message<unknown, unknown>(source, record) }
     }
     return {
@@ -58,6 +69,13 @@ export class RetryRecords {
       kind: this.#treatment(route, isRedriven ? 0 : Math.max(1, failure.delayCount)),
       deliveryCount: isRedriven ? 0 : failure.deliveryCount,
     }
+  }
+
+  /** Each topic is waited for once, not once for each of its messages. */
+  #isAwaited(topic: string, nowMs: number): boolean {
+    const missing = this.#missingSinceMs
+    if (!missing.has(topic) && missing.size < MISSING_TOPICS_MAX) missing.set(topic, nowMs)
+    return nowMs - (missing.get(topic) ?? -Infinity) < RUN_WAIT_MS
   }
 
   /** Such a message is never skipped, because no handler has seen it. */

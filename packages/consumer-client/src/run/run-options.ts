@@ -49,7 +49,7 @@ export interface RetryOptions {
 export interface HandlerOptions {
   /** How many attempts run at once. A message that waits for a retry takes no place. Default 1. */
   readonly concurrency?: number | undefined
-  /** Aborts an attempt's `signal` after this long. Default: no limit. */
+  /** Aborts an attempt's `signal` after this long. Default: shortly before the consumer's `maxPollIntervalMs`. */
   readonly timeoutMs?: number | undefined
   /** How often and when a failed message is tried again. Default: three attempts in place. */
   readonly retry?: RetryOptions | undefined

@@ -1,4 +1,5 @@
 /** Checks the options of a run, and fills in their defaults. */
+import { isAsyncFunction } from 'node:util/types'
 import { ConfigError, requireBetween, withDefaults } from '@millrace/client'
 import type { BackoffOptions } from '@millrace/client'
 import type { RetryPolicy } from '@millrace/member'
@@ -147,7 +148,9 @@ function resolveRetry(retry: RetryOptions): Pick<RunSettings, 'attempts' | 'back
       `retry.backoffMs (${initialMs}) is above retry.backoffMaxMs (${maxMs}): raise backoffMaxMs, or lower backoffMs`,
     )
   if (when !== undefined && typeof when !== 'function')
-    throw new ConfigError('retry.when must be a function, such as (error) => error.status >= 500')
+    throw new ConfigError('retry.when must be a function, such as (error) => error.status !== 400')
+  if (isAsyncFunction(when))
+    throw new ConfigError('retry.when must not be async, because its promise would always count as true')
   if (!Array.isArray(delaysMs))
     throw new ConfigError('retry.delaysMs must be a list, such as [60_000, 3_600_000]')
   const delays = [...(delaysMs as readonly number[])]

@@ -21,6 +21,7 @@ import { CrashNotes } from './crash-notes.ts'
 import { Dispatcher } from './dispatcher.ts'
 import { FailedAttempts } from './failed-attempts.ts'
 import type { MessageJob } from './message-job.ts'
+import { OverdueAttempts } from './overdue-attempts.ts'
 import { PartitionFeed } from './partition-feed.ts'
 import type { FeedHost } from './partition-feed.ts'
 import { RetryRecords } from './retry-record.ts'
@@ -62,6 +63,7 @@ export class RunWork implements GroupWork {
   readonly #dispatcher: Dispatcher
   readonly #pressure: BackPressure
   readonly #notes: CrashNotes
+  readonly #overdue: OverdueAttempts
   readonly #host: FeedHost
   #member!: MemberDriver
   #waiters: { readonly holds: () => boolean; readonly resolve: () => void }[] = []
@@ -96,6 +98,7 @@ export class RunWork implements GroupWork {
       env,
       group,
       aheadMax: settings.aheadMax,
+      runningMax: settings.concurrency * settings.batchSize,
       commit: ({ cursor: { topic, partition, position }, line }) =>
         this.#member.commit({ topic, partition, endOffset: position, signal: this.#byLine.get(line)!.lost }),
       feeds: () => this.#feeds,
@@ -111,13 +114,29 @@ export class RunWork implements GroupWork {
       onCopyEnded: () => this.#dispatcher.dispatch(),
       stop,
     })
-    this.#host = {
-      env,
+    this.#overdue = new OverdueAttempts({
+      ...group,
+      attempts: this.#attempts,
+      warnings: cluster.warnings,
+      stop,
+    })
+    this.#host = this.#newHost()
+  }
+
+  #newHost(): FeedHost {
+    const { cluster, route, findRoute } = this.#options
+    return {
+      env: cluster.env,
       treatment: { route, delayCount: 0, problem: null },
-      retryRecords: new RetryRecords(route, options.findRoute),
+      retryRecords: new RetryRecords(route, findRoute),
       onFirstMessage: (feed, offset) => this.#notes.onFirstMessage(feed, offset),
       wake: (feed) => this.#wake(feed),
       onBacklogChanged: (feed) => this.#pressure.update(feed),
+      hasSucceeded: (line, offset, message) => this.#overdue.hasSucceeded(line, offset, message),
+      onOrderUndefined: ({ topic }) => {
+        const text = `the function in order has returned undefined for a message of ${topic}, which therefore runs in no order. If that is intended, return null`
+        cluster.warnings.warn(`run:order:${topic}`, text)
+      },
       onUnreadable: (error) => void this.stopAfterBacklog(error as Error),
     }
   }
@@ -132,6 +151,17 @@ export class RunWork implements GroupWork {
       running += feed.line.runningCount
     }
     return { unfinished, running }
+  }
+
+  /** The longest time for which a partition's first unfinished message has been failing; 0 if none has failed. */
+  get failingMs(): number {
+    const nowMs = this.#options.cluster.env.clock.monoMs()
+    const since = this.#feeds.map(({ line }) => (line.first as MessageJob | null)?.failedAtMs ?? nowMs)
+    return nowMs - since.reduce((one, other) => Math.min(one, other), nowMs)
+  }
+
+  get isSearching(): boolean {
+    return this.#notes.isSearching
   }
 
   onBatch(batch: OpenBatch<unknown, unknown>): void {
@@ -208,6 +238,7 @@ export class RunWork implements GroupWork {
     if (this.scheduler.isSuspended && mayDeliver) this.#dispatcher.dispatchSoon()
     this.scheduler.isSuspended = !mayDeliver
     this.#maybeEndWait()
+    this.#overdue.check(this.#options.cluster.env.clock.monoMs())
     if (!mayDeliver) return
     for (const holding of this.#holdings.values()) {
       const { cursor, line } = holding.feed
@@ -221,7 +252,8 @@ export class RunWork implements GroupWork {
     const { feed } = holding
     this.#holdings.delete(cursor)
     if (!feed.line.isClosed) {
-      this.#notes.onLost(feed)
+      // A loss that one of its own messages has caused counts as a crash.
+      if (!this.#overdue.concerns(feed.line)) this.#notes.onLost(feed)
       this.#giveUp(
         holding,
         new MillraceError('PARTITION_LOST', `this member no longer has ${partitionName(cursor)}`),
@@ -254,7 +286,8 @@ export class RunWork implements GroupWork {
 
   #start(task: MessageTask, nowMs: number): void {
     const { kind, isAlone, line } = task.jobs[0]!
-    if (kind.problem !== null) {
+    if (kind.hasSucceeded === true) this.scheduler.onSettled(task, FINISHED)
+    else if (kind.problem !== null) {
       const isCrash = isAlone && this.#byLine.get(line)!.feed.guard.isFatal(task.jobs[0]!.offset)
       if (isCrash) this.#notes.onFatal(this.#byLine.get(line)!.feed, task.jobs[0]!.offset)
       this.failures.onThrown(task, { error: kind.problem.error, wasInterrupted: false })
@@ -273,6 +306,7 @@ export class RunWork implements GroupWork {
   }
 
   #onSettled(task: MessageTask, thrown: Thrown | null): void {
+    this.#overdue.onSettled(task, thrown === null)
     if (task.isAlone) void this.#settleAlone(task, thrown)
     else this.#report(task, thrown)
   }
@@ -281,6 +315,7 @@ export class RunWork implements GroupWork {
   async #settleAlone(task: MessageTask, thrown: Thrown | null): Promise<void> {
     const { feed } = this.#byLine.get(task.jobs[0]!.line)!
     feed.guard.onEnd()
+    this.#notes.onRanAlone()
     await this.#notes.commit(feed)
     this.#report(task, thrown)
   }

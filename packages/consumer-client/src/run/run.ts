@@ -18,6 +18,10 @@ export interface RunStatus {
   readonly waiting: number
   /** How long the oldest running attempt has taken so far; 0 if none runs. */
   readonly oldestMs: number
+  /** How long a message that holds up its partition's commit has been failing; 0 if there is none. */
+  readonly failingMs: number
+  /** Whether messages run one at a time, to find one that kills the process. */
+  readonly isSearching: boolean
   /** The unfinished messages in this member's partitions, including retry topics; null if that is not known now. */
   readonly lag: number | null
   /** The messages that a handler has finished since the start. */
@@ -116,6 +120,8 @@ export class Run implements AsyncDisposable {
       running,
       waiting: unfinished - running,
       oldestMs: Math.round(work.busyMs()),
+      failingMs: Math.round(work.failingMs),
+      isSearching: work.isSearching,
       lag,
       handled: work.handledCount,
       ...work.failures.counts,

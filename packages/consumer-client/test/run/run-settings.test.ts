@@ -12,6 +12,7 @@ it.each([
   [{ onFailure: { deadLetter: 'retry.billing.5' } }, /is a retry topic of this group/],
   [{ retry: 5 }, /retry must be an object/],
   [{ retry: { attempts: 0 } }, /retry.attempts/],
+  [{ retry: { when: async () => false } }, /must not be async/],
   [{ retry: { backoffMs: 5000, backoffMaxMs: 100 } }, /raise backoffMaxMs/],
   [{ retry: { delaysMs: 1000 } }, /must be a list/],
   [{ retry: { delaysMs: [0] } }, /each of retry.delaysMs/],

@@ -412,7 +412,7 @@ describe('a message that kills the process', () => {
         await sim.sleep(30_000)
         expect(crashes).toBe(4)
         const found = (await letters()).map(({ value, failure }) => [String(value), failure.message])
-        expect(found).toEqual([['150', expect.stringMatching(/died twice/)]])
+        expect(found).toEqual([['150', expect.stringMatching(/died or hung twice/)]])
       },
       { partitions: 3 },
     ),

@@ -7,7 +7,8 @@
  * 2. The third owner in a row runs the next messages alone. Before each attempt it commits `alone:END crashes:N`, and
  *    afterwards `crashes:0`. So a later owner reads how often the process died with the message at the committed offset.
  * 3. A message with two such crashes is not run again.
- * 4. After the last message that runs alone, the owner begins again with step 1.
+ * 4. The driver ends the search when such a message is put aside, or when many have run alone without a crash.
+ * 5. After the last message that runs alone, the owner begins again with step 1.
  *
  * Any other metadata counts as no note.
  */
@@ -54,6 +55,11 @@ export class CrashGuard {
    */
   get isSuspicious(): boolean {
     return this.#tries > 1
+  }
+
+  /** Whether this owner has started, and some messages have to run alone. */
+  get isSearching(): boolean {
+    return this.#startOffset !== Infinity && this.#aloneEndOffset >= 0
   }
 
   /** The note to commit with this offset. */
@@ -104,9 +110,14 @@ export class CrashGuard {
     this.#isConvicted = true
   }
 
-  /** Another partition has committed past a fatal message, so this one's messages need not run alone. */
+  /** The search is over, so later messages need not run alone. Does nothing while a message is under suspicion. */
   onCleared(): void {
     if (this.#crashes === 0) this.#aloneEndOffset = -1
+  }
+
+  /** Whether this owner has finished a message, if everything below `offset` is finished. */
+  hasAdvanced(offset: number): boolean {
+    return offset > this.#startOffset
   }
 
   /** The process lives, so an attempt that is still running has not been a crash. */

@@ -123,6 +123,11 @@ export class Line {
     return offset
   }
 
+  /** The first of its unfinished jobs; null if it has none. */
+  get first(): Job | null {
+    return this.#first
+  }
+
   /** Whether a handover now would repeat a message: one is being worked on, or a finished one lies above an unfinished one. */
   get isHolding(): boolean {
     if (this.isClosed) return false

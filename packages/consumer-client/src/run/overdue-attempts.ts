@@ -1,0 +1,97 @@
+/**
+ * Deals with attempts that take about as long as `maxPollIntervalMs`. At that limit the member loses its partitions, and
+ * their messages come again. Without these rules, a slow message would come again for ever, and a hanging one would
+ * keep its member out of the group.
+ *
+ * - Shortly before the limit, the attempt is aborted. If the handler then throws, that is an ordinary failure.
+ * - If it succeeds after its partition was lost, the run remembers that, and does not run the message again.
+ * - If it has not ended after twice the limit, the run stops. The crash guard counts that as a crash.
+ */
+import { partitionName, TimeoutError } from '@millrace/client'
+import type { Warnings } from '@millrace/client'
+import type { Line } from '@millrace/member'
+import { HandlerError } from '../errors.ts'
+import type { Attempts, MessageTask } from './attempts.ts'
+import type { AnyMessage } from './route.ts'
+
+export interface OverdueOptions {
+  readonly attempts: Attempts
+  readonly maxPollIntervalMs: number
+  readonly warnings: Warnings
+  readonly stop: (error: Error) => void
+}
+
+const ABORT_SHARE = 0.9
+const STOP_SHARE = 2
+/** The most late successes to remember. Another member may finish those messages, so that they never come again. */
+const REMEMBERED_MAX = 1000
+
+export class OverdueAttempts {
+  readonly #options: OverdueOptions
+  readonly #overdue = new Set<MessageTask>()
+  /** The messages that have succeeded late, by partition and offset, oldest first. */
+  readonly #succeeded = new Map<string, AnyMessage>()
+  #hasStopped = false
+
+  constructor(options: OverdueOptions) {
+    this.#options = options
+  }
+
+  /** Call it at least once in each heartbeat interval. */
+  check(nowMs: number): void {
+    const { attempts, maxPollIntervalMs, warnings, stop } = this.#options
+    for (const { task, startedMs } of attempts.startedBefore(nowMs - maxPollIntervalMs * ABORT_SHARE)) {
+      const { message } = task.jobs[0]!
+      const remedy = `Pass the attempt's signal to slow calls, or raise the consumer's maxPollIntervalMs (${maxPollIntervalMs})`
+      if (!this.#overdue.has(task)) {
+        this.#overdue.add(task)
+        const text = `the handler of the message at offset ${message.offset} of ${partitionName(message)} has run for nearly maxPollIntervalMs, and is aborted. ${remedy}`
+        warnings.warn(`run:overdue:${partitionName(message)}:${message.offset}`, text)
+        attempts.abortTask(task, new TimeoutError(text))
+      } else if (nowMs - startedMs >= maxPollIntervalMs * STOP_SHARE && !this.#hasStopped) {
+        this.#hasStopped = true
+        stop(
+          new HandlerError(
+            message,
+            `has a handler that does not end, although it was aborted. ${remedy}`,
+            undefined,
+          ),
+        )
+      }
+    }
+  }
+
+  /** Whether an overdue attempt has a message of this line. */
+  concerns(line: Line): boolean {
+    return [...this.#overdue].some(({ jobs }) => jobs.some((job) => job.line === line))
+  }
+
+  onSettled(task: MessageTask, hasSucceeded: boolean): void {
+    if (this.#overdue.size === 0 || !this.#overdue.delete(task) || !hasSucceeded) return
+    for (const job of task.jobs) {
+      if (job.line.isClosed) this.#succeeded.set(placeName(job.line, job.offset), job.message)
+      if (this.#succeeded.size > REMEMBERED_MAX) this.#succeeded.delete(this.#succeeded.keys().next().value!)
+    }
+  }
+
+  /** Whether the message at this offset has already succeeded, in an earlier ownership of its partition. */
+  hasSucceeded(line: Line, offset: number, message: AnyMessage): boolean {
+    if (this.#succeeded.size === 0) return false
+    const earlier = this.#succeeded.get(placeName(line, offset))
+    this.#succeeded.delete(placeName(line, offset))
+    // After a truncation, or in a topic that was created again, another record may have the same offset.
+    return earlier !== undefined && isSameRecord(earlier, message)
+  }
+}
+
+function placeName(line: Line, offset: number): string {
+  return `${line.name}:${offset}`
+}
+
+function isSameRecord(one: AnyMessage, other: AnyMessage): boolean {
+  const isSame = (field: 'key' | 'value'): boolean => {
+    const [mine, theirs] = [one.raw[field], other.raw[field]]
+    return mine === null || theirs === null ? mine === theirs : mine.equals(theirs)
+  }
+  return one.timestamp === other.timestamp && isSame('key') && isSame('value')
+}
