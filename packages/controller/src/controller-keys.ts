@@ -7,7 +7,7 @@ export const controllerArea = configArea(
       default: 1,
       min: 1,
       max: INT_MAX,
-      text: "Default number of partitions of a new topic. Normally the value on the active controller applies. For a topic that a broker creates automatically, that broker\'s value applies if it is set.",
+      text: "Default number of partitions of a new topic. Normally the value on the active controller applies. For a topic that a broker creates automatically, that broker's value applies if it is set.",
     }),
     'default.replication.factor': intKey({
       default: 1,

@@ -23,7 +23,10 @@ export function processes(current: () => Deployment): void {
     expect(await current().copies('dlq.fatal')).toMatchObject([
       {
         value: Buffer.from('die'),
-        failure: { origin: { offset: 2 }, message: expect.stringContaining('the process has died or hung twice') },
+        failure: {
+          origin: { offset: 2 },
+          message: expect.stringContaining('the process has died or hung twice'),
+        },
       },
     ])
     expect(await current().committed('fatal')).toBe(5)

@@ -31,7 +31,7 @@ export const topicConfigKeys = {
   'compression.type': enumKey({
     default: 'producer',
     values: ['uncompressed', 'zstd', 'lz4', 'snappy', 'gzip', 'producer'],
-    text: "The broker always keeps batches as their producer compressed them, which is what \'producer\' means. Other values are accepted, but have no effect.",
+    text: "The broker always keeps batches as their producer compressed them, which is what 'producer' means. Other values are accepted, but have no effect.",
   }),
   'compression.zstd.level': intKey({ default: 3, min: -131_072, max: 22, text: NO_EFFECT }),
   'delete.retention.ms': longKey({
