@@ -22,8 +22,8 @@ interface RudeRange {
 /** For the check: seeds that have found a fault, and those that find the consumer's planted bugs. */
 export const KNOWN_RUDE_SEEDS: readonly number[] = [1, 3, 8, 10, 19, 24, 67, 421]
 
-/** The same for `run` and `runBatches`. In the last two, messages kill the process. */
-export const KNOWN_HANDLER_SEEDS: readonly number[] = [1, 4, 5, 333, 449]
+/** The same for `run` and `runBatches`. In 333 and 449, messages kill the process. */
+export const KNOWN_HANDLER_SEEDS: readonly number[] = [1, 4, 5, 333, 449, 1917141201]
 
 export function* seedsOf(
   cast: Cast,

@@ -84,6 +84,7 @@ export class Cluster {
   /** Direct ports of broker threads that could not be reached, with the end and the length of their backoff. */
   readonly #avoided = new Map<string, { readonly untilMs: number; readonly forMs: number }>()
   readonly #security: Security
+  readonly #closing = new AbortController()
   #closed = false
 
   /** Nothing is connected before the first request. */
@@ -287,7 +288,13 @@ export class Cluster {
   retrying<T>(what: string, scope: CallScope, attempt: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const { retryBackoffMs, retryBackoffMaxMs, noControllerTimeoutMs } = this.options
     const backoff = { initialMs: retryBackoffMs, maxMs: retryBackoffMaxMs }
-    const context = { env: this.env, events: this.events, backoff, noControllerTimeoutMs }
+    const context = {
+      env: this.env,
+      events: this.events,
+      backoff,
+      noControllerTimeoutMs,
+      closed: this.#closing.signal,
+    }
     let lastError: unknown
     const run = (limits: CallScope): Promise<T> =>
       retrying(context, what, limits, async (signal) => {
@@ -319,6 +326,7 @@ export class Cluster {
   close(): void {
     if (this.#closed) return
     this.#closed = true
+    this.#closing.abort(new ClosedError('client'))
     this.#pool.close()
     this.events.publish('close', {})
   }

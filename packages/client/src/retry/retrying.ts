@@ -8,6 +8,7 @@ import type { BackoffOptions } from './backoff.ts'
 import { delay } from './call-scope.ts'
 import type { CallScope } from './call-scope.ts'
 import { decideRetry } from './retry-policy.ts'
+import { whenAborted } from './when-aborted.ts'
 import { withinScope } from './within-scope.ts'
 
 export interface RetryContext {
@@ -16,6 +17,8 @@ export interface RetryContext {
   readonly backoff: BackoffOptions
   /** How long to retry while there is no active controller. */
   readonly noControllerTimeoutMs: number
+  /** Aborts when the client is closed, which ends a backoff at once. */
+  readonly closed?: AbortSignal
 }
 
 /**
@@ -24,7 +27,7 @@ export interface RetryContext {
  * @throws TimeoutError with the last failure as its cause, the caller's abort reason, or what the last attempt threw
  */
 export async function retrying<T>(
-  { env, events, backoff, noControllerTimeoutMs }: RetryContext,
+  { env, events, backoff, noControllerTimeoutMs, closed }: RetryContext,
   what: string,
   scope: CallScope,
   attempt: (signal: AbortSignal) => Promise<T>,
@@ -54,10 +57,26 @@ export async function retrying<T>(
           delayMs: decision.delayMs,
           error: error as Error,
         })
-        await delay(env.timers, decision.delayMs, signal)
+        await backOff(env.timers, decision.delayMs, closed === undefined ? [signal] : [signal, closed])
       }
     }
   })
+}
+
+/** @throws the reason of the first signal that aborts */
+async function backOff(
+  timers: ClientEnv['timers'],
+  delayMs: number,
+  signals: readonly AbortSignal[],
+): Promise<void> {
+  for (const signal of signals) signal.throwIfAborted()
+  const any = new AbortController()
+  const stops = signals.map((signal) => whenAborted(signal, () => any.abort(signal.reason)))
+  try {
+    await delay(timers, delayMs, any.signal)
+  } finally {
+    for (const stop of stops) stop()
+  }
 }
 
 function isWithoutController(error: unknown): boolean {
