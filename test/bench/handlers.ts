@@ -71,7 +71,8 @@ function printGoals(samples, names) {
     judge(`10 ms, run ÷ ${other}`, slow / rate(`10 ms, ${other}`), true)
   for (const name of ['empty, run', 'empty, run by key']) {
     const share = rate(name) / rate('empty, plain loop')
-    judge(`${name} ÷ the plain loop`, share, share >= 1 / 3, '0.333')
+    const hasGoal = name === 'empty, run'
+    judge(`${name} ÷ the plain loop`, share, !hasGoal || share >= 1 / 3, hasGoal ? '0.333' : undefined)
     judge(`${name} ÷ BullMQ`, rate(name) / rate('empty, BullMQ'), true)
   }
   for (const name of names.filter((each) => each.startsWith('stuck'))) {

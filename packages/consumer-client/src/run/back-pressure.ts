@@ -10,6 +10,11 @@ const PARTITION_SHARE = 0.25
 /** What a partition without a backlog may fetch while the others' backlogs fill `prefetchBytes`. */
 const TRICKLE_BYTES = 128 * 1024
 
+/** One fetch of a partition may unpack to this fraction of `prefetchBytes`. */
+const FETCH_SHARE = 0.5
+/** A partition's first fetch is small, because it is not known yet how well its records are compressed. */
+const FIRST_BYTES = 64 * 1024
+
 export class BackPressure {
   readonly #bytesMax: number
   readonly #clock: Clock
@@ -60,7 +65,9 @@ export class BackPressure {
 
   #limit({ backlog, isDelayed }: PartitionFeed, isFull: boolean): number {
     if (isDelayed || backlog.bytes >= this.#bytesMax * PARTITION_SHARE) return 0
-    if (!isFull) return Infinity
-    return backlog.bytes > 0 ? 0 : TRICKLE_BYTES
+    if (isFull && backlog.bytes > 0) return 0
+    if (backlog.packedShare === null) return FIRST_BYTES
+    // The limits count decompressed bytes, because every fetched batch is decompressed once on its arrival.
+    return Math.ceil((isFull ? TRICKLE_BYTES : this.#bytesMax * FETCH_SHARE) * backlog.packedShare)
   }
 }

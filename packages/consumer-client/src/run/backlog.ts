@@ -25,6 +25,8 @@ export class Backlog {
   bytes = 0
   /** The average size of a message in the batch that is being read. */
   messageBytes = 0
+  /** The latest batch's stored size divided by its size after decompression; null before the first batch. */
+  packedShare: number | null = null
   readonly #onBatchRead: () => void
   /** The batches that wait: new ones are pushed onto `#newer`, and `#older` is popped, oldest first. */
   #older: Entry[] = []
@@ -62,6 +64,7 @@ export class Backlog {
       count: endOffset - firstOffset,
     }
     this.#newer.push(entry)
+    this.packedShare = sizeInBytes / Math.max(1, unpackedBytes)
     this.bytes += entry.bytes
     this.#waitingCount += entry.count
   }

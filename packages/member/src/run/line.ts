@@ -71,6 +71,7 @@ export interface LineLimits {
 
 /** A line may keep this much waiting even if the budget is used up, so that one stuck partition doesn't stop the others. */
 const OWN_BYTES = 64 * 1024
+const RENEW_AFTER = 4096
 
 export class Line {
   readonly name: string
@@ -90,7 +91,9 @@ export class Line {
   readonly #feed: Feed
   readonly #budget: WaitingBudget
   readonly #aheadMax: number
-  readonly #lanes = new Map<OrderKey, Lane<Job>>()
+  #lanes = new Map<OrderKey, Lane<Job>>()
+  /** How many lanes were added since `#lanes` was made. */
+  #addedCount = 0
   /** The lane of all jobs if the line is sequential. */
   readonly #only: Lane<Job> | null
   /** The lanes that have jobs and no holder. */
@@ -235,8 +238,16 @@ export class Line {
 
   #laneFor({ key }: Job): Lane<Job> | null {
     if (this.#only !== null || key === null) return this.#only
-    let lane = this.#lanes.get(key)
-    if (lane === undefined) this.#lanes.set(key, (lane = new Lane<Job>()))
+    const known = this.#lanes.get(key)
+    if (known !== undefined) return known
+    // A Map with much turnover keeps rebuilding its table, and V8 links each table to the next. Once one of them is in the
+    // old generation, all later ones get there too. A new Map from time to time keeps them young.
+    if (++this.#addedCount > RENEW_AFTER + 16 * this.#lanes.size) {
+      this.#lanes = new Map(this.#lanes)
+      this.#addedCount = 0
+    }
+    const lane = new Lane<Job>()
+    this.#lanes.set(key, lane)
     return lane
   }
 
