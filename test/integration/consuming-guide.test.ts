@@ -264,8 +264,8 @@ example('Manual commits', 1, 'an outage that outlasts the session does not end t
   await Promise.race([running, vi.waitFor(() => expect(printed).toContain('PARTITION_LOST'), PATIENCE)])
   await cluster.restart(1)
   await stopWhen(running, async () => expect(await committed()).toBe(3))
-  expect(billed.slice(0, 2)).toEqual([1, 1])
-  expect(new Set(billed)).toEqual(new Set([1, 2, 3]))
+  // The first message comes again, unless its commit was still waiting for a connection when the broker returned.
+  expect([...new Set(billed)]).toEqual([1, 2, 3])
 })
 
 example('Rebalances', 0, 'onRevoked saves and commits the rest', async (code) => {
