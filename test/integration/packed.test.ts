@@ -126,7 +126,7 @@ it(
   async () => {
     const folder = await installed('clients', CLIENTS, '--omit=optional')
     expect(bytesBelow(join(folder, 'node_modules')) / 1e6).toBeLessThanOrEqual(5)
-    // Importing a client costs what its modules cost to find and compile: one file each, without the other's code.
+    // Importing a client costs what its modules cost to find and compile: one file each.
     for (const client of CLIENTS) {
       const dist = join(folder, 'node_modules', client, 'dist')
       expect(readdirSync(dist).toSorted()).toEqual([
@@ -137,7 +137,8 @@ it(
         'index.d.ts',
         'index.js',
       ])
-      expect(bytesBelow(dist) / 1e6).toBeLessThanOrEqual(2)
+      // The consumer contains the producer, which writes its retries and dead letters.
+      expect(bytesBelow(dist) / 1e6).toBeLessThanOrEqual(client.includes('consumer') ? 2.5 : 2)
     }
   },
 )
