@@ -257,7 +257,9 @@ example('What is committed, and when', 0, 'the message in hand is not committed'
 })
 
 example('Manual commits', 1, 'an outage that outlasts the session does not end the loop', async (code) => {
+  let storedAfterOutage: number | undefined
   const bill = async (value: number): Promise<void> => {
+    if (billed.length === 1) storedAfterOutage = await committed()
     if (billed.push(value) === 1) await cluster.kill(1)
   }
   const running = run(`${GO_ON}\n${code}`, { bill }, { sessionTimeoutMs: 1_000, heartbeatIntervalMs: 100 })
@@ -265,7 +267,8 @@ example('Manual commits', 1, 'an outage that outlasts the session does not end t
   await cluster.restart(1)
   await stopWhen(running, async () => expect(await committed()).toBe(3))
   // The first message comes again, unless its commit was still waiting for a connection when the broker returned.
-  expect([...new Set(billed)]).toEqual([1, 2, 3])
+  expect(billed.slice(0, 2)).toEqual(storedAfterOutage === 1 ? [1, 2] : [1, 1])
+  expect(new Set(billed)).toEqual(new Set([1, 2, 3]))
 })
 
 example('Rebalances', 0, 'onRevoked saves and commits the rest', async (code) => {
