@@ -1,6 +1,6 @@
 /** Carries out what follows a failed attempt: a retry, a copy to another topic, a skip or the end of the run. Reports each. */
 import { messageOf } from '@millrace/base'
-import { backoffMs, partitionName, SerdeError } from '@millrace/client'
+import { backoffMs, MillraceError, partitionName, SerdeError } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
 import { judgeFailure } from '@millrace/member'
 import type { Scheduler, Verdict } from '@millrace/member'
@@ -88,7 +88,8 @@ export class FailedAttempts {
         return scheduler.onSettled(task, { kind: 'halve' })
       case 'skip':
         this.counts.skipped++
-        this.#warn(task, 'is skipped', error)
+        if (isCrash(error)) this.#warnOfBlame(task, error)
+        else this.#warn(task, 'is skipped', error)
         return scheduler.onSettled(task, { kind: 'finished' })
       case 'delay':
         return void this.#copy(task, retryTopic(group, verdict.delayMs), error)
@@ -136,6 +137,15 @@ export class FailedAttempts {
     onCopyEnded()
   }
 
+  /** Kills from outside look like crashes, so the message may be healthy. Each such skip gets its own warning. */
+  #warnOfBlame(task: MessageTask, error: Error): void {
+    const { cluster, group } = this.#options
+    const { topic, partition, offset } = task.jobs[0]!.message
+    const name = partitionName({ topic, partition })
+    const text = `group ${group}: the message at offset ${offset} of ${name} is skipped: ${error.message}. If the kills came from outside, the message is healthy: read it again with consumer.read. With onFailure: 'dead-letter', such a message is kept`
+    cluster.warnings.warn(`run:blamed:${name}:${offset}`, text, { group, topic, partition, offset, error })
+  }
+
   /** Warns of the first such message of each topic. Events report all of them. */
   #warn(task: MessageTask, what: string, error: unknown): void {
     const { cluster, group } = this.#options
@@ -143,6 +153,10 @@ export class FailedAttempts {
     const text = `group ${group}: the message at offset ${offset} of ${partitionName({ topic, partition })} ${what}: ${describeError(error).message}. Only the first such message of a topic is logged; the event handler-error reports all`
     cluster.warnings.warn(`run:${what}:${topic}`, text, { group, topic, partition, offset, error })
   }
+}
+
+function isCrash(error: unknown): error is MillraceError {
+  return error instanceof MillraceError && error.code === 'HANDLER_CRASHED'
 }
 
 function failureText(task: MessageTask, error: unknown): string {

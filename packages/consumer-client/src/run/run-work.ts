@@ -226,6 +226,7 @@ export class RunWork implements GroupWork {
 
   onStart(cursor: PartitionCursor, { note, storedOffset, startsAtEnd, lost }: WorkStart): void {
     const delayMs = retryDelayMs(this.#options.group.group, cursor.topic)
+    if (delayMs === null) this.#maybeWarnOfCopies(cursor.topic)
     const feed = new PartitionFeed(cursor, new CrashGuard(note, storedOffset), delayMs, this.#host)
     feed.line = this.scheduler.add(partitionName(cursor), feed)
     const holding = { feed, lost, startsAtEnd, wasDelivering: false, drainTimer: null }
@@ -275,6 +276,18 @@ export class RunWork implements GroupWork {
 
   busyMs(): number {
     return Math.max(0, this.#options.cluster.env.clock.monoMs() - this.#attempts.oldestStartMs)
+  }
+
+  #maybeWarnOfCopies(topic: string): void {
+    const { cluster, group, route } = this.#options
+    if (
+      !/^(dlq|retry)\./.test(topic) ||
+      route.topics.includes(topic) ||
+      route.settings.copyTopics.length === 0
+    )
+      return
+    const text = `a pattern of group ${group.group} matches ${topic}, which looks like a retry or dead-letter topic. Groups that read each other's copies pass a bad message back and forth for ever: narrow the pattern, or name the topic if you want it`
+    cluster.warnings.warn(`run:copies:${topic}`, text)
   }
 
   /* ------------------------------------------------ attempts */

@@ -161,3 +161,27 @@ it('the status says for how long a message has been failing, and an order of und
     expect(run.status().failingMs).toBeGreaterThan(95_000)
     expect(warnings).toContainEqual(expect.stringMatching(/order has returned undefined/))
   }))
+
+it('a message that is skipped for its crashes gets a warning of its own', () =>
+  inSimulation(async ({ sim, consumer, send, warnings }) => {
+    await send(3)
+    const done = new Set()
+    const handler = ({ offset }) => {
+      if (offset === 0) return sim.restart('app')
+      if (offset === 1) throw new Error('no')
+      return done.add(offset)
+    }
+    sim.start('app', () => consumer().run(orders, handler, { onFailure: 'skip' }).done)
+    await sim.waitFor(() => done.has(2), { timeoutMs: 300_000 })
+    expect(warnings.filter((text) => text.includes('is skipped'))).toEqual([
+      expect.stringMatching(/offset 0 of orders-0 is skipped.*died or hung twice.*read it again/),
+      expect.stringMatching(/offset 1 of orders-0 is skipped/),
+    ])
+  }))
+
+it("a pattern that matches another group's dead letters is reported", () =>
+  inSimulation(async ({ sim, consumer, warnings }) => {
+    await sim.createTopic('dlq.shipping')
+    await consumer().run(/^[^_]/, () => {}, ONCE).ready
+    expect(warnings).toEqual([expect.stringMatching(/pattern.*dlq.shipping/)])
+  }))
