@@ -1,4 +1,6 @@
 /** All declared APIs, in the order of their keys. Do not edit: written by `scripts/update-schemas.ts`. */
+import { addOffsetsToTxn } from './api/add-offsets-to-txn.ts'
+import { addPartitionsToTxn } from './api/add-partitions-to-txn.ts'
 import { addRaftVoter } from './api/add-raft-voter.ts'
 import { allocateProducerIds } from './api/allocate-producer-ids.ts'
 import { alterConfigs } from './api/alter-configs.ts'
@@ -18,10 +20,13 @@ import { describeCluster } from './api/describe-cluster.ts'
 import { describeConfigs } from './api/describe-configs.ts'
 import { describeGroups } from './api/describe-groups.ts'
 import { describeLogDirs } from './api/describe-log-dirs.ts'
+import { describeProducers } from './api/describe-producers.ts'
 import { describeQuorum } from './api/describe-quorum.ts'
 import { describeTopicPartitions } from './api/describe-topic-partitions.ts'
+import { describeTransactions } from './api/describe-transactions.ts'
 import { electLeaders } from './api/elect-leaders.ts'
 import { endQuorumEpoch } from './api/end-quorum-epoch.ts'
+import { endTxn } from './api/end-txn.ts'
 import { fetchSnapshot } from './api/fetch-snapshot.ts'
 import { fetch } from './api/fetch.ts'
 import { findCoordinator } from './api/find-coordinator.ts'
@@ -34,6 +39,7 @@ import { listConfigResources } from './api/list-config-resources.ts'
 import { listGroups } from './api/list-groups.ts'
 import { listOffsets } from './api/list-offsets.ts'
 import { listPartitionReassignments } from './api/list-partition-reassignments.ts'
+import { listTransactions } from './api/list-transactions.ts'
 import { metadata } from './api/metadata.ts'
 import { offsetCommit } from './api/offset-commit.ts'
 import { offsetDelete } from './api/offset-delete.ts'
@@ -44,10 +50,14 @@ import { removeRaftVoter } from './api/remove-raft-voter.ts'
 import { saslAuthenticate } from './api/sasl-authenticate.ts'
 import { saslHandshake } from './api/sasl-handshake.ts'
 import { syncGroup } from './api/sync-group.ts'
+import { txnOffsetCommit } from './api/txn-offset-commit.ts'
 import { unregisterBroker } from './api/unregister-broker.ts'
 import { updateRaftVoter } from './api/update-raft-voter.ts'
 import { vote } from './api/vote.ts'
+import { writeTxnMarkers } from './api/write-txn-markers.ts'
 
+export type * from './api/add-offsets-to-txn.ts'
+export type * from './api/add-partitions-to-txn.ts'
 export type * from './api/add-raft-voter.ts'
 export type * from './api/allocate-producer-ids.ts'
 export type * from './api/alter-configs.ts'
@@ -67,10 +77,13 @@ export type * from './api/describe-cluster.ts'
 export type * from './api/describe-configs.ts'
 export type * from './api/describe-groups.ts'
 export type * from './api/describe-log-dirs.ts'
+export type * from './api/describe-producers.ts'
 export type * from './api/describe-quorum.ts'
 export type * from './api/describe-topic-partitions.ts'
+export type * from './api/describe-transactions.ts'
 export type * from './api/elect-leaders.ts'
 export type * from './api/end-quorum-epoch.ts'
+export type * from './api/end-txn.ts'
 export type * from './api/fetch-snapshot.ts'
 export type * from './api/fetch.ts'
 export type * from './api/find-coordinator.ts'
@@ -82,6 +95,7 @@ export type * from './api/leave-group.ts'
 export type * from './api/list-groups.ts'
 export type * from './api/list-offsets.ts'
 export type * from './api/list-partition-reassignments.ts'
+export type * from './api/list-transactions.ts'
 export type * from './api/metadata.ts'
 export type * from './api/offset-commit.ts'
 export type * from './api/offset-delete.ts'
@@ -91,9 +105,11 @@ export type * from './api/produce.ts'
 export type * from './api/remove-raft-voter.ts'
 export type * from './api/sasl-handshake.ts'
 export type * from './api/sync-group.ts'
+export type * from './api/txn-offset-commit.ts'
 export type * from './api/unregister-broker.ts'
 export type * from './api/update-raft-voter.ts'
 export type * from './api/vote.ts'
+export type * from './api/write-txn-markers.ts'
 
 export const apis = {
   Produce: produce,
@@ -116,6 +132,11 @@ export const apis = {
   DeleteRecords: deleteRecords,
   InitProducerId: initProducerId,
   OffsetForLeaderEpoch: offsetForLeaderEpoch,
+  AddPartitionsToTxn: addPartitionsToTxn,
+  AddOffsetsToTxn: addOffsetsToTxn,
+  EndTxn: endTxn,
+  WriteTxnMarkers: writeTxnMarkers,
+  TxnOffsetCommit: txnOffsetCommit,
   DescribeConfigs: describeConfigs,
   AlterConfigs: alterConfigs,
   AlterReplicaLogDirs: alterReplicaLogDirs,
@@ -135,9 +156,12 @@ export const apis = {
   AlterPartition: alterPartition,
   FetchSnapshot: fetchSnapshot,
   DescribeCluster: describeCluster,
+  DescribeProducers: describeProducers,
   BrokerRegistration: brokerRegistration,
   BrokerHeartbeat: brokerHeartbeat,
   UnregisterBroker: unregisterBroker,
+  DescribeTransactions: describeTransactions,
+  ListTransactions: listTransactions,
   AllocateProducerIds: allocateProducerIds,
   ListConfigResources: listConfigResources,
   DescribeTopicPartitions: describeTopicPartitions,

@@ -10,12 +10,16 @@ export function errorCodesIn<N extends ApiName>(api: N, response: ResponseInputO
 function collect(fields: readonly FieldSpec[], structs: readonly unknown[]): number[] {
   return fields.filter(hasErrorCode).flatMap(({ name, type }) => {
     const values = structs.flatMap((struct) => (struct as Record<string, unknown>)[name] ?? [])
-    return name === 'errorCode' ? (values as number[]) : collect(innerFields(type), values)
+    return isErrorCode(name) ? (values as number[]) : collect(innerFields(type), values)
   })
 }
 
 function hasErrorCode({ name, type }: FieldSpec): boolean {
-  return name === 'errorCode' || innerFields(type).some(hasErrorCode)
+  return isErrorCode(name) || innerFields(type).some(hasErrorCode)
+}
+
+function isErrorCode(fieldName: string): boolean {
+  return fieldName === 'errorCode' || fieldName === 'partitionErrorCode'
 }
 
 function innerFields(type: TypeSpec): readonly FieldSpec[] {

@@ -9,7 +9,9 @@ describe('the list of APIs', () => {
     expect(readFileSync(API_LIST_FILE, 'utf8')).toBe(apiListText())
   })
 
-  it.for(apiNames)('%s has the route that its server needs', (name) => {
+  const servedNames = apiNames.filter((name) => Object.keys(apiOf(name).servedBy).length > 0)
+
+  it.for(servedNames)('%s has the route that its server needs', (name) => {
     const route = routeOf(name)
     const parts = Object.keys(route).toSorted()
     switch (apiOf(name).servedBy.broker) {

@@ -54,6 +54,6 @@ function hasErrorForAll(name: ApiName, version: number): boolean {
 function errorCodesIn(value: unknown): number[] {
   if (value === null || typeof value !== 'object') return []
   return Object.entries(value).flatMap(([name, inner]) =>
-    name === 'errorCode' ? [inner as number] : errorCodesIn(inner),
+    name === 'errorCode' || name === 'partitionErrorCode' ? [inner as number] : errorCodesIn(inner),
   )
 }

@@ -42,6 +42,12 @@ describe('the resources of a request', () => {
     expect(uses('Fetch', 17, fetch, 'controller')).toEqual(ofReplica)
   })
 
+  it("are the transaction and its topics for a producer's AddPartitionsToTxn, and the cluster for a broker's", () => {
+    const request = { v3AndBelowTransactionalId: 't', v3AndBelowTopics: [{ name: 'a', partitions: [0] }] }
+    expect(uses('AddPartitionsToTxn', 3, request)).toEqual(['Write transactional-id t', 'Write topic a'])
+    expect(uses('AddPartitionsToTxn', 4, request)).toEqual(['ClusterAction cluster kafka-cluster'])
+  })
+
   it('stand for all topics if the request asks for all', () => {
     expect(uses('Metadata', 0, { topics: [] })).toEqual(['Describe topic *'])
     expect(uses('Metadata', 1, { topics: null })).toEqual(['Describe topic *'])

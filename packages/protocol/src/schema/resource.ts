@@ -46,8 +46,12 @@ export function onGroups(operation: Operation, groupIds: readonly string[] | nul
   return (groupIds ?? [null]).map((name) => ({ operation, type: 'group', name }))
 }
 
-export function onTransactions(operation: Operation, transactionalIds: readonly string[]): ResourceUse[] {
-  return transactionalIds.map((name) => ({ operation, type: 'transactional-id', name }))
+/** @param transactionalIds null stands for all transactional ids */
+export function onTransactions(
+  operation: Operation,
+  transactionalIds: readonly string[] | null,
+): ResourceUse[] {
+  return (transactionalIds ?? [null]).map((name) => ({ operation, type: 'transactional-id', name }))
 }
 
 const TOPIC_CONFIG = 2

@@ -1,0 +1,30 @@
+/** AddOffsetsToTxn: adds a group's partition of `__consumer_offsets` to a transaction, before TxnOffsetCommit (KIP-98). */
+import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
+import { int16, int32, producerEpoch, producerId, string } from '../schema/field.ts'
+import { onGroups, onTransactions } from '../schema/resource.ts'
+
+export const addOffsetsToTxn = defineApi({
+  key: 25,
+  name: 'AddOffsetsToTxn',
+  servedBy: {},
+  versions: '0-4',
+  flexible: '3+',
+  served: '0-4',
+  clientThrottlesFrom: 1,
+  request: {
+    transactionalId: string(),
+    producerId: producerId(),
+    producerEpoch: producerEpoch(),
+    groupId: string(),
+  },
+  response: { throttleTimeMs: int32({ default: 0 }), errorCode: int16() },
+  route: { key: ({ transactionalId }) => transactionalId },
+  resources: ({ transactionalId, groupId }) => [
+    ...onTransactions('Write', [transactionalId]),
+    ...onGroups('Read', [groupId]),
+  ],
+  refuse: (_request, { errorCode }) => ({ errorCode }),
+})
+
+export type AddOffsetsToTxnRequest = RequestBody<typeof addOffsetsToTxn>
+export type AddOffsetsToTxnResponse = ResponseBody<typeof addOffsetsToTxn>

@@ -1,0 +1,89 @@
+/**
+ * AddPartitionsToTxn: tells the coordinator which partitions a transaction writes to (KIP-98). Producers send versions
+ * 0 to 3. Brokers send later versions for several producers at once, to add a partition or to verify it (KIP-890).
+ */
+import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
+import { array, bool, int16, int32, producerEpoch, producerId, string, struct } from '../schema/field.ts'
+import { onCluster, onTopics, onTransactions } from '../schema/resource.ts'
+import { splitList } from '../schema/route.ts'
+
+const topic = struct({ name: string(), partitions: array(int32()) })
+const topicResult = struct({
+  name: string(),
+  resultsByPartition: array(struct({ partitionIndex: int32(), partitionErrorCode: int16() })),
+})
+
+export const addPartitionsToTxn = defineApi({
+  key: 24,
+  name: 'AddPartitionsToTxn',
+  servedBy: {},
+  versions: '0-5',
+  flexible: '3+',
+  served: '0-5',
+  // Some clients pick the highest version that they see, although later versions are only for brokers.
+  advertised: '0-3',
+  clientThrottlesFrom: 1,
+  request: {
+    /** Each transactional id occurs once. */
+    transactions: array(
+      struct({
+        transactionalId: string(),
+        producerId: producerId(),
+        producerEpoch: producerEpoch(),
+        /** Only checks that the partitions are in the transaction. */
+        verifyOnly: bool({ default: false }),
+        topics: array(topic),
+      }),
+      { versions: '4+', default: [] },
+    ),
+    v3AndBelowTransactionalId: string({ versions: '0-3', default: '' }),
+    v3AndBelowProducerId: producerId({ versions: '0-3', default: 0 }),
+    v3AndBelowProducerEpoch: producerEpoch({ versions: '0-3', default: 0 }),
+    v3AndBelowTopics: array(topic, { versions: '0-3', default: [] }),
+  },
+  response: {
+    throttleTimeMs: int32({ default: 0 }),
+    errorCode: int16({ versions: '4+', default: 0, ignorable: true }),
+    resultsByTransaction: array(struct({ transactionalId: string(), topicResults: array(topicResult) }), {
+      versions: '4+',
+      default: [],
+    }),
+    resultsByTopicV3AndBelow: array(topicResult, { versions: '0-3', default: [] }),
+  },
+  route: {
+    key: ({ v3AndBelowTransactionalId }, version) => (version < 4 ? v3AndBelowTransactionalId : null),
+    split: (request, partitionOf) =>
+      splitList(request, 'transactions', ({ transactionalId }) => partitionOf(transactionalId)),
+    // The error of a slice is also in each of its partitions, so it does not fail the other slices.
+    merge: (answers) => ({
+      resultsByTransaction: answers.flatMap(({ resultsByTransaction }) => resultsByTransaction ?? []),
+    }),
+  },
+  resources: (request, { version }) =>
+    version >= 4
+      ? onCluster('ClusterAction')
+      : [
+          ...onTransactions('Write', [request.v3AndBelowTransactionalId]),
+          ...onTopics('Write', request.v3AndBelowTopics),
+        ],
+  refuse: ({ transactions, v3AndBelowTopics }, { errorCode }) => {
+    const refused = ({ name, partitions }: { name: string; partitions: number[] }) => ({
+      name,
+      resultsByPartition: partitions.map((partitionIndex) => ({
+        partitionIndex,
+        partitionErrorCode: errorCode,
+      })),
+    })
+    return {
+      errorCode,
+      resultsByTransaction: transactions.map(({ transactionalId, topics }) => ({
+        transactionalId,
+        topicResults: topics.map(refused),
+      })),
+      resultsByTopicV3AndBelow: v3AndBelowTopics.map(refused),
+    }
+  },
+})
+
+export type AddPartitionsToTxnRequest = RequestBody<typeof addPartitionsToTxn>
+export type AddPartitionsToTxnResponse = ResponseBody<typeof addPartitionsToTxn>

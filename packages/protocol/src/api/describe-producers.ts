@@ -1,0 +1,56 @@
+/** DescribeProducers: the producers that a partition remembers, and their open transactions (KIP-664). */
+import { NO_OFFSET, NO_TIMESTAMP } from '@millrace/base'
+import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
+import { array, int16, int32, offset, producerId, string, struct, timestampMs } from '../schema/field.ts'
+import { onTopics } from '../schema/resource.ts'
+
+export const describeProducers = defineApi({
+  key: 61,
+  name: 'DescribeProducers',
+  servedBy: {},
+  versions: '0',
+  flexible: '0+',
+  served: '0',
+  request: { topics: array(struct({ name: string(), partitionIndexes: array(int32()) })) },
+  response: {
+    throttleTimeMs: int32({ default: 0 }),
+    topics: array(
+      struct({
+        name: string(),
+        partitions: array(
+          struct({
+            partitionIndex: int32(),
+            errorCode: int16(),
+            errorMessage: string({ nullable: '0+', default: null }),
+            activeProducers: array(
+              struct({
+                producerId: producerId(),
+                producerEpoch: int32(),
+                lastSequence: int32({ default: -1 }),
+                lastTimestamp: timestampMs({ default: NO_TIMESTAMP }),
+                /** From the producer's last marker; −1 if it has none. */
+                coordinatorEpoch: int32(),
+                /** −1 if no transaction is open. */
+                currentTxnStartOffset: offset({ default: NO_OFFSET }),
+              }),
+            ),
+          }),
+        ),
+      }),
+    ),
+  },
+  resources: ({ topics }) => onTopics('Read', topics),
+  refuse: ({ topics }, refusal) => ({
+    topics: topics.map(({ name, partitionIndexes }) => ({
+      name,
+      partitions: partitionIndexes.map((partitionIndex) => ({
+        partitionIndex,
+        ...refusal,
+        activeProducers: [],
+      })),
+    })),
+  }),
+})
+
+export type DescribeProducersRequest = RequestBody<typeof describeProducers>
+export type DescribeProducersResponse = ResponseBody<typeof describeProducers>

@@ -1,0 +1,57 @@
+/** DescribeTransactions: the state of transactional ids, and the partitions of their open transactions (KIP-664). */
+import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
+import {
+  array,
+  clampedInt64,
+  int16,
+  int32,
+  producerEpoch,
+  producerId,
+  string,
+  struct,
+} from '../schema/field.ts'
+import { onTopics, onTransactions } from '../schema/resource.ts'
+import { splitList } from '../schema/route.ts'
+
+export const describeTransactions = defineApi({
+  key: 65,
+  name: 'DescribeTransactions',
+  servedBy: {},
+  versions: '0',
+  flexible: '0+',
+  served: '0',
+  request: { transactionalIds: array(string()) },
+  response: {
+    throttleTimeMs: int32({ default: 0 }),
+    transactionStates: array(
+      struct({
+        errorCode: int16(),
+        transactionalId: string(),
+        transactionState: string({ default: '' }),
+        transactionTimeoutMs: int32({ default: 0 }),
+        /** −1 if no transaction has begun in this epoch. */
+        transactionStartTimeMs: clampedInt64({ default: 0 }),
+        producerId: producerId({ default: 0 }),
+        producerEpoch: producerEpoch({ default: 0 }),
+        /** While a transaction is being ended: the partitions that still lack their marker. */
+        topics: array(struct({ topic: string(), partitions: array(int32()) }), { default: [] }),
+      }),
+    ),
+  },
+  route: {
+    split: (request, partitionOf) => splitList(request, 'transactionalIds', partitionOf),
+    merge: (answers) => ({
+      transactionStates: answers.flatMap(({ transactionStates }) => transactionStates),
+    }),
+  },
+  resources: ({ transactionalIds }) => [
+    ...onTransactions('Describe', transactionalIds),
+    ...onTopics('Describe', null),
+  ],
+  refuse: ({ transactionalIds }, { errorCode }) => ({
+    transactionStates: transactionalIds.map((transactionalId) => ({ errorCode, transactionalId })),
+  }),
+})
+
+export type DescribeTransactionsRequest = RequestBody<typeof describeTransactions>
+export type DescribeTransactionsResponse = ResponseBody<typeof describeTransactions>

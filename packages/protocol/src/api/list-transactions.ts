@@ -1,0 +1,46 @@
+/**
+ * ListTransactions: the transactional ids that the asked broker coordinates (KIP-664); filtered by state, producer id,
+ * duration (KIP-994) and pattern (KIP-1152).
+ */
+import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
+import { array, clampedInt64, int16, int32, producerId, string, struct } from '../schema/field.ts'
+import { onTransactions } from '../schema/resource.ts'
+
+export const listTransactions = defineApi({
+  key: 66,
+  name: 'ListTransactions',
+  servedBy: {},
+  versions: '0-2',
+  flexible: '0+',
+  served: '0-2',
+  request: {
+    /** Empty: all. */
+    stateFilters: array(string(), { default: [] }),
+    /** Empty: all. */
+    producerIdFilters: array(producerId(), { default: [] }),
+    /** Only transactions that began more than this many milliseconds ago. Negative: all. */
+    durationFilter: clampedInt64({ versions: '1+', default: -1 }),
+    /** A regular expression in RE2's syntax, for the whole id. Null or empty: all. */
+    transactionalIdPattern: string({ versions: '2+', nullable: '2+', default: null }),
+  },
+  response: {
+    throttleTimeMs: int32({ default: 0 }),
+    errorCode: int16(),
+    unknownStateFilters: array(string(), { default: [] }),
+    transactionStates: array(
+      struct({ transactionalId: string(), producerId: producerId(), transactionState: string() }),
+    ),
+  },
+  route: {
+    merge: (answers) => ({
+      errorCode: answers.find(({ errorCode }) => errorCode !== 0)?.errorCode ?? 0,
+      unknownStateFilters: answers[0]?.unknownStateFilters ?? [],
+      transactionStates: answers.flatMap(({ transactionStates }) => transactionStates),
+    }),
+  },
+  resources: () => onTransactions('Describe', null),
+  refuse: (_request, { errorCode }) => ({ errorCode, transactionStates: [] }),
+})
+
+export type ListTransactionsRequest = RequestBody<typeof listTransactions>
+export type ListTransactionsResponse = ResponseBody<typeof listTransactions>

@@ -1,0 +1,75 @@
+/**
+ * TxnOffsetCommit: stores a group's offsets as part of a transaction; they count once it commits (KIP-98). From version
+ * 3 on, it names the member (KIP-447). From version 5 on, it needs no AddOffsetsToTxn before it (KIP-890).
+ */
+import { NO_LEADER_EPOCH } from '@millrace/base'
+import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
+import {
+  array,
+  int16,
+  int32,
+  leaderEpoch,
+  offset,
+  producerEpoch,
+  producerId,
+  string,
+  struct,
+} from '../schema/field.ts'
+import { onGroups, onTopics, onTransactions } from '../schema/resource.ts'
+
+export const txnOffsetCommit = defineApi({
+  key: 28,
+  name: 'TxnOffsetCommit',
+  servedBy: {},
+  versions: '0-5',
+  flexible: '3+',
+  served: '0-5',
+  clientThrottlesFrom: 1,
+  // The same entry limit as for OffsetCommit.
+  entries: { max: 150_000 },
+  request: {
+    transactionalId: string(),
+    groupId: string(),
+    producerId: producerId(),
+    producerEpoch: producerEpoch(),
+    /** −1: the committer does not say which member it is. */
+    generationId: int32({ versions: '3+', default: -1 }),
+    memberId: string({ versions: '3+', default: '' }),
+    groupInstanceId: string({ versions: '3+', nullable: '3+', default: null }),
+    topics: array(
+      struct({
+        name: string(),
+        partitions: array(
+          struct({
+            partitionIndex: int32(),
+            committedOffset: offset(),
+            /** Leader epoch of the last consumed record. */
+            committedLeaderEpoch: leaderEpoch({ versions: '2+', default: NO_LEADER_EPOCH, ignorable: true }),
+            committedMetadata: string({ nullable: '0+' }),
+          }),
+        ),
+      }),
+    ),
+  },
+  response: {
+    throttleTimeMs: int32({ default: 0 }),
+    topics: array(
+      struct({ name: string(), partitions: array(struct({ partitionIndex: int32(), errorCode: int16() })) }),
+    ),
+  },
+  route: { key: ({ groupId }) => groupId },
+  resources: ({ transactionalId, groupId, topics }) => [
+    ...onTransactions('Write', [transactionalId]),
+    ...onGroups('Read', [groupId]),
+    ...onTopics('Read', topics),
+  ],
+  refuse: ({ topics }, { errorCode }) => ({
+    topics: topics.map(({ name, partitions }) => ({
+      name,
+      partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
+    })),
+  }),
+})
+
+export type TxnOffsetCommitRequest = RequestBody<typeof txnOffsetCommit>
+export type TxnOffsetCommitResponse = ResponseBody<typeof txnOffsetCommit>

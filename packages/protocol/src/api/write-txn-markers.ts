@@ -1,0 +1,67 @@
+/**
+ * WriteTxnMarkers: a coordinator asks the leaders of a transaction's partitions to append its commit or abort marker
+ * (KIP-98). Admin tools send it to abort a hanging transaction (KIP-664).
+ */
+import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
+import {
+  array,
+  bool,
+  int16,
+  int32,
+  int8,
+  producerEpoch,
+  producerId,
+  string,
+  struct,
+} from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
+
+export const writeTxnMarkers = defineApi({
+  key: 27,
+  name: 'WriteTxnMarkers',
+  servedBy: {},
+  versions: '0-2',
+  flexible: '1+',
+  served: '1-2',
+  request: {
+    markers: array(
+      struct({
+        producerId: producerId(),
+        producerEpoch: producerEpoch(),
+        /** True commits, false aborts. */
+        transactionResult: bool(),
+        topics: array(struct({ name: string(), partitionIndexes: array(int32()) })),
+        /** Leader epoch of the coordinator's partition of `__transaction_state`. */
+        coordinatorEpoch: int32(),
+        /** From 2 on, the marker's epoch is above the epoch of the transaction's records (KIP-1228). */
+        transactionVersion: int8({ versions: '2+', default: 0, ignorable: true }),
+      }),
+    ),
+  },
+  response: {
+    markers: array(
+      struct({
+        producerId: producerId(),
+        topics: array(
+          struct({
+            name: string(),
+            partitions: array(struct({ partitionIndex: int32(), errorCode: int16() })),
+          }),
+        ),
+      }),
+    ),
+  },
+  resources: () => onCluster('ClusterAction'),
+  refuse: ({ markers }, { errorCode }) => ({
+    markers: markers.map((marker) => ({
+      producerId: marker.producerId,
+      topics: marker.topics.map(({ name, partitionIndexes }) => ({
+        name,
+        partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, errorCode })),
+      })),
+    })),
+  }),
+})
+
+export type WriteTxnMarkersRequest = RequestBody<typeof writeTxnMarkers>
+export type WriteTxnMarkersResponse = ResponseBody<typeof writeTxnMarkers>
