@@ -3,7 +3,7 @@
  * written. The active controller raises the level when the last node is updated. The level never falls.
  *
  * Level 0: releases from before feature levels. Level 1: nodes report the highest level that they can read, and broker
- * registrations record whether the disk is full.
+ * registrations record whether the disk is full. Level 2: ACLs, SCRAM credentials, client quotas and transactions.
  *
  * To add a record type, or a version of one: raise `FEATURE_LEVEL_MAX` (once in a release), enter the type in
  * `RECORD_LEVELS`, and let the decision that writes it ask `mayWrite` first. The metadata log refuses a record that
@@ -16,7 +16,7 @@ import type { MetadataImage } from './image/metadata-image.ts'
 
 export const FEATURE_NAME = 'millrace.version'
 /** The highest level that this software can read. */
-export const FEATURE_LEVEL_MAX = 1
+export const FEATURE_LEVEL_MAX = 2
 
 /** What a broker of this software registers. */
 export const SUPPORTED_FEATURES: readonly BrokerFeature[] = [
@@ -25,7 +25,9 @@ export const SUPPORTED_FEATURES: readonly BrokerFeature[] = [
 
 /** The level from which each record type may be written. */
 const RECORD_LEVELS: Readonly<Record<MetadataRecord['type'], number>> = {
+  AccessControlEntryRecord: 2,
   BrokerRegistrationChangeRecord: 0,
+  ClientQuotaRecord: 2,
   ConfigRecord: 0,
   FeatureLevelRecord: 0,
   NoOpRecord: 0,
@@ -33,9 +35,12 @@ const RECORD_LEVELS: Readonly<Record<MetadataRecord['type'], number>> = {
   PartitionRecord: 0,
   ProducerIdsRecord: 0,
   RegisterBrokerRecord: 0,
+  RemoveAccessControlEntryRecord: 2,
   RemoveTopicRecord: 0,
+  RemoveUserScramCredentialRecord: 2,
   TopicRecord: 0,
   UnregisterBrokerRecord: 0,
+  UserScramCredentialRecord: 2,
 }
 
 export function featureLevel({ features }: Pick<MetadataImage, 'features'>): number {

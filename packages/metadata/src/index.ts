@@ -38,6 +38,14 @@ export {
 export { imageDifferenceRecords } from './image/image-difference.ts'
 export { imageRecords } from './image/image-records.ts'
 export { type ImagePosition, MetadataImage } from './image/metadata-image.ts'
+export {
+  type AclImage,
+  type ClientQuotaImage,
+  credentialKey,
+  quotaKey,
+  type ScramCredentialImage,
+  type SecurityImage,
+} from './image/security-image.ts'
 export type { LocatedPartition } from './image/topics-image.ts'
 export type { PartitionImage, TopicImage } from './image/topic-image.ts'
 export { collisionKey, INTERNAL_TOPICS, invalidTopicName, isInternalTopic } from './topic-name.ts'

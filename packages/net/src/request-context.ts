@@ -30,9 +30,11 @@ export interface Requester {
   readonly principal: string
   /** The client library's name, from its ApiVersions request (KIP-511). Empty or missing: it gave none. */
   readonly clientSoftwareName?: string
+  /** Set if only `security.transition` let the connection in. It has all rights. */
+  readonly isTransitional?: true
 }
 
-/** The principal of every requester, as long as there is no authentication. */
+/** The principal of a requester that has neither a login nor a certificate. */
 export const ANONYMOUS = 'User:ANONYMOUS'
 
 const HERE: Endpoint = { host: 'localhost', port: 0 }
@@ -75,6 +77,8 @@ export interface Connection {
   readonly clientSoftwareName?: string
   /** Whether the peer may send frames of full length. */
   authenticated: boolean
+  /** The principal of the connection's next requests. */
+  principal: string
   /** Runs `callback` when the connection is closed, by either side. */
   whenClosed(callback: () => void): void
   /** Drops the connection, as Kafka does after an error of a request that gets no response (acks 0). */

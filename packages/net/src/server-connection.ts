@@ -78,6 +78,7 @@ export class ServerConnection implements Connection, ConnEvents {
   /** Cached from the last request, because most requests have the same client id and version. */
   #requester: Requester | null = null
   #authenticated: boolean
+  #principal = ANONYMOUS
   /** Bytes of answers that wait for an earlier one. */
   #parkedBytes = 0
   #processing = false
@@ -133,6 +134,15 @@ export class ServerConnection implements Connection, ConnEvents {
     this.#authenticated = value
     const { frameBytesMax, unauthenticatedFrameBytesMax } = this.#host.limits
     this.#reader.frameBytesMax = value ? frameBytesMax : unauthenticatedFrameBytesMax
+  }
+
+  get principal(): string {
+    return this.#principal
+  }
+
+  set principal(value: string) {
+    this.#principal = value
+    this.#requester = null
   }
 
   get inFlightRequests(): number {
@@ -390,7 +400,7 @@ export class ServerConnection implements Connection, ConnEvents {
     const last = this.#requester
     if (last !== null && last.clientId === clientId && last.apiVersion === version) return last
     const { listener, wire, local, remote, clientSoftwareName } = this
-    const sender = { clientId, clientSoftwareName, principal: ANONYMOUS }
+    const sender = { clientId, clientSoftwareName, principal: this.#principal }
     return (this.#requester = { ...sender, apiVersion: version, listener, wire, local, remote })
   }
 

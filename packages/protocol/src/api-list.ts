@@ -3,19 +3,25 @@ import { addOffsetsToTxn } from './api/add-offsets-to-txn.ts'
 import { addPartitionsToTxn } from './api/add-partitions-to-txn.ts'
 import { addRaftVoter } from './api/add-raft-voter.ts'
 import { allocateProducerIds } from './api/allocate-producer-ids.ts'
+import { alterClientQuotas } from './api/alter-client-quotas.ts'
 import { alterConfigs } from './api/alter-configs.ts'
 import { alterPartitionReassignments } from './api/alter-partition-reassignments.ts'
 import { alterPartition } from './api/alter-partition.ts'
 import { alterReplicaLogDirs } from './api/alter-replica-log-dirs.ts'
+import { alterUserScramCredentials } from './api/alter-user-scram-credentials.ts'
 import { apiVersions } from './api/api-versions.ts'
 import { beginQuorumEpoch } from './api/begin-quorum-epoch.ts'
 import { brokerHeartbeat } from './api/broker-heartbeat.ts'
 import { brokerRegistration } from './api/broker-registration.ts'
+import { createAcls } from './api/create-acls.ts'
 import { createPartitions } from './api/create-partitions.ts'
 import { createTopics } from './api/create-topics.ts'
+import { deleteAcls } from './api/delete-acls.ts'
 import { deleteGroups } from './api/delete-groups.ts'
 import { deleteRecords } from './api/delete-records.ts'
 import { deleteTopics } from './api/delete-topics.ts'
+import { describeAcls } from './api/describe-acls.ts'
+import { describeClientQuotas } from './api/describe-client-quotas.ts'
 import { describeCluster } from './api/describe-cluster.ts'
 import { describeConfigs } from './api/describe-configs.ts'
 import { describeGroups } from './api/describe-groups.ts'
@@ -24,6 +30,7 @@ import { describeProducers } from './api/describe-producers.ts'
 import { describeQuorum } from './api/describe-quorum.ts'
 import { describeTopicPartitions } from './api/describe-topic-partitions.ts'
 import { describeTransactions } from './api/describe-transactions.ts'
+import { describeUserScramCredentials } from './api/describe-user-scram-credentials.ts'
 import { electLeaders } from './api/elect-leaders.ts'
 import { endQuorumEpoch } from './api/end-quorum-epoch.ts'
 import { endTxn } from './api/end-txn.ts'
@@ -60,19 +67,25 @@ export type * from './api/add-offsets-to-txn.ts'
 export type * from './api/add-partitions-to-txn.ts'
 export type * from './api/add-raft-voter.ts'
 export type * from './api/allocate-producer-ids.ts'
+export type * from './api/alter-client-quotas.ts'
 export type * from './api/alter-configs.ts'
 export type * from './api/alter-partition-reassignments.ts'
 export type * from './api/alter-partition.ts'
 export type * from './api/alter-replica-log-dirs.ts'
+export type * from './api/alter-user-scram-credentials.ts'
 export type * from './api/api-versions.ts'
 export type * from './api/begin-quorum-epoch.ts'
 export type * from './api/broker-heartbeat.ts'
 export type * from './api/broker-registration.ts'
+export type * from './api/create-acls.ts'
 export type * from './api/create-partitions.ts'
 export type * from './api/create-topics.ts'
+export type * from './api/delete-acls.ts'
 export type * from './api/delete-groups.ts'
 export type * from './api/delete-records.ts'
 export type * from './api/delete-topics.ts'
+export type * from './api/describe-acls.ts'
+export type * from './api/describe-client-quotas.ts'
 export type * from './api/describe-cluster.ts'
 export type * from './api/describe-configs.ts'
 export type * from './api/describe-groups.ts'
@@ -81,6 +94,7 @@ export type * from './api/describe-producers.ts'
 export type * from './api/describe-quorum.ts'
 export type * from './api/describe-topic-partitions.ts'
 export type * from './api/describe-transactions.ts'
+export type * from './api/describe-user-scram-credentials.ts'
 export type * from './api/elect-leaders.ts'
 export type * from './api/end-quorum-epoch.ts'
 export type * from './api/end-txn.ts'
@@ -137,6 +151,9 @@ export const apis = {
   EndTxn: endTxn,
   WriteTxnMarkers: writeTxnMarkers,
   TxnOffsetCommit: txnOffsetCommit,
+  DescribeAcls: describeAcls,
+  CreateAcls: createAcls,
+  DeleteAcls: deleteAcls,
   DescribeConfigs: describeConfigs,
   AlterConfigs: alterConfigs,
   AlterReplicaLogDirs: alterReplicaLogDirs,
@@ -149,6 +166,10 @@ export const apis = {
   AlterPartitionReassignments: alterPartitionReassignments,
   ListPartitionReassignments: listPartitionReassignments,
   OffsetDelete: offsetDelete,
+  DescribeClientQuotas: describeClientQuotas,
+  AlterClientQuotas: alterClientQuotas,
+  DescribeUserScramCredentials: describeUserScramCredentials,
+  AlterUserScramCredentials: alterUserScramCredentials,
   Vote: vote,
   BeginQuorumEpoch: beginQuorumEpoch,
   EndQuorumEpoch: endQuorumEpoch,

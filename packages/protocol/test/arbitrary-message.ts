@@ -41,6 +41,7 @@ function arbitraryType(type: TypeSpec, carrier: Carrier): fc.Arbitrary<unknown> 
     case 'int32':
       return fc.integer()
     case 'int64':
+    case 'float64':
     case 'clampedInt64':
       return fc.oneof(fc.maxSafeInteger(), fc.integer({ min: -3, max: 3 }))
     case 'string':

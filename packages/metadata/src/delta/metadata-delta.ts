@@ -11,6 +11,7 @@ import type { MetadataRecord } from '@millrace/protocol'
 import type { ImagePosition, MetadataImage } from '../image/metadata-image.ts'
 import { BrokersDelta } from './brokers-delta.ts'
 import { ConfigsDelta } from './configs-delta.ts'
+import { SecurityDelta } from './security-delta.ts'
 import { TopicsDelta } from './topics-delta.ts'
 
 export class MetadataDelta {
@@ -18,6 +19,7 @@ export class MetadataDelta {
   readonly topics: TopicsDelta
   readonly configs: ConfigsDelta
   readonly brokers: BrokersDelta
+  readonly security: SecurityDelta
   /** Level after the delta; 0: the feature is gone (KIP-584). */
   readonly #features = new Map<string, number>()
   #nextProducerId: number
@@ -27,12 +29,13 @@ export class MetadataDelta {
     this.topics = new TopicsDelta(base.topics)
     this.configs = new ConfigsDelta(base.configs)
     this.brokers = new BrokersDelta(base.brokers)
+    this.security = new SecurityDelta(base.security)
     this.#nextProducerId = base.nextProducerId
   }
 
   get isEmpty(): boolean {
-    const { topics, configs, brokers } = this
-    const isStructureEmpty = topics.isEmpty && configs.isEmpty && brokers.isEmpty
+    const { topics, configs, brokers, security } = this
+    const isStructureEmpty = topics.isEmpty && configs.isEmpty && brokers.isEmpty && security.isEmpty
     return isStructureEmpty && this.#features.size === 0 && this.#nextProducerId === this.base.nextProducerId
   }
 
@@ -71,6 +74,12 @@ export class MetadataDelta {
         assert(record.nextProducerId > this.#nextProducerId, 'producer ids are given once')
         this.#nextProducerId = record.nextProducerId
         return
+      case 'AccessControlEntryRecord':
+      case 'RemoveAccessControlEntryRecord':
+      case 'UserScramCredentialRecord':
+      case 'RemoveUserScramCredentialRecord':
+      case 'ClientQuotaRecord':
+        return this.security.replay(record)
       case 'NoOpRecord':
         return
     }
@@ -84,6 +93,7 @@ export class MetadataDelta {
       brokers: this.brokers.apply(),
       topics: this.topics.apply(),
       configs: this.configs.apply(),
+      security: this.security.apply(),
       nextProducerId: this.#nextProducerId,
     })
   }

@@ -8,6 +8,7 @@ import type { BrokerEndpoint, BrokerFeature, BrokerImage } from './brokers-image
 import { type ConfigEntries, ConfigHistoryType, ConfigResourceType } from './configs-image.ts'
 import { brokerRecord, partitionRecord, producerIdsRecord, topicRecords } from './image-records.ts'
 import type { MetadataImage } from './metadata-image.ts'
+import { securityDifference } from './security-image.ts'
 import type { PartitionImage, TopicImage } from './topic-image.ts'
 
 /**
@@ -23,6 +24,7 @@ export function imageDifferenceRecords(from: MetadataImage, to: MetadataImage): 
     ...removedTopics(from, to),
     ...topicsDifference(from, to),
     ...configsDifference(from, to),
+    ...securityDifference(from.security, to.security),
     ...(from.nextProducerId === to.nextProducerId ? [] : [producerIdsRecord(to.nextProducerId)]),
   ]
 }

@@ -6,6 +6,7 @@ import { NO_NODE } from '@millrace/base'
 import { metadataRecord, type MetadataRecord } from '@millrace/protocol'
 import type { BrokerImage } from './brokers-image.ts'
 import type { MetadataImage } from './metadata-image.ts'
+import { NO_SECURITY, securityDifference } from './security-image.ts'
 import type { PartitionImage, TopicImage } from './topic-image.ts'
 
 /** Feature levels come first, as in every metadata log, so that a reader knows at once whether it can read the rest. */
@@ -20,6 +21,7 @@ export function* imageRecords(image: MetadataImage): IterableIterator<MetadataRe
       yield metadataRecord('ConfigRecord', { resourceType: type, resourceName: name, name: key, value })
     }
   }
+  yield* securityDifference(NO_SECURITY, image.security)
   if (image.nextProducerId > 0) yield producerIdsRecord(image.nextProducerId)
 }
 

@@ -5,6 +5,7 @@
 import { NO_NODE, NO_OFFSET, NO_TIMESTAMP, type NodeId, type Offset, type TimestampMs } from '@millrace/base'
 import type { BrokersImage } from './brokers-image.ts'
 import { ConfigsImage } from './configs-image.ts'
+import { NO_SECURITY, type SecurityImage } from './security-image.ts'
 import { TopicsImage } from './topics-image.ts'
 import type { PartitionImage } from './topic-image.ts'
 
@@ -25,6 +26,7 @@ export interface MetadataImageParts {
   readonly brokers: BrokersImage
   readonly topics: TopicsImage
   readonly configs: ConfigsImage
+  readonly security: SecurityImage
   readonly nextProducerId: number
 }
 
@@ -38,6 +40,7 @@ export class MetadataImage implements MetadataImageParts {
   readonly brokers: BrokersImage
   readonly topics: TopicsImage
   readonly configs: ConfigsImage
+  readonly security: SecurityImage
   /** The first producer id that has not been given to a broker. */
   readonly nextProducerId: number
 
@@ -49,6 +52,7 @@ export class MetadataImage implements MetadataImageParts {
     this.brokers = parts.brokers
     this.topics = parts.topics
     this.configs = parts.configs
+    this.security = parts.security
     this.nextProducerId = parts.nextProducerId
   }
 
@@ -62,6 +66,7 @@ export class MetadataImage implements MetadataImageParts {
       brokers: new Map(),
       topics: TopicsImage.EMPTY,
       configs: ConfigsImage.EMPTY,
+      security: NO_SECURITY,
       nextProducerId: 0,
     })
   }
@@ -80,6 +85,7 @@ export class MetadataImage implements MetadataImageParts {
       brokers,
       topics,
       configs,
+      security: this.security,
       nextProducerId,
       ...changed,
     })

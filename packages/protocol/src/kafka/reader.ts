@@ -78,6 +78,10 @@ export class KafkaReader {
     return (bytes[start]! << 24) | (bytes[start + 1]! << 16) | (bytes[start + 2]! << 8) | bytes[start + 3]!
   }
 
+  float64(): number {
+    return this.bytes.readDoubleBE(this.take(8))
+  }
+
   /** Any 64-bit integer, rounded beyond ±2^53. */
   private wide(): number {
     const high = this.int32()

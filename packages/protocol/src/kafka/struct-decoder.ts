@@ -89,6 +89,8 @@ function typeDecoder(type: TypeSpec, format: WireFormat, nullable: boolean, name
       return (reader) => reader.int64()
     case 'clampedInt64':
       return (reader) => reader.clampedInt64()
+    case 'float64':
+      return (reader) => reader.float64()
     case 'uuid':
       return (reader) => reader.uuid()
     case 'string':
@@ -161,6 +163,7 @@ function leastSize(type: TypeSpec, format: WireFormat): number {
       return 4
     case 'int64':
     case 'clampedInt64':
+    case 'float64':
       return 8
     case 'uuid':
       return 16

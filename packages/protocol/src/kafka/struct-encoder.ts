@@ -127,6 +127,8 @@ function scalarEncoder(kind: Exclude<ScalarKind, 'string' | 'bytes' | 'records'>
     case 'int64':
     case 'clampedInt64':
       return (writer, value) => writer.int64(value as number)
+    case 'float64':
+      return (writer, value) => writer.float64(value as number)
     case 'uuid':
       return (writer, value) => writer.uuid(value as Parameters<KafkaWriter['uuid']>[0])
   }

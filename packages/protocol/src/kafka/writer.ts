@@ -100,6 +100,12 @@ export class KafkaWriter {
     this.word(value)
   }
 
+  float64(value: number): void {
+    if (typeof value !== 'number') throw notA('float64', value)
+    this.reserve(8)
+    this.position = this.bytes.writeDoubleBE(value, this.position)
+  }
+
   private word(value: number): void {
     const { bytes, position } = this
     bytes[position] = value >> 24

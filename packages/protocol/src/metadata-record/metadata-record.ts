@@ -1,7 +1,9 @@
 /**
  * All records that the metadata log may hold, as one union told apart by `type`, which is Kafka's name of the record.
  */
+import { accessControlEntryRecord, removeAccessControlEntryRecord } from './access-control-entry-record.ts'
 import { brokerRegistrationChangeRecord } from './broker-registration-change-record.ts'
+import { clientQuotaRecord } from './client-quota-record.ts'
 import { configRecord } from './config-record.ts'
 import {
   makeRecord,
@@ -18,6 +20,7 @@ import { registerBrokerRecord } from './register-broker-record.ts'
 import { removeTopicRecord } from './remove-topic-record.ts'
 import { topicRecord } from './topic-record.ts'
 import { unregisterBrokerRecord } from './unregister-broker-record.ts'
+import { removeUserScramCredentialRecord, userScramCredentialRecord } from './user-scram-credential-record.ts'
 
 export const metadataRecordSchemas = [
   registerBrokerRecord,
@@ -31,6 +34,11 @@ export const metadataRecordSchemas = [
   producerIdsRecord,
   brokerRegistrationChangeRecord,
   noOpRecord,
+  accessControlEntryRecord,
+  removeAccessControlEntryRecord,
+  userScramCredentialRecord,
+  removeUserScramCredentialRecord,
+  clientQuotaRecord,
 ] as const
 
 type Schema = (typeof metadataRecordSchemas)[number]

@@ -11,6 +11,7 @@ const checks: { readonly [K in InlineKind]: (value: unknown) => boolean } = {
   int32: (value) => typeof value === 'number' && (value | 0) === value,
   int64: Number.isSafeInteger,
   clampedInt64: Number.isSafeInteger,
+  float64: (value) => typeof value === 'number',
   string: (value) => typeof value === 'string' && fitsString(value),
 }
 

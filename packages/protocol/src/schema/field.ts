@@ -35,6 +35,7 @@ export type ScalarKind =
   | 'int32'
   | 'int64'
   | 'clampedInt64'
+  | 'float64'
   | 'string'
   | 'uuid'
   | 'bytes'
@@ -142,6 +143,8 @@ export const int64 = <const O extends Options<number>>(options?: O) =>
 /** Int64, clamped to ±(2^53 − 1) when decoded. Used for durations, because some clients send the largest int64. */
 export const clampedInt64 = <const O extends Options<number>>(options?: O) =>
   scalar<number, number, O>('clampedInt64', options)
+export const float64 = <const O extends Options<number>>(options?: O) =>
+  scalar<number, number, O>('float64', options)
 export const string = <const O extends Options<string>>(options?: O) =>
   scalar<string, string, O>('string', options)
 export const uuid = <const O extends Options<Uuid>>(options?: O) => scalar<Uuid, Uuid, O>('uuid', options)

@@ -18,6 +18,11 @@ interface Vector {
 
 /** Kafka's names where the makers of the vectors have others. */
 const KAFKA_NAMES: ReadonlyMap<string, ApiName> = new Map([
+  ['AlterUserSCRAMCredentials', 'AlterUserScramCredentials'],
+  ['CreateACLs', 'CreateAcls'],
+  ['DeleteACLs', 'DeleteAcls'],
+  ['DescribeACLs', 'DescribeAcls'],
+  ['DescribeUserSCRAMCredentials', 'DescribeUserScramCredentials'],
   ['InitProducerID', 'InitProducerId'],
   ['SASLAuthenticate', 'SaslAuthenticate'],
   ['SASLHandshake', 'SaslHandshake'],

@@ -1,0 +1,37 @@
+/** AlterClientQuotas: sets and removes quotas. A null name stands for the default of its type (KIP-546). */
+import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
+import { array, bool, float64, int16, int32, string, struct } from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
+
+export const alterClientQuotas = defineApi({
+  key: 49,
+  name: 'AlterClientQuotas',
+  servedBy: {},
+  versions: '0-1',
+  flexible: '1+',
+  served: '0-1',
+  request: {
+    entries: array(
+      struct({
+        entity: array(struct({ entityType: string(), entityName: string({ nullable: '0+' }) })),
+        ops: array(struct({ key: string(), value: float64(), remove: bool() })),
+      }),
+    ),
+    validateOnly: bool({ default: false }),
+  },
+  response: {
+    throttleTimeMs: int32({ default: 0 }),
+    entries: array(
+      struct({
+        errorCode: int16({ default: 0 }),
+        errorMessage: string({ nullable: '0+', default: null }),
+        entity: array(struct({ entityType: string(), entityName: string({ nullable: '0+' }) })),
+      }),
+    ),
+  },
+  resources: () => onCluster('AlterConfigs'),
+  refuse: ({ entries }, refusal) => ({ entries: entries.map(({ entity }) => ({ ...refusal, entity })) }),
+})
+
+export type AlterClientQuotasRequest = RequestBody<typeof alterClientQuotas>
+export type AlterClientQuotasResponse = ResponseBody<typeof alterClientQuotas>

@@ -1,0 +1,46 @@
+/** AlterUserScramCredentials: sets and deletes passwords. The client hashes them (KIP-554). */
+import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
+import { array, bytes, int16, int32, int8, string, struct } from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
+
+export const alterUserScramCredentials = defineApi({
+  key: 51,
+  name: 'AlterUserScramCredentials',
+  servedBy: {},
+  versions: '0',
+  flexible: '0+',
+  served: '0',
+  request: {
+    /** Mechanisms: 1 SCRAM-SHA-256, 2 SCRAM-SHA-512. */
+    deletions: array(struct({ name: string(), mechanism: int8() })),
+    upsertions: array(
+      struct({
+        name: string(),
+        mechanism: int8(),
+        iterations: int32(),
+        salt: bytes(),
+        saltedPassword: bytes(),
+      }),
+    ),
+  },
+  response: {
+    throttleTimeMs: int32({ default: 0 }),
+    results: array(
+      struct({
+        user: string(),
+        errorCode: int16({ default: 0 }),
+        errorMessage: string({ nullable: '0+', default: null }),
+      }),
+    ),
+  },
+  resources: () => onCluster('Alter'),
+  refuse: ({ deletions, upsertions }, refusal) => ({
+    results: [...new Set([...deletions, ...upsertions].map(({ name }) => name))].map((user) => ({
+      user,
+      ...refusal,
+    })),
+  }),
+})
+
+export type AlterUserScramCredentialsRequest = RequestBody<typeof alterUserScramCredentials>
+export type AlterUserScramCredentialsResponse = ResponseBody<typeof alterUserScramCredentials>

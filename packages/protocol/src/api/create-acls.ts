@@ -1,0 +1,36 @@
+/** CreateAcls: adds ACLs. Adding one that exists is no error (KIP-140). */
+import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
+import { array, int16, int32, int8, string, struct } from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
+import { aclFields } from './acl-fields.ts'
+
+export const createAcls = defineApi({
+  key: 30,
+  name: 'CreateAcls',
+  servedBy: {},
+  versions: '0-3',
+  flexible: '2+',
+  served: '1-3',
+  clientThrottlesFrom: 1,
+  request: {
+    creations: array(
+      struct({
+        resourceType: int8(),
+        resourceName: string(),
+        resourcePatternType: int8({ versions: '1+', default: 3 }),
+        ...aclFields(),
+      }),
+    ),
+  },
+  response: {
+    throttleTimeMs: int32({ default: 0 }),
+    results: array(
+      struct({ errorCode: int16({ default: 0 }), errorMessage: string({ nullable: '0+', default: null }) }),
+    ),
+  },
+  resources: () => onCluster('Alter'),
+  refuse: ({ creations }, refusal) => ({ results: creations.map(() => refusal) }),
+})
+
+export type CreateAclsRequest = RequestBody<typeof createAcls>
+export type CreateAclsResponse = ResponseBody<typeof createAcls>

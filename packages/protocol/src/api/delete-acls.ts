@@ -1,0 +1,42 @@
+/** DeleteAcls: removes the ACLs that match each filter, and lists them (KIP-140). */
+import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
+import { array, int16, int32, int8, string, struct } from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
+import { aclFields, aclFilterFields } from './acl-fields.ts'
+
+export const deleteAcls = defineApi({
+  key: 31,
+  name: 'DeleteAcls',
+  servedBy: {},
+  versions: '0-3',
+  flexible: '2+',
+  served: '1-3',
+  clientThrottlesFrom: 1,
+  request: { filters: array(struct(aclFilterFields())) },
+  response: {
+    throttleTimeMs: int32({ default: 0 }),
+    filterResults: array(
+      struct({
+        errorCode: int16({ default: 0 }),
+        errorMessage: string({ nullable: '0+', default: null }),
+        matchingAcls: array(
+          struct({
+            errorCode: int16({ default: 0 }),
+            errorMessage: string({ nullable: '0+', default: null }),
+            resourceType: int8(),
+            resourceName: string(),
+            patternType: int8({ versions: '1+', default: 3 }),
+            ...aclFields(),
+          }),
+        ),
+      }),
+    ),
+  },
+  resources: () => onCluster('Alter'),
+  refuse: ({ filters }, refusal) => ({
+    filterResults: filters.map(() => ({ ...refusal, matchingAcls: [] })),
+  }),
+})
+
+export type DeleteAclsRequest = RequestBody<typeof deleteAcls>
+export type DeleteAclsResponse = ResponseBody<typeof deleteAcls>
