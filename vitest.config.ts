@@ -15,8 +15,6 @@ const systems = [
   'test/integration/compaction.test.ts',
   'test/integration/empty-batches.test.ts',
   'test/integration/consumer-group.test.ts',
-  'test/integration/dashboard.test.ts',
-  'test/integration/dashboard-actions.test.ts',
   'test/integration/group-chaos.test.ts',
   'test/integration/groups.test.ts',
   'test/integration/handlers.test.ts',
@@ -32,6 +30,9 @@ const systems = [
   'test/integration/update.test.ts',
   'test/kafka-versions/kafka-versions.test.ts',
 ]
+
+/** Tests that use Chromium. They can't run while containers start or stop; see scripts/check.ts. */
+const browser = ['test/integration/dashboard*.test.ts']
 
 const unit = ['packages/*/test/**/*.test.ts', 'test/sim/**/*.test.ts']
 /** Models, fuzzers and real processes that compute for ten seconds or more. */
@@ -90,7 +91,12 @@ export default defineConfig({
           name: 'integration',
           include: ['test/integration/**/*.test.ts', 'test/oracle/**/*.test.ts'],
           // The projects in packed-testkit are run by testkit.test.ts, each under its own runner.
-          exclude: ['test/integration/compose.test.ts', 'test/integration/packed-testkit/**', ...systems],
+          exclude: [
+            'test/integration/compose.test.ts',
+            'test/integration/packed-testkit/**',
+            ...systems,
+            ...browser,
+          ],
           testTimeout: 120_000,
           hookTimeout: 120_000,
           fileParallelism: false,
@@ -109,6 +115,18 @@ export default defineConfig({
           maxWorkers: 3,
           // Vitest wants a separate group for a project with its own number of workers.
           sequence: { groupOrder: 1 },
+        },
+      },
+      {
+        extends: true,
+        test: {
+          ...native,
+          name: 'browser',
+          include: browser,
+          testTimeout: 480_000,
+          hookTimeout: 480_000,
+          globalSetup: ['test/rig/compile-first.ts'],
+          fileParallelism: false,
         },
       },
       {

@@ -3,7 +3,7 @@
  * `N passed, N failed`. Each step's whole output is in .cache/check.
  *
  *   pnpm test                  types, lint, format, tidy, unit, simulation, integration
- *   pnpm test --long           what is slow by nature: systems, slow, compose, chaos, hunt
+ *   pnpm test --long           what is slow by nature: systems, slow, compose, chaos, browser, hunt
  *   pnpm test --only unit      one step
  *   pnpm test --changed [REF]  what the changes since REF can affect; by default, the uncommitted ones
  *   pnpm test --verbose        with the output of the steps, which then run one after another
@@ -55,8 +55,9 @@ const LONG: readonly Stage[] = [
     waiting: [
       // Some slow tests start processes too, so they would time out in the background.
       [vitest('systems'), vitest('slow')],
-      // Only one Docker engine at a time can use the folder with the images.
-      [vitest('compose'), command('chaos', CHAOS, CHAOS_NOT_TESTED)],
+      // Only one Docker engine at a time can use the folder with the images. Containers add and remove network
+      // interfaces, and Chromium then fails the requests that it is starting, with ERR_NETWORK_CHANGED.
+      [vitest('compose'), command('chaos', CHAOS, CHAOS_NOT_TESTED), vitest('browser')],
     ],
     computing: [command('hunt', simulator('--check', '--seeds', '9000..9199'))],
   },

@@ -24,6 +24,7 @@ export function affectedBy(changed: readonly string[], imports: Imports): Affect
     const [, name, folder] = /^packages\/([^/]+)\/([^/]+)/.exec(path) ?? []
     if (/\.(md|svg|png)$|\.test-d\.ts$|^test\/tidy\//.test(path)) continue
     else if (path.endsWith('.slow.test.ts')) add('slow', [path])
+    else if (/^test\/integration\/dashboard.*\.test\.ts$/.test(path)) add('browser', [path])
     else if (path.endsWith('.test.ts'))
       for (const step of /^(packages|test\/sim)\//.test(path) ? ['unit'] : ['integration', 'systems'])
         add(step, [path])

@@ -6,7 +6,6 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node'
 const ORDER = [
   'groups',
   'install',
-  'dashboard',
   'released',
   'consumer-group',
   'cluster-oracle',
