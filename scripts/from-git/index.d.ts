@@ -336,7 +336,7 @@ interface VersionRange {
   readonly min: number;
   readonly max: number;
 }
-type ScalarKind = 'bool' | 'int8' | 'int16' | 'uint16' | 'int32' | 'int64' | 'clampedInt64' | 'string' | 'uuid' | 'bytes' | 'records';
+type ScalarKind = 'bool' | 'int8' | 'int16' | 'uint16' | 'int32' | 'int64' | 'clampedInt64' | 'float64' | 'string' | 'uuid' | 'bytes' | 'records';
 type TypeSpec = {
   readonly kind: ScalarKind;
 } | {
@@ -382,7 +382,7 @@ interface FieldOptions<Value> {
 }
 declare const types: unique symbol;
 /** A declared field. `Value` is what decoding yields, `Input` what encoding accepts. */
-interface Field<Value, Input, Optional extends boolean> {
+interface Field$1<Value, Input, Optional extends boolean> {
   readonly type: TypeSpec;
   readonly options: FieldOptions<unknown>;
   readonly [types]?: {
@@ -391,7 +391,7 @@ interface Field<Value, Input, Optional extends boolean> {
     readonly optional: Optional;
   };
 }
-type AnyField = Field<unknown, unknown, boolean>;
+type AnyField = Field$1<unknown, unknown, boolean>;
 type Fields = Readonly<Record<string, AnyField>>;
 /** Shows a computed object type as one flat object. */
 type Simplify<T> = { [K in keyof T]: T[K]; } & {};
@@ -486,10 +486,10 @@ type RequestInput<A extends Api> = Body<A, 'requestInput'>;
 type ResponseInput<A extends Api> = Body<A, 'responseInput'>;
 declare const apis: {
   readonly Produce: Api<"Produce", BodiesOf<{
-    transactionalId: Field<string | null, string | null, true>;
-    acks: Field<number, number, false>;
-    timeoutMs: Field<number, number, false>;
-    topicData: Field<{
+    transactionalId: Field$1<string | null, string | null, true>;
+    acks: Field$1<number, number, false>;
+    timeoutMs: Field$1<number, number, false>;
+    topicData: Field$1<{
       name: string;
       topicId: Uuid;
       partitionData: {
@@ -505,7 +505,7 @@ declare const apis: {
       readonly topicId?: Uuid | undefined;
     }[], false>;
   }, {
-    responses: Field<{
+    responses: Field$1<{
       name: string;
       topicId: Uuid;
       partitionResponses: {
@@ -544,8 +544,8 @@ declare const apis: {
       }[];
       readonly topicId?: Uuid | undefined;
     }[], false>;
-    throttleTimeMs: Field<number, number, true>;
-    nodeEndpoints: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    nodeEndpoints: Field$1<{
       nodeId: NodeId;
       host: string;
       port: number;
@@ -560,22 +560,22 @@ declare const apis: {
     readonly broker: "partition-shard";
   }>;
   readonly Fetch: Api<"Fetch", BodiesOf<{
-    clusterId: Field<string | null, string | null, true>;
-    replicaId: Field<NodeId, NodeId, true>;
-    replicaState: Field<{
+    clusterId: Field$1<string | null, string | null, true>;
+    replicaId: Field$1<NodeId, NodeId, true>;
+    replicaState: Field$1<{
       replicaId: NodeId;
       replicaEpoch: number;
     }, {
       readonly replicaEpoch?: number | undefined;
       readonly replicaId?: NodeId | undefined;
     }, true>;
-    maxWaitMs: Field<number, number, false>;
-    minBytes: Field<number, number, false>;
-    maxBytes: Field<number, number, true>;
-    isolationLevel: Field<number, number, true>;
-    sessionId: Field<number, number, true>;
-    sessionEpoch: Field<number, number, true>;
-    topics: Field<{
+    maxWaitMs: Field$1<number, number, false>;
+    minBytes: Field$1<number, number, false>;
+    maxBytes: Field$1<number, number, true>;
+    isolationLevel: Field$1<number, number, true>;
+    sessionId: Field$1<number, number, true>;
+    sessionEpoch: Field$1<number, number, true>;
+    topics: Field$1<{
       topic: string;
       topicId: Uuid;
       partitions: {
@@ -604,7 +604,7 @@ declare const apis: {
       readonly topic?: string | undefined;
       readonly topicId?: Uuid | undefined;
     }[], false>;
-    forgottenTopicsData: Field<{
+    forgottenTopicsData: Field$1<{
       topic: string;
       topicId: Uuid;
       partitions: number[];
@@ -613,13 +613,13 @@ declare const apis: {
       readonly topic?: string | undefined;
       readonly topicId?: Uuid | undefined;
     }[], true>;
-    rackId: Field<string, string, true>;
-    readableFeatureLevel: Field<number, number, true>;
+    rackId: Field$1<string, string, true>;
+    readableFeatureLevel: Field$1<number, number, true>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, true>;
-    sessionId: Field<number, number, true>;
-    responses: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    sessionId: Field$1<number, number, true>;
+    responses: Field$1<{
       topic: string;
       topicId: Uuid;
       partitions: {
@@ -682,7 +682,7 @@ declare const apis: {
       readonly topic?: string | undefined;
       readonly topicId?: Uuid | undefined;
     }[], false>;
-    nodeEndpoints: Field<{
+    nodeEndpoints: Field$1<{
       nodeId: NodeId;
       host: string;
       port: number;
@@ -698,9 +698,9 @@ declare const apis: {
     readonly controller: "quorum";
   }>;
   readonly ListOffsets: Api<"ListOffsets", BodiesOf<{
-    replicaId: Field<NodeId, NodeId, true>;
-    isolationLevel: Field<number, number, true>;
-    topics: Field<{
+    replicaId: Field$1<NodeId, NodeId, true>;
+    isolationLevel: Field$1<number, number, true>;
+    topics: Field$1<{
       name: string;
       partitions: {
         partitionIndex: number;
@@ -717,10 +717,10 @@ declare const apis: {
         readonly timestamp: TimestampMs;
       }[];
     }[], false>;
-    timeoutMs: Field<number, number, true>;
+    timeoutMs: Field$1<number, number, true>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    topics: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    topics: Field$1<{
       name: string;
       partitions: {
         partitionIndex: number;
@@ -745,19 +745,19 @@ declare const apis: {
     readonly broker: "partition-shard";
   }>;
   readonly Metadata: Api<"Metadata", BodiesOf<{
-    topics: Field<{
+    topics: Field$1<{
       topicId: Uuid;
       name: string | null;
     }[] | null, readonly {
       readonly name: string | null;
       readonly topicId?: Uuid | undefined;
     }[] | null, false>;
-    allowAutoTopicCreation: Field<boolean, boolean, true>;
-    includeClusterAuthorizedOperations: Field<boolean, boolean, true>;
-    includeTopicAuthorizedOperations: Field<boolean, boolean, true>;
+    allowAutoTopicCreation: Field$1<boolean, boolean, true>;
+    includeClusterAuthorizedOperations: Field$1<boolean, boolean, true>;
+    includeTopicAuthorizedOperations: Field$1<boolean, boolean, true>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    brokers: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    brokers: Field$1<{
       nodeId: NodeId;
       host: string;
       port: number;
@@ -768,9 +768,9 @@ declare const apis: {
       readonly port: number;
       readonly rack?: string | null | undefined;
     }[], false>;
-    clusterId: Field<string | null, string | null, true>;
-    controllerId: Field<NodeId, NodeId, true>;
-    topics: Field<{
+    clusterId: Field$1<string | null, string | null, true>;
+    controllerId: Field$1<NodeId, NodeId, true>;
+    topics: Field$1<{
       errorCode: number;
       name: string | null;
       topicId: Uuid;
@@ -803,18 +803,18 @@ declare const apis: {
       readonly topicAuthorizedOperations?: number | undefined;
       readonly topicId?: Uuid | undefined;
     }[], false>;
-    clusterAuthorizedOperations: Field<number, number, true>;
-    errorCode: Field<number, number, true>;
+    clusterAuthorizedOperations: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
   }>, {
     readonly broker: "any-shard";
   }>;
   readonly OffsetCommit: Api<"OffsetCommit", BodiesOf<{
-    groupId: Field<string, string, false>;
-    generationIdOrMemberEpoch: Field<number, number, true>;
-    memberId: Field<string, string, true>;
-    groupInstanceId: Field<string | null, string | null, true>;
-    retentionTimeMs: Field<number, number, true>;
-    topics: Field<{
+    groupId: Field$1<string, string, false>;
+    generationIdOrMemberEpoch: Field$1<number, number, true>;
+    memberId: Field$1<string, string, true>;
+    groupInstanceId: Field$1<string | null, string | null, true>;
+    retentionTimeMs: Field$1<number, number, true>;
+    topics: Field$1<{
       name: string;
       topicId: Uuid;
       partitions: {
@@ -836,8 +836,8 @@ declare const apis: {
       readonly topicId?: Uuid | undefined;
     }[], false>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    topics: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    topics: Field$1<{
       name: string;
       topicId: Uuid;
       partitions: {
@@ -856,15 +856,15 @@ declare const apis: {
     readonly broker: "group-coordinator";
   }>;
   readonly OffsetFetch: Api<"OffsetFetch", BodiesOf<{
-    groupId: Field<string, string, true>;
-    topics: Field<{
+    groupId: Field$1<string, string, true>;
+    topics: Field$1<{
       name: string;
       partitionIndexes: number[];
     }[] | null, readonly {
       readonly name: string;
       readonly partitionIndexes: readonly number[];
     }[] | null, true>;
-    groups: Field<{
+    groups: Field$1<{
       groupId: string;
       memberId: string | null;
       memberEpoch: number;
@@ -883,10 +883,10 @@ declare const apis: {
         readonly topicId?: Uuid | undefined;
       }[] | null;
     }[], true>;
-    requireStable: Field<boolean, boolean, true>;
+    requireStable: Field$1<boolean, boolean, true>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    topics: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    topics: Field$1<{
       name: string;
       partitions: {
         partitionIndex: number;
@@ -905,8 +905,8 @@ declare const apis: {
         readonly partitionIndex: number;
       }[];
     }[], true>;
-    errorCode: Field<number, number, true>;
-    groups: Field<{
+    errorCode: Field$1<number, number, true>;
+    groups: Field$1<{
       groupId: string;
       topics: {
         name: string;
@@ -939,17 +939,17 @@ declare const apis: {
     readonly broker: "group-coordinator";
   }>;
   readonly FindCoordinator: Api<"FindCoordinator", BodiesOf<{
-    key: Field<string, string, true>;
-    keyType: Field<number, number, true>;
-    coordinatorKeys: Field<string[], readonly string[], true>;
+    key: Field$1<string, string, true>;
+    keyType: Field$1<number, number, true>;
+    coordinatorKeys: Field$1<string[], readonly string[], true>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, true>;
-    errorMessage: Field<string | null, string | null, true>;
-    nodeId: Field<NodeId, NodeId, true>;
-    host: Field<string, string, true>;
-    port: Field<number, number, true>;
-    coordinators: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    errorMessage: Field$1<string | null, string | null, true>;
+    nodeId: Field$1<NodeId, NodeId, true>;
+    host: Field$1<string, string, true>;
+    port: Field$1<number, number, true>;
+    coordinators: Field$1<{
       key: string;
       nodeId: NodeId;
       host: string;
@@ -968,30 +968,30 @@ declare const apis: {
     readonly broker: "any-shard";
   }>;
   readonly JoinGroup: Api<"JoinGroup", BodiesOf<{
-    groupId: Field<string, string, false>;
-    sessionTimeoutMs: Field<number, number, false>;
-    rebalanceTimeoutMs: Field<number, number, true>;
-    memberId: Field<string, string, false>;
-    groupInstanceId: Field<string | null, string | null, true>;
-    protocolType: Field<string, string, false>;
-    protocols: Field<{
+    groupId: Field$1<string, string, false>;
+    sessionTimeoutMs: Field$1<number, number, false>;
+    rebalanceTimeoutMs: Field$1<number, number, true>;
+    memberId: Field$1<string, string, false>;
+    groupInstanceId: Field$1<string | null, string | null, true>;
+    protocolType: Field$1<string, string, false>;
+    protocols: Field$1<{
       name: string;
       metadata: Buffer<ArrayBufferLike>;
     }[], readonly {
       readonly metadata: Uint8Array<ArrayBufferLike>;
       readonly name: string;
     }[], false>;
-    reason: Field<string | null, string | null, true>;
+    reason: Field$1<string | null, string | null, true>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, false>;
-    generationId: Field<number, number, true>;
-    protocolType: Field<string | null, string | null, true>;
-    protocolName: Field<string | null, string | null, false>;
-    leader: Field<string, string, false>;
-    skipAssignment: Field<boolean, boolean, true>;
-    memberId: Field<string, string, false>;
-    members: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, false>;
+    generationId: Field$1<number, number, true>;
+    protocolType: Field$1<string | null, string | null, true>;
+    protocolName: Field$1<string | null, string | null, false>;
+    leader: Field$1<string, string, false>;
+    skipAssignment: Field$1<boolean, boolean, true>;
+    memberId: Field$1<string, string, false>;
+    members: Field$1<{
       memberId: string;
       groupInstanceId: string | null;
       metadata: Buffer<ArrayBufferLike>;
@@ -1004,20 +1004,20 @@ declare const apis: {
     readonly broker: "group-coordinator";
   }>;
   readonly Heartbeat: Api<"Heartbeat", BodiesOf<{
-    groupId: Field<string, string, false>;
-    generationId: Field<number, number, false>;
-    memberId: Field<string, string, false>;
-    groupInstanceId: Field<string | null, string | null, true>;
+    groupId: Field$1<string, string, false>;
+    generationId: Field$1<number, number, false>;
+    memberId: Field$1<string, string, false>;
+    groupInstanceId: Field$1<string | null, string | null, true>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, false>;
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, false>;
   }>, {
     readonly broker: "group-coordinator";
   }>;
   readonly LeaveGroup: Api<"LeaveGroup", BodiesOf<{
-    groupId: Field<string, string, false>;
-    memberId: Field<string, string, true>;
-    members: Field<{
+    groupId: Field$1<string, string, false>;
+    memberId: Field$1<string, string, true>;
+    members: Field$1<{
       memberId: string;
       groupInstanceId: string | null;
       reason: string | null;
@@ -1027,9 +1027,9 @@ declare const apis: {
       readonly reason?: string | null | undefined;
     }[], true>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, false>;
-    members: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, false>;
+    members: Field$1<{
       memberId: string;
       groupInstanceId: string | null;
       errorCode: number;
@@ -1042,13 +1042,13 @@ declare const apis: {
     readonly broker: "group-coordinator";
   }>;
   readonly SyncGroup: Api<"SyncGroup", BodiesOf<{
-    groupId: Field<string, string, false>;
-    generationId: Field<number, number, false>;
-    memberId: Field<string, string, false>;
-    groupInstanceId: Field<string | null, string | null, true>;
-    protocolType: Field<string | null, string | null, true>;
-    protocolName: Field<string | null, string | null, true>;
-    assignments: Field<{
+    groupId: Field$1<string, string, false>;
+    generationId: Field$1<number, number, false>;
+    memberId: Field$1<string, string, false>;
+    groupInstanceId: Field$1<string | null, string | null, true>;
+    protocolType: Field$1<string | null, string | null, true>;
+    protocolName: Field$1<string | null, string | null, true>;
+    assignments: Field$1<{
       memberId: string;
       assignment: Buffer<ArrayBufferLike>;
     }[], readonly {
@@ -1056,20 +1056,20 @@ declare const apis: {
       readonly memberId: string;
     }[], false>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, false>;
-    protocolType: Field<string | null, string | null, true>;
-    protocolName: Field<string | null, string | null, true>;
-    assignment: Field<Buffer<ArrayBufferLike>, Uint8Array<ArrayBufferLike>, false>;
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, false>;
+    protocolType: Field$1<string | null, string | null, true>;
+    protocolName: Field$1<string | null, string | null, true>;
+    assignment: Field$1<Buffer<ArrayBufferLike>, Uint8Array<ArrayBufferLike>, false>;
   }>, {
     readonly broker: "group-coordinator";
   }>;
   readonly DescribeGroups: Api<"DescribeGroups", BodiesOf<{
-    groups: Field<string[], readonly string[], false>;
-    includeAuthorizedOperations: Field<boolean, boolean, true>;
+    groups: Field$1<string[], readonly string[], false>;
+    includeAuthorizedOperations: Field$1<boolean, boolean, true>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    groups: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    groups: Field$1<{
       errorCode: number;
       errorMessage: string | null;
       groupId: string;
@@ -1106,12 +1106,12 @@ declare const apis: {
     readonly broker: "group-coordinator";
   }>;
   readonly ListGroups: Api<"ListGroups", BodiesOf<{
-    statesFilter: Field<string[], readonly string[], true>;
-    typesFilter: Field<string[], readonly string[], true>;
+    statesFilter: Field$1<string[], readonly string[], true>;
+    typesFilter: Field$1<string[], readonly string[], true>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, false>;
-    groups: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, false>;
+    groups: Field$1<{
       groupId: string;
       protocolType: string;
       groupState: string;
@@ -1126,19 +1126,19 @@ declare const apis: {
     readonly broker: "group-coordinator";
   }>;
   readonly SaslHandshake: Api<"SaslHandshake", BodiesOf<{
-    mechanism: Field<string, string, false>;
+    mechanism: Field$1<string, string, false>;
   }, {
-    errorCode: Field<number, number, false>;
-    mechanisms: Field<string[], readonly string[], false>;
+    errorCode: Field$1<number, number, false>;
+    mechanisms: Field$1<string[], readonly string[], false>;
   }>, {
     readonly broker: "any-shard";
   }>;
   readonly ApiVersions: Api<"ApiVersions", BodiesOf<{
-    clientSoftwareName: Field<string, string, true>;
-    clientSoftwareVersion: Field<string, string, true>;
+    clientSoftwareName: Field$1<string, string, true>;
+    clientSoftwareVersion: Field$1<string, string, true>;
   }, {
-    errorCode: Field<number, number, true>;
-    apiKeys: Field<{
+    errorCode: Field$1<number, number, true>;
+    apiKeys: Field$1<{
       apiKey: number;
       minVersion: number;
       maxVersion: number;
@@ -1147,8 +1147,8 @@ declare const apis: {
       readonly maxVersion: number;
       readonly minVersion: number;
     }[], false>;
-    throttleTimeMs: Field<number, number, true>;
-    supportedFeatures: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    supportedFeatures: Field$1<{
       name: string;
       minVersion: number;
       maxVersion: number;
@@ -1157,8 +1157,8 @@ declare const apis: {
       readonly minVersion: number;
       readonly name: string;
     }[], true>;
-    finalizedFeaturesEpoch: Field<number, number, true>;
-    finalizedFeatures: Field<{
+    finalizedFeaturesEpoch: Field$1<number, number, true>;
+    finalizedFeatures: Field$1<{
       name: string;
       maxVersionLevel: number;
       minVersionLevel: number;
@@ -1167,14 +1167,14 @@ declare const apis: {
       readonly minVersionLevel: number;
       readonly name: string;
     }[], true>;
-    zkMigrationReady: Field<boolean, boolean, true>;
-    nativeWire: Field<number, number, true>;
+    zkMigrationReady: Field$1<boolean, boolean, true>;
+    nativeWire: Field$1<number, number, true>;
   }>, {
     readonly broker: "any-shard";
     readonly controller: "any-controller";
   }>;
   readonly CreateTopics: Api<"CreateTopics", BodiesOf<{
-    topics: Field<{
+    topics: Field$1<{
       name: string;
       numPartitions: number;
       replicationFactor: number;
@@ -1199,11 +1199,11 @@ declare const apis: {
       readonly numPartitions?: number | undefined;
       readonly replicationFactor?: number | undefined;
     }[], false>;
-    timeoutMs: Field<number, number, true>;
-    validateOnly: Field<boolean, boolean, true>;
+    timeoutMs: Field$1<number, number, true>;
+    validateOnly: Field$1<boolean, boolean, true>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    topics: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    topics: Field$1<{
       name: string;
       topicId: Uuid;
       errorCode: number;
@@ -1239,18 +1239,18 @@ declare const apis: {
     readonly controller: "active-controller";
   }>;
   readonly DeleteTopics: Api<"DeleteTopics", BodiesOf<{
-    topics: Field<{
+    topics: Field$1<{
       name: string | null;
       topicId: Uuid;
     }[], readonly {
       readonly name?: string | null | undefined;
       readonly topicId?: Uuid | undefined;
     }[], true>;
-    topicNames: Field<string[], readonly string[], true>;
-    timeoutMs: Field<number, number, false>;
+    topicNames: Field$1<string[], readonly string[], true>;
+    timeoutMs: Field$1<number, number, false>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    responses: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    responses: Field$1<{
       name: string | null;
       topicId: Uuid;
       errorCode: number;
@@ -1266,7 +1266,7 @@ declare const apis: {
     readonly controller: "active-controller";
   }>;
   readonly DeleteRecords: Api<"DeleteRecords", BodiesOf<{
-    topics: Field<{
+    topics: Field$1<{
       name: string;
       partitions: {
         partitionIndex: number;
@@ -1279,10 +1279,10 @@ declare const apis: {
         readonly partitionIndex: number;
       }[];
     }[], false>;
-    timeoutMs: Field<number, number, false>;
+    timeoutMs: Field$1<number, number, false>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    topics: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    topics: Field$1<{
       name: string;
       partitions: {
         partitionIndex: number;
@@ -1301,21 +1301,21 @@ declare const apis: {
     readonly broker: "partition-shard";
   }>;
   readonly InitProducerId: Api<"InitProducerId", BodiesOf<{
-    transactionalId: Field<string | null, string | null, false>;
-    transactionTimeoutMs: Field<number, number, false>;
-    producerId: Field<ProducerId, number, true>;
-    producerEpoch: Field<ProducerEpoch, number, true>;
+    transactionalId: Field$1<string | null, string | null, false>;
+    transactionTimeoutMs: Field$1<number, number, false>;
+    producerId: Field$1<ProducerId, number, true>;
+    producerEpoch: Field$1<ProducerEpoch, number, true>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, true>;
-    producerId: Field<ProducerId, number, true>;
-    producerEpoch: Field<ProducerEpoch, number, true>;
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    producerId: Field$1<ProducerId, number, true>;
+    producerEpoch: Field$1<ProducerEpoch, number, true>;
   }>, {
     readonly broker: "any-shard";
   }>;
   readonly OffsetForLeaderEpoch: Api<"OffsetForLeaderEpoch", BodiesOf<{
-    replicaId: Field<NodeId, NodeId, true>;
-    topics: Field<{
+    replicaId: Field$1<NodeId, NodeId, true>;
+    topics: Field$1<{
       topic: string;
       partitions: {
         partition: number;
@@ -1331,8 +1331,8 @@ declare const apis: {
       readonly topic: string;
     }[], false>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    topics: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    topics: Field$1<{
       topic: string;
       partitions: {
         errorCode: number;
@@ -1352,8 +1352,290 @@ declare const apis: {
   }>, {
     readonly broker: "partition-shard";
   }>;
+  readonly AddPartitionsToTxn: Api<"AddPartitionsToTxn", BodiesOf<{
+    transactions: Field$1<{
+      transactionalId: string;
+      producerId: ProducerId;
+      producerEpoch: ProducerEpoch;
+      verifyOnly: boolean;
+      topics: {
+        name: string;
+        partitions: number[];
+      }[];
+    }[], readonly {
+      readonly producerEpoch: number;
+      readonly producerId: number;
+      readonly topics: readonly {
+        readonly name: string;
+        readonly partitions: readonly number[];
+      }[];
+      readonly transactionalId: string;
+      readonly verifyOnly?: boolean | undefined;
+    }[], true>;
+    v3AndBelowTransactionalId: Field$1<string, string, true>;
+    v3AndBelowProducerId: Field$1<ProducerId, number, true>;
+    v3AndBelowProducerEpoch: Field$1<ProducerEpoch, number, true>;
+    v3AndBelowTopics: Field$1<{
+      name: string;
+      partitions: number[];
+    }[], readonly {
+      readonly name: string;
+      readonly partitions: readonly number[];
+    }[], true>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    resultsByTransaction: Field$1<{
+      transactionalId: string;
+      topicResults: {
+        name: string;
+        resultsByPartition: {
+          partitionIndex: number;
+          partitionErrorCode: number;
+        }[];
+      }[];
+    }[], readonly {
+      readonly topicResults: readonly {
+        readonly name: string;
+        readonly resultsByPartition: readonly {
+          readonly partitionErrorCode: number;
+          readonly partitionIndex: number;
+        }[];
+      }[];
+      readonly transactionalId: string;
+    }[], true>;
+    resultsByTopicV3AndBelow: Field$1<{
+      name: string;
+      resultsByPartition: {
+        partitionIndex: number;
+        partitionErrorCode: number;
+      }[];
+    }[], readonly {
+      readonly name: string;
+      readonly resultsByPartition: readonly {
+        readonly partitionErrorCode: number;
+        readonly partitionIndex: number;
+      }[];
+    }[], true>;
+  }>, {}>;
+  readonly AddOffsetsToTxn: Api<"AddOffsetsToTxn", BodiesOf<{
+    transactionalId: Field$1<string, string, false>;
+    producerId: Field$1<ProducerId, number, false>;
+    producerEpoch: Field$1<ProducerEpoch, number, false>;
+    groupId: Field$1<string, string, false>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, false>;
+  }>, {}>;
+  readonly EndTxn: Api<"EndTxn", BodiesOf<{
+    transactionalId: Field$1<string, string, false>;
+    producerId: Field$1<ProducerId, number, false>;
+    producerEpoch: Field$1<ProducerEpoch, number, false>;
+    committed: Field$1<boolean, boolean, false>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, false>;
+    producerId: Field$1<ProducerId, number, true>;
+    producerEpoch: Field$1<ProducerEpoch, number, true>;
+  }>, {}>;
+  readonly WriteTxnMarkers: Api<"WriteTxnMarkers", BodiesOf<{
+    markers: Field$1<{
+      producerId: ProducerId;
+      producerEpoch: ProducerEpoch;
+      transactionResult: boolean;
+      topics: {
+        name: string;
+        partitionIndexes: number[];
+      }[];
+      coordinatorEpoch: number;
+      transactionVersion: number;
+    }[], readonly {
+      readonly coordinatorEpoch: number;
+      readonly producerEpoch: number;
+      readonly producerId: number;
+      readonly topics: readonly {
+        readonly name: string;
+        readonly partitionIndexes: readonly number[];
+      }[];
+      readonly transactionResult: boolean;
+      readonly transactionVersion?: number | undefined;
+    }[], false>;
+  }, {
+    markers: Field$1<{
+      producerId: ProducerId;
+      topics: {
+        name: string;
+        partitions: {
+          partitionIndex: number;
+          errorCode: number;
+        }[];
+      }[];
+    }[], readonly {
+      readonly producerId: number;
+      readonly topics: readonly {
+        readonly name: string;
+        readonly partitions: readonly {
+          readonly errorCode: number;
+          readonly partitionIndex: number;
+        }[];
+      }[];
+    }[], false>;
+  }>, {}>;
+  readonly TxnOffsetCommit: Api<"TxnOffsetCommit", BodiesOf<{
+    transactionalId: Field$1<string, string, false>;
+    groupId: Field$1<string, string, false>;
+    producerId: Field$1<ProducerId, number, false>;
+    producerEpoch: Field$1<ProducerEpoch, number, false>;
+    generationId: Field$1<number, number, true>;
+    memberId: Field$1<string, string, true>;
+    groupInstanceId: Field$1<string | null, string | null, true>;
+    topics: Field$1<{
+      name: string;
+      partitions: {
+        partitionIndex: number;
+        committedOffset: Offset;
+        committedLeaderEpoch: LeaderEpoch;
+        committedMetadata: string | null;
+      }[];
+    }[], readonly {
+      readonly name: string;
+      readonly partitions: readonly {
+        readonly committedLeaderEpoch?: LeaderEpoch | undefined;
+        readonly committedMetadata: string | null;
+        readonly committedOffset: Offset;
+        readonly partitionIndex: number;
+      }[];
+    }[], false>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    topics: Field$1<{
+      name: string;
+      partitions: {
+        partitionIndex: number;
+        errorCode: number;
+      }[];
+    }[], readonly {
+      readonly name: string;
+      readonly partitions: readonly {
+        readonly errorCode: number;
+        readonly partitionIndex: number;
+      }[];
+    }[], false>;
+  }>, {}>;
+  readonly DescribeAcls: Api<"DescribeAcls", BodiesOf<{
+    resourceTypeFilter: Field$1<number, number, false>;
+    resourceNameFilter: Field$1<string | null, string | null, false>;
+    patternTypeFilter: Field$1<number, number, true>;
+    principalFilter: Field$1<string | null, string | null, false>;
+    hostFilter: Field$1<string | null, string | null, false>;
+    operation: Field$1<number, number, false>;
+    permissionType: Field$1<number, number, false>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    errorMessage: Field$1<string | null, string | null, true>;
+    resources: Field$1<{
+      resourceType: number;
+      resourceName: string;
+      patternType: number;
+      acls: {
+        principal: string;
+        host: string;
+        operation: number;
+        permissionType: number;
+      }[];
+    }[], readonly {
+      readonly acls: readonly {
+        readonly host: string;
+        readonly operation: number;
+        readonly permissionType: number;
+        readonly principal: string;
+      }[];
+      readonly patternType?: number | undefined;
+      readonly resourceName: string;
+      readonly resourceType: number;
+    }[], false>;
+  }>, {}>;
+  readonly CreateAcls: Api<"CreateAcls", BodiesOf<{
+    creations: Field$1<{
+      principal: string;
+      host: string;
+      operation: number;
+      permissionType: number;
+      resourceType: number;
+      resourceName: string;
+      resourcePatternType: number;
+    }[], readonly {
+      readonly host: string;
+      readonly operation: number;
+      readonly permissionType: number;
+      readonly principal: string;
+      readonly resourceName: string;
+      readonly resourcePatternType?: number | undefined;
+      readonly resourceType: number;
+    }[], false>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    results: Field$1<{
+      errorCode: number;
+      errorMessage: string | null;
+    }[], readonly {
+      readonly errorCode?: number | undefined;
+      readonly errorMessage?: string | null | undefined;
+    }[], false>;
+  }>, {}>;
+  readonly DeleteAcls: Api<"DeleteAcls", BodiesOf<{
+    filters: Field$1<{
+      resourceTypeFilter: number;
+      resourceNameFilter: string | null;
+      patternTypeFilter: number;
+      principalFilter: string | null;
+      hostFilter: string | null;
+      operation: number;
+      permissionType: number;
+    }[], readonly {
+      readonly hostFilter: string | null;
+      readonly operation: number;
+      readonly patternTypeFilter?: number | undefined;
+      readonly permissionType: number;
+      readonly principalFilter: string | null;
+      readonly resourceNameFilter: string | null;
+      readonly resourceTypeFilter: number;
+    }[], false>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    filterResults: Field$1<{
+      errorCode: number;
+      errorMessage: string | null;
+      matchingAcls: {
+        principal: string;
+        host: string;
+        operation: number;
+        permissionType: number;
+        errorCode: number;
+        errorMessage: string | null;
+        resourceType: number;
+        resourceName: string;
+        patternType: number;
+      }[];
+    }[], readonly {
+      readonly errorCode?: number | undefined;
+      readonly errorMessage?: string | null | undefined;
+      readonly matchingAcls: readonly {
+        readonly errorCode?: number | undefined;
+        readonly errorMessage?: string | null | undefined;
+        readonly host: string;
+        readonly operation: number;
+        readonly patternType?: number | undefined;
+        readonly permissionType: number;
+        readonly principal: string;
+        readonly resourceName: string;
+        readonly resourceType: number;
+      }[];
+    }[], false>;
+  }>, {}>;
   readonly DescribeConfigs: Api<"DescribeConfigs", BodiesOf<{
-    resources: Field<{
+    resources: Field$1<{
       resourceType: number;
       resourceName: string;
       configurationKeys: string[] | null;
@@ -1362,11 +1644,11 @@ declare const apis: {
       readonly resourceName: string;
       readonly resourceType: number;
     }[], false>;
-    includeSynonyms: Field<boolean, boolean, true>;
-    includeDocumentation: Field<boolean, boolean, true>;
+    includeSynonyms: Field$1<boolean, boolean, true>;
+    includeDocumentation: Field$1<boolean, boolean, true>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    results: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    results: Field$1<{
       errorCode: number;
       errorMessage: string | null;
       resourceType: number;
@@ -1412,7 +1694,7 @@ declare const apis: {
     readonly controller: "any-controller";
   }>;
   readonly AlterConfigs: Api<"AlterConfigs", BodiesOf<{
-    resources: Field<{
+    resources: Field$1<{
       resourceType: number;
       resourceName: string;
       configs: {
@@ -1427,10 +1709,10 @@ declare const apis: {
       readonly resourceName: string;
       readonly resourceType: number;
     }[], false>;
-    validateOnly: Field<boolean, boolean, true>;
+    validateOnly: Field$1<boolean, boolean, true>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    responses: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    responses: Field$1<{
       errorCode: number;
       errorMessage: string | null;
       resourceType: number;
@@ -1446,7 +1728,7 @@ declare const apis: {
     readonly controller: "active-controller";
   }>;
   readonly AlterReplicaLogDirs: Api<"AlterReplicaLogDirs", BodiesOf<{
-    dirs: Field<{
+    dirs: Field$1<{
       path: string;
       topics: {
         name: string;
@@ -1460,8 +1742,8 @@ declare const apis: {
       }[];
     }[], false>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    results: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    results: Field$1<{
       topicName: string;
       partitions: {
         partitionIndex: number;
@@ -1478,7 +1760,7 @@ declare const apis: {
     readonly broker: "any-shard";
   }>;
   readonly DescribeLogDirs: Api<"DescribeLogDirs", BodiesOf<{
-    topics: Field<{
+    topics: Field$1<{
       topic: string;
       partitions: number[];
     }[] | null, readonly {
@@ -1486,9 +1768,9 @@ declare const apis: {
       readonly topic: string;
     }[] | null, false>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, true>;
-    results: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    results: Field$1<{
       errorCode: number;
       logDir: string;
       topics: {
@@ -1539,15 +1821,15 @@ declare const apis: {
     readonly broker: "every-shard";
   }>;
   readonly SaslAuthenticate: Api<"SaslAuthenticate", BodiesOf<{
-    authBytes: Field<Buffer<ArrayBufferLike>, Uint8Array<ArrayBufferLike>, false>;
+    authBytes: Field$1<Buffer<ArrayBufferLike>, Uint8Array<ArrayBufferLike>, false>;
   }, {
-    errorCode: Field<number, number, false>;
-    errorMessage: Field<string | null, string | null, true>;
-    authBytes: Field<Buffer<ArrayBufferLike>, Uint8Array<ArrayBufferLike>, false>;
-    sessionLifetimeMs: Field<number, number, true>;
+    errorCode: Field$1<number, number, false>;
+    errorMessage: Field$1<string | null, string | null, true>;
+    authBytes: Field$1<Buffer<ArrayBufferLike>, Uint8Array<ArrayBufferLike>, false>;
+    sessionLifetimeMs: Field$1<number, number, true>;
   }>, {}>;
   readonly CreatePartitions: Api<"CreatePartitions", BodiesOf<{
-    topics: Field<{
+    topics: Field$1<{
       name: string;
       count: number;
       assignments: {
@@ -1560,11 +1842,11 @@ declare const apis: {
       readonly count: number;
       readonly name: string;
     }[], false>;
-    timeoutMs: Field<number, number, false>;
-    validateOnly: Field<boolean, boolean, true>;
+    timeoutMs: Field$1<number, number, false>;
+    validateOnly: Field$1<boolean, boolean, true>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    results: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    results: Field$1<{
       name: string;
       errorCode: number;
       errorMessage: string | null;
@@ -1578,10 +1860,10 @@ declare const apis: {
     readonly controller: "active-controller";
   }>;
   readonly DeleteGroups: Api<"DeleteGroups", BodiesOf<{
-    groupsNames: Field<string[], readonly string[], false>;
+    groupsNames: Field$1<string[], readonly string[], false>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    results: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    results: Field$1<{
       groupId: string;
       errorCode: number;
     }[], readonly {
@@ -1592,19 +1874,19 @@ declare const apis: {
     readonly broker: "group-coordinator";
   }>;
   readonly ElectLeaders: Api<"ElectLeaders", BodiesOf<{
-    electionType: Field<number, number, true>;
-    topicPartitions: Field<{
+    electionType: Field$1<number, number, true>;
+    topicPartitions: Field$1<{
       topic: string;
       partitions: number[];
     }[] | null, readonly {
       readonly partitions: readonly number[];
       readonly topic: string;
     }[] | null, false>;
-    timeoutMs: Field<number, number, true>;
+    timeoutMs: Field$1<number, number, true>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, true>;
-    replicaElectionResults: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    replicaElectionResults: Field$1<{
       topic: string;
       partitionResult: {
         partitionId: number;
@@ -1624,7 +1906,7 @@ declare const apis: {
     readonly controller: "active-controller";
   }>;
   readonly IncrementalAlterConfigs: Api<"IncrementalAlterConfigs", BodiesOf<{
-    resources: Field<{
+    resources: Field$1<{
       resourceType: number;
       resourceName: string;
       configs: {
@@ -1641,10 +1923,10 @@ declare const apis: {
       readonly resourceName: string;
       readonly resourceType: number;
     }[], false>;
-    validateOnly: Field<boolean, boolean, true>;
+    validateOnly: Field$1<boolean, boolean, true>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    responses: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    responses: Field$1<{
       errorCode: number;
       errorMessage: string | null;
       resourceType: number;
@@ -1660,9 +1942,9 @@ declare const apis: {
     readonly controller: "active-controller";
   }>;
   readonly AlterPartitionReassignments: Api<"AlterPartitionReassignments", BodiesOf<{
-    timeoutMs: Field<number, number, true>;
-    allowReplicationFactorChange: Field<boolean, boolean, true>;
-    topics: Field<{
+    timeoutMs: Field$1<number, number, true>;
+    allowReplicationFactorChange: Field$1<boolean, boolean, true>;
+    topics: Field$1<{
       name: string;
       partitions: {
         partitionIndex: number;
@@ -1676,11 +1958,11 @@ declare const apis: {
       }[];
     }[], false>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    allowReplicationFactorChange: Field<boolean, boolean, true>;
-    errorCode: Field<number, number, true>;
-    errorMessage: Field<string | null, string | null, true>;
-    responses: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    allowReplicationFactorChange: Field$1<boolean, boolean, true>;
+    errorCode: Field$1<number, number, true>;
+    errorMessage: Field$1<string | null, string | null, true>;
+    responses: Field$1<{
       name: string;
       partitions: {
         partitionIndex: number;
@@ -1700,8 +1982,8 @@ declare const apis: {
     readonly controller: "active-controller";
   }>;
   readonly ListPartitionReassignments: Api<"ListPartitionReassignments", BodiesOf<{
-    timeoutMs: Field<number, number, true>;
-    topics: Field<{
+    timeoutMs: Field$1<number, number, true>;
+    topics: Field$1<{
       name: string;
       partitionIndexes: number[];
     }[] | null, readonly {
@@ -1709,10 +1991,10 @@ declare const apis: {
       readonly partitionIndexes: readonly number[];
     }[] | null, true>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, true>;
-    errorMessage: Field<string | null, string | null, true>;
-    topics: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    errorMessage: Field$1<string | null, string | null, true>;
+    topics: Field$1<{
       name: string;
       partitions: {
         partitionIndex: number;
@@ -1734,8 +2016,8 @@ declare const apis: {
     readonly controller: "active-controller";
   }>;
   readonly OffsetDelete: Api<"OffsetDelete", BodiesOf<{
-    groupId: Field<string, string, false>;
-    topics: Field<{
+    groupId: Field$1<string, string, false>;
+    topics: Field$1<{
       name: string;
       partitions: {
         partitionIndex: number;
@@ -1747,9 +2029,9 @@ declare const apis: {
       }[];
     }[], false>;
   }, {
-    errorCode: Field<number, number, false>;
-    throttleTimeMs: Field<number, number, true>;
-    topics: Field<{
+    errorCode: Field$1<number, number, false>;
+    throttleTimeMs: Field$1<number, number, true>;
+    topics: Field$1<{
       name: string;
       partitions: {
         partitionIndex: number;
@@ -1765,10 +2047,147 @@ declare const apis: {
   }>, {
     readonly broker: "group-coordinator";
   }>;
+  readonly DescribeClientQuotas: Api<"DescribeClientQuotas", BodiesOf<{
+    components: Field$1<{
+      entityType: string;
+      matchType: number;
+      match: string | null;
+    }[], readonly {
+      readonly entityType: string;
+      readonly match: string | null;
+      readonly matchType: number;
+    }[], false>;
+    strict: Field$1<boolean, boolean, false>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    errorMessage: Field$1<string | null, string | null, true>;
+    entries: Field$1<{
+      entity: {
+        entityType: string;
+        entityName: string | null;
+      }[];
+      values: {
+        key: string;
+        value: number;
+      }[];
+    }[] | null, readonly {
+      readonly entity: readonly {
+        readonly entityName: string | null;
+        readonly entityType: string;
+      }[];
+      readonly values: readonly {
+        readonly key: string;
+        readonly value: number;
+      }[];
+    }[] | null, false>;
+  }>, {}>;
+  readonly AlterClientQuotas: Api<"AlterClientQuotas", BodiesOf<{
+    entries: Field$1<{
+      entity: {
+        entityType: string;
+        entityName: string | null;
+      }[];
+      ops: {
+        key: string;
+        value: number;
+        remove: boolean;
+      }[];
+    }[], readonly {
+      readonly entity: readonly {
+        readonly entityName: string | null;
+        readonly entityType: string;
+      }[];
+      readonly ops: readonly {
+        readonly key: string;
+        readonly remove: boolean;
+        readonly value: number;
+      }[];
+    }[], false>;
+    validateOnly: Field$1<boolean, boolean, true>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    entries: Field$1<{
+      errorCode: number;
+      errorMessage: string | null;
+      entity: {
+        entityType: string;
+        entityName: string | null;
+      }[];
+    }[], readonly {
+      readonly entity: readonly {
+        readonly entityName: string | null;
+        readonly entityType: string;
+      }[];
+      readonly errorCode?: number | undefined;
+      readonly errorMessage?: string | null | undefined;
+    }[], false>;
+  }>, {}>;
+  readonly DescribeUserScramCredentials: Api<"DescribeUserScramCredentials", BodiesOf<{
+    users: Field$1<{
+      name: string;
+    }[] | null, readonly {
+      readonly name: string;
+    }[] | null, false>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    errorMessage: Field$1<string | null, string | null, true>;
+    results: Field$1<{
+      user: string;
+      errorCode: number;
+      errorMessage: string | null;
+      credentialInfos: {
+        mechanism: number;
+        iterations: number;
+      }[];
+    }[], readonly {
+      readonly credentialInfos: readonly {
+        readonly iterations: number;
+        readonly mechanism: number;
+      }[];
+      readonly errorCode?: number | undefined;
+      readonly errorMessage?: string | null | undefined;
+      readonly user: string;
+    }[], false>;
+  }>, {}>;
+  readonly AlterUserScramCredentials: Api<"AlterUserScramCredentials", BodiesOf<{
+    deletions: Field$1<{
+      name: string;
+      mechanism: number;
+    }[], readonly {
+      readonly mechanism: number;
+      readonly name: string;
+    }[], false>;
+    upsertions: Field$1<{
+      name: string;
+      mechanism: number;
+      iterations: number;
+      salt: Buffer<ArrayBufferLike>;
+      saltedPassword: Buffer<ArrayBufferLike>;
+    }[], readonly {
+      readonly iterations: number;
+      readonly mechanism: number;
+      readonly name: string;
+      readonly salt: Uint8Array<ArrayBufferLike>;
+      readonly saltedPassword: Uint8Array<ArrayBufferLike>;
+    }[], false>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    results: Field$1<{
+      user: string;
+      errorCode: number;
+      errorMessage: string | null;
+    }[], readonly {
+      readonly errorCode?: number | undefined;
+      readonly errorMessage?: string | null | undefined;
+      readonly user: string;
+    }[], false>;
+  }>, {}>;
   readonly Vote: Api<"Vote", BodiesOf<{
-    clusterId: Field<string | null, string | null, true>;
-    voterId: Field<NodeId, NodeId, true>;
-    topics: Field<{
+    clusterId: Field$1<string | null, string | null, true>;
+    voterId: Field$1<NodeId, NodeId, true>;
+    topics: Field$1<{
       topicName: string;
       partitions: {
         partitionIndex: number;
@@ -1794,8 +2213,8 @@ declare const apis: {
       readonly topicName: string;
     }[], false>;
   }, {
-    errorCode: Field<number, number, true>;
-    topics: Field<{
+    errorCode: Field$1<number, number, true>;
+    topics: Field$1<{
       topicName: string;
       partitions: {
         partitionIndex: number;
@@ -1816,7 +2235,7 @@ declare const apis: {
       }[];
       readonly topicName: string;
     }[], false>;
-    nodeEndpoints: Field<{
+    nodeEndpoints: Field$1<{
       nodeId: NodeId;
       host: string;
       port: number;
@@ -1829,9 +2248,9 @@ declare const apis: {
     readonly controller: "quorum";
   }>;
   readonly BeginQuorumEpoch: Api<"BeginQuorumEpoch", BodiesOf<{
-    clusterId: Field<string | null, string | null, true>;
-    voterId: Field<NodeId, NodeId, true>;
-    topics: Field<{
+    clusterId: Field$1<string | null, string | null, true>;
+    voterId: Field$1<NodeId, NodeId, true>;
+    topics: Field$1<{
       topicName: string;
       partitions: {
         partitionIndex: number;
@@ -1848,7 +2267,7 @@ declare const apis: {
       }[];
       readonly topicName: string;
     }[], false>;
-    leaderEndpoints: Field<{
+    leaderEndpoints: Field$1<{
       name: string;
       host: string;
       port: number;
@@ -1858,8 +2277,8 @@ declare const apis: {
       readonly port: number;
     }[], true>;
   }, {
-    errorCode: Field<number, number, true>;
-    topics: Field<{
+    errorCode: Field$1<number, number, true>;
+    topics: Field$1<{
       topicName: string;
       partitions: {
         partitionIndex: number;
@@ -1876,7 +2295,7 @@ declare const apis: {
       }[];
       readonly topicName: string;
     }[], false>;
-    nodeEndpoints: Field<{
+    nodeEndpoints: Field$1<{
       nodeId: NodeId;
       host: string;
       port: number;
@@ -1889,8 +2308,8 @@ declare const apis: {
     readonly controller: "quorum";
   }>;
   readonly EndQuorumEpoch: Api<"EndQuorumEpoch", BodiesOf<{
-    clusterId: Field<string | null, string | null, true>;
-    topics: Field<{
+    clusterId: Field$1<string | null, string | null, true>;
+    topics: Field$1<{
       topicName: string;
       partitions: {
         partitionIndex: number;
@@ -1915,7 +2334,7 @@ declare const apis: {
       }[];
       readonly topicName: string;
     }[], false>;
-    leaderEndpoints: Field<{
+    leaderEndpoints: Field$1<{
       name: string;
       host: string;
       port: number;
@@ -1925,8 +2344,8 @@ declare const apis: {
       readonly port: number;
     }[], true>;
   }, {
-    errorCode: Field<number, number, true>;
-    topics: Field<{
+    errorCode: Field$1<number, number, true>;
+    topics: Field$1<{
       topicName: string;
       partitions: {
         partitionIndex: number;
@@ -1943,7 +2362,7 @@ declare const apis: {
       }[];
       readonly topicName: string;
     }[], false>;
-    nodeEndpoints: Field<{
+    nodeEndpoints: Field$1<{
       nodeId: NodeId;
       host: string;
       port: number;
@@ -1956,7 +2375,7 @@ declare const apis: {
     readonly controller: "quorum";
   }>;
   readonly DescribeQuorum: Api<"DescribeQuorum", BodiesOf<{
-    topics: Field<{
+    topics: Field$1<{
       topicName: string;
       partitions: {
         partitionIndex: number;
@@ -1968,9 +2387,9 @@ declare const apis: {
       readonly topicName: string;
     }[], false>;
   }, {
-    errorCode: Field<number, number, true>;
-    errorMessage: Field<string | null, string | null, true>;
-    topics: Field<{
+    errorCode: Field$1<number, number, true>;
+    errorMessage: Field$1<string | null, string | null, true>;
+    topics: Field$1<{
       topicName: string;
       partitions: {
         partitionIndex: number;
@@ -2019,7 +2438,7 @@ declare const apis: {
       }[];
       readonly topicName: string;
     }[], false>;
-    nodes: Field<{
+    nodes: Field$1<{
       nodeId: NodeId;
       listeners: {
         name: string;
@@ -2039,9 +2458,9 @@ declare const apis: {
     readonly controller: "quorum";
   }>;
   readonly AlterPartition: Api<"AlterPartition", BodiesOf<{
-    brokerId: Field<NodeId, NodeId, false>;
-    brokerEpoch: Field<number, number, true>;
-    topics: Field<{
+    brokerId: Field$1<NodeId, NodeId, false>;
+    brokerEpoch: Field$1<number, number, true>;
+    topics: Field$1<{
       topicId: Uuid;
       partitions: {
         partitionIndex: number;
@@ -2071,9 +2490,9 @@ declare const apis: {
       readonly topicId?: Uuid | undefined;
     }[], false>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, true>;
-    topics: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    topics: Field$1<{
       topicId: Uuid;
       partitions: {
         partitionIndex: number;
@@ -2100,10 +2519,10 @@ declare const apis: {
     readonly controller: "active-controller";
   }>;
   readonly FetchSnapshot: Api<"FetchSnapshot", BodiesOf<{
-    clusterId: Field<string | null, string | null, true>;
-    replicaId: Field<NodeId, NodeId, true>;
-    maxBytes: Field<number, number, true>;
-    topics: Field<{
+    clusterId: Field$1<string | null, string | null, true>;
+    replicaId: Field$1<NodeId, NodeId, true>;
+    maxBytes: Field$1<number, number, true>;
+    topics: Field$1<{
       name: string;
       partitions: {
         partition: number;
@@ -2129,9 +2548,9 @@ declare const apis: {
       }[];
     }[], false>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, true>;
-    topics: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    topics: Field$1<{
       name: string;
       partitions: {
         index: number;
@@ -2166,7 +2585,7 @@ declare const apis: {
         readonly unalignedRecords: Uint8Array<ArrayBufferLike>;
       }[];
     }[], false>;
-    nodeEndpoints: Field<{
+    nodeEndpoints: Field$1<{
       nodeId: NodeId;
       host: string;
       port: number;
@@ -2179,17 +2598,17 @@ declare const apis: {
     readonly controller: "quorum";
   }>;
   readonly DescribeCluster: Api<"DescribeCluster", BodiesOf<{
-    includeClusterAuthorizedOperations: Field<boolean, boolean, true>;
-    endpointType: Field<number, number, true>;
-    includeFencedBrokers: Field<boolean, boolean, true>;
+    includeClusterAuthorizedOperations: Field$1<boolean, boolean, true>;
+    endpointType: Field$1<number, number, true>;
+    includeFencedBrokers: Field$1<boolean, boolean, true>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, true>;
-    errorMessage: Field<string | null, string | null, true>;
-    endpointType: Field<number, number, true>;
-    clusterId: Field<string, string, false>;
-    controllerId: Field<NodeId, NodeId, true>;
-    brokers: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    errorMessage: Field$1<string | null, string | null, true>;
+    endpointType: Field$1<number, number, true>;
+    clusterId: Field$1<string, string, false>;
+    controllerId: Field$1<NodeId, NodeId, true>;
+    brokers: Field$1<{
       brokerId: NodeId;
       host: string;
       port: number;
@@ -2204,16 +2623,58 @@ declare const apis: {
       readonly port: number;
       readonly rack?: string | null | undefined;
     }[], false>;
-    clusterAuthorizedOperations: Field<number, number, true>;
+    clusterAuthorizedOperations: Field$1<number, number, true>;
   }>, {
     readonly broker: "any-shard";
     readonly controller: "any-controller";
   }>;
+  readonly DescribeProducers: Api<"DescribeProducers", BodiesOf<{
+    topics: Field$1<{
+      name: string;
+      partitionIndexes: number[];
+    }[], readonly {
+      readonly name: string;
+      readonly partitionIndexes: readonly number[];
+    }[], false>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    topics: Field$1<{
+      name: string;
+      partitions: {
+        partitionIndex: number;
+        errorCode: number;
+        errorMessage: string | null;
+        activeProducers: {
+          producerId: ProducerId;
+          producerEpoch: number;
+          lastSequence: number;
+          lastTimestamp: TimestampMs;
+          coordinatorEpoch: number;
+          currentTxnStartOffset: Offset;
+        }[];
+      }[];
+    }[], readonly {
+      readonly name: string;
+      readonly partitions: readonly {
+        readonly activeProducers: readonly {
+          readonly coordinatorEpoch: number;
+          readonly currentTxnStartOffset?: Offset | undefined;
+          readonly lastSequence?: number | undefined;
+          readonly lastTimestamp?: TimestampMs | undefined;
+          readonly producerEpoch: number;
+          readonly producerId: number;
+        }[];
+        readonly errorCode: number;
+        readonly errorMessage?: string | null | undefined;
+        readonly partitionIndex: number;
+      }[];
+    }[], false>;
+  }>, {}>;
   readonly BrokerRegistration: Api<"BrokerRegistration", BodiesOf<{
-    brokerId: Field<NodeId, NodeId, false>;
-    clusterId: Field<string, string, false>;
-    incarnationId: Field<Uuid, Uuid, false>;
-    listeners: Field<{
+    brokerId: Field$1<NodeId, NodeId, false>;
+    clusterId: Field$1<string, string, false>;
+    incarnationId: Field$1<Uuid, Uuid, false>;
+    listeners: Field$1<{
       name: string;
       host: string;
       port: number;
@@ -2224,7 +2685,7 @@ declare const apis: {
       readonly port: number;
       readonly securityProtocol: number;
     }[], false>;
-    features: Field<{
+    features: Field$1<{
       name: string;
       minSupportedVersion: number;
       maxSupportedVersion: number;
@@ -2233,62 +2694,111 @@ declare const apis: {
       readonly minSupportedVersion: number;
       readonly name: string;
     }[], false>;
-    rack: Field<string | null, string | null, false>;
-    isMigratingZkBroker: Field<boolean, boolean, true>;
-    logDirs: Field<Uuid[], readonly Uuid[], true>;
-    previousBrokerEpoch: Field<number, number, true>;
-    acknowledgesUnflushed: Field<boolean, boolean, true>;
+    rack: Field$1<string | null, string | null, false>;
+    isMigratingZkBroker: Field$1<boolean, boolean, true>;
+    logDirs: Field$1<Uuid[], readonly Uuid[], true>;
+    previousBrokerEpoch: Field$1<number, number, true>;
+    acknowledgesUnflushed: Field$1<boolean, boolean, true>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, true>;
-    brokerEpoch: Field<number, number, true>;
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    brokerEpoch: Field$1<number, number, true>;
   }>, {
     readonly controller: "active-controller";
   }>;
   readonly BrokerHeartbeat: Api<"BrokerHeartbeat", BodiesOf<{
-    brokerId: Field<NodeId, NodeId, false>;
-    brokerEpoch: Field<number, number, true>;
-    currentMetadataOffset: Field<Offset, Offset, false>;
-    wantFence: Field<boolean, boolean, false>;
-    wantShutDown: Field<boolean, boolean, false>;
-    offlineLogDirs: Field<Uuid[], readonly Uuid[], true>;
-    isDiskFull: Field<boolean, boolean, true>;
+    brokerId: Field$1<NodeId, NodeId, false>;
+    brokerEpoch: Field$1<number, number, true>;
+    currentMetadataOffset: Field$1<Offset, Offset, false>;
+    wantFence: Field$1<boolean, boolean, false>;
+    wantShutDown: Field$1<boolean, boolean, false>;
+    offlineLogDirs: Field$1<Uuid[], readonly Uuid[], true>;
+    isDiskFull: Field$1<boolean, boolean, true>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, true>;
-    isCaughtUp: Field<boolean, boolean, true>;
-    isFenced: Field<boolean, boolean, true>;
-    shouldShutDown: Field<boolean, boolean, true>;
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    isCaughtUp: Field$1<boolean, boolean, true>;
+    isFenced: Field$1<boolean, boolean, true>;
+    shouldShutDown: Field$1<boolean, boolean, true>;
   }>, {
     readonly controller: "active-controller";
   }>;
   readonly UnregisterBroker: Api<"UnregisterBroker", BodiesOf<{
-    brokerId: Field<NodeId, NodeId, false>;
+    brokerId: Field$1<NodeId, NodeId, false>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, true>;
-    errorMessage: Field<string | null, string | null, true>;
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    errorMessage: Field$1<string | null, string | null, true>;
   }>, {
     readonly broker: "active-controller";
     readonly controller: "active-controller";
   }>;
-  readonly AllocateProducerIds: Api<"AllocateProducerIds", BodiesOf<{
-    brokerId: Field<NodeId, NodeId, false>;
-    brokerEpoch: Field<number, number, true>;
+  readonly DescribeTransactions: Api<"DescribeTransactions", BodiesOf<{
+    transactionalIds: Field$1<string[], readonly string[], false>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, true>;
-    producerIdStart: Field<number, number, true>;
-    producerIdLen: Field<number, number, true>;
+    throttleTimeMs: Field$1<number, number, true>;
+    transactionStates: Field$1<{
+      errorCode: number;
+      transactionalId: string;
+      transactionState: string;
+      transactionTimeoutMs: number;
+      transactionStartTimeMs: number;
+      producerId: ProducerId;
+      producerEpoch: ProducerEpoch;
+      topics: {
+        topic: string;
+        partitions: number[];
+      }[];
+    }[], readonly {
+      readonly errorCode: number;
+      readonly producerEpoch?: number | undefined;
+      readonly producerId?: number | undefined;
+      readonly topics?: readonly {
+        readonly partitions: readonly number[];
+        readonly topic: string;
+      }[] | undefined;
+      readonly transactionStartTimeMs?: number | undefined;
+      readonly transactionState?: string | undefined;
+      readonly transactionTimeoutMs?: number | undefined;
+      readonly transactionalId: string;
+    }[], false>;
+  }>, {}>;
+  readonly ListTransactions: Api<"ListTransactions", BodiesOf<{
+    stateFilters: Field$1<string[], readonly string[], true>;
+    producerIdFilters: Field$1<ProducerId[], readonly number[], true>;
+    durationFilter: Field$1<number, number, true>;
+    transactionalIdPattern: Field$1<string | null, string | null, true>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, false>;
+    unknownStateFilters: Field$1<string[], readonly string[], true>;
+    transactionStates: Field$1<{
+      transactionalId: string;
+      producerId: ProducerId;
+      transactionState: string;
+    }[], readonly {
+      readonly producerId: number;
+      readonly transactionState: string;
+      readonly transactionalId: string;
+    }[], false>;
+  }>, {}>;
+  readonly AllocateProducerIds: Api<"AllocateProducerIds", BodiesOf<{
+    brokerId: Field$1<NodeId, NodeId, false>;
+    brokerEpoch: Field$1<number, number, true>;
+  }, {
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    producerIdStart: Field$1<number, number, true>;
+    producerIdLen: Field$1<number, number, true>;
   }>, {
     readonly controller: "active-controller";
   }>;
   readonly ListConfigResources: Api<"ListConfigResources", BodiesOf<{
-    resourceTypes: Field<number[], readonly number[], true>;
+    resourceTypes: Field$1<number[], readonly number[], true>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, true>;
-    configResources: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    configResources: Field$1<{
       resourceName: string;
       resourceType: number;
     }[], readonly {
@@ -2299,13 +2809,13 @@ declare const apis: {
     readonly broker: "any-shard";
   }>;
   readonly DescribeTopicPartitions: Api<"DescribeTopicPartitions", BodiesOf<{
-    topics: Field<{
+    topics: Field$1<{
       name: string;
     }[], readonly {
       readonly name: string;
     }[], false>;
-    responsePartitionLimit: Field<number, number, true>;
-    cursor: Field<{
+    responsePartitionLimit: Field$1<number, number, true>;
+    cursor: Field$1<{
       topicName: string;
       partitionIndex: number;
     } | null, {
@@ -2313,8 +2823,8 @@ declare const apis: {
       readonly topicName: string;
     } | null, true>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    topics: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    topics: Field$1<{
       errorCode: number;
       name: string | null;
       topicId: Uuid;
@@ -2349,7 +2859,7 @@ declare const apis: {
       readonly topicAuthorizedOperations?: number | undefined;
       readonly topicId?: Uuid | undefined;
     }[], false>;
-    nextCursor: Field<{
+    nextCursor: Field$1<{
       topicName: string;
       partitionIndex: number;
     } | null, {
@@ -2360,11 +2870,11 @@ declare const apis: {
     readonly broker: "any-shard";
   }>;
   readonly AddRaftVoter: Api<"AddRaftVoter", BodiesOf<{
-    clusterId: Field<string | null, string | null, true>;
-    timeoutMs: Field<number, number, false>;
-    voterId: Field<NodeId, NodeId, false>;
-    voterDirectoryId: Field<Uuid, Uuid, false>;
-    listeners: Field<{
+    clusterId: Field$1<string | null, string | null, true>;
+    timeoutMs: Field$1<number, number, false>;
+    voterId: Field$1<NodeId, NodeId, false>;
+    voterDirectoryId: Field$1<Uuid, Uuid, false>;
+    listeners: Field$1<{
       name: string;
       host: string;
       port: number;
@@ -2373,34 +2883,34 @@ declare const apis: {
       readonly name: string;
       readonly port: number;
     }[], false>;
-    ackWhenCommitted: Field<boolean, boolean, true>;
+    ackWhenCommitted: Field$1<boolean, boolean, true>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, true>;
-    errorMessage: Field<string | null, string | null, true>;
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    errorMessage: Field$1<string | null, string | null, true>;
   }>, {
     readonly broker: "active-controller";
     readonly controller: "quorum";
   }>;
   readonly RemoveRaftVoter: Api<"RemoveRaftVoter", BodiesOf<{
-    clusterId: Field<string | null, string | null, true>;
-    voterId: Field<NodeId, NodeId, false>;
-    voterDirectoryId: Field<Uuid, Uuid, false>;
-    onlyIfSilent: Field<boolean, boolean, true>;
+    clusterId: Field$1<string | null, string | null, true>;
+    voterId: Field$1<NodeId, NodeId, false>;
+    voterDirectoryId: Field$1<Uuid, Uuid, false>;
+    onlyIfSilent: Field$1<boolean, boolean, true>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, true>;
-    errorMessage: Field<string | null, string | null, true>;
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    errorMessage: Field$1<string | null, string | null, true>;
   }>, {
     readonly broker: "active-controller";
     readonly controller: "quorum";
   }>;
   readonly UpdateRaftVoter: Api<"UpdateRaftVoter", BodiesOf<{
-    clusterId: Field<string | null, string | null, true>;
-    currentLeaderEpoch: Field<LeaderEpoch, LeaderEpoch, false>;
-    voterId: Field<NodeId, NodeId, false>;
-    voterDirectoryId: Field<Uuid, Uuid, false>;
-    listeners: Field<{
+    clusterId: Field$1<string | null, string | null, true>;
+    currentLeaderEpoch: Field$1<LeaderEpoch, LeaderEpoch, false>;
+    voterId: Field$1<NodeId, NodeId, false>;
+    voterDirectoryId: Field$1<Uuid, Uuid, false>;
+    listeners: Field$1<{
       name: string;
       host: string;
       port: number;
@@ -2409,7 +2919,7 @@ declare const apis: {
       readonly name: string;
       readonly port: number;
     }[], false>;
-    kRaftVersionFeature: Field<{
+    kRaftVersionFeature: Field$1<{
       minSupportedVersion: number;
       maxSupportedVersion: number;
     }, {
@@ -2417,9 +2927,9 @@ declare const apis: {
       readonly minSupportedVersion: number;
     }, false>;
   }, {
-    throttleTimeMs: Field<number, number, true>;
-    errorCode: Field<number, number, true>;
-    currentLeader: Field<{
+    throttleTimeMs: Field$1<number, number, true>;
+    errorCode: Field$1<number, number, true>;
+    currentLeader: Field$1<{
       leaderId: NodeId;
       leaderEpoch: LeaderEpoch;
       host: string;
@@ -2628,7 +3138,65 @@ declare const metadataRecordSchemas: readonly [RecordSchema<"RegisterBrokerRecor
   readonly fenced?: number | undefined;
   readonly inControlledShutdown?: number | undefined;
   readonly logDirs?: readonly Uuid[] | undefined;
-}, {}>, RecordSchema<"NoOpRecord", {}, {}, {}>];
+}, {}>, RecordSchema<"NoOpRecord", {}, {}, {}>, RecordSchema<"AccessControlEntryRecord", {
+  id: Uuid;
+  resourceType: number;
+  resourceName: string;
+  patternType: number;
+  principal: string;
+  host: string;
+  operation: number;
+  permissionType: number;
+}, {
+  readonly host: string;
+  readonly id: Uuid;
+  readonly operation: number;
+  readonly patternType: number;
+  readonly permissionType: number;
+  readonly principal: string;
+  readonly resourceName: string;
+  readonly resourceType: number;
+}, {}>, RecordSchema<"RemoveAccessControlEntryRecord", {
+  id: Uuid;
+}, {
+  readonly id: Uuid;
+}, {}>, RecordSchema<"UserScramCredentialRecord", {
+  name: string;
+  mechanism: number;
+  salt: Buffer<ArrayBufferLike>;
+  storedKey: Buffer<ArrayBufferLike>;
+  serverKey: Buffer<ArrayBufferLike>;
+  iterations: number;
+}, {
+  readonly iterations: number;
+  readonly mechanism: number;
+  readonly name: string;
+  readonly salt: Uint8Array<ArrayBufferLike>;
+  readonly serverKey: Uint8Array<ArrayBufferLike>;
+  readonly storedKey: Uint8Array<ArrayBufferLike>;
+}, {}>, RecordSchema<"RemoveUserScramCredentialRecord", {
+  name: string;
+  mechanism: number;
+}, {
+  readonly mechanism: number;
+  readonly name: string;
+}, {}>, RecordSchema<"ClientQuotaRecord", {
+  entity: {
+    entityType: string;
+    entityName: string | null;
+  }[];
+  key: string;
+  value: number;
+  remove: boolean;
+}, {
+  readonly entity: readonly {
+    readonly entityName: string | null;
+    readonly entityType: string;
+  }[];
+  readonly key: string;
+  readonly remove: boolean;
+  readonly value: number;
+}, {}>];
 type Schema = (typeof metadataRecordSchemas)[number];
 /** A record of the metadata log, every field present. */
 type MetadataRecord = TaggedRecord<Schema>;
@@ -2636,6 +3204,45 @@ type MetadataRecordType = Schema['name'];
 type MetadataRecordOf<Type extends MetadataRecordType> = Extract<MetadataRecord, {
   readonly type: Type;
 }>;
+/** In each of these lists, a word's index is its number in the protocol. */
+declare const RESOURCE_TYPES: readonly ['unknown', 'any', 'topic', 'group', 'cluster', 'transactional-id', 'delegation-token', 'user'];
+declare const PERMISSIONS: readonly ['unknown', 'any', 'deny', 'allow'];
+declare const OPERATIONS: readonly ['unknown', 'any', 'all', 'read', 'write', 'create', 'delete', 'alter', 'describe', 'cluster-action', 'describe-configs', 'alter-configs', 'idempotent-write', 'create-tokens', 'describe-tokens', 'two-phase-commit'];
+type Words<List extends readonly string[]> = Exclude<List[number], 'unknown' | 'any'>;
+type AclResourceType = Words<typeof RESOURCE_TYPES>;
+type AclOperation = Words<typeof OPERATIONS>;
+type AclPermission = Words<typeof PERMISSIONS>;
+type AclPatternType = 'literal' | 'prefixed';
+/** One rule. A word that this client does not know, from a newer broker, appears as `unknown`. */
+interface Acl {
+  /** Such as `User:billing`; `User:*` is everyone. */
+  readonly principal: string;
+  /** If both match a request, `deny` wins. */
+  readonly permission: AclPermission;
+  readonly operation: AclOperation;
+  readonly resourceType: AclResourceType;
+  /** The literal name `*` stands for all resources of the type. */
+  readonly resourceName: string;
+  /** `prefixed`: the rule covers every name that starts with `resourceName`. */
+  readonly patternType: AclPatternType;
+  /** The client's IP address, or `*` for any. */
+  readonly host: string;
+}
+interface NewAcl extends Pick<Acl, 'principal' | 'operation' | 'resourceType'> {
+  /** Required, except for the resource type `cluster`. */
+  readonly resourceName?: string | undefined;
+  /** Default `allow`. */
+  readonly permission?: AclPermission | undefined;
+  /** Default `literal`. */
+  readonly patternType?: AclPatternType | undefined;
+  /** Default `*`. */
+  readonly host?: string | undefined;
+}
+/** Selects the ACLs that have exactly these values. A field that is left out matches any value. */
+type AclFilter = { readonly [Field in Exclude<keyof Acl, 'patternType'>]?: Acl[Field] | undefined; } & {
+  /** `match` selects all ACLs that apply to the resource `resourceName`: by its name, by a prefix or by `*`. */
+  readonly patternType?: AclPatternType | 'match' | undefined;
+};
 /** `native`: Millrace's own frames. `kafka`: Kafka's protocol, for any broker that speaks it. */
 type Wire = 'native' | 'kafka';
 interface SendOptions {
@@ -3316,6 +3923,31 @@ interface NewVoter extends VoterKey {
     readonly name?: string | undefined;
   })[];
 }
+/**
+ * The clients that a quota applies to. A name of null is the default: it gives each user or client id that has no quota
+ * of its own a separate budget.
+ */
+interface QuotaEntity {
+  /** The name without `User:`. */
+  readonly user?: string | null | undefined;
+  readonly clientId?: string | null | undefined;
+  /** For `connection_creation_rate`, which only Apache Kafka has. */
+  readonly ip?: string | null | undefined;
+}
+/**
+ * Each quota applies to each broker separately. The byte rates are per second. `request_percentage` is the share of one
+ * thread's time. Only Apache Kafka has the last two.
+ */
+type QuotaKey = 'producer_byte_rate' | 'consumer_byte_rate' | 'request_percentage' | 'controller_mutation_rate' | 'connection_creation_rate';
+interface ClientQuotas {
+  readonly entity: QuotaEntity;
+  readonly quotas: { readonly [Key in QuotaKey]?: number; };
+}
+interface QuotaAlteration {
+  readonly entity: QuotaEntity;
+  /** Null removes a quota. A quota that is left out stays as it is. */
+  readonly quotas: { readonly [Key in QuotaKey]?: number | null | undefined; };
+}
 interface PartitionReassignment extends TopicPartition {
   /** The target brokers, the preferred leader first. Null cancels the reassignment in progress. */
   readonly replicas: readonly number[] | null;
@@ -3361,6 +3993,35 @@ interface NewPartitions {
   readonly totalPartitions: number;
   /** Brokers of each new partition; chosen by the cluster when left out. */
   readonly assignments?: readonly (readonly number[])[] | undefined;
+}
+declare const MECHANISMS: {
+  readonly 'scram-sha-256': {
+    readonly id: 1;
+    readonly hash: 'sha256';
+    readonly keyBytes: 32;
+  };
+  readonly 'scram-sha-512': {
+    readonly id: 2;
+    readonly hash: 'sha512';
+    readonly keyBytes: 64;
+  };
+};
+type ScramMechanism = keyof typeof MECHANISMS;
+interface ScramPassword {
+  readonly name: string;
+  readonly password: string;
+  /** Default: both. With a mechanism that is left out, the user's earlier password stays valid. */
+  readonly mechanisms?: readonly ScramMechanism[] | undefined;
+  /** Rounds of hashing, from 4096 to 16384. Default 8192. */
+  readonly iterations?: number | undefined;
+}
+interface ScramUser {
+  readonly name: string;
+  /** One for each mechanism that the user can log in with. */
+  readonly credentials: readonly {
+    readonly mechanism: ScramMechanism;
+    readonly iterations: number;
+  }[];
 }
 interface ValidateOptions extends CallOptions {
   /** Checks the request without carrying it out. */
@@ -3512,6 +4173,56 @@ export declare class Admin {
    * @throws BrokerError VOTER_NOT_FOUND if no voter has this id and directory id
    */
   removeVoter(voter: VoterKey, options?: CallOptions): Promise<void>;
+  /**
+   * Adds ACLs. One that exists already causes no error.
+   *
+   * @example
+   * ```ts
+   * await admin.createAcls([
+   *   { principal: 'User:billing', operation: 'read', resourceType: 'topic', resourceName: 'flights' },
+   * ])
+   * ```
+   * @throws BrokerError SECURITY_DISABLED if the cluster has no authorizer, INVALID_REQUEST
+   */
+  createAcls(acls: readonly NewAcl[], options?: CallOptions): Promise<void>;
+  /** The ACLs that match the filter, sorted by principal and resource. @throws BrokerError SECURITY_DISABLED */
+  describeAcls(filter?: AclFilter, options?: CallOptions): Promise<Acl[]>;
+  /**
+   * Deletes the ACLs that match any of the filters. An `Acl` is the filter for itself, and `{}` matches all.
+   * @returns the deleted ACLs; after a retry, without those that an earlier try deleted
+   */
+  deleteAcls(filters: readonly AclFilter[], options?: CallOptions): Promise<Acl[]>;
+  /**
+   * Creates users who log in with SCRAM, or changes their passwords (KIP-554). The client hashes each password on
+   * another thread, and sends only the hash.
+   */
+  setScramUsers(users: readonly ScramPassword[], options?: CallOptions): Promise<void>;
+  /** Users in the order of `names`, or all users sorted by name. @throws BrokerError RESOURCE_NOT_FOUND */
+  describeScramUsers(names?: readonly string[] | null, options?: CallOptions): Promise<ScramUser[]>;
+  /**
+   * Deletes the users' passwords, by default for both mechanisms. Their ACLs and quotas stay.
+   * @throws BrokerError RESOURCE_NOT_FOUND
+   */
+  deleteScramUsers(names: readonly string[], options?: CallOptions & {
+    readonly mechanisms?: readonly ScramMechanism[] | undefined;
+  }): Promise<void>;
+  /**
+   * Sets and removes quotas (KIP-546).
+   *
+   * @example
+   * ```ts
+   * await admin.alterClientQuotas([{ entity: { user: 'billing' }, quotas: { producer_byte_rate: 1_000_000 } }])
+   * ```
+   * @throws BrokerError INVALID_REQUEST
+   */
+  alterClientQuotas(alterations: readonly QuotaAlteration[], options?: ValidateOptions): Promise<void>;
+  /**
+   * The quotas of the entities that have all parts of `filter`. With `strict`, entities that have further parts are left
+   * out. Defaults are listed as entities of their own.
+   */
+  describeClientQuotas(filter?: QuotaEntity, options?: CallOptions & {
+    readonly strict?: boolean | undefined;
+  }): Promise<ClientQuotas[]>;
   /** Closes the connections; calls in progress reject. */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
@@ -6062,6 +6773,17 @@ interface BrokerImage {
   readonly isDiskFull: boolean;
 }
 type BrokersImage = ReadonlyMap<NodeId, BrokerImage>;
+type AclImage = MetadataRecordOf<'AccessControlEntryRecord'>;
+type ScramCredentialImage = MetadataRecordOf<'UserScramCredentialRecord'>;
+type ClientQuotaImage = MetadataRecordOf<'ClientQuotaRecord'>;
+interface SecurityImage {
+  /** By id. */
+  readonly acls: PersistentMap<AclImage>;
+  /** By `credentialKey`. */
+  readonly credentials: PersistentMap<ScramCredentialImage>;
+  /** By `quotaKey`. */
+  readonly quotas: PersistentMap<ClientQuotaImage>;
+}
 interface PartitionImage {
   /** In order of preference for the leadership. */
   readonly replicas: readonly NodeId[];
@@ -6157,6 +6879,7 @@ interface MetadataImageParts {
   readonly brokers: BrokersImage;
   readonly topics: TopicsImage;
   readonly configs: ConfigsImage;
+  readonly security: SecurityImage;
   readonly nextProducerId: number;
 }
 declare class MetadataImage implements MetadataImageParts {
@@ -6169,6 +6892,7 @@ declare class MetadataImage implements MetadataImageParts {
   readonly brokers: BrokersImage;
   readonly topics: TopicsImage;
   readonly configs: ConfigsImage;
+  readonly security: SecurityImage;
   /** The first producer id that has not been given to a broker. */
   readonly nextProducerId: number;
   constructor(parts: MetadataImageParts);
@@ -6200,6 +6924,48 @@ declare class ConfigsDelta {
   /** Removing a topic also removes its configuration. */
   replayTopicRemoved(name: string): void;
   apply(): ConfigsImage;
+}
+type SecurityRecord = AclImage | ScramCredentialImage | ClientQuotaImage | MetadataRecordOf<'RemoveAccessControlEntryRecord' | 'RemoveUserScramCredentialRecord'>;
+declare class SecurityDelta {
+  #private;
+  /** Changed entries by their keys in the image; null for a removed one. */
+  readonly acls: Map<string, ({
+    readonly type: "AccessControlEntryRecord";
+  } & Readonly<{
+    id: Uuid;
+    resourceType: number;
+    resourceName: string;
+    patternType: number;
+    principal: string;
+    host: string;
+    operation: number;
+    permissionType: number;
+  }>) | null>;
+  readonly credentials: Map<string, ({
+    readonly type: "UserScramCredentialRecord";
+  } & Readonly<{
+    name: string;
+    mechanism: number;
+    salt: Buffer<ArrayBufferLike>;
+    storedKey: Buffer<ArrayBufferLike>;
+    serverKey: Buffer<ArrayBufferLike>;
+    iterations: number;
+  }>) | null>;
+  readonly quotas: Map<string, ({
+    readonly type: "ClientQuotaRecord";
+  } & Readonly<{
+    entity: {
+      entityType: string;
+      entityName: string | null;
+    }[];
+    key: string;
+    value: number;
+    remove: boolean;
+  }>) | null>;
+  constructor(base: SecurityImage);
+  get isEmpty(): boolean;
+  replay(record: SecurityRecord): void;
+  apply(): SecurityImage;
 }
 /** The changes to one topic that exists after the delta. */
 interface TopicDelta {
@@ -6233,6 +6999,7 @@ declare class MetadataDelta {
   readonly topics: TopicsDelta;
   readonly configs: ConfigsDelta;
   readonly brokers: BrokersDelta;
+  readonly security: SecurityDelta;
   constructor(base: MetadataImage);
   get isEmpty(): boolean;
   /** The changed feature levels; 0 means that the feature is gone. */
@@ -6257,6 +7024,8 @@ interface Requester {
   readonly principal: string;
   /** The client library's name, from its ApiVersions request (KIP-511). Empty or missing: it gave none. */
   readonly clientSoftwareName?: string;
+  /** Set if only `security.transition` let the connection in. It has all rights. */
+  readonly isTransitional?: true;
 }
 interface RequestContext {
   readonly requester: Requester;
@@ -6284,6 +7053,8 @@ interface Connection {
   readonly clientSoftwareName?: string;
   /** Whether the peer may send frames of full length. */
   authenticated: boolean;
+  /** The principal of the connection's next requests. */
+  principal: string;
   /** Runs `callback` when the connection is closed, by either side. */
   whenClosed(callback: () => void): void;
   /** Drops the connection, as Kafka does after an error of a request that gets no response (acks 0). */
@@ -6517,4 +7288,4 @@ export declare function startServer(options: ServerOptions): Promise<RunningServ
  * ```
  */
 export declare function startEmbeddedServer(options?: ServerOptions): Promise<RunningServer>;
-export type { Acks, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, IsolationLevel, LetterCount, LetterPlace, LetterSelection, ListLettersOptions, Logger, MessageHeader, MessageOf, MissingTopic, NewPartitions, NewTopic, NewVoter, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PlannedError, Position, ProducerOptions, ProducerRecord, QuorumDescription, QuorumEndpoint, QuorumReplica, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StoredRange, SubscribeOptions, TableChange, TableOptions, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Unfinished, ValidateOptions, VoterKey };
+export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, IsolationLevel, LetterCount, LetterPlace, LetterSelection, ListLettersOptions, Logger, MessageHeader, MessageOf, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PlannedError, Position, ProducerOptions, ProducerRecord, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StoredRange, SubscribeOptions, TableChange, TableOptions, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Unfinished, ValidateOptions, VoterKey };

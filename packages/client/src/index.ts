@@ -1,3 +1,13 @@
+export { aclText, CLUSTER_RESOURCE_NAME, completeAcl, decodeAcl, encodeAcl } from './admin/acl.ts'
+export type {
+  Acl,
+  AclFilter,
+  AclOperation,
+  AclPatternType,
+  AclPermission,
+  AclResourceType,
+  NewAcl,
+} from './admin/acl.ts'
 export { Admin } from './admin/admin.ts'
 export type { CreateTopicsOptions, DescribeConfigsOptions, ValidateOptions } from './admin/admin.ts'
 export type {
@@ -32,8 +42,12 @@ export type {
   QuorumReplica,
   VoterKey,
 } from './admin/quorum-operations.ts'
+export { quotaEntityText } from './admin/quota-operations.ts'
+export type { ClientQuotas, QuotaAlteration, QuotaEntity, QuotaKey } from './admin/quota-operations.ts'
 export type { OngoingReassignment, PartitionReassignment } from './admin/reassignment-operations.ts'
 export type { CreatedTopic, NewPartitions, NewTopic, TopicListing } from './admin/topic-operations.ts'
+export { SCRAM_MECHANISMS } from './admin/user-operations.ts'
+export type { ScramMechanism, ScramPassword, ScramUser } from './admin/user-operations.ts'
 export { formatEndpoint } from '@millrace/base'
 export { parseBootstrap } from './bootstrap.ts'
 export { brokerTimeoutMs, CLIENT_OPTION_NAMES, requireBetween, withDefaults } from './client-options.ts'

@@ -1,4 +1,4 @@
-/** The admin client: topics, configs, offsets and the cluster itself. Each method is one operation with its retries. */
+/** The admin client: topics, configs, offsets, security and the cluster itself. Each method is one operation with its retries. */
 import { CLIENT_OPTION_NAMES } from '../client-options.ts'
 import type { ClientOptions } from '../client-options.ts'
 import { Cluster } from '../cluster/cluster.ts'
@@ -7,6 +7,8 @@ import type { FoundOffset, IsolationLevel, OffsetQuery } from '../cluster/list-o
 import type { TopicPartition } from '../cluster/topic-partition.ts'
 import { warnOfUnknownOptions } from '../observe/warnings.ts'
 import type { CallOptions } from '../retry/call-scope.ts'
+import { createAcls, deleteAcls, describeAcls } from './acl-operations.ts'
+import type { Acl, AclFilter, NewAcl } from './acl.ts'
 import { describeCluster, unregisterBroker } from './cluster-operations.ts'
 import type { BrokerDescription, ClusterDescription, DescribeClusterOptions } from './cluster-operations.ts'
 import { alterConfigs, describeConfigs } from './config-operations.ts'
@@ -31,10 +33,14 @@ import {
 import type { CommittedOffset, GroupDescription, GroupListing } from './group-operations.ts'
 import { addVoter, describeQuorum, removeVoter } from './quorum-operations.ts'
 import type { NewVoter, QuorumDescription, VoterKey } from './quorum-operations.ts'
+import { alterClientQuotas, describeClientQuotas } from './quota-operations.ts'
+import type { ClientQuotas, QuotaAlteration, QuotaEntity } from './quota-operations.ts'
 import { listPartitionReassignments, alterPartitionReassignments } from './reassignment-operations.ts'
 import type { OngoingReassignment, PartitionReassignment } from './reassignment-operations.ts'
 import { createPartitions, createTopics, deleteTopics, listTopics } from './topic-operations.ts'
 import type { CreatedTopic, NewPartitions, NewTopic, TopicListing } from './topic-operations.ts'
+import { deleteScramUsers, describeScramUsers, setScramUsers } from './user-operations.ts'
+import type { ScramMechanism, ScramPassword, ScramUser } from './user-operations.ts'
 
 export interface ValidateOptions extends CallOptions {
   /** Checks the request without carrying it out. */
@@ -308,6 +314,86 @@ export class Admin {
    */
   removeVoter(voter: VoterKey, options: CallOptions = {}): Promise<void> {
     return removeVoter(this.#cluster, voter, this.#cluster.scope(options))
+  }
+
+  /**
+   * Adds ACLs. One that exists already causes no error.
+   *
+   * @example
+   * ```ts
+   * await admin.createAcls([
+   *   { principal: 'User:billing', operation: 'read', resourceType: 'topic', resourceName: 'flights' },
+   * ])
+   * ```
+   * @throws BrokerError SECURITY_DISABLED if the cluster has no authorizer, INVALID_REQUEST
+   */
+  createAcls(acls: readonly NewAcl[], options: CallOptions = {}): Promise<void> {
+    return createAcls(this.#cluster, acls, this.#cluster.scope(options))
+  }
+
+  /** The ACLs that match the filter, sorted by principal and resource. @throws BrokerError SECURITY_DISABLED */
+  describeAcls(filter: AclFilter = {}, options: CallOptions = {}): Promise<Acl[]> {
+    return describeAcls(this.#cluster, filter, this.#cluster.scope(options))
+  }
+
+  /**
+   * Deletes the ACLs that match any of the filters. An `Acl` is the filter for itself, and `{}` matches all.
+   * @returns the deleted ACLs; after a retry, without those that an earlier try deleted
+   */
+  deleteAcls(filters: readonly AclFilter[], options: CallOptions = {}): Promise<Acl[]> {
+    return deleteAcls(this.#cluster, filters, this.#cluster.scope(options))
+  }
+
+  /**
+   * Creates users who log in with SCRAM, or changes their passwords (KIP-554). The client hashes each password on
+   * another thread, and sends only the hash.
+   */
+  setScramUsers(users: readonly ScramPassword[], options: CallOptions = {}): Promise<void> {
+    return setScramUsers(this.#cluster, users, this.#cluster.scope(options))
+  }
+
+  /** Users in the order of `names`, or all users sorted by name. @throws BrokerError RESOURCE_NOT_FOUND */
+  describeScramUsers(
+    names: readonly string[] | null = null,
+    options: CallOptions = {},
+  ): Promise<ScramUser[]> {
+    return describeScramUsers(this.#cluster, names, this.#cluster.scope(options))
+  }
+
+  /**
+   * Deletes the users' passwords, by default for both mechanisms. Their ACLs and quotas stay.
+   * @throws BrokerError RESOURCE_NOT_FOUND
+   */
+  deleteScramUsers(
+    names: readonly string[],
+    options: CallOptions & { readonly mechanisms?: readonly ScramMechanism[] | undefined } = {},
+  ): Promise<void> {
+    return deleteScramUsers(this.#cluster, names, options.mechanisms, this.#cluster.scope(options))
+  }
+
+  /**
+   * Sets and removes quotas (KIP-546).
+   *
+   * @example
+   * ```ts
+   * await admin.alterClientQuotas([{ entity: { user: 'billing' }, quotas: { producer_byte_rate: 1_000_000 } }])
+   * ```
+   * @throws BrokerError INVALID_REQUEST
+   */
+  alterClientQuotas(alterations: readonly QuotaAlteration[], options: ValidateOptions = {}): Promise<void> {
+    const { validateOnly = false } = options
+    return alterClientQuotas(this.#cluster, alterations, validateOnly, this.#cluster.scope(options))
+  }
+
+  /**
+   * The quotas of the entities that have all parts of `filter`. With `strict`, entities that have further parts are left
+   * out. Defaults are listed as entities of their own.
+   */
+  describeClientQuotas(
+    filter: QuotaEntity = {},
+    options: CallOptions & { readonly strict?: boolean | undefined } = {},
+  ): Promise<ClientQuotas[]> {
+    return describeClientQuotas(this.#cluster, filter, options.strict ?? false, this.#cluster.scope(options))
   }
 
   /** Closes the connections; calls in progress reject. */

@@ -9,6 +9,15 @@ export function requireList(method: string, list: unknown, example: Example): vo
   throw new ConfigError(`${method} takes a list such as [${asCode(example)}]`)
 }
 
+/** @throws ConfigError unless `value` is an object with no other fields than these */
+export function requireFields(what: string, value: unknown, fields: readonly string[]): void {
+  const isObject = typeof value === 'object' && value !== null
+  const unknown = isObject ? Object.keys(value).find((field) => !fields.includes(field)) : undefined
+  if (isObject && unknown === undefined) return
+  const problem = isObject ? `has no field ${JSON.stringify(unknown)}` : 'must be an object'
+  throw new ConfigError(`${what} ${problem}: its fields are ${fields.join(', ')}`)
+}
+
 function isLike(item: unknown, example: Example): boolean {
   if (typeof example === 'string') return typeof item === 'string'
   const fields = (item ?? {}) as Record<string, unknown>

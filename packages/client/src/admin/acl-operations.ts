@@ -1,0 +1,69 @@
+/** Creating, listing and deleting ACLs (KIP-140). */
+import type { Cluster } from '../cluster/cluster.ts'
+import { outcomeOf, settle } from '../cluster/settle.ts'
+import type { CallScope } from '../retry/call-scope.ts'
+import { aclText, completeAcl, decodeAcl, encodeAcl, encodeAclFilter } from './acl.ts'
+import type { Acl, AclFilter, NewAcl } from './acl.ts'
+import { requireSuccess } from './quorum-operations.ts'
+import { requireList } from './require-list.ts'
+
+export async function createAcls(cluster: Cluster, acls: readonly NewAcl[], scope: CallScope): Promise<void> {
+  const example = { principal: 'User:billing', operation: 'describe', resourceType: 'cluster' }
+  requireList('createAcls', acls, example)
+  const byText = new Map(acls.map(completeAcl).map((acl) => [aclText(acl), encodeAcl(acl)]))
+  await settle(cluster, { what: 'create ACLs', keys: [...byText.keys()] }, scope, async (pending, signal) => {
+    const creations = pending.map((text) => {
+      const { patternType, ...acl } = byText.get(text)!
+      return { ...acl, resourcePatternType: patternType }
+    })
+    const { results } = await cluster.requestController('CreateAcls', { creations }, signal)
+    return new Map(
+      results.map(({ errorCode, errorMessage }, at) => [
+        pending[at]!,
+        outcomeOf(errorCode, pending[at]!, errorMessage, () => true),
+      ]),
+    )
+  })
+}
+
+export async function describeAcls(cluster: Cluster, filter: AclFilter, scope: CallScope): Promise<Acl[]> {
+  const what = 'describe ACLs'
+  const request = encodeAclFilter(filter)
+  const { resources } = await cluster.retrying(what, scope, async (signal) => {
+    const answer = await cluster.requestController('DescribeAcls', request, signal)
+    requireSuccess(answer, what)
+    return answer
+  })
+  return sorted(resources.flatMap(({ acls, ...of }) => acls.map((acl) => decodeAcl({ ...of, ...acl }))))
+}
+
+export async function deleteAcls(
+  cluster: Cluster,
+  filters: readonly AclFilter[],
+  scope: CallScope,
+): Promise<Acl[]> {
+  requireList('deleteAcls', filters, {})
+  const byText = new Map(filters.map((filter) => [JSON.stringify(filter), encodeAclFilter(filter)]))
+  const batch = { what: 'delete ACLs', keys: [...byText.keys()] }
+  const deleted = await settle<Acl[]>(cluster, batch, scope, async (pending, signal) => {
+    const request = { filters: pending.map((text) => byText.get(text)!) }
+    const { filterResults } = await cluster.requestController('DeleteAcls', request, signal)
+    return new Map(
+      filterResults.map((result, at) => {
+        const { matchingAcls } = result
+        const { errorCode, errorMessage } = matchingAcls.find((acl) => acl.errorCode !== 0) ?? result
+        const what = `delete the ACLs that match ${pending[at]!}`
+        return [pending[at]!, outcomeOf(errorCode, what, errorMessage, () => matchingAcls.map(decodeAcl))]
+      }),
+    )
+  })
+  return sorted(deleted.flat())
+}
+
+/** Also drops duplicates: Kafka lists an ACL once for each filter that matches it. */
+function sorted(acls: readonly Acl[]): Acl[] {
+  const keyOf = (acl: Acl): string =>
+    [acl.principal, acl.resourceType, acl.resourceName, ...Object.values(acl)].join('\0')
+  const byKey = new Map(acls.map((acl) => [keyOf(acl), acl]))
+  return [...byKey.keys()].toSorted().map((key) => byKey.get(key)!)
+}

@@ -1,0 +1,168 @@
+/** ACLs as applications write them, with words where Kafka's protocol has numbers (KIP-140, KIP-290). */
+import type { RequestInputOf } from '@millrace/protocol'
+import { ConfigError } from '../errors.ts'
+import { requireFields } from './require-list.ts'
+
+/** In each of these lists, a word's index is its number in the protocol. */
+const RESOURCE_TYPES = [
+  'unknown',
+  'any',
+  'topic',
+  'group',
+  'cluster',
+  'transactional-id',
+  'delegation-token',
+  'user',
+] as const
+const PATTERN_TYPES = ['unknown', 'any', 'match', 'literal', 'prefixed'] as const
+const PERMISSIONS = ['unknown', 'any', 'deny', 'allow'] as const
+const OPERATIONS = [
+  'unknown',
+  'any',
+  'all',
+  'read',
+  'write',
+  'create',
+  'delete',
+  'alter',
+  'describe',
+  'cluster-action',
+  'describe-configs',
+  'alter-configs',
+  'idempotent-write',
+  'create-tokens',
+  'describe-tokens',
+  'two-phase-commit',
+] as const
+const ANY = 1
+
+/** The name of the one resource of type `cluster`. */
+export const CLUSTER_RESOURCE_NAME = 'kafka-cluster'
+
+type Words<List extends readonly string[]> = Exclude<List[number], 'unknown' | 'any'>
+export type AclResourceType = Words<typeof RESOURCE_TYPES>
+export type AclOperation = Words<typeof OPERATIONS>
+export type AclPermission = Words<typeof PERMISSIONS>
+export type AclPatternType = 'literal' | 'prefixed'
+
+/** One rule. A word that this client does not know, from a newer broker, appears as `unknown`. */
+export interface Acl {
+  /** Such as `User:billing`; `User:*` is everyone. */
+  readonly principal: string
+  /** If both match a request, `deny` wins. */
+  readonly permission: AclPermission
+  readonly operation: AclOperation
+  readonly resourceType: AclResourceType
+  /** The literal name `*` stands for all resources of the type. */
+  readonly resourceName: string
+  /** `prefixed`: the rule covers every name that starts with `resourceName`. */
+  readonly patternType: AclPatternType
+  /** The client's IP address, or `*` for any. */
+  readonly host: string
+}
+
+export interface NewAcl extends Pick<Acl, 'principal' | 'operation' | 'resourceType'> {
+  /** Required, except for the resource type `cluster`. */
+  readonly resourceName?: string | undefined
+  /** Default `allow`. */
+  readonly permission?: AclPermission | undefined
+  /** Default `literal`. */
+  readonly patternType?: AclPatternType | undefined
+  /** Default `*`. */
+  readonly host?: string | undefined
+}
+
+/** Selects the ACLs that have exactly these values. A field that is left out matches any value. */
+export type AclFilter = { readonly [Field in Exclude<keyof Acl, 'patternType'>]?: Acl[Field] | undefined } & {
+  /** `match` selects all ACLs that apply to the resource `resourceName`: by its name, by a prefix or by `*`. */
+  readonly patternType?: AclPatternType | 'match' | undefined
+}
+
+const FIELDS = ['principal', 'permission', 'operation', 'resourceType', 'resourceName', 'patternType', 'host']
+
+/** Fills in the defaults. @throws ConfigError */
+export function completeAcl(acl: NewAcl): Acl {
+  requireFields('an ACL', acl, FIELDS)
+  const {
+    principal,
+    operation,
+    resourceType,
+    permission = 'allow',
+    patternType = 'literal',
+    host = '*',
+  } = acl
+  const resourceName = acl.resourceName ?? (resourceType === 'cluster' ? CLUSTER_RESOURCE_NAME : null)
+  if (resourceName === null) throw new ConfigError(`an ACL for a ${resourceType} needs a resourceName`)
+  return { principal, permission, operation, resourceType, resourceName, patternType, host }
+}
+
+/** Such as `allow read on topic "flights" for User:billing`. */
+export function aclText(acl: Acl): string {
+  const { principal, permission, operation, resourceType, resourceName, patternType, host } = acl
+  const name = `${patternType === 'prefixed' ? 'with the prefix ' : ''}${JSON.stringify(resourceName)}`
+  const resource = resourceType === 'cluster' ? 'the cluster' : `${resourceType} ${name}`
+  return `${permission} ${operation} on ${resource} for ${principal}${host === '*' ? '' : ` from ${host}`}`
+}
+
+/** An ACL with the protocol's numbers. */
+export interface EncodedAcl extends Pick<Acl, 'principal' | 'host' | 'resourceName'> {
+  readonly resourceType: number
+  readonly patternType: number
+  readonly operation: number
+  readonly permissionType: number
+}
+
+/** @throws ConfigError for an unknown word */
+export function encodeAcl(acl: Acl): EncodedAcl {
+  const { principal, host, resourceName } = acl
+  return { principal, host, resourceName, ...numbersOf(acl) }
+}
+
+export function decodeAcl(acl: EncodedAcl): Acl {
+  return {
+    principal: acl.principal,
+    permission: wordOf(PERMISSIONS, acl.permissionType),
+    operation: wordOf(OPERATIONS, acl.operation),
+    resourceType: wordOf(RESOURCE_TYPES, acl.resourceType),
+    resourceName: acl.resourceName,
+    patternType: wordOf(PATTERN_TYPES, acl.patternType) as AclPatternType,
+    host: acl.host,
+  }
+}
+
+/** @throws ConfigError for an unknown word or field. If it were ignored, the filter would select too much. */
+export function encodeAclFilter(filter: AclFilter): RequestInputOf<'DescribeAcls'> {
+  requireFields('an ACL filter', filter, FIELDS)
+  const { resourceType, patternType, operation, permissionType } = numbersOf(filter)
+  return {
+    resourceTypeFilter: resourceType,
+    resourceNameFilter: filter.resourceName ?? null,
+    patternTypeFilter: patternType,
+    principalFilter: filter.principal ?? null,
+    hostFilter: filter.host ?? null,
+    operation,
+    permissionType,
+  }
+}
+
+function numbersOf(words: AclFilter): Omit<EncodedAcl, 'principal' | 'host' | 'resourceName'> {
+  return {
+    resourceType: numberOf(RESOURCE_TYPES, 'resourceType', words.resourceType),
+    patternType: numberOf(PATTERN_TYPES, 'patternType', words.patternType),
+    operation: numberOf(OPERATIONS, 'operation', words.operation),
+    permissionType: numberOf(PERMISSIONS, 'permission', words.permission),
+  }
+}
+
+function numberOf(words: readonly string[], field: string, word: string | undefined): number {
+  if (word === undefined) return ANY
+  const number = words.indexOf(word)
+  if (number > ANY) return number
+  throw new ConfigError(
+    `the ${field} of an ACL must be one of ${words.slice(ANY + 1).join(', ')}, not ${JSON.stringify(word)}`,
+  )
+}
+
+function wordOf<List extends readonly string[]>(words: List, number: number): Words<List> {
+  return (words[number] ?? 'unknown') as Words<List>
+}

@@ -1,0 +1,138 @@
+/** Quotas of users and client ids (KIP-546). */
+import type { ResponseOf } from '@millrace/protocol'
+import type { Cluster } from '../cluster/cluster.ts'
+import { outcomeOf, settle } from '../cluster/settle.ts'
+import { ConfigError } from '../errors.ts'
+import type { CallScope } from '../retry/call-scope.ts'
+import { requireSuccess } from './quorum-operations.ts'
+import { requireFields, requireList } from './require-list.ts'
+
+/**
+ * The clients that a quota applies to. A name of null is the default: it gives each user or client id that has no quota
+ * of its own a separate budget.
+ */
+export interface QuotaEntity {
+  /** The name without `User:`. */
+  readonly user?: string | null | undefined
+  readonly clientId?: string | null | undefined
+  /** For `connection_creation_rate`, which only Apache Kafka has. */
+  readonly ip?: string | null | undefined
+}
+
+/**
+ * Each quota applies to each broker separately. The byte rates are per second. `request_percentage` is the share of one
+ * thread's time. Only Apache Kafka has the last two.
+ */
+export type QuotaKey =
+  | 'producer_byte_rate'
+  | 'consumer_byte_rate'
+  | 'request_percentage'
+  | 'controller_mutation_rate'
+  | 'connection_creation_rate'
+
+export interface ClientQuotas {
+  readonly entity: QuotaEntity
+  readonly quotas: { readonly [Key in QuotaKey]?: number }
+}
+
+export interface QuotaAlteration {
+  readonly entity: QuotaEntity
+  /** Null removes a quota. A quota that is left out stays as it is. */
+  readonly quotas: { readonly [Key in QuotaKey]?: number | null | undefined }
+}
+
+const ENTITY_TYPES = { user: 'user', clientId: 'client-id', ip: 'ip' } as const
+const ENTITY_FIELDS = Object.keys(ENTITY_TYPES) as (keyof QuotaEntity)[]
+const MATCH_NAME = 0
+const MATCH_DEFAULT = 1
+
+type Parts = ResponseOf<'AlterClientQuotas'>['entries'][number]['entity']
+
+/** Such as `user "billing", default client-id`. */
+export function quotaEntityText(entity: QuotaEntity): string {
+  const texts = partsOf(entity).map(({ entityType, entityName }) =>
+    entityName === null ? `default ${entityType}` : `${entityType} ${JSON.stringify(entityName)}`,
+  )
+  return texts.join(', ')
+}
+
+export async function alterClientQuotas(
+  cluster: Cluster,
+  alterations: readonly QuotaAlteration[],
+  validateOnly: boolean,
+  scope: CallScope,
+): Promise<void> {
+  requireList('alterClientQuotas', alterations, {})
+  const byText = new Map<string, QuotaAlteration>()
+  for (const { entity, quotas } of alterations) {
+    const text = quotaEntityText(entity ?? {})
+    if (text === '' || typeof quotas !== 'object') {
+      throw new ConfigError(
+        "alterClientQuotas takes a list such as [{ entity: { user: 'billing' }, quotas: { producer_byte_rate: 1000000 } }]",
+      )
+    }
+    byText.set(text, { entity, quotas: { ...byText.get(text)?.quotas, ...quotas } })
+  }
+  await settle(
+    cluster,
+    { what: 'alter quotas', keys: [...byText.keys()] },
+    scope,
+    async (pending, signal) => {
+      const entries = pending.map((text) => {
+        const { entity, quotas } = byText.get(text)!
+        const ops = Object.entries(quotas)
+          .filter(([, value]) => value !== undefined)
+          .map(([key, value]) => ({ key, value: value ?? 0, remove: value === null }))
+        return { entity: partsOf(entity), ops }
+      })
+      const answer = await cluster.requestController('AlterClientQuotas', { entries, validateOnly }, signal)
+      return new Map(
+        answer.entries.map(({ entity, errorCode, errorMessage }) => {
+          const text = quotaEntityText(entityOf(entity))
+          return [text, outcomeOf(errorCode, `alter the quotas of ${text}`, errorMessage, () => true)]
+        }),
+      )
+    },
+  )
+}
+
+export async function describeClientQuotas(
+  cluster: Cluster,
+  filter: QuotaEntity,
+  strict: boolean,
+  scope: CallScope,
+): Promise<ClientQuotas[]> {
+  const what = 'describe quotas'
+  const components = partsOf(filter).map(({ entityType, entityName: match }) => ({
+    entityType,
+    matchType: match === null ? MATCH_DEFAULT : MATCH_NAME,
+    match,
+  }))
+  const { entries } = await cluster.retrying(what, scope, async (signal) => {
+    const answer = await cluster.requestController('DescribeClientQuotas', { components, strict }, signal)
+    requireSuccess(answer, what)
+    return answer
+  })
+  return (entries ?? [])
+    .map(({ entity, values }) => ({
+      entity: entityOf(entity),
+      quotas: Object.fromEntries(values.map(({ key, value }) => [key, value])),
+    }))
+    .toSorted((one, other) => (quotaEntityText(one.entity) < quotaEntityText(other.entity) ? -1 : 1))
+}
+
+function partsOf(entity: QuotaEntity): Parts {
+  requireFields("a quota's entity", entity, ENTITY_FIELDS)
+  return ENTITY_FIELDS.flatMap((field) => {
+    const entityName = entity[field]
+    return entityName === undefined ? [] : [{ entityType: ENTITY_TYPES[field], entityName }]
+  })
+}
+
+function entityOf(parts: Parts): QuotaEntity {
+  return Object.fromEntries(
+    ENTITY_FIELDS.flatMap((field) =>
+      parts.filter((part) => part.entityType === ENTITY_TYPES[field]).map((part) => [field, part.entityName]),
+    ),
+  )
+}

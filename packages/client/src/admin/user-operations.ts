@@ -1,0 +1,188 @@
+/** Users who log in with SCRAM (KIP-554). A password never leaves the client: the cluster gets a salted hash. */
+import { ErrorCode } from '@millrace/protocol'
+import type { RequestInputOf } from '@millrace/protocol'
+import type { Cluster } from '../cluster/cluster.ts'
+import { outcomeOf, settle } from '../cluster/settle.ts'
+import type { Outcome } from '../cluster/settle.ts'
+import { ConfigError } from '../errors.ts'
+import type { CallScope } from '../retry/call-scope.ts'
+import { mayBeDone } from '../retry/retry-policy.ts'
+import { requireSuccess } from './quorum-operations.ts'
+import { requireFields, requireList } from './require-list.ts'
+
+const MECHANISMS = {
+  'scram-sha-256': { id: 1, hash: 'sha256', keyBytes: 32 },
+  'scram-sha-512': { id: 2, hash: 'sha512', keyBytes: 64 },
+} as const
+export type ScramMechanism = keyof typeof MECHANISMS
+export const SCRAM_MECHANISMS = Object.keys(MECHANISMS) as readonly ScramMechanism[]
+
+/** Kafka's bounds. */
+const ITERATIONS_MIN = 4096
+const ITERATIONS_MAX = 16_384
+const ITERATIONS_DEFAULT = 8192
+const SALT_BYTES = 32
+
+export interface ScramPassword {
+  readonly name: string
+  readonly password: string
+  /** Default: both. With a mechanism that is left out, the user's earlier password stays valid. */
+  readonly mechanisms?: readonly ScramMechanism[] | undefined
+  /** Rounds of hashing, from 4096 to 16384. Default 8192. */
+  readonly iterations?: number | undefined
+}
+
+export interface ScramUser {
+  readonly name: string
+  /** One for each mechanism that the user can log in with. */
+  readonly credentials: readonly { readonly mechanism: ScramMechanism; readonly iterations: number }[]
+}
+
+type Request = RequestInputOf<'AlterUserScramCredentials'>
+type Upsertion = Request['upsertions'][number]
+
+export async function setScramUsers(
+  cluster: Cluster,
+  users: readonly ScramPassword[],
+  scope: CallScope,
+): Promise<void> {
+  requireList('setScramUsers', users, { name: 'billing', password: '…' })
+  for (const user of users) requirePassword(user)
+  const byName = new Map<string, Upsertion[]>()
+  // One user at a time, because Node's small thread pool also serves the application's files and name lookups.
+  for (const user of users) {
+    if (byName.has(user.name)) throw new ConfigError(`setScramUsers got the user ${user.name} twice`)
+    scope.signal?.throwIfAborted()
+    const hashes = mechanismsOf(user.mechanisms).map((mechanism) =>
+      hashed(user, mechanism, cluster.env.entropy.bytes(SALT_BYTES)),
+    )
+    byName.set(user.name, await Promise.all(hashes))
+  }
+  const batch = { what: 'set passwords', keys: [...byName.keys()] }
+  await settle(cluster, batch, scope, async (pending, signal) => {
+    const outcomes = new Map<string, Outcome<true>>(pending.map((name) => [name, true]))
+    // Kafka takes only one change for each user in a request.
+    for (const { id } of Object.values(MECHANISMS)) {
+      const upsertions = pending
+        .filter((name) => outcomes.get(name) === true)
+        .flatMap((name) => byName.get(name)!.filter(({ mechanism }) => mechanism === id))
+      if (upsertions.length === 0) continue
+      const request = { deletions: [], upsertions }
+      const { results } = await cluster.requestController('AlterUserScramCredentials', request, signal)
+      for (const { user, errorCode, errorMessage } of results) {
+        const outcome = outcomeOf<true>(errorCode, `set the password of ${user}`, errorMessage, () => true)
+        outcomes.set(user, outcome)
+      }
+    }
+    return outcomes
+  })
+}
+
+/** A user counts as deleted if at least one of the credentials existed. */
+export async function deleteScramUsers(
+  cluster: Cluster,
+  names: readonly string[],
+  mechanisms: readonly ScramMechanism[] | undefined,
+  scope: CallScope,
+): Promise<void> {
+  requireList('deleteScramUsers', names, 'billing')
+  const ids = mechanismsOf(mechanisms).map((mechanism) => MECHANISMS[mechanism].id)
+  /** Users who lost a credential, or may have lost one in a try that got no answer. */
+  const found = new Set<string>()
+  const batch = { what: 'delete users', keys: [...new Set(names)] }
+  await settle(cluster, batch, scope, async (pending, signal) => {
+    const failures = new Map<string, { errorCode: number; errorMessage: string | null }>()
+    for (const mechanism of ids) {
+      const request = { deletions: pending.map((name) => ({ name, mechanism })), upsertions: [] }
+      const { results } = await cluster
+        .requestController('AlterUserScramCredentials', request, signal)
+        .catch((error: unknown) => {
+          if (mayBeDone(error)) for (const name of pending) found.add(name)
+          throw error
+        })
+      for (const result of results) {
+        const { user, errorCode } = result
+        if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.REQUEST_TIMED_OUT) found.add(user)
+        if (errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.RESOURCE_NOT_FOUND)
+          failures.set(user, result)
+      }
+    }
+    return new Map(
+      pending.map((name) => {
+        const { errorCode, errorMessage } = failures.get(name) ?? {
+          errorCode: found.has(name) ? ErrorCode.NONE : ErrorCode.RESOURCE_NOT_FOUND,
+          errorMessage: 'there is no such user',
+        }
+        return [name, outcomeOf(errorCode, `delete user ${name}`, errorMessage, () => true)]
+      }),
+    )
+  })
+}
+
+/** @param names null for all users */
+export async function describeScramUsers(
+  cluster: Cluster,
+  names: readonly string[] | null,
+  scope: CallScope,
+): Promise<ScramUser[]> {
+  const what = 'describe users'
+  const ask = async (
+    asked: readonly string[] | null,
+    signal: AbortSignal,
+  ): Promise<Map<string, Outcome<ScramUser>>> => {
+    const request = { users: asked?.map((name) => ({ name })) ?? null }
+    const answer = await cluster.requestController('DescribeUserScramCredentials', request, signal)
+    requireSuccess(answer, what)
+    return new Map(
+      answer.results.map(({ user: name, errorCode, errorMessage, credentialInfos }) => {
+        const credentials = SCRAM_MECHANISMS.flatMap((mechanism) =>
+          credentialInfos
+            .filter((info) => info.mechanism === MECHANISMS[mechanism].id)
+            .map(({ iterations }) => ({ mechanism, iterations })),
+        )
+        return [
+          name,
+          outcomeOf(errorCode, `describe user ${name}`, errorMessage, () => ({ name, credentials })),
+        ]
+      }),
+    )
+  }
+  if (names !== null) {
+    requireList('describeScramUsers', names, 'billing')
+    return await settle(cluster, { what, keys: [...new Set(names)] }, scope, ask)
+  }
+  const all = await cluster.retrying(what, scope, (signal) => ask(null, signal))
+  return [...all.keys()].toSorted().map((name) => {
+    const outcome = all.get(name)!
+    if (outcome instanceof Error) throw outcome
+    return outcome
+  })
+}
+
+function requirePassword(user: ScramPassword): void {
+  requireFields('a user', user, ['name', 'password', 'mechanisms', 'iterations'])
+  const { name, password, iterations = ITERATIONS_DEFAULT } = user
+  if (password === '' || password.includes('\0'))
+    throw new ConfigError(`the password of ${name} is empty or has a zero byte: no login could carry it`)
+  if (!Number.isInteger(iterations) || iterations < ITERATIONS_MIN || iterations > ITERATIONS_MAX)
+    throw new ConfigError(`iterations must be a whole number from ${ITERATIONS_MIN} to ${ITERATIONS_MAX}`)
+}
+
+function mechanismsOf(given: readonly ScramMechanism[] = SCRAM_MECHANISMS): ScramMechanism[] {
+  const known = SCRAM_MECHANISMS.filter((mechanism) => Array.isArray(given) && given.includes(mechanism))
+  if (known.length > 0 && known.length === new Set(given).size) return known
+  throw new ConfigError(`mechanisms must list ${SCRAM_MECHANISMS.join(', ')} or both`)
+}
+
+/** Hashes in Node's thread pool. */
+function hashed(user: ScramPassword, mechanism: ScramMechanism, salt: Uint8Array): Promise<Upsertion> {
+  const { name, password, iterations = ITERATIONS_DEFAULT } = user
+  const { id, hash, keyBytes } = MECHANISMS[mechanism]
+  // Loaded here, so that other clients start faster.
+  const { pbkdf2 } = process.getBuiltinModule('node:crypto')
+  return new Promise((resolve, reject) =>
+    pbkdf2(password, salt, iterations, keyBytes, hash, (error, saltedPassword) =>
+      error ? reject(error) : resolve({ name, mechanism: id, iterations, salt, saltedPassword }),
+    ),
+  )
+}
