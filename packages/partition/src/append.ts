@@ -5,7 +5,7 @@
  * the log, so the client does not know the outcome.
  */
 import { NO_OFFSET, NO_TIMESTAMP } from '@millrace/base'
-import type { Endpoint, Offset, TimestampMs } from '@millrace/base'
+import type { Endpoint, Offset, ProducerEpoch, ProducerId, TimestampMs } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import type { FirstSequence } from '@millrace/storage'
 
@@ -18,6 +18,22 @@ export interface RefusedRecord {
   readonly message: string
 }
 
+/** Why a batch may not join its producer's transaction, in the form that the producer's client understands. */
+export interface VerificationFailure {
+  readonly errorCode: number
+  readonly message: string
+  /** Whether the producer will send the batch again. */
+  readonly isRetriable: boolean
+}
+
+/** The transaction that a batch claims to belong to. */
+export interface ClaimedTransaction {
+  readonly producerId: ProducerId
+  readonly producerEpoch: ProducerEpoch
+  /** Asks the coordinator whether the partition is in the transaction. Resolves to null if so, and never rejects. */
+  verify(): Promise<VerificationFailure | null>
+}
+
 export class Append {
   readonly requiredAcks: RequiredAcks
   /** The client's end of the connection, if the client may resume its sequence (`ResumedProducers`); otherwise null. */
@@ -27,6 +43,8 @@ export class Append {
 
   /** The sequences that this batch may have if the log doesn't know its producer. `ResumedProducers` sets it on arrival. */
   firstSequence: FirstSequence = 'zero'
+  /** The caller must set this if the batch is transactional. */
+  transaction: ClaimedTransaction | null = null
   /** Set when the batch is staged; stays −1 when it is refused. */
   baseOffset: Offset = NO_OFFSET
   /** The offset after the batch's last record. The high watermark must reach it. */

@@ -42,6 +42,11 @@ export class FailoverGrace {
     return this.#clock.monoMs() - this.#ledUntilMs <= FORMER_LEADER_MS
   }
 
+  /** Whether a batch was refused a moment ago, so that a gap in a producer's sequence may be our own doing. */
+  get hasRefusedRecently(): boolean {
+    return this.#clock.monoMs() - this.#refusedAtMs < PIPELINE_MS
+  }
+
   onRole(role: ReplicaRole): void {
     if (this.#isLeader && role !== 'leader') this.#ledUntilMs = this.#clock.monoMs()
     this.#isLeader = role === 'leader'
@@ -58,13 +63,13 @@ export class FailoverGrace {
   refuseProducer(append: Append, verdict: ProducerVerdict & { readonly kind: 'refused' }): void {
     const { refusal, message } = verdict
     const nowMs = this.#clock.monoMs()
+    const isFinal = refusal === 'invalid-producer-epoch' || refusal === 'outside-transaction'
     if (refusal === 'no-room') this.#noRoomAtMs = nowMs
     // The producer may be unknown because we refused its first batch for lack of memory. That kind of refusal never
     // affects a known producer, so it has its own time, `#noRoomAtMs`.
     if (refusal === 'unknown-producer-id' && nowMs - this.#noRoomAtMs < PIPELINE_MS)
       append.fail(RETRY_HERE, message)
-    else if (refusal !== 'invalid-producer-epoch' && nowMs - this.#refusedAtMs < PIPELINE_MS)
-      append.fail(this.#refusedWith, message)
+    else if (!isFinal && this.hasRefusedRecently) append.fail(this.#refusedWith, message)
     // librdkafka can take UNKNOWN_PRODUCER_ID as fatal. Its retry will be accepted instead (`ResumedProducers`).
     else if (refusal === 'unknown-producer-id' && append.resendsFrom !== null)
       append.fail(RETRY_HERE, message)

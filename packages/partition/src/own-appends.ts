@@ -1,12 +1,14 @@
 /**
- * Appends of batches that the broker builds itself, such as a coordinator's records. They skip the checks for clients'
- * batches, and are written at once instead of being staged.
+ * Appends of batches that the broker builds itself, such as a coordinator's records and transaction markers. They skip the
+ * checks for clients' batches, and are written at once instead of being staged.
  *
- * Must not know: what the batches contain.
+ * Must not know: what a coordinator's batches contain.
  * Invariant: staged batches of clients are written first, so the replica gets all waits in log order.
  */
-import { DiskError, type Logger, type Offset } from '@millrace/base'
+import { type Clock, DiskError, type Logger, type Offset, timestampMs } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
+import { buildEndTxnBatch } from '@millrace/record'
+import type { PartitionTransactions, TransactionMarker } from './partition-transactions.ts'
 import type { ReplicaDriver } from './replica/replica-driver.ts'
 import { errorCodeOf } from './replica/replica-error.ts'
 import type { WrittenBytes } from './written-bytes.ts'
@@ -23,11 +25,14 @@ interface OwnAppendFailure {
   readonly isRefused: boolean
 }
 
+type OnWritten = (endOffset: Offset) => readonly CommitWaiter[]
+
 /** What these appends need from their partition. */
 interface Target {
   readonly replica: ReplicaDriver
   readonly isLed: boolean
   readonly maxBatchBytes: number
+  readonly transactions: PartitionTransactions
   writeStaged(): void
 }
 
@@ -35,20 +40,42 @@ export class OwnAppends {
   readonly #partition: Target
   readonly #unread: WrittenBytes
   readonly #logger: Logger
+  readonly #clock: Clock
 
-  constructor(partition: Target, unread: WrittenBytes, logger: Logger) {
+  constructor(partition: Target, unread: WrittenBytes, logger: Logger, clock: Clock) {
+    this.#clock = clock
     this.#partition = partition
     this.#unread = unread
     this.#logger = logger
   }
 
   /**
+   * For a transactional batch, ask `PartitionTransactions.refusal` first.
    * @param onWritten gets the batch's end offset, and returns the waiters for its commit
    * @returns null if the batch was written
    */
-  append(batch: Buffer, onWritten: (endOffset: Offset) => readonly CommitWaiter[]): OwnAppendFailure | null {
+  append(batch: Buffer, onWritten: OnWritten): OwnAppendFailure | null {
+    return this.#append(batch, this.#partition.maxBatchBytes, onWritten)
+  }
+
+  /** Like `append`, for the marker that ends a transaction. A marker of an old producer or coordinator is refused. */
+  appendMarker(marker: TransactionMarker, onWritten: OnWritten): OwnAppendFailure | null {
+    // Write first, because a failed write takes the staged batches' epochs and transactions back.
     this.#partition.writeStaged()
-    const { replica, isLed, maxBatchBytes } = this.#partition
+    const { transactions, isLed } = this.#partition
+    const errorCode = isLed ? transactions.markerRefusal(marker) : ErrorCode.NOT_LEADER_OR_FOLLOWER
+    if (errorCode !== ErrorCode.NONE) return { errorCode, isRefused: true }
+    const batch = buildEndTxnBatch({ ...marker, timestamp: timestampMs(this.#clock.wallMs()) })
+    // `max.message.bytes` does not apply, because a transaction must be able to end.
+    return this.#append(batch, Infinity, (endOffset) => {
+      transactions.onMarker(marker)
+      return onWritten(endOffset)
+    })
+  }
+
+  #append(batch: Buffer, maxBatchBytes: number, onWritten: OnWritten): OwnAppendFailure | null {
+    this.#partition.writeStaged()
+    const { replica, isLed } = this.#partition
     const { log, topic, index } = replica
     const refusal = isLed ? replica.appendRefusal(-1) : 'NOT_LEADER_OR_FOLLOWER'
     if (refusal !== null) return { errorCode: errorCodeOf(refusal), isRefused: true }

@@ -5,6 +5,7 @@
  * Owns: the order of appends (validation included), waiting produce requests, the set of waiting fetches. Must not know:
  * requests, connections, other shards.
  * Invariants: batches reach the log in the order of the `append` calls, and only in the leader epoch that accepted them.
+ * The exception is a batch that waits for its transaction's coordinator, which other producers may overtake.
  * Staged bytes stay in the caller's memory until `writeStaged`. That runs before the memory is reused, and before the
  * metadata gives the replica another role.
  */
@@ -21,6 +22,7 @@ import type { ReplicaCheckpoint, ReplicaEvents, ReplicaDependencies } from './re
 import { FailoverGrace, RETRY_HERE } from './failover-grace.ts'
 import { OwnAppends } from './own-appends.ts'
 import type { PartitionObserver } from './partition-observer.ts'
+import { PartitionTransactions } from './partition-transactions.ts'
 import { ResumedProducers } from './resumed-producers.ts'
 import { batchLimitsAt } from './topic-settings.ts'
 import type { TopicSettings } from './topic-settings.ts'
@@ -34,6 +36,7 @@ import type { FetchWait } from './fetch-wait.ts'
 import type { StagedWrites } from './staged-writes.ts'
 import { ValidationQueue } from './validation-queue.ts'
 import type { Verdict } from './validation-queue.ts'
+import { VerificationQueue } from './verification-queue.ts'
 import type { WaitingBytes } from './waiting-bytes.ts'
 import { WrittenBytes } from './written-bytes.ts'
 
@@ -81,10 +84,13 @@ export class Partition implements ReplicaEvents {
   readonly replica: ReplicaDriver
   readonly traffic: TopicTraffic
   readonly own: OwnAppends
+  readonly transactions: PartitionTransactions
   /** The fetches that wait for records. Each wait adds and removes itself. */
   readonly fetchWaits = new Set<FetchWait>()
   readonly #dependencies: PartitionDependencies
   readonly #validationQueue: ValidationQueue
+  /** Null until the first transactional batch. */
+  #verificationQueue: VerificationQueue | null = null
   readonly #early: EarlyAppends
   readonly #grace: FailoverGrace
   readonly #resumed: ResumedProducers
@@ -113,7 +119,8 @@ export class Partition implements ReplicaEvents {
     this.#dependencies = options.dependencies
     this.traffic = options.traffic ?? new TopicTraffic()
     const { clock, logger, replicas, stagedWrites, waitingBytes } = options.dependencies
-    this.own = new OwnAppends(this, this.#unread, logger)
+    this.transactions = new PartitionTransactions(this.log)
+    this.own = new OwnAppends(this, this.#unread, logger, clock)
     this.#grace = new FailoverGrace(clock)
     this.#resumed = new ResumedProducers(clock)
     this.#validationQueue = new ValidationQueue(waitingBytes, (append, batch, verdict) => {
@@ -347,6 +354,7 @@ export class Partition implements ReplicaEvents {
     this.#closedWith = errorCode
     this.replica.stop()
     this.#validationQueue.clear((append) => append.fail(errorCode, null))
+    this.#verificationQueue?.clear(errorCode)
     this.#early.refuseAll()
     this.#acknowledged.forget()
     this.wakeFetches()
@@ -356,6 +364,8 @@ export class Partition implements ReplicaEvents {
 
   onRole(role: ReplicaRole): void {
     this.#grace.onRole(role)
+    this.transactions.onRoleChanged()
+    this.#verificationQueue?.clear(this.#closedWith ?? ErrorCode.NOT_LEADER_OR_FOLLOWER)
     for (const observer of this.#observers) observer.onLedNoMore?.()
     if (role === 'leader') return
     this.#acknowledged.forget()
@@ -411,9 +421,26 @@ export class Partition implements ReplicaEvents {
   }
 
   #onVerdict(append: Append, batch: Buffer, verdict: Verdict): void {
-    if (verdict === null) this.#stage(append, batch)
+    if (verdict === null && append.transaction === null) this.#stage(append, batch)
+    else if (verdict === null) (this.#verificationQueue ??= this.#newVerificationQueue()).admit(append, batch)
     else if (verdict instanceof Error) this.#grace.refuse(append, RETRY_HERE, verdict.message)
     else refuse(append, verdict)
+  }
+
+  #newVerificationQueue(): VerificationQueue {
+    const { waitingBytes, stagedWrites } = this.#dependencies
+    return new VerificationQueue({
+      log: this.log,
+      transactions: this.transactions,
+      grace: this.#grace,
+      shardBytes: waitingBytes,
+      replicaRefusal: ({ requiredAcks }) => {
+        const refusal = this.replica.appendRefusal(requiredAcks)
+        return refusal === null ? ErrorCode.NONE : errorCodeOf(refusal)
+      },
+      stage: (append, batch) => this.#stage(append, batch),
+      onReleased: () => stagedWrites.writeSoon(),
+    })
   }
 
   #stage(append: Append, batch: Buffer): void {

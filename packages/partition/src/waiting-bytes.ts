@@ -1,5 +1,5 @@
 /**
- * Limits the bytes of batches that wait for an election or for validation, over all partitions of a shard. Each batch is a
+ * Limits the bytes of batches that wait for an election, validation or verification, over all partitions of a shard. Each batch is a
  * copy, and one client may send to every partition at once.
  */
 const BYTES_MAX = 128 * 1024 * 1024

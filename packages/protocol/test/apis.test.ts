@@ -18,7 +18,7 @@ describe('the list of APIs', () => {
       case 'partition-shard':
         return expect(parts.filter((part) => part !== 'slice' && part !== 'parks')).toEqual([
           'merge',
-          'partitions',
+          route.splitByShard === undefined ? 'partitions' : 'splitByShard',
         ])
       case 'every-shard':
         return expect(parts).toEqual(['merge'])
@@ -125,6 +125,7 @@ describe('a listener', () => {
       'DeleteRecords',
       'InitProducerId',
       'OffsetForLeaderEpoch',
+      'WriteTxnMarkers',
       'DescribeConfigs',
       'AlterConfigs',
       'AlterReplicaLogDirs',
@@ -138,6 +139,7 @@ describe('a listener', () => {
       'OffsetDelete',
       'DescribeQuorum',
       'DescribeCluster',
+      'DescribeProducers',
       'UnregisterBroker',
       'ListConfigResources',
       'DescribeTopicPartitions',

@@ -3,7 +3,10 @@
  * the coordinator's epoch as its value.
  */
 import type { LeaderEpoch, ProducerEpoch, ProducerId, TimestampMs } from '@millrace/base'
+import { isBatchError } from './batch-error.ts'
 import { RecordBatchBuilder } from './record-batch-builder.ts'
+import type { RecordBatchView } from './record-batch-view.ts'
+import { openRecords } from './record-reader.ts'
 
 export interface EndTxnMarker {
   readonly type: 'abort' | 'commit'
@@ -40,6 +43,21 @@ export function buildEndTxnBatch(marker: EndTxnBatch): Buffer {
     isControl: true,
     ...(marker.partitionLeaderEpoch !== undefined && { partitionLeaderEpoch: marker.partitionLeaderEpoch }),
   })
+}
+
+/**
+ * @param batch a whole control batch
+ * @returns null if it holds another type of control record, or no readable record
+ */
+export function markerOf(batch: RecordBatchView): EndTxnMarker | null {
+  const record = openRecords(batch, MARKER_BYTES_MAX)
+  if (isBatchError(record) || !record.next()) return null
+  const field = (start: number, length: number): Uint8Array | null =>
+    length < 0 ? null : record.bytes.subarray(start, start + length)
+  return parseEndTxnMarker(
+    field(record.keyStart, record.keyLength),
+    field(record.valueStart, record.valueLength),
+  )
 }
 
 /** @returns null for other types of control records, which readers ignore */

@@ -3,7 +3,7 @@
  */
 import { type Uuid, ZERO_UUID } from '@millrace/base'
 import { type ApiNameOn, type PartitionFields, type RequestOf, routeOf } from '@millrace/protocol'
-import type { TopicTable } from '../view/topic-table.ts'
+import type { TopicEntry, TopicTable } from '../view/topic-table.ts'
 
 export type PartitionedApi = ApiNameOn<'broker', 'partition-shard'>
 
@@ -17,17 +17,21 @@ export function partitionSlices<N extends PartitionedApi>(
   table: TopicTable,
 ): Map<number, RequestOf<N>> | null {
   const route = routeOf(api)
+  if (route.splitByShard !== undefined) {
+    const slices = route.splitByShard(request, (topic, index) =>
+      answeringShard(table.byName(topic), index, table),
+    )
+    return slices.size === (slices.has(table.ownShard) ? 1 : 0) ? null : slices
+  }
   const fields = route.partitions!
   const topics = (request as Struct)[fields.topics] as Struct[]
   if (!concernsOthers(topics, fields, table)) return null
   const topicsByShard = new Map<number, Struct[]>()
   for (const topic of topics) {
     const entry = find(topic, fields, table)
-    const byShard = Map.groupBy(topic[fields.partitions] as Struct[], (partition) => {
-      const shard = table.shardOf(entry, partition[fields.index] as number)
-      // An unknown partition stays in this shard's slice, because any shard can report that it is unknown.
-      return shard < 0 ? table.ownShard : shard
-    })
+    const byShard = Map.groupBy(topic[fields.partitions] as Struct[], (partition) =>
+      answeringShard(entry, partition[fields.index] as number, table),
+    )
     for (const [shard, partitions] of byShard) {
       if (!topicsByShard.has(shard)) topicsByShard.set(shard, [])
       topicsByShard.get(shard)!.push(withField(topic, fields.partitions, partitions))
@@ -39,6 +43,12 @@ export function partitionSlices<N extends PartitionedApi>(
     slices.set(shard, route.slice?.(slice, topicsByShard.size) ?? slice)
   }
   return slices
+}
+
+/** An unknown partition stays in this shard's slice, because any shard can report that it is unknown. */
+function answeringShard(topic: TopicEntry | undefined, index: number, table: TopicTable): number {
+  const shard = table.shardOf(topic, index)
+  return shard < 0 ? table.ownShard : shard
 }
 
 function concernsOthers(topics: readonly Struct[], fields: PartitionFields, table: TopicTable): boolean {

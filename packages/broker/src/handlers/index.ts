@@ -15,6 +15,7 @@ import { deleteRecordsHandler } from './delete-records.ts'
 import { describeClusterHandler } from './describe-cluster.ts'
 import { describeConfigsHandler } from './describe-configs.ts'
 import { describeLogDirsHandler } from './describe-log-dirs.ts'
+import { describeProducersHandler } from './describe-producers.ts'
 import { describeTopicPartitionsHandler } from './describe-topic-partitions.ts'
 import { fetchHandler } from './fetch.ts'
 import { findCoordinatorHandler } from './find-coordinator.ts'
@@ -25,10 +26,12 @@ import { metadataHandler } from './metadata.ts'
 import { offsetForLeaderEpochHandler } from './offset-for-leader-epoch.ts'
 import { produceHandler } from './produce.ts'
 import { handleSaslHandshake } from './sasl-handshake.ts'
+import { writeTxnMarkersHandler } from './write-txn-markers.ts'
 
 /** Everything that the handlers need from their shard. */
 export type HandlerDependencies = Parameters<typeof produceHandler>[0] &
   Parameters<typeof fetchHandler>[0] &
+  Parameters<typeof writeTxnMarkersHandler>[0] &
   Parameters<typeof metadataHandler>[0] &
   Parameters<typeof alterReplicaLogDirsHandler>[0] &
   Parameters<typeof describeClusterHandler>[0] &
@@ -60,6 +63,8 @@ export function localHandlers(dependencies: HandlerDependencies): LocalHandlers 
     ListConfigResources: listConfigResourcesHandler(dependencies),
     DeleteRecords: deleteRecordsHandler(dependencies),
     InitProducerId: initProducerIdHandler(dependencies),
+    WriteTxnMarkers: writeTxnMarkersHandler(dependencies),
+    DescribeProducers: describeProducersHandler(dependencies),
     OffsetForLeaderEpoch: offsetForLeaderEpochHandler(dependencies),
     DescribeCluster: describeClusterHandler(dependencies),
     AlterReplicaLogDirs: alterReplicaLogDirsHandler(dependencies),

@@ -4,10 +4,8 @@
  * - acks 0: no response; an error closes the connection, as Kafka does. acks 1: answered after the write. acks −1:
  *   after every in-sync replica has it, which under the flush policy `commit` means flushed.
  * - Batches with a producer id are stored once and in order, however often they are resent (`Log.checkProducers`).
- *   Transactional batches are refused, because no transaction can have been begun.
- * - Version 12 would add the partition to a transaction, but only in a cluster that announces `transaction.version` 2
- *   (KIP-890). Millrace does not announce it. From version 13 on topics are named by id; an unknown one is
- *   UNKNOWN_TOPIC_ID.
+ * - A transaction's first batch in a partition waits for the coordinator (`produce-verification.ts`).
+ * - From version 13 on topics are named by id; an unknown one is UNKNOWN_TOPIC_ID.
  * - A follower that can be elected holds batches for a moment instead of refusing them. The client may have learned of
  *   this follower's election before the follower itself has.
  */
@@ -21,10 +19,12 @@ import { batchSizeAt, CompressionType, RECORD_BATCH_HEADER_BYTES, RecordBatchVie
 import { Append } from '@millrace/partition'
 import type { Deadlines, Partition, RequiredAcks } from '@millrace/partition'
 import { isLibrdkafka } from '../librdkafka-names.ts'
+import type { TransactionVerifier } from '../transactions/transaction-verifier.ts'
 import { appendedPartition } from '../view/topic-table.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import type { TopicEntry, TopicTable } from '../view/topic-table.ts'
 import { LeaderHints } from './leader-hints.ts'
+import { verifyBatch } from './produce-verification.ts'
 
 type ProduceResponse = ResponseInputOf<'Produce'>
 type PartitionResponse = ProduceResponse['responses'][number]['partitionResponses'][number]
@@ -33,23 +33,37 @@ interface ProduceDependencies {
   readonly topics: TopicTable
   readonly cluster: ClusterView
   readonly deadlines: Deadlines
+  readonly verifier: Pick<TransactionVerifier, 'verify'>
 }
 
 export function produceHandler({
   topics,
   cluster,
   deadlines,
+  verifier,
 }: ProduceDependencies): Handler<'Produce', RequestContext> {
   const view = new RecordBatchView(Buffer.alloc(0))
 
+  /** Reads the producer from `view`. */
+  const claimedTransaction = (
+    transactionalId: string,
+    { topic, index }: Partition,
+    apiVersion: number,
+  ): Append['transaction'] => {
+    const { producerId, producerEpoch } = view
+    const batch = { transactionalId, producerId, producerEpoch, topic, partition: index }
+    return { producerId, producerEpoch, verify: () => verifyBatch(verifier, batch, apiVersion) }
+  }
+
   return (request, context) => {
-    const { acks } = request
+    const { acks, transactionalId } = request
+    const { apiVersion } = context.requester
     if (acks !== -1 && acks !== 0 && acks !== 1)
       return everyPartition(request, ErrorCode.INVALID_REQUIRED_ACKS)
     const produce = new ProduceProgress(acks, cluster, context.requester)
     for (const { name, topicId, partitionData } of request.topicData) {
       const topic = topics.find(name, topicId)
-      const topicError = topicErrorOf(topic, name, context.requester.apiVersion)
+      const topicError = topicErrorOf(topic, name, apiVersion)
       produce.beginTopic(name, topicId)
       for (const { index, records } of partitionData) {
         const partition = topicError ?? appendedPartition(topic, index)
@@ -58,9 +72,14 @@ export function produceHandler({
           append.fail(partition, null)
           continue
         }
-        const problem = shapeProblem(view, records, context.requester.apiVersion)
-        if (problem === null) partition.append(wholeBatch(view, records!), append)
-        else append.fail(problem.errorCode, problem.message)
+        const problem = shapeProblem(view, records, apiVersion, transactionalId)
+        if (problem !== null) {
+          append.fail(problem.errorCode, problem.message)
+          continue
+        }
+        if (transactionalId !== null && view.isTransactional)
+          append.transaction = claimedTransaction(transactionalId, partition, apiVersion)
+        partition.append(wholeBatch(view, records!), append)
       }
     }
     return answer(produce, request, context, deadlines)
@@ -220,14 +239,19 @@ interface Problem {
 }
 
 /** Checks that `records` is one batch, of a kind that this request may carry. The batch's content is validated later. */
-function shapeProblem(view: RecordBatchView, records: Buffer | null, apiVersion: number): Problem | null {
+function shapeProblem(
+  view: RecordBatchView,
+  records: Buffer | null,
+  apiVersion: number,
+  transactionalId: string | null,
+): Problem | null {
   if (records === null || records.length < RECORD_BATCH_HEADER_BYTES) return NOT_ONE_BATCH
   const size = view.at(records, 0).sizeInBytes
   // A size that is too small for any batch passes here. The validation later reports it as corrupt.
   if (size > records.length || (size >= RECORD_BATCH_HEADER_BYTES && hasBatchAt(records, size)))
     return NOT_ONE_BATCH
   if (apiVersion < 7 && view.compression === CompressionType.zstd) return ZSTD_TOO_EARLY
-  return view.isTransactional ? NO_TRANSACTION : null
+  return view.isTransactional && transactionalId === null ? NO_TRANSACTIONAL_ID : null
 }
 
 /** Whether another whole batch follows; as in Kafka, a partial batch does not count. */
@@ -250,7 +274,7 @@ const ZSTD_TOO_EARLY: Problem = {
   errorCode: ErrorCode.UNSUPPORTED_COMPRESSION_TYPE,
   message: 'zstd needs Produce version 7 or later',
 }
-const NO_TRANSACTION: Problem = {
-  errorCode: ErrorCode.INVALID_TXN_STATE,
-  message: 'no transaction was begun: transactions are not supported yet',
+const NO_TRANSACTIONAL_ID: Problem = {
+  errorCode: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+  message: 'a request with a transactional batch must name its transactional id',
 }

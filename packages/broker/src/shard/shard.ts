@@ -9,7 +9,7 @@
 import { BufferPool, DurationHistogram } from '@millrace/base'
 import type { Endpoint, Env, NodeId } from '@millrace/base'
 import { dispatchOn, nodeDialler, RequestMetrics, Server } from '@millrace/net'
-import type { Dispatch } from '@millrace/net'
+import type { DialNode, Dispatch } from '@millrace/net'
 import { isAvailable, MetadataDelta } from '@millrace/metadata'
 import type { ListenerConfig, ShardConfig } from '../config.ts'
 import type { ControllerChannel, ForwardedApi } from '../controller-channel.ts'
@@ -32,6 +32,9 @@ import { TopicCreation } from '../handlers/topic-creation.ts'
 import { UnsentRecords } from '../unsent-records.ts'
 import { ReplicaServing } from '../handlers/replica-fetch/replica-serving.ts'
 import { ProducerIds } from '../handlers/producer-ids.ts'
+import { appendMarker } from '../handlers/write-txn-markers.ts'
+import { BrokerRequests } from '../transactions/broker-requests.ts'
+import { TransactionVerifier } from '../transactions/transaction-verifier.ts'
 import type { Port } from '../thread/port.ts'
 import { TopicTable } from '../view/topic-table.ts'
 import { ClusterView } from '../view/cluster-view.ts'
@@ -83,6 +86,8 @@ export class Shard implements ShardControl {
   readonly #coordinators: ShardCoordinators
   readonly #producerBudget: ProducerBudget
   readonly #peers: ShardPeers
+  readonly #brokerRequests: BrokerRequests
+  readonly #verifier: TransactionVerifier
   readonly #server: Server
   readonly #topics: TopicTable
   readonly #requestMetrics: RequestMetrics | null
@@ -125,6 +130,8 @@ export class Shard implements ShardControl {
       brokerEpoch: () => this.#brokerEpoch,
       ask: (request) => supervisor.alterPartition(request),
     })
+    this.#brokerRequests = this.#newBrokerRequests(dialNode, () => handlers)
+    this.#verifier = this.#newVerifier()
     this.#producerBudget = this.#newProducerBudget()
     this.#coordinators = this.#newCoordinators(pool, supervisor)
     this.#partitions = this.#partitionHost(topics, supervisor)
@@ -284,6 +291,7 @@ export class Shard implements ShardControl {
     this.#peers.close()
     this.#fetcher.close()
     this.#proposals.close()
+    this.#brokerRequests.close()
     this.writeStaged()
     const stopped = await this.#partitions.closeAll()
     this.#replicaClock.close()
@@ -309,6 +317,8 @@ export class Shard implements ShardControl {
       unsentRecords: this.#unsentRecords,
       compactionOf: (partition) => this.#cleaner.stateOf(partition),
       replicaServing: this.#replicaServing,
+      verifier: this.#verifier,
+      writeMarker: appendMarker,
       producerIds: new ProducerIds({
         clock,
         log,
@@ -320,6 +330,29 @@ export class Shard implements ShardControl {
       groupsTopic: this.#coordinators.groups.topic,
       isDraining: () => this.#draining,
       describeConfigs: (request) => supervisor.describeConfigs(request),
+    })
+  }
+
+  #newBrokerRequests(dialNode: DialNode, handlers: () => ReturnType<typeof brokerHandlers>): BrokerRequests {
+    const { nodeId } = this.#config
+    return new BrokerRequests({
+      nodeId,
+      clock: this.#env.clock,
+      dialNode,
+      image: () => this.#cluster.image,
+      handlers,
+    })
+  }
+
+  #newVerifier(): TransactionVerifier {
+    return new TransactionVerifier({
+      nodeId: this.#config.nodeId,
+      timers: this.#env.timers,
+      deadlines: this.#deadlines,
+      logger: this.#env.log,
+      image: () => this.#cluster.image,
+      send: (broker, request, timeoutMs) =>
+        this.#brokerRequests.send(broker, 'AddPartitionsToTxn', request, timeoutMs),
     })
   }
 

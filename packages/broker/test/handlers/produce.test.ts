@@ -160,7 +160,7 @@ describe('Produce', () => {
     })
   })
 
-  it('refuses control batches and transactional ones', async () => {
+  it('refuses control batches, and transactional ones without a transactional id', async () => {
     await using fixture = await ShardFixture.open({ topics: { t: 1 } })
     const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0 }
     const control = await fixture.produce('t', 0, batchOf(['a'], { isControl: true }))
@@ -170,7 +170,7 @@ describe('Produce', () => {
       0,
       batchOf(['a'], { ...producer, isTransactional: true }),
     )
-    expect(transactional.errorCode).toBe(ErrorCode.INVALID_TXN_STATE)
+    expect(transactional.errorCode).toBe(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
     expect(await fixture.produce('t', 0, batchOf(['a'], producer))).toMatchObject({ errorCode: 0 })
   })
 

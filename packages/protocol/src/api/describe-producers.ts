@@ -3,11 +3,12 @@ import { NO_OFFSET, NO_TIMESTAMP } from '@millrace/base'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, int16, int32, offset, producerId, string, struct, timestampMs } from '../schema/field.ts'
 import { onTopics } from '../schema/resource.ts'
+import { joinTopics, splitIndexes } from '../schema/route.ts'
 
 export const describeProducers = defineApi({
   key: 61,
   name: 'DescribeProducers',
-  servedBy: {},
+  servedBy: { broker: 'partition-shard' },
   versions: '0',
   flexible: '0+',
   served: '0',
@@ -38,6 +39,14 @@ export const describeProducers = defineApi({
         ),
       }),
     ),
+  },
+  route: {
+    splitByShard: (request, shardOf) =>
+      new Map([...splitIndexes(request.topics, shardOf)].map(([shard, topics]) => [shard, { topics }])),
+    merge: (answers) => {
+      const topics = answers.flatMap((answer) => answer.topics)
+      return { topics: joinTopics(topics, 'partitions', ({ name }) => name) }
+    },
   },
   resources: ({ topics }) => onTopics('Read', topics),
   refuse: ({ topics }, refusal) => ({

@@ -15,11 +15,12 @@ import {
   struct,
 } from '../schema/field.ts'
 import { onCluster } from '../schema/resource.ts'
+import { joinTopics, splitIndexes } from '../schema/route.ts'
 
 export const writeTxnMarkers = defineApi({
   key: 27,
   name: 'WriteTxnMarkers',
-  servedBy: {},
+  servedBy: { broker: 'partition-shard' },
   versions: '0-2',
   flexible: '1+',
   served: '1-2',
@@ -50,6 +51,28 @@ export const writeTxnMarkers = defineApi({
         ),
       }),
     ),
+  },
+  route: {
+    splitByShard: (request, shardOf) => {
+      const slices = new Map<number, typeof request>()
+      for (const marker of request.markers) {
+        for (const [shard, topics] of splitIndexes(marker.topics, shardOf)) {
+          if (!slices.has(shard)) slices.set(shard, { markers: [] })
+          slices.get(shard)!.markers.push({ ...marker, topics })
+        }
+      }
+      return slices
+    },
+    merge: (answers) => {
+      const parts = answers.flatMap(({ markers }) => markers)
+      const markers = joinTopics(parts, 'topics', (marker) => String(marker.producerId))
+      return {
+        markers: markers.map((marker) => ({
+          ...marker,
+          topics: joinTopics(marker.topics, 'partitions', ({ name }) => name),
+        })),
+      }
+    },
   },
   resources: () => onCluster('ClusterAction'),
   refuse: ({ markers }, { errorCode }) => ({

@@ -5,7 +5,7 @@ export interface ServedBy {
   readonly broker?:
     /** The shard that received the request. */
     | 'any-shard'
-    /** The shards that own the named partitions. Needs `route.partitions` and `route.merge`. */
+    /** The shards that own the named partitions. Needs `route.partitions` or `route.splitByShard`, and `route.merge`. */
     | 'partition-shard'
     /** All shards, each for its own part. Needs `route.merge`. */
     | 'every-shard'
@@ -47,8 +47,12 @@ export type PartitionFieldsOf<Request> = {
   }[keyof Element<Request[T]>]
 }[keyof Request]
 
+type ShardOf = (topic: string, partition: number) => number
+
 export interface Route<Request, Response, Partitions = PartitionFields> {
   readonly partitions?: Partitions
+  /** Divides a request into one slice for each shard, if `partitions` can't describe how it lists its partitions. */
+  readonly splitByShard?: (request: Request, shardOf: ShardOf) => Map<number, Request>
   /**
    * Adjusts a slice, which is the part of the request that goes to one shard. For example, it can divide a limit by
    * `sliceCount`.
@@ -74,6 +78,23 @@ export function splitList<List extends string, Request extends Readonly<Record<L
 ): Map<number, Request> {
   const groups = [...Map.groupBy(request[list], partitionOf)]
   return new Map(groups.map(([partition, entries]) => [partition, { ...request, [list]: entries }]))
+}
+
+interface TopicIndexes {
+  readonly name: string
+  readonly partitionIndexes: number[]
+}
+
+/** Divides topics that list their partitions as plain indexes, so that each shard gets only its own partitions. */
+export function splitIndexes(topics: readonly TopicIndexes[], shardOf: ShardOf): Map<number, TopicIndexes[]> {
+  const slices = new Map<number, TopicIndexes[]>()
+  for (const { name, partitionIndexes: all } of topics) {
+    for (const [shard, partitionIndexes] of Map.groupBy(all, (index) => shardOf(name, index))) {
+      if (!slices.has(shard)) slices.set(shard, [])
+      slices.get(shard)!.push({ name, partitionIndexes })
+    }
+  }
+  return slices
 }
 
 /**

@@ -8,7 +8,7 @@
  * the damage on. Calls take effect at once unless they take a callback, and a callback never runs inside the call.
  */
 import { assert, DiskError, NO_OFFSET } from '@millrace/base'
-import type { Disk, LeaderEpoch, Offset, TimestampMs, Uuid } from '@millrace/base'
+import type { Disk, LeaderEpoch, Offset, ProducerId, TimestampMs, Uuid } from '@millrace/base'
 import { type Corruption, CorruptLogError } from '../files/corruption.ts'
 import { type DiskDone, diskErrorOf, step } from '../files/disk-step.ts'
 import { CompactionHistory } from '../compaction/compaction-history.ts'
@@ -231,6 +231,10 @@ export class Log {
   /** The producers that this log knows, including those of staged batches. */
   get producers(): readonly ProducerEntry[] {
     return this.#producers.table.entries
+  }
+
+  producer(producerId: ProducerId): ProducerEntry | undefined {
+    return this.#producers.table.get(producerId)
   }
 
   get producerCount(): number {

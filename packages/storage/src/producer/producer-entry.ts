@@ -4,7 +4,7 @@
  */
 import { NO_OFFSET, type ProducerEpoch, type ProducerId } from '@millrace/base'
 import type { Offset, TimestampMs } from '@millrace/base'
-import { addToSequence, NO_SEQUENCE, subtractFromSequence } from '@millrace/record'
+import { addToSequence, markerOf, NO_SEQUENCE, subtractFromSequence } from '@millrace/record'
 import type { RecordBatchView } from '@millrace/record'
 
 export interface ProducerBatchMetadata {
@@ -24,7 +24,7 @@ export interface ProducerEntry {
   readonly batches: readonly ProducerBatchMetadata[]
   /** Largest timestamp of the last batch, a marker included. */
   readonly lastTimestamp: TimestampMs
-  /** Coordinator epoch of the last transaction marker, as read from a snapshot; −1 if there is none. */
+  /** Coordinator epoch of the last transaction marker; −1 if there is none. */
   readonly coordinatorEpoch: number
   /** Offset at which the open transaction began; −1 if none is open. */
   readonly currentTxnFirstOffset: Offset
@@ -50,7 +50,10 @@ export function lastSequenceOf(batch: RecordBatchView): number {
   return batch.baseSequence < 0 ? NO_SEQUENCE : addToSequence(batch.baseSequence, batch.lastOffsetDelta)
 }
 
-/** The entry after a batch that is already in the log. The batch is not validated, because the log is authoritative. */
+/**
+ * The entry after a batch that is already in the log. The batch is not validated, because the log is authoritative.
+ * @param batch must be whole if it is a control batch; otherwise its header is enough
+ */
 export function entryAfter(
   entry: ProducerEntry | undefined,
   batch: RecordBatchView,
@@ -59,13 +62,15 @@ export function entryAfter(
   const { producerId, producerEpoch, maxTimestamp, isControl } = batch
   const kept = entry?.producerEpoch === producerEpoch ? entry.batches : []
   const firstOffset = entry?.currentTxnFirstOffset ?? NO_OFFSET
-  const beginsTxn = batch.isTransactional && firstOffset === NO_OFFSET
+  // Compaction empties only the batches of transactions that have ended.
+  const beginsTxn = batch.isTransactional && firstOffset === NO_OFFSET && batch.recordCount > 0
+  const marker = isControl ? markerOf(batch) : null
   return {
     producerId,
     producerEpoch,
     batches: isControl ? kept : withBatch(kept, batch),
     lastTimestamp: maxTimestamp,
-    coordinatorEpoch: entry?.coordinatorEpoch ?? -1,
+    coordinatorEpoch: marker?.coordinatorEpoch ?? entry?.coordinatorEpoch ?? -1,
     currentTxnFirstOffset: isControl ? NO_OFFSET : beginsTxn ? batch.baseOffset : firstOffset,
     lastSeenMs,
   }

@@ -8,16 +8,20 @@ import type { ProducerEntry } from './producer-entry.ts'
 export const PRODUCERS_MAX = 100_000
 /** The share of producers evicted at once. Each eviction scans all entries, so it should happen rarely. */
 const FORGOTTEN_SHARE = 0.25
+/** If open transactions keep the entries above the limit, eviction is tried again after this many new producers. */
+const RETRY_STEP = 1024
 
-/** Above the limit, evicts the producers that have been idle longest, as if they had expired. */
+/**
+ * Above the limit, evicts the producers that have been idle longest, as if they had expired. Producers with an open
+ * transaction stay. Call it after each new entry.
+ */
 export function limitProducers(entries: Map<ProducerId, ProducerEntry>, producersMax = PRODUCERS_MAX): void {
-  if (entries.size <= producersMax) return
-  const lastOffsets = Float64Array.from(entries.values(), lastOffsetOf).sort()
-  const oldestKept = lastOffsets[entries.size - Math.ceil(producersMax * (1 - FORGOTTEN_SHARE))]!
-  for (const entry of entries.values()) {
-    const isOld = lastOffsetOf(entry) < oldestKept
-    if (isOld && entry.currentTxnFirstOffset < 0) entries.delete(entry.producerId)
-  }
+  if (entries.size <= producersMax || (entries.size - producersMax - 1) % RETRY_STEP !== 0) return
+  const idle = [...entries.values()].filter((entry) => entry.currentTxnFirstOffset < 0)
+  // A producer has no batches after a marker has raised its epoch. It goes first, because it starts at sequence 0 anyway.
+  idle.sort((a, b) => lastOffsetOf(a) - lastOffsetOf(b))
+  const excess = entries.size - Math.ceil(producersMax * (1 - FORGOTTEN_SHARE))
+  for (const { producerId } of idle.slice(0, excess)) entries.delete(producerId)
 }
 
 function lastOffsetOf({ batches }: ProducerEntry): number {

@@ -4,7 +4,7 @@
  *
  * Owns: an entry per producer id, including staged batches. Must not know: files, segments, leadership.
  * Invariant: the entries reflect all of the log's batches, in order. A producer that appended nothing for
- * `expirationMs` is forgotten, and so are the oldest ones if there are too many.
+ * `expirationMs` is forgotten, and so are the oldest ones if there are too many, but never one with an open transaction.
  */
 import type { Offset, ProducerId, TimestampMs } from '@millrace/base'
 import { followsSequence, RecordBatchView } from '@millrace/record'
@@ -20,6 +20,8 @@ export type ProducerRefusal =
   | 'invalid-producer-epoch'
   /** UNKNOWN_PRODUCER_ID: the log doesn't know this producer, and the batch is not its first. */
   | 'unknown-producer-id'
+  /** INVALID_TXN_STATE: the producer has a transaction open, and the batch is not transactional. */
+  | 'outside-transaction'
   /** The producer is new to this log, and the caller has no memory left for it. */
   | 'no-room'
 
@@ -75,6 +77,10 @@ export class ProducerTable {
     return [...this.#entries.values()]
   }
 
+  get(producerId: ProducerId): ProducerEntry | undefined {
+    return this.#entries.get(producerId)
+  }
+
   get size(): number {
     return this.#entries.size
   }
@@ -115,7 +121,7 @@ export class ProducerTable {
     const entry = this.#entries.get(producerId)
     this.#undo.push({ producerId, entry })
     this.#entries.set(producerId, entryAfter(entry, batch, nowMs))
-    limitProducers(this.#entries, this.#producersMax)
+    if (entry === undefined) limitProducers(this.#entries, this.#producersMax)
   }
 
   /** The staged batches were written to the log's file. */
@@ -162,7 +168,7 @@ function checkBatch(
   if (producerEpoch < entry.producerEpoch)
     return refuse('invalid-producer-epoch', `epoch ${entry.producerEpoch} has appended since`, batch)
   if (producerEpoch > entry.producerEpoch || entry.batches.length === 0) {
-    if (baseSequence === 0) return APPEND
+    if (baseSequence === 0) return checkTransaction(entry, batch)
     return refuse('out-of-order-sequence', 'a new epoch begins at sequence 0', batch)
   }
   const duplicate = entry.batches.find((known) => isSame(known, batch))
@@ -171,8 +177,13 @@ function checkBatch(
     return { kind: 'duplicate', baseOffset: baseOffsetOf(duplicate), lastOffset, timestamp }
   }
   const { lastSequence } = entry.batches.at(-1)!
-  if (followsSequence(lastSequence, baseSequence)) return APPEND
+  if (followsSequence(lastSequence, baseSequence)) return checkTransaction(entry, batch)
   return refuse('out-of-order-sequence', `its last sequence here is ${lastSequence}`, batch)
+}
+
+function checkTransaction(entry: ProducerEntry, batch: RecordBatchView): ProducerVerdict {
+  if (entry.currentTxnFirstOffset < 0 || batch.isTransactional) return APPEND
+  return refuse('outside-transaction', 'its open transaction must end before a plain batch', batch)
 }
 
 function isSame(known: ProducerBatchMetadata, batch: RecordBatchView): boolean {

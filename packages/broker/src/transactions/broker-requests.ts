@@ -1,0 +1,73 @@
+/**
+ * Sends a shard's own requests to any broker. A request for this broker goes straight to the shard's handlers, without a
+ * socket.
+ *
+ * Owns: the shard's connections for such requests. Must not know: what is requested, whether it may be retried.
+ */
+import type { Clock, NodeId } from '@millrace/base'
+import type { MetadataImage } from '@millrace/metadata'
+import { BrokerChannel, type DialNode, localRequester, type RequestContext } from '@millrace/net'
+import { apiOf, LateAnswer } from '@millrace/protocol'
+import type { Handler, HandlersOf, RequestInputOf, RequestOf, ResponseInputOf } from '@millrace/protocol'
+import { SliceContext } from '../forwarding/slice-context.ts'
+
+/** The APIs that the parts of a transaction call on each other. */
+type TransactionApi = 'AddPartitionsToTxn' | 'WriteTxnMarkers'
+
+export interface BrokerRequestsOptions {
+  readonly nodeId: NodeId
+  readonly clock: Clock
+  readonly dialNode: DialNode
+  image(): MetadataImage
+  /** The handlers that reach every shard of this broker. */
+  handlers(): Partial<HandlersOf<TransactionApi, RequestContext>>
+}
+
+const CONNECT_TIMEOUT_MS = 1000
+
+export class BrokerRequests {
+  readonly #options: BrokerRequestsOptions
+  readonly #channel: BrokerChannel
+
+  constructor(options: BrokerRequestsOptions) {
+    const { nodeId, dialNode, image } = options
+    this.#options = options
+    this.#channel = new BrokerChannel({
+      nodeId,
+      dialNode,
+      connectTimeoutMs: CONNECT_TIMEOUT_MS,
+      endpointOf: (broker) => image().brokers.get(broker)?.endpoints[0],
+    })
+  }
+
+  /**
+   * Uses the API's newest version, even if it is not advertised.
+   * @param timeoutMs applies only to other brokers
+   * @throws as `BrokerChannel.request`
+   */
+  async send<N extends TransactionApi>(
+    broker: NodeId,
+    api: N,
+    request: RequestOf<N>,
+    timeoutMs: number,
+  ): Promise<ResponseInputOf<N>> {
+    const { nodeId, clock, handlers } = this.#options
+    const version = apiOf(api).served.max
+    if (broker !== nodeId) {
+      const response = await this.#channel.request(broker, api, request as RequestInputOf<N>, {
+        timeoutMs,
+        version,
+      })
+      return response as ResponseInputOf<N>
+    }
+    const requester = localRequester(`broker-${nodeId}`, version)
+    const context = new SliceContext({ requester, receivedAtMs: clock.monoMs() }, null)
+    const answer = (handlers()[api] as Handler<N, RequestContext>)(request, context)
+    const given = answer instanceof LateAnswer ? new Promise((resolve) => answer.whenGiven(resolve)) : answer
+    return (await given) as ResponseInputOf<N>
+  }
+
+  close(): void {
+    this.#channel.close()
+  }
+}

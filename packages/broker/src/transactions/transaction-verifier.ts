@@ -1,0 +1,163 @@
+/**
+ * Asks transaction coordinators whether a partition is in a transaction, or has them add it (KIP-890). One per shard.
+ *
+ * Owns: the questions of this turn, which leave in one AddPartitionsToTxn request for each other broker. Must not know:
+ * batches, guards, what a client may be told.
+ * Invariant: every question is answered within `TIMEOUT_MS`, and is never retried here, because its client retries.
+ */
+import { NO_NODE } from '@millrace/base'
+import type { Logger, NodeId, ProducerEpoch, ProducerId, Timers } from '@millrace/base'
+import type { MetadataImage } from '@millrace/metadata'
+import type { Deadlines } from '@millrace/partition'
+import { ErrorCode } from '@millrace/protocol'
+import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
+import { keyPartition } from '../coordinator/runtime/coordinator-topic.ts'
+
+export interface Verification {
+  readonly transactionalId: string
+  readonly producerId: ProducerId
+  readonly producerEpoch: ProducerEpoch
+  readonly topic: string
+  readonly partition: number
+  /** True adds the partition to the transaction, and begins the transaction if need be. False only checks. */
+  readonly adds: boolean
+}
+
+type Request = RequestOf<'AddPartitionsToTxn'>
+type Response = ResponseInputOf<'AddPartitionsToTxn'>
+
+export interface TransactionVerifierOptions {
+  readonly nodeId: NodeId
+  readonly timers: Pick<Timers, 'endOfTurn'>
+  readonly deadlines: Deadlines
+  readonly logger: Logger
+  image(): MetadataImage
+  /** Sends the request to a broker, which may be this one. Rejects if the broker can't be reached. */
+  send(broker: NodeId, request: Request, timeoutMs: number): Promise<Response>
+}
+
+interface Question extends Verification {
+  readonly answer: (errorCode: ErrorCode) => void
+}
+
+/** The questions of one request, by transactional id. Those of one id agree in producer, epoch and `adds`. */
+type Round = Map<string, Question[]>
+
+const TRANSACTION_STATE_TOPIC = '__transaction_state'
+/** Long enough for the previous transaction's markers to get past a failover. */
+const TIMEOUT_MS = 10_000
+/** Keeps a request far below the limit on entries that its receiver enforces. */
+const QUESTIONS_MAX = 1000
+
+export class TransactionVerifier {
+  readonly #options: TransactionVerifierOptions
+  #questions: Question[] = []
+
+  constructor(options: TransactionVerifierOptions) {
+    this.#options = options
+  }
+
+  /**
+   * @returns the coordinator's error code for the partition. A fenced producer gets INVALID_PRODUCER_EPOCH, and a
+   * coordinator that gave no answer COORDINATOR_NOT_AVAILABLE. Never rejects
+   */
+  verify(verification: Verification): Promise<ErrorCode> {
+    return new Promise((answer) => {
+      if (this.#questions.push({ ...verification, answer }) === 1)
+        this.#options.timers.endOfTurn(() => this.#sendAll())
+    })
+  }
+
+  #sendAll(): void {
+    const { nodeId, image } = this.#options
+    const questions = this.#questions
+    this.#questions = []
+    const partitions = image().topics.byName(TRANSACTION_STATE_TOPIC)?.partitions ?? []
+    const coordinatorOf = ({ transactionalId }: Question): NodeId =>
+      partitions[keyPartition(transactionalId, partitions.length)]?.leader ?? NO_NODE
+    for (const [broker, asked] of Map.groupBy(questions, coordinatorOf)) {
+      if (broker === NO_NODE) {
+        for (const { answer } of asked) answer(ErrorCode.COORDINATOR_NOT_AVAILABLE)
+        continue
+      }
+      // A response waits for its slowest transaction. Sharing one pays only if it saves a trip over the network.
+      for (const round of roundsOf(asked, broker === nodeId ? 1 : Infinity)) void this.#send(broker, round)
+    }
+  }
+
+  async #send(broker: NodeId, round: Round): Promise<void> {
+    const { deadlines, logger, send } = this.#options
+    const giveUp = (): void => answerAll(round, { errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE })
+    const deadline = deadlines.after(TIMEOUT_MS, giveUp)
+    try {
+      answerAll(round, await send(broker, requestOf(round), TIMEOUT_MS))
+    } catch (error) {
+      // The coordinator's broker may be down. The clients retry, and by then the metadata names its successor.
+      logger.debug({ broker, error }, 'the transaction coordinator did not answer')
+      giveUp()
+    } finally {
+      deadlines.cancel(deadline)
+    }
+  }
+}
+
+/** Divides questions into requests, because a request may name each transactional id only once. */
+function roundsOf(questions: readonly Question[], transactionsMax: number): Round[] {
+  const rounds: Round[] = []
+  let count = 0
+  for (const question of questions) {
+    const round = rounds.at(-1)
+    const same = round?.get(question.transactionalId)
+    const fits =
+      same === undefined ? (round?.size ?? Infinity) < transactionsMax : isAlike(same[0]!, question)
+    if (round === undefined || !fits || count === QUESTIONS_MAX) {
+      rounds.push(new Map([[question.transactionalId, [question]]]))
+      count = 0
+    } else if (same === undefined) round.set(question.transactionalId, [question])
+    else same.push(question)
+    count++
+  }
+  return rounds
+}
+
+function isAlike(a: Question, b: Question): boolean {
+  return a.producerId === b.producerId && a.producerEpoch === b.producerEpoch && a.adds === b.adds
+}
+
+function requestOf(round: Round): Request {
+  const transactions = [...round].map(([transactionalId, questions]) => {
+    const { producerId, producerEpoch, adds } = questions[0]!
+    const topics = [...Map.groupBy(questions, ({ topic }) => topic)].map(([name, asked]) => ({
+      name,
+      partitions: [...new Set(asked.map(({ partition }) => partition))],
+    }))
+    return { transactionalId, producerId, producerEpoch, verifyOnly: !adds, topics }
+  })
+  return {
+    transactions,
+    v3AndBelowTransactionalId: '',
+    v3AndBelowProducerId: 0 as ProducerId,
+    v3AndBelowProducerEpoch: 0 as ProducerEpoch,
+    v3AndBelowTopics: [],
+  }
+}
+
+function answerAll(round: Round, { errorCode = ErrorCode.NONE, resultsByTransaction = [] }: Response): void {
+  for (const { transactionalId, topicResults } of resultsByTransaction) {
+    for (const { topic, partition, answer } of round.get(transactionalId) ?? []) {
+      const results = topicResults.find(({ name }) => name === topic)?.resultsByPartition
+      const result = results?.find(({ partitionIndex }) => partitionIndex === partition)
+      if (result !== undefined) answer(forProducer(result.partitionErrorCode))
+    }
+  }
+  // A promise keeps its first value, so this reaches only the questions that the response left out.
+  const rest = errorCode === ErrorCode.NONE ? ErrorCode.COORDINATOR_NOT_AVAILABLE : forProducer(errorCode)
+  for (const questions of round.values()) for (const { answer } of questions) answer(rest)
+}
+
+/** Translates as Kafka does, because producers don't expect these errors in an answer to a write. */
+function forProducer(errorCode: number): ErrorCode {
+  if (errorCode === ErrorCode.PRODUCER_FENCED) return ErrorCode.INVALID_PRODUCER_EPOCH
+  if (errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED) return ErrorCode.INVALID_TXN_STATE
+  return errorCode as ErrorCode
+}

@@ -1,0 +1,118 @@
+/**
+ * Decides which transactional batches and markers a leader may append (KIP-98, KIP-890).
+ *
+ * A transaction's first batch needs the coordinator's word that the partition is in the transaction. Otherwise no marker
+ * would ever end it, and readers of committed records would stop there. That word is outdated once the transaction's
+ * marker has arrived, so it counts only together with a guard that was taken before the coordinator was asked.
+ *
+ * Owns: the guards. Must not know: how the coordinator is asked, how batches are written.
+ */
+import type { ProducerEpoch, ProducerId } from '@millrace/base'
+import { ErrorCode } from '@millrace/protocol'
+import type { EndTxnMarker } from '@millrace/record'
+import type { Log } from '@millrace/storage'
+
+export interface TransactionMarker extends EndTxnMarker {
+  readonly producerId: ProducerId
+  readonly producerEpoch: ProducerEpoch
+  /** From 2 on, the marker's epoch is one above the epoch of the transaction that it ends. */
+  readonly transactionVersion: number
+}
+
+export interface VerificationGuard {
+  /** Call this once the verification is over, whatever its result. */
+  release(): void
+}
+
+interface Guard extends VerificationGuard {
+  readonly producerId: ProducerId
+  readonly producerEpoch: ProducerEpoch
+  /** The error for a batch that shows this guard; NONE while the guard holds. */
+  errorCode: ErrorCode
+}
+
+const RAISES_EPOCH_SINCE_VERSION = 2
+/** The coordinator can't raise an epoch beyond this one. */
+const EPOCH_MAX = 0x7fff
+
+export class PartitionTransactions {
+  readonly #log: Pick<Log, 'producer'>
+  /** Null until the first guard, which most partitions never have. */
+  #guards: Map<ProducerId, Set<Guard>> | null = null
+
+  constructor(log: Pick<Log, 'producer'>) {
+    this.#log = log
+  }
+
+  /** Whether the producer has a transaction open in this epoch. Its batches then need no verification. */
+  isOpen(producerId: ProducerId, producerEpoch: ProducerEpoch): boolean {
+    const entry = this.#log.producer(producerId)
+    return entry?.producerEpoch === producerEpoch && entry.currentTxnFirstOffset >= 0
+  }
+
+  /** Take the guard before the coordinator is asked. The transaction's marker voids it, and so does a new leader epoch. */
+  guard(producerId: ProducerId, producerEpoch: ProducerEpoch): VerificationGuard {
+    const all = (this.#guards ??= new Map<ProducerId, Set<Guard>>())
+    const guards = all.get(producerId) ?? new Set<Guard>()
+    const release = (): void => {
+      guard.errorCode = ErrorCode.INVALID_TXN_STATE
+      if (guards.delete(guard) && guards.size === 0) all.delete(producerId)
+    }
+    const guard: Guard = { producerId, producerEpoch, errorCode: ErrorCode.NONE, release }
+    all.set(producerId, guards.add(guard))
+    return guard
+  }
+
+  /**
+   * Whether a transactional batch may be appended. Ask in the same turn as the append.
+   * @param verified the guard of a verification that succeeded; null if there was none
+   * @returns NONE, INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE or NOT_LEADER_OR_FOLLOWER
+   */
+  refusal(
+    producerId: ProducerId,
+    producerEpoch: ProducerEpoch,
+    verified: VerificationGuard | null,
+  ): ErrorCode {
+    if (producerEpoch < (this.#log.producer(producerId)?.producerEpoch ?? -1))
+      return ErrorCode.INVALID_PRODUCER_EPOCH
+    const guard = verified as Guard | null
+    if (guard?.producerId === producerId && guard.producerEpoch === producerEpoch) return guard.errorCode
+    return this.isOpen(producerId, producerEpoch) ? ErrorCode.NONE : ErrorCode.INVALID_TXN_STATE
+  }
+
+  /**
+   * Whether a marker may be appended. A repeated marker may, or its coordinator would wait for ever (KAFKA-19999).
+   * @returns NONE, INVALID_PRODUCER_EPOCH or TRANSACTION_COORDINATOR_FENCED
+   */
+  markerRefusal(marker: TransactionMarker): ErrorCode {
+    const entry = this.#log.producer(marker.producerId)
+    if (entry === undefined) return ErrorCode.NONE
+    // A marker that raised the epoch belongs to the transaction before the one that is open in this epoch.
+    const isLate = entry.currentTxnFirstOffset >= 0 && endedEpochOf(marker) < entry.producerEpoch
+    if (marker.producerEpoch < entry.producerEpoch || isLate) return ErrorCode.INVALID_PRODUCER_EPOCH
+    return marker.coordinatorEpoch < entry.coordinatorEpoch
+      ? ErrorCode.TRANSACTION_COORDINATOR_FENCED
+      : ErrorCode.NONE
+  }
+
+  /**
+   * A marker was appended. The guards of later epochs hold, because a producer may begin its next transaction before
+   * the markers of the last one have arrived.
+   */
+  onMarker(marker: TransactionMarker): void {
+    for (const guard of this.#guards?.get(marker.producerId) ?? [])
+      if (guard.producerEpoch <= endedEpochOf(marker)) guard.errorCode = ErrorCode.INVALID_TXN_STATE
+  }
+
+  /** Voids all guards, because another leader may append markers from now on. */
+  onRoleChanged(): void {
+    for (const guards of this.#guards?.values() ?? [])
+      for (const guard of guards) guard.errorCode = ErrorCode.NOT_LEADER_OR_FOLLOWER
+  }
+}
+
+/** The newest epoch in which the transaction that this marker ends can have written. */
+function endedEpochOf({ producerEpoch, transactionVersion }: TransactionMarker): number {
+  const isRaised = transactionVersion >= RAISES_EPOCH_SINCE_VERSION && producerEpoch < EPOCH_MAX
+  return isRaised ? producerEpoch - 1 : producerEpoch
+}

@@ -1,0 +1,125 @@
+/**
+ * Holds a transaction's first batch while the coordinator verifies it, along with the batches that the same producer
+ * sends behind it. Other producers don't wait.
+ *
+ * Owns: copies of the waiting batches. Must not know: how the coordinator is asked, how batches are written.
+ * Invariants: a producer's batches are staged in the order of `admit`. A batch is staged only while its transaction is
+ * open in the log, or under a guard that holds.
+ */
+import { ownedCopy } from '@millrace/base'
+import type { ProducerId } from '@millrace/base'
+import { ErrorCode } from '@millrace/protocol'
+import type { Log } from '@millrace/storage'
+import type { Append, ClaimedTransaction, VerificationFailure } from './append.ts'
+import { type FailoverGrace, RETRY_HERE } from './failover-grace.ts'
+import type { PartitionTransactions, VerificationGuard } from './partition-transactions.ts'
+import type { WaitingBytes } from './waiting-bytes.ts'
+
+export interface VerificationQueueOptions {
+  readonly log: Pick<Log, 'checkProducers'>
+  readonly transactions: PartitionTransactions
+  readonly grace: FailoverGrace
+  readonly shardBytes: WaitingBytes
+  /** Why the replica takes no append with these acks now; NONE if it does. */
+  replicaRefusal(append: Append): number
+  stage(append: Append, batch: Buffer): void
+  /** Batches were staged outside of a connection's read. */
+  onReleased(): void
+}
+
+interface Verification {
+  readonly transaction: ClaimedTransaction
+  readonly guard: VerificationGuard
+  readonly waiting: { readonly append: Append; readonly batch: Buffer }[]
+  bytes: number
+  /** A batch found no room. Those behind it are refused too, because they would leave a gap. */
+  isFull: boolean
+}
+
+/** Limit on the bytes behind one producer's first batch. A producer usually has up to five requests of 1 MiB in flight. */
+const BYTES_MAX = 16 * 1024 * 1024
+const NO_ROOM = 'too many batches wait for the transaction coordinator'
+
+export class VerificationQueue {
+  readonly #options: VerificationQueueOptions
+  readonly #underWay = new Map<ProducerId, Verification>()
+
+  constructor(options: VerificationQueueOptions) {
+    this.#options = options
+  }
+
+  /** Stages, holds or refuses a valid transactional batch. A batch that is held is copied. */
+  admit(append: Append, batch: Buffer): void {
+    const { log, transactions, grace, shardBytes, stage } = this.#options
+    const transaction = append.transaction!
+    const { producerId, producerEpoch } = transaction
+    const underWay = this.#underWay.get(producerId)
+    if (underWay !== undefined) return this.#holdBehind(underWay, append, batch)
+    // The log's own check takes batches of an open transaction, and refuses those of an old epoch.
+    const needsNoWord = transactions.refusal(producerId, producerEpoch, null) !== ErrorCode.INVALID_TXN_STATE
+    // A batch behind a refused one must get its retriable error now. After a verification the grace may be over.
+    const isBehindRefused =
+      !needsNoWord &&
+      grace.hasRefusedRecently &&
+      log.checkProducers(batch, undefined, append.firstSequence).kind === 'refused'
+    if (needsNoWord || isBehindRefused) return stage(append, batch)
+    if (!shardBytes.take(batch.length)) return grace.refuse(append, RETRY_HERE, NO_ROOM)
+    const verification: Verification = {
+      transaction,
+      guard: transactions.guard(producerId, producerEpoch),
+      waiting: [{ append, batch: ownedCopy(batch) }],
+      bytes: batch.length,
+      isFull: false,
+    }
+    this.#underWay.set(producerId, verification)
+    void transaction.verify().then((failure) => this.#onAnswer(verification, failure))
+  }
+
+  /** Refuses all waiting batches with a retriable error. Answers that arrive later are ignored. */
+  clear(errorCode: number): void {
+    for (const verification of this.#underWay.values()) {
+      this.#end(verification)
+      verification.guard.release()
+      for (const { append } of verification.waiting) this.#options.grace.refuse(append, errorCode)
+    }
+  }
+
+  #holdBehind(verification: Verification, append: Append, batch: Buffer): void {
+    const { grace, shardBytes } = this.#options
+    verification.isFull ||= verification.bytes + batch.length > BYTES_MAX || !shardBytes.take(batch.length)
+    if (verification.isFull) return grace.refuse(append, RETRY_HERE, NO_ROOM)
+    verification.waiting.push({ append, batch: ownedCopy(batch) })
+    verification.bytes += batch.length
+  }
+
+  #end({ transaction, bytes }: Verification): void {
+    this.#underWay.delete(transaction.producerId)
+    this.#options.shardBytes.give(bytes)
+  }
+
+  #onAnswer(verification: Verification, failure: VerificationFailure | null): void {
+    const { transaction, guard, waiting } = verification
+    if (this.#underWay.get(transaction.producerId) !== verification) return
+    this.#end(verification)
+    for (const { append, batch } of waiting) {
+      // The answer is about one epoch. A batch of another epoch needs its own.
+      if (append.transaction!.producerEpoch !== transaction.producerEpoch) this.admit(append, batch)
+      else if (failure === null) this.#stageVerified(append, batch, guard)
+      else if (failure.isRetriable) this.#options.grace.refuse(append, failure.errorCode, failure.message)
+      else append.fail(failure.errorCode, failure.message)
+    }
+    guard.release()
+    this.#options.onReleased()
+  }
+
+  #stageVerified(append: Append, batch: Buffer, guard: VerificationGuard): void {
+    const { transactions, grace, replicaRefusal, stage } = this.#options
+    const { producerId, producerEpoch } = append.transaction!
+    const notNow = replicaRefusal(append)
+    if (notNow !== ErrorCode.NONE) return grace.refuse(append, notNow)
+    const refusal = transactions.refusal(producerId, producerEpoch, guard)
+    if (refusal === ErrorCode.NONE) return stage(append, batch)
+    append.tellsLogStart = true
+    append.fail(refusal, 'the transaction ended before this batch could be appended')
+  }
+}
