@@ -47,6 +47,8 @@ export interface ConfigKey<Value = unknown> {
   readonly form?: ListForm
   /** The empty text means "not set", which is null. */
   readonly nullable?: true
+  /** The key may also be set as `listener.name.NAME.KEY`, and with `mechanism` as `listener.name.NAME.MECHANISM.KEY`. */
+  readonly scope?: 'listener' | 'mechanism'
 }
 
 export type ConfigKeys = Readonly<Record<string, ConfigKey>>
@@ -140,6 +142,20 @@ export function passwordKey(options: Omit<KeyOptions<null>, 'default'>): ConfigK
   return { type: 'password', update: 'restart', default: null, nullable: true, ...options }
 }
 
+/** Lets each listener have its own values of these keys. */
+export function perListener<Keys extends ConfigKeys>(keys: Keys): Keys {
+  return scoped(keys, 'listener')
+}
+
+/** Lets each listener, and each of its SASL mechanisms, have its own values of these keys. */
+export function perMechanism<Keys extends ConfigKeys>(keys: Keys): Keys {
+  return scoped(keys, 'mechanism')
+}
+
+function scoped<Keys extends ConfigKeys>(keys: Keys, scope: NonNullable<ConfigKey['scope']>): Keys {
+  return Object.fromEntries(Object.entries(keys).map(([name, key]) => [name, { ...key, scope }])) as Keys
+}
+
 export type ParsedConfig<Value = unknown> =
   | { readonly ok: true; readonly value: Value }
   /** `reason` completes the sentence "Invalid value X for configuration NAME: …". */
@@ -162,7 +178,8 @@ export function formatConfigValue<Value>(key: ConfigKey<Value>, value: Value): s
 export function describeValidValues(key: ConfigKey): string {
   const { min, max, values, form } = key
   if (form !== undefined) return form.text
-  if (values !== undefined) return `${key.type === 'list' ? 'any of' : 'one of'} ${values.join(', ')}`
+  if (values !== undefined)
+    return `${key.type === 'list' ? 'any of' : 'one of'} ${values.filter(Boolean).join(', ')}`
   if (min !== undefined && max !== undefined) return `${min} … ${max}`
   if (min !== undefined) return `≥ ${min}`
   return max === undefined ? '' : `≤ ${max}`
@@ -224,7 +241,7 @@ function withinBounds(key: ConfigKey, value: number): ParsedConfig {
 
 function parseWord(words: readonly string[], text: string): ParsedConfig {
   if (words.includes(text)) return { ok: true, value: text }
-  return { ok: false, reason: `String must be one of: ${words.join(', ')}` }
+  return { ok: false, reason: `String must be one of: ${words.filter(Boolean).join(', ')}` }
 }
 
 function parseList({ values: words, form }: ConfigKey, text: string): ParsedConfig {

@@ -228,6 +228,8 @@ export interface Closer {
 export interface Conn {
   readonly local: Endpoint
   readonly remote: Endpoint
+  /** Set on an accepted TLS connection. `subject` names the peer's verified certificate (RFC 2253); null without one. */
+  readonly tls?: { readonly subject: string | null } | undefined
   /** Bytes accepted by `write` and not yet taken by the operating system. */
   readonly pendingBytes: number
   /**

@@ -1,6 +1,7 @@
 /** A broker's configuration, typed and already validated: the settings of its config keys, and what the server derives. */
 import type { ConfigOf, NodeId } from '@millrace/base'
 import type { ConfigTable } from '@millrace/metadata'
+import type { ListenerSecurity, NodeSecurity } from '@millrace/net'
 import type { brokerArea } from './keys/broker-areas.ts'
 
 export interface ListenerConfig {
@@ -15,6 +16,8 @@ export interface ListenerConfig {
   readonly advertisedPort: number | null
   /** The host that other nodes dial if none is advertised. Never a wildcard such as 0.0.0.0. */
   readonly reachableHost: string
+  /** Default: PLAINTEXT. */
+  readonly security?: ListenerSecurity
 }
 
 /** A shard's configuration. It must be cloneable, because it is sent to worker threads. */
@@ -28,6 +31,8 @@ export interface ShardConfig extends ConfigOf<typeof brokerArea> {
   readonly listener: ListenerConfig
   /** Extra listeners, for clients that need other addresses. */
   readonly clientListeners: readonly ListenerConfig[]
+  /** How this node dials others, and its own principals. Default: the cluster is not secured. */
+  readonly security?: NodeSecurity
   /** Worker threads that own sockets and partitions; 0 runs one shard on the calling thread. */
   readonly shards: number
   /**

@@ -60,3 +60,4 @@ export {
   unreadableLevel,
 } from './feature-level.ts'
 export { describeFeatures } from './describe-features.ts'
+export { parseListenerKey, scopeName } from './config/listener-key.ts'

@@ -1,7 +1,59 @@
-/** How a listener is secured. Plain values, because they are sent to worker threads. */
+/** How listeners are secured, and how a node dials others. Plain values, because they are sent to worker threads. */
+import type { TlsSettings } from '@millrace/base'
 
-export type SecurityProtocol = 'PLAINTEXT' | 'SSL' | 'SASL_PLAINTEXT' | 'SASL_SSL'
+/** In the order of their numbers in a broker's registration. */
+export const SECURITY_PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const
+
+export type SecurityProtocol = (typeof SECURITY_PROTOCOLS)[number]
 
 export interface ListenerSecurity {
   readonly protocol: SecurityProtocol
+  /** Set for SSL and SASL_SSL. */
+  readonly tls?: TlsSettings | undefined
+  /** `ssl.principal.mapping.rules`, already checked. Default: the certificate's whole subject. */
+  readonly principalRules?: string | undefined
+  /** The login of other nodes. Set only on a listener for nodes, which must accept it without stored credentials. */
+  readonly nodeLogin?: NodeLogin | undefined
+  /** `security.transition` is set: the listener also accepts connections without TLS and without a login. */
+  readonly isInTransition?: boolean | undefined
+}
+
+export const NO_SECURITY: ListenerSecurity = { protocol: 'PLAINTEXT' }
+
+export interface NodeLogin {
+  readonly mechanism: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512'
+  readonly username: string
+  readonly password: string
+}
+
+/** How this node reaches the brokers, or the controllers. They reach this node in the same way. */
+export interface NodeRoute {
+  /** The name of the listener. */
+  readonly listener: string
+  readonly protocol: SecurityProtocol
+  /** Null without TLS, and while `security.transition` is `accept`. */
+  readonly tls: TlsSettings | null
+  /** Null without SASL, and while `security.transition` is `accept`. */
+  readonly login: NodeLogin | null
+  /** The principal that this node has on that listener. Null if it has neither a login nor a client certificate. */
+  readonly principal: string | null
+}
+
+export interface NodeSecurity {
+  /** Null on a node that is only a controller. */
+  readonly brokers: NodeRoute | null
+  /** Null on a single node without a listener for controllers. */
+  readonly controllers: NodeRoute | null
+  /** The principals of both routes. It never contains the anonymous principal. */
+  readonly ownPrincipals: readonly string[]
+  /** Whether the protocol of either route is not PLAINTEXT. */
+  readonly isSecured: boolean
+}
+
+export function hasTls(protocol: SecurityProtocol): boolean {
+  return protocol.endsWith('SSL')
+}
+
+export function hasLogin(protocol: SecurityProtocol): boolean {
+  return protocol.startsWith('SASL')
 }

@@ -1,6 +1,7 @@
 /** What a handler knows about a request besides its body, and how it learns what happens to its response. */
 import type { Endpoint } from '@millrace/base'
 import type { ApiName, DecodedRequest, LateAnswer, NoResponse, ResponseInputOf } from '@millrace/protocol'
+import type { ListenerSecurity } from './listener-security.ts'
 import type { WireName } from './wire.ts'
 
 /**
@@ -79,6 +80,12 @@ export interface Connection {
   authenticated: boolean
   /** The principal of the connection's next requests. */
   principal: string
+  /** The security of the listener that accepted the connection. */
+  readonly security: ListenerSecurity
+  /** Whether the connection uses TLS. During `security.transition` it may not, although its listener does. */
+  readonly isEncrypted: boolean
+  /** Whether only `security.transition` lets the peer in. Such a connection is `authenticated` until it begins a login. */
+  isTransitional: boolean
   /** Runs `callback` when the connection is closed, by either side. */
   whenClosed(callback: () => void): void
   /** Drops the connection, as Kafka does after an error of a request that gets no response (acks 0). */

@@ -22,12 +22,14 @@ import {
 import { badLengthText } from './bad-length.ts'
 import { Exchange, ExchangeList, run } from './exchange.ts'
 import { FrameReader } from './frame-reader.ts'
+import type { Admission } from './admission.ts'
+import type { ListenerSecurity } from './listener-security.ts'
 import type { MemoryAccount, RequestMemory } from './memory-budget.ts'
 import { OversizedRequest } from './oversized-request.ts'
 import { byteLength, Output } from './output.ts'
 import { ProduceWindow, type UnansweredProduce } from './produce-window.ts'
 import { requestChannel } from './request-channel.ts'
-import { ANONYMOUS, type Answer, type Connection, type Dispatch, type Requester } from './request-context.ts'
+import type { Answer, Connection, Dispatch, Requester } from './request-context.ts'
 import type { ApiMetrics, RequestMetrics } from './request-metrics.ts'
 import { FRAME_BYTES_PER_MS_LEAST, type ServerLimits } from './server-limits.ts'
 import { KAFKA_WIRE, NATIVE_WIRE, type Wire, type WireName } from './wire.ts'
@@ -58,6 +60,8 @@ export interface ConnectionHost {
 export class ServerConnection implements Connection, ConnEvents {
   readonly id: number
   readonly listener: string
+  readonly security: ListenerSecurity
+  readonly isEncrypted: boolean
   readonly remote: Endpoint
   readonly #conn: Conn
   readonly #host: ConnectionHost
@@ -78,7 +82,8 @@ export class ServerConnection implements Connection, ConnEvents {
   /** Cached from the last request, because most requests have the same client id and version. */
   #requester: Requester | null = null
   #authenticated: boolean
-  #principal = ANONYMOUS
+  #principal: string
+  #isTransitional: boolean
   /** Bytes of answers that wait for an earlier one. */
   #parkedBytes = 0
   #processing = false
@@ -100,9 +105,14 @@ export class ServerConnection implements Connection, ConnEvents {
   readonly #closeCallbacks: (() => void)[] = []
   #lastPendingBytes = 0
 
-  constructor(id: number, listener: string, conn: Conn, authenticated: boolean, host: ConnectionHost) {
+  constructor(id: number, conn: Conn, admission: Admission, host: ConnectionHost) {
+    const { authenticated } = admission
     this.id = id
-    this.listener = listener
+    this.listener = admission.listener
+    this.security = admission.security
+    this.isEncrypted = conn.tls !== undefined
+    this.#principal = admission.principal
+    this.#isTransitional = admission.isTransitional
     this.remote = conn.remote
     this.#conn = conn
     this.#host = host
@@ -142,6 +152,15 @@ export class ServerConnection implements Connection, ConnEvents {
 
   set principal(value: string) {
     this.#principal = value
+    this.#requester = null
+  }
+
+  get isTransitional(): boolean {
+    return this.#isTransitional
+  }
+
+  set isTransitional(value: boolean) {
+    this.#isTransitional = value
     this.#requester = null
   }
 
@@ -401,7 +420,8 @@ export class ServerConnection implements Connection, ConnEvents {
     if (last !== null && last.clientId === clientId && last.apiVersion === version) return last
     const { listener, wire, local, remote, clientSoftwareName } = this
     const sender = { clientId, clientSoftwareName, principal: this.#principal }
-    return (this.#requester = { ...sender, apiVersion: version, listener, wire, local, remote })
+    const standing = this.#isTransitional ? ({ isTransitional: true } as const) : null
+    return (this.#requester = { ...sender, ...standing, apiVersion: version, listener, wire, local, remote })
   }
 
   #dispatch(request: DecodedRequest, exchange: Exchange): void {

@@ -15,7 +15,9 @@ import {
   type ListenOptions,
   type TimerId,
 } from '@millrace/base'
+import { admit } from './admission.ts'
 import { ConnectionQuota, isNodeClientId, type Seat } from './connection-quota.ts'
+import { type ListenerSecurity, NO_SECURITY } from './listener-security.ts'
 import { RequestMemory } from './memory-budget.ts'
 import type { Dispatch } from './request-context.ts'
 import type { RequestMetrics } from './request-metrics.ts'
@@ -45,6 +47,8 @@ export interface ServerOptions {
 export interface ListenerOptions extends ListenOptions {
   /** The listener's name, which each of its requests carries. */
   readonly name: string
+  /** Default: PLAINTEXT. */
+  readonly security?: ListenerSecurity | undefined
 }
 
 export class Server {
@@ -102,19 +106,21 @@ export class Server {
         this.#closers.delete(closer)
         reject(error)
       },
-      onConnection: (conn) => this.serve(conn, options.name),
+      onConnection: (conn) => this.serve(conn, options.name, options.security),
     })
     this.#closers.add(closer)
     return promise
   }
 
   /** Serves a connection that was accepted elsewhere. @returns the handlers for its events */
-  serve(conn: Conn, listener: string): ConnEvents {
-    if (this.#closing) {
+  serve(conn: Conn, listener: string, security = NO_SECURITY): ConnEvents {
+    const admission = admit(listener, security, conn.tls)
+    if (this.#closing || typeof admission === 'string') {
       conn.destroy()
       return REFUSED
     }
-    const connection = new ServerConnection(this.#nextId, listener, conn, this.#authenticated, this.#host)
+    const authenticated = admission.authenticated && this.#authenticated
+    const connection = new ServerConnection(this.#nextId, conn, { ...admission, authenticated }, this.#host)
     this.#nextId += 1
     const onEvicted = (): void => {
       this.#refused += 1

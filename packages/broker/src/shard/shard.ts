@@ -382,11 +382,11 @@ export class Shard implements ShardControl {
 
   /** Requests carry the name of the listener that received them. */
   #listen(
-    { name, host }: ListenerConfig,
+    { name, host, security }: ListenerConfig,
     port: number,
     shared: Pick<ShardListen, 'reusePort' | 'isFirst'> = { reusePort: false, isFirst: false },
   ): Promise<Endpoint> {
-    return this.#server.listen({ host, port, name, ...shared })
+    return this.#server.listen({ host, port, name, security, ...shared })
   }
 
   #newUnsentRecords(): UnsentRecords {

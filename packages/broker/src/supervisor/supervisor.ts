@@ -9,6 +9,7 @@
 import { DiskError, NetError } from '@millrace/base'
 import type { Endpoint, Env, Uuid } from '@millrace/base'
 import { describeConfigs, imageRecords } from '@millrace/metadata'
+import { SECURITY_PROTOCOLS } from '@millrace/net'
 import type { MetadataImage, MetadataRecord } from '@millrace/metadata'
 import { claimPort } from '@millrace/net'
 import type { ClaimedPort } from '@millrace/net'
@@ -517,7 +518,7 @@ function advertised(listener: ListenerConfig, port: number): RegisteredListener 
     name: listener.name,
     host: listener.advertisedHost ?? listener.reachableHost,
     port: listener.advertisedPort ?? port,
-    securityProtocol: 0,
+    securityProtocol: SECURITY_PROTOCOLS.indexOf(listener.security?.protocol ?? 'PLAINTEXT'),
   }
 }
 

@@ -1,7 +1,8 @@
 /** The clients' `sasl` option from `sasl.*`. A separate key overrides the same value in `sasl.jaas.config`. */
 import type { SaslOptions } from '@millrace/client'
+import type { JaasConfig } from '@millrace/base'
 import { type ClientProperties, configError, oneOf } from './client-properties.ts'
-import { type JaasConfig, parseJaasConfig } from './jaas-config.ts'
+import { parseJaasConfig } from './jaas-config.ts'
 import { tokenSource } from './token-source.ts'
 
 const MECHANISMS = ['plain', 'scram-sha-256', 'scram-sha-512', 'oauthbearer'] as const

@@ -1,9 +1,9 @@
 /** Where the command line gets tokens: from a setting, from a file, or from an issuer for client credentials (KIP-768). */
+import type { JaasConfig } from '@millrace/base'
 import { fileURLToPath } from 'node:url'
 import { messageOf, textEncodingOf } from '@millrace/base'
 import type { TokenLogin } from '@millrace/client'
 import { type ClientProperties, configError, readNamedFile } from './client-properties.ts'
-import type { JaasConfig } from './jaas-config.ts'
 
 /** Shorter than the connect timeout, so that the error names the issuer. */
 const ISSUER_TIMEOUT_MS = 4000

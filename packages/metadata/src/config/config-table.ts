@@ -10,6 +10,7 @@ import {
   nearestName,
   parseConfigValue,
 } from '@millrace/base'
+import { parseListenerKey } from './listener-key.ts'
 
 export class ConfigTable<Keys extends ConfigKeys = ConfigKeys> {
   readonly #keys: ReadonlyMap<string, ConfigKey>
@@ -22,8 +23,9 @@ export class ConfigTable<Keys extends ConfigKeys = ConfigKeys> {
     return [...this.#keys.keys()]
   }
 
+  /** Also finds a key under the prefix of a listener. */
   key(name: string): ConfigKey | undefined {
-    return this.#keys.get(name)
+    return this.#keys.get(name) ?? parseListenerKey(name, this)?.key
   }
 
   entries(): IterableIterator<[string, ConfigKey]> {
@@ -32,7 +34,7 @@ export class ConfigTable<Keys extends ConfigKeys = ConfigKeys> {
 
   /** @returns a message that says why this entry is refused; null if it is valid */
   invalidEntry(name: string, text: string): string | null {
-    const key = this.#keys.get(name)
+    const key = this.key(name)
     if (key === undefined) return `Unknown configuration ${name}.${this.suggestion(name)}`
     const parsed = parseConfigValue(key, text)
     if (parsed.ok) return null

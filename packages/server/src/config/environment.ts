@@ -1,4 +1,5 @@
 /** Settings from environment variables: `log.retention.ms` is `MILLRACE_LOG_RETENTION_MS`. */
+import { configTable } from './server-config.ts'
 import type { Setting } from './setting.ts'
 
 const PREFIX = 'MILLRACE_'
@@ -6,8 +7,8 @@ const PREFIX = 'MILLRACE_'
 /** Variables that configure the CLI, not a broker. */
 const NOT_SETTINGS: ReadonlySet<string> = new Set(['MILLRACE_BOOTSTRAP', 'MILLRACE_WIRE', 'MILLRACE_DEBUG'])
 /**
- * The CLI's TLS and login settings, which a broker ignores. Kafka's security keys for brokers are refused instead of
- * ignored. Otherwise an operator could believe that this broker is secured.
+ * The CLI's TLS and login settings, which a broker ignores unless it has a key of the same name. Other unknown keys are
+ * refused. Otherwise an operator could believe that this broker is secured.
  */
 const CLIENT_SECURITY =
   /^MILLRACE_(?:COMMAND_CONFIG|SECURITY_PROTOCOL|SASL_(?:MECHANISMS?|USERNAME|PASSWORD|OAUTHBEARER_\w+)|SSL_(?:SERVERNAME|(?:CA|CERTIFICATE|KEY|ENDPOINT)_\w+)|ENABLE_SSL_CERTIFICATE_VERIFICATION)$/
@@ -26,9 +27,9 @@ export function environmentSettings(environment: Readonly<Record<string, string 
     // An env file written on Windows may begin with a byte order mark, which ends up in the first name.
     const name = given.replace(/^\ufeff/, '')
     if (!name.startsWith(PREFIX) || NOT_SETTINGS.has(name) || value === undefined) continue
-    if (CLIENT_SECURITY.test(name)) continue
     if (OF_A_SERVICE.test(name) || ADDRESS_OF_A_SERVICE.test(`${name}=${value}`)) continue
     const key = name.slice(PREFIX.length).toLowerCase().replaceAll('_', '.')
+    if (CLIENT_SECURITY.test(name) && configTable.key(key) === undefined) continue
     settings.push({ key, value, origin: `environment variable ${name}` })
   }
   return settings

@@ -1,7 +1,7 @@
 /** Listeners as Kafka writes them: `NAME://host:port`, `CONTROLLER://host:port`, or `host:port` for short. */
 import type { Endpoint } from '@millrace/base'
 
-/** Name of the controller's listener. Every other name belongs to the broker. */
+/** Default name of the controller's listener. Every other name belongs to the broker. */
 export const CONTROLLER = 'CONTROLLER'
 /** Default name of a broker's listener. */
 export const PLAINTEXT = 'PLAINTEXT'

@@ -11,6 +11,8 @@ import type { Setting } from './setting.ts'
 import { writtenTextProblem } from './written-text.ts'
 import { yamlSettings } from './yaml-file.ts'
 
+const HIDDEN = '[hidden]'
+
 export interface ConfigSources {
   /** Path of a YAML file. */
   readonly configFile?: string | null
@@ -23,8 +25,10 @@ export interface ConfigSources {
 
 export interface LoadedConfig {
   readonly values: ConfigValues<ServerKeys>
-  /** The text of each key that was set explicitly. */
+  /** The text of each key that was set explicitly. A secret's text is `HIDDEN`, so the map is safe to show. */
   readonly explicit: ReadonlyMap<string, string>
+  /** The real text of the secrets. It is behind a function, so that it is not printed by accident. */
+  readonly secrets: { reveal(): ReadonlyMap<string, string> }
   /** Where each explicit key was written. */
   readonly origins: ReadonlyMap<string, string>
 }
@@ -41,6 +45,7 @@ export async function loadConfig(sources: ConfigSources): Promise<LoadedConfig> 
   const problems: string[] = []
   const explicit = new Map<string, string>()
   const origins = new Map<string, string>()
+  const secrets = new Map<string, string>()
   for (const layer of layers) {
     for (const setting of canonical(layer)) {
       const { key, value, origin } = setting
@@ -49,16 +54,27 @@ export async function loadConfig(sources: ConfigSources): Promise<LoadedConfig> 
         problems.push(`${origin}: ${problem}`)
         continue
       }
-      explicit.set(key, value.trim())
+      if (isSecret(key)) secrets.set(key, value.trim())
+      explicit.set(key, isSecret(key) ? HIDDEN : value.trim())
       origins.set(key, origin)
     }
   }
   if (problems.length > 0) throw invalidConfig(problems)
-  return { values: configTable.resolve(explicit), explicit, origins }
+  return {
+    values: configTable.resolve(secrets, explicit),
+    explicit,
+    secrets: { reveal: () => secrets },
+    origins,
+  }
+}
+
+function isSecret(key: string): boolean {
+  return configTable.key(key)?.type === 'password'
 }
 
 /** The name of an existing folder is accepted, however odd it looks. */
 function textProblem(setting: Setting): string | null {
+  if (isSecret(setting.key)) return null
   if (setting.key === 'log.dirs' && existsSync(setting.value)) return null
   return writtenTextProblem(setting)
 }
@@ -74,6 +90,17 @@ export function invalidConfig(problems: readonly string[]): StartupError {
     message,
     'Run `millrace config docs` for every key with its bounds.',
   )
+}
+
+/** An error about the value of one key, with the place where it was written. */
+export function invalidValue(
+  key: string,
+  { origins }: Pick<LoadedConfig, 'origins'>,
+  problem: string,
+): StartupError {
+  return invalidConfig([
+    `${origins.get(key) ?? 'default'}: Invalid value for configuration ${key}: ${problem}`,
+  ])
 }
 
 /** Replaces aliases with the names in the table. If one source sets both, the table's name wins. */

@@ -5,12 +5,13 @@ import { type ConfigOf, type NodeId, nodeId } from '@millrace/base'
 import type { BrokerConfig, ListenerConfig } from '@millrace/broker'
 import { controllerArea, type ControllerConfig } from '@millrace/controller'
 import { quorumArea, type QuorumConfig } from '@millrace/metadata-log'
-import { type ServerLimits, serverLimitsArea } from '@millrace/net'
+import { type NodeSecurity, type ServerLimits, serverLimitsArea } from '@millrace/net'
 import { brokerConfig, dataDirectory } from './broker-config.ts'
 import { clusterWaitsArea, leaderBalanceArea } from './cluster-keys.ts'
 import { invalidConfig, type LoadedConfig } from './load-config.ts'
 import { type NodeRoles, nodeRoles } from './node-roles.ts'
 import { nodeListeners } from './node-listeners.ts'
+import { nodeSecurity } from './node-security.ts'
 import { configTable } from './server-config.ts'
 
 export interface NodeConfig {
@@ -27,6 +28,7 @@ export interface NodeConfig {
   readonly controllerListener: ListenerConfig | null
   /** Null if the node is not a broker. The cluster id is filled in once the data folder is open. */
   readonly broker: BrokerConfig | null
+  readonly security: NodeSecurity
   readonly decisions: ControllerConfig
   /** Connection limits of the controller listener. A broker's limits go to its shards. */
   readonly limits: Partial<ServerLimits>
@@ -40,6 +42,7 @@ export function nodeConfig(loaded: LoadedConfig): NodeConfig {
   const roles = nodeRoles(loaded)
   const listeners = nodeListeners(loaded, roles)
   if (roles.isBroker) requireHeartbeatsInSession(loaded)
+  const security = nodeSecurity(loaded, roles, listeners)
   const id = nodeId(values['node.id'])
   return {
     nodeId: id,
@@ -49,7 +52,8 @@ export function nodeConfig(loaded: LoadedConfig): NodeConfig {
     roles,
     quorum: quorumArea.read(values),
     controllerListener: listeners.controller,
-    broker: listeners.broker === null ? null : brokerConfig(loaded, '', listeners.broker),
+    broker: listeners.broker === null ? null : { ...brokerConfig(loaded, '', listeners.broker), security },
+    security,
     limits: serverLimitsArea.read(values),
     decisions: {
       ...controllerArea.read(values),

@@ -2,9 +2,12 @@
 import { hostname } from 'node:os'
 import { type Endpoint, formatEndpoint } from '@millrace/base'
 import type { ListenerConfig } from '@millrace/broker'
-import { CONTROLLER, isLoopback, isWildcard, parseListener, PLAINTEXT } from './listener.ts'
+import { type ListenerSecurity, NO_SECURITY } from '@millrace/net'
+import { isLoopback, isWildcard, parseListener, PLAINTEXT } from './listener.ts'
+import { controllerListenerName, protocolOf, requireKnownScopes } from './listener-protocols.ts'
+import { type ListenerPeers, listenerSecurity } from './listener-security.ts'
 import { StartupError } from '../startup/startup-error.ts'
-import { invalidConfig, type LoadedConfig } from './load-config.ts'
+import { invalidValue, type LoadedConfig } from './load-config.ts'
 import type { NodeRoles } from './node-roles.ts'
 
 export interface BrokerListeners {
@@ -23,57 +26,77 @@ export interface NodeListeners {
 export function nodeListeners(loaded: LoadedConfig, roles: NodeRoles): NodeListeners {
   const bound = byName('listeners', loaded, roles)
   const advertised = byName('advertised.listeners', loaded, roles)
+  const controller = controllerListenerName(loaded)
   const problem =
     roleProblem(bound, loaded, roles) ??
-    voterProblem(bound, advertised, roles) ??
-    portProblem(bound) ??
-    protocolProblem(bound, loaded)
-  if (problem !== null) throw invalid('listeners', loaded, problem)
+    voterProblem(bound.get(controller), advertised.get(controller), roles) ??
+    portProblem(bound)
+  if (problem !== null) throw invalidValue('listeners', loaded, problem)
+  for (const name of bound.keys()) protocolOf(name, loaded)
+  requireKnownScopes(loaded, bound.keys())
   const strangers = [...advertised.keys()].filter((name) => !bound.has(name))
   if (strangers.length > 0) {
-    throw invalid('advertised.listeners', loaded, `there is no listener ${strangers.join(', ')} to advertise`)
+    throw invalidValue(
+      'advertised.listeners',
+      loaded,
+      `there is no listener ${strangers.join(', ')} to advertise`,
+    )
   }
-  for (const listener of bound.values()) requireSecure(listener, loaded)
-  const configOf = (name: string): ListenerConfig =>
-    listenerConfig(name, bound.get(name)!, advertised.get(name), name === CONTROLLER ? roles.ownVoter : null)
+  const configOf = (name: string, peers: ListenerPeers): ListenerConfig => {
+    const bind = bound.get(name)!
+    const security = listenerSecurity(loaded, name, peers)
+    requireSecure(bind, loaded, security)
+    const config = listenerConfig(
+      name,
+      bind,
+      advertised.get(name),
+      name === controller ? roles.ownVoter : null,
+    )
+    return security.protocol === 'PLAINTEXT' ? config : { ...config, security }
+  }
   return {
-    broker: roles.isBroker ? brokerListeners(brokerNames(bound), loaded, configOf) : null,
-    controller: bound.has(CONTROLLER) ? configOf(CONTROLLER) : null,
+    broker: roles.isBroker ? brokerListeners(brokerNames(bound, controller), loaded, configOf) : null,
+    controller: bound.has(controller) ? configOf(controller, 'controllers') : null,
   }
 }
 
 function brokerListeners(
   names: readonly string[],
   loaded: LoadedConfig,
-  configOf: (name: string) => ListenerConfig,
+  configOf: (name: string, peers: ListenerPeers) => ListenerConfig,
 ): BrokerListeners {
-  const wanted = loaded.values['inter.broker.listener.name']?.toUpperCase() ?? null
+  const { 'inter.broker.listener.name': named, 'security.inter.broker.protocol': protocol } = loaded.values
+  const key = protocol === null ? 'inter.broker.listener.name' : 'security.inter.broker.protocol'
+  if (named !== null && protocol !== null)
+    throw invalidValue(key, loaded, 'set either this key or inter.broker.listener.name')
+  const wanted = named?.toUpperCase() ?? protocol
   const own = wanted ?? (names.length > 1 ? PLAINTEXT : names[0]!)
   if (!names.includes(own)) {
     const choice = names.join(', ')
     const problem =
       wanted === null ? `not set: choose the listener for other nodes from ${choice}` : `not among ${choice}`
-    throw invalid('inter.broker.listener.name', loaded, problem)
+    throw invalidValue(key, loaded, problem)
   }
-  return { listener: configOf(own), clientListeners: names.filter((name) => name !== own).map(configOf) }
+  const clientListeners = names.filter((name) => name !== own).map((name) => configOf(name, null))
+  return { listener: configOf(own, 'brokers'), clientListeners }
 }
 
 type Named = ReadonlyMap<string, Endpoint>
 
-function brokerNames(bound: Named): string[] {
-  return [...bound.keys()].filter((name) => name !== CONTROLLER)
+function brokerNames(bound: Named, controller: string): string[] {
+  return [...bound.keys()].filter((name) => name !== controller)
 }
 
 function byName(key: 'listeners' | 'advertised.listeners', loaded: LoadedConfig, roles: NodeRoles): Named {
   const found = new Map<string, Endpoint>()
   const texts = key === 'listeners' ? boundTexts(loaded, roles) : loaded.values[key]
-  const usual = roles.isBroker ? PLAINTEXT : CONTROLLER
+  const usual = roles.isBroker ? PLAINTEXT : controllerListenerName(loaded)
   for (const text of texts) {
     const parsed = parseListener(text)
-    if ('problem' in parsed) throw invalid(key, loaded, parsed.problem)
+    if ('problem' in parsed) throw invalidValue(key, loaded, parsed.problem)
     const { name, host, port } = parsed
     if (found.has(name ?? usual)) {
-      throw invalid(key, loaded, `two listeners are called ${name ?? usual}: give one another name`)
+      throw invalidValue(key, loaded, `two listeners are called ${name ?? usual}: give one another name`)
     }
     found.set(name ?? usual, { host, port })
   }
@@ -81,28 +104,27 @@ function byName(key: 'listeners' | 'advertised.listeners', loaded: LoadedConfig,
 }
 
 /** A pure controller listens at its address in the voter list by default, so that it need not be configured twice. */
-function boundTexts(
-  { values, explicit }: LoadedConfig,
-  { isBroker, ownVoter }: NodeRoles,
-): readonly string[] {
+function boundTexts(loaded: LoadedConfig, { isBroker, ownVoter }: NodeRoles): readonly string[] {
+  const { values, explicit } = loaded
   const isDefault = !isBroker && !explicit.has('listeners') && ownVoter !== null
-  return isDefault ? [`CONTROLLER://${formatEndpoint(ownVoter)}`] : values.listeners
+  return isDefault ? [formatEndpoint(ownVoter)] : values.listeners
 }
 
-function roleProblem(bound: Named, { explicit }: LoadedConfig, roles: NodeRoles): string | null {
+function roleProblem(bound: Named, loaded: LoadedConfig, roles: NodeRoles): string | null {
+  const controller = controllerListenerName(loaded)
   const { isBroker, isController, voters } = roles
-  if (!isBroker && !explicit.has('listeners') && roles.ownVoter === null) {
-    return 'a controller that is not among the voters must be told where to listen, as CONTROLLER://HOST:PORT'
+  if (!isBroker && !loaded.explicit.has('listeners') && roles.ownVoter === null) {
+    return `a controller that is not among the voters must be told where to listen, as ${controller}://HOST:PORT`
   }
-  const hasBrokers = brokerNames(bound).length > 0
+  const hasBrokers = brokerNames(bound, controller).length > 0
   if (isBroker && !hasBrokers) return 'a broker needs a listener PLAINTEXT://HOST:PORT'
   if (!isBroker && hasBrokers) {
-    return 'a process that is only a controller has no listener for clients: give it CONTROLLER://HOST:PORT'
+    return `a process that is only a controller has no listener for clients: give it ${controller}://HOST:PORT`
   }
-  if (!isController && bound.has(CONTROLLER))
-    return 'a process that is only a broker has no CONTROLLER listener'
-  if (isController && voters.length > 0 && !bound.has(CONTROLLER)) {
-    return 'a controller with voters beside it needs CONTROLLER://HOST:PORT next to the listener of its broker'
+  if (!isController && bound.has(controller))
+    return `a process that is only a broker has no ${controller} listener`
+  if (isController && voters.length > 0 && !bound.has(controller)) {
+    return `a controller with voters beside it needs ${controller}://HOST:PORT next to the listener of its broker`
   }
   return null
 }
@@ -111,10 +133,13 @@ function roleProblem(bound: Named, { explicit }: LoadedConfig, roles: NodeRoles)
  * Checks that the controller listens on its port in `controller.quorum.voters`. Other nodes dial that port, and could
  * not reach it on any other.
  */
-function voterProblem(bound: Named, advertised: Named, { ownVoter }: NodeRoles): string | null {
-  const listener = bound.get(CONTROLLER)
+function voterProblem(
+  listener: Endpoint | undefined,
+  advertised: Endpoint | undefined,
+  { ownVoter }: NodeRoles,
+): string | null {
   if (listener === undefined) return null
-  const { port } = advertised.get(CONTROLLER) ?? listener
+  const { port } = advertised ?? listener
   if (ownVoter !== null && port !== ownVoter.port) {
     return (
       `this controller listens on port ${port}, but controller.quorum.voters has it at ` +
@@ -134,35 +159,29 @@ function portProblem(bound: Named): string | null {
   return null
 }
 
-/** As in Kafka, a listener that is named after a protocol needs no entry in the protocol map. */
-const PROTOCOLS: readonly string[] = [PLAINTEXT, 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL']
+/** Whether the listener encrypts, and lets in only peers with a login or a certificate. */
+export function isLocked({ protocol, tls, isInTransition }: ListenerSecurity): boolean {
+  return isInTransition !== true && (protocol === 'SASL_SSL' || tls?.clientAuth === 'required')
+}
 
-function protocolProblem(bound: Named, { values }: LoadedConfig): string | null {
-  const key = 'listener.security.protocol.map'
-  const protocols = new Map(PROTOCOLS.map((name) => [name, name]))
-  protocols.set(CONTROLLER, PLAINTEXT)
-  for (const text of values[key]) {
-    const [name = '', protocol = '', ...more] = text.toUpperCase().split(':')
-    if (name === '' || protocol === '' || more.length > 0) return `"${text}" in ${key} is not NAME:PROTOCOL`
-    protocols.set(name, protocol)
-  }
-  for (const name of bound.keys()) {
-    const protocol = protocols.get(name)
-    if (protocol === undefined)
-      return `listener ${name} has no security protocol: add ${name}:PLAINTEXT to ${key}`
-    if (protocol !== PLAINTEXT)
-      return `listener ${name}: security protocol ${protocol} is not supported, only PLAINTEXT`
-  }
-  return null
+/** What a listener lacks, for messages. */
+export function weaknessOf({ protocol, isInTransition }: ListenerSecurity): string {
+  if (isInTransition === true) return 'security.transition lets everybody in'
+  if (protocol === 'PLAINTEXT') return 'nothing is encrypted and nobody has to log in'
+  return protocol === 'SSL' ? 'nobody has to log in or show a certificate' : 'nothing is encrypted'
 }
 
 /** @throws StartupError LISTENER_INSECURE */
-export function requireSecure({ host, port }: Endpoint, { values }: LoadedConfig): void {
-  if (values['allow.insecure'] || isLoopback(host)) return
+export function requireSecure(
+  { host, port }: Endpoint,
+  { values }: LoadedConfig,
+  security = NO_SECURITY,
+): void {
+  if (values['allow.insecure'] || isLoopback(host) || isLocked(security)) return
   throw new StartupError(
     'LISTENER_INSECURE',
-    `listener ${host}:${port} can be reached from other machines, but nothing is encrypted and nobody has to log in`,
-    'Listen on 127.0.0.1, or accept the risk in a network you trust with --allow-insecure (allow.insecure=true).',
+    `listener ${host}:${port} can be reached from other machines, but ${weaknessOf(security)}`,
+    'Listen on 127.0.0.1, secure the listener (SASL_SSL, or SSL with ssl.client.auth=required), or accept the risk in a network you trust with --allow-insecure (allow.insecure=true).',
   )
 }
 
@@ -179,10 +198,4 @@ function listenerConfig(
   // Other machines or containers find this one by its host name.
   const reachableHost = known?.host ?? (isWildcard(bind.host) ? hostname() : bind.host)
   return { name, ...bind, advertisedHost, advertisedPort, reachableHost }
-}
-
-function invalid(key: string, { origins }: LoadedConfig, problem: string): StartupError {
-  return invalidConfig([
-    `${origins.get(key) ?? 'default'}: Invalid value for configuration ${key}: ${problem}`,
-  ])
 }

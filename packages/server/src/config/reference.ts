@@ -5,6 +5,8 @@ import { aliasesOf, configSections, configTable } from './server-config.ts'
 
 const NO_LIMIT_TEXT = formatConfigValue({ type: 'long' } as ConfigKey, NO_LIMIT)
 
+const PREFIXES = { listener: 'listener.name.NAME.', mechanism: 'listener.name.NAME.MECHANISM.' }
+
 /** A machine-readable description of one key, as `millrace config docs --output json` prints it. */
 export interface ConfigKeyDescription {
   readonly name: string
@@ -19,6 +21,8 @@ export interface ConfigKeyDescription {
   /** Whether IncrementalAlterConfigs changes it without a restart. */
   readonly dynamic: boolean
   readonly text: string
+  /** The prefix that sets the key for one listener, if it can have one. */
+  readonly prefix?: string
 }
 
 export function describeConfigKeys(): ConfigKeyDescription[] {
@@ -36,6 +40,7 @@ export function describeConfigKeys(): ConfigKeyDescription[] {
         aliases: aliasesOf(name),
         dynamic: key.update === 'dynamic',
         text: key.text,
+        ...(key.scope !== undefined && { prefix: PREFIXES[key.scope] }),
       }
     }),
   )
@@ -82,12 +87,14 @@ function entryText({
   aliases,
   dynamic,
   text,
+  prefix,
 }: ConfigKeyDescription): string {
   const facts = [
     `type: ${type}${unit === null ? '' : ` (${unit})`}`,
     `default: ${defaultText(value)}`,
     ...(valid === '' ? [] : [`valid: ${valid}`]),
     ...(aliases.length === 0 ? [] : [`also: ${aliases.map((alias) => `\`${alias}\``).join(', ')}`]),
+    ...(prefix === undefined ? [] : [`for one listener: prefix \`${prefix}\``]),
     ...(dynamic ? ['changes without a restart'] : []),
   ]
   return `### \`${name}\`\n\n${text.replace(/\(ours([^)]*)\)$/, '*(ours$1)*')}\n\n${facts.join(' · ')}\n`

@@ -4,6 +4,7 @@ import { controllerArea } from '@millrace/controller'
 import { ConfigTable, replicationThrottleKeys, topicDefaultKeys } from '@millrace/metadata'
 import { quorumArea } from '@millrace/metadata-log'
 import { clusterWaitsArea, leaderBalanceArea } from './cluster-keys.ts'
+import { betweenNodesKeys, tlsKeys } from './security-keys.ts'
 import { identityKeys, listenerKeys, loggingKeys, roleKeys, shardKeys } from './server-keys.ts'
 
 const serverKeys = {
@@ -13,6 +14,8 @@ const serverKeys = {
   ...clusterWaitsArea.keys,
   ...leaderBalanceArea.keys,
   ...listenerKeys,
+  ...tlsKeys,
+  ...betweenNodesKeys,
   ...controllerArea.keys,
   ...brokerArea.keys,
   ...replicationThrottleKeys,
@@ -49,6 +52,12 @@ export const configSections: readonly ConfigSection[] = [
     'Where clients connect, and what a connection may demand.',
     listenerKeys,
     brokerKeys.network,
+  ),
+  section('TLS', 'Certificates and keys of the listeners SSL and SASL_SSL.', tlsKeys),
+  section(
+    'Between nodes',
+    'How the nodes of a secured cluster prove their identity to each other.',
+    betweenNodesKeys,
   ),
   section(
     'New topics',

@@ -42,7 +42,7 @@ export const roleKeys = {
 export const listenerKeys = {
   listeners: listKey({
     default: ['PLAINTEXT://127.0.0.1:9092'],
-    text: 'Where clients connect: `PLAINTEXT://HOST:PORT`, or `HOST:PORT` for short. One port serves both wires. Port 0 chooses a free one. If clients need different addresses (`advertised.listeners`), list several listeners, each with its own name, such as `INTERNAL://HOST:PORT`. A process that is only a controller has one listener, for controllers and brokers. Its default is the address in `controller.quorum.voters`. A process with both roles also has `CONTROLLER://HOST:PORT`, unless it is the only node. To let other machines connect, use a host that is not loopback and set `allow.insecure`.',
+    text: 'Where clients connect: `PLAINTEXT://HOST:PORT`, or `HOST:PORT` for short. One port serves both wires. Port 0 chooses a free one. If clients need different addresses (`advertised.listeners`), list several listeners, each with its own name, such as `INTERNAL://HOST:PORT`. A process that is only a controller has one listener, for controllers and brokers. Its default is the address in `controller.quorum.voters`. A process with both roles also has `CONTROLLER://HOST:PORT`, unless it is the only node. To let other machines connect, use a host that is not loopback, and either secure the listener or set `allow.insecure`.',
   }),
   'advertised.listeners': listKey({
     default: [],
@@ -50,14 +50,18 @@ export const listenerKeys = {
   }),
   'listener.security.protocol.map': listKey({
     default: [],
-    text: 'Security protocol of listeners that are not named after one, as `NAME:PROTOCOL`. Only PLAINTEXT is supported so far. `CONTROLLER` is PLAINTEXT by default.',
+    text: "Security protocol of listeners that are not named after one, as `NAME:PROTOCOL`. The protocols are PLAINTEXT, SSL (TLS), SASL_PLAINTEXT (a login) and SASL_SSL (both). The controllers' listener is PLAINTEXT by default.",
+  }),
+  'controller.listener.names': listKey({
+    default: ['CONTROLLER'],
+    text: "The name of the controllers' listener. Give exactly one, the same on every node.",
   }),
   'inter.broker.listener.name': optionalStringKey({
     text: 'The listener that other nodes use to reach this broker. If it is not set, they use the only listener, or the one named PLAINTEXT if there are several.',
   }),
   'allow.insecure': booleanKey({
     default: false,
-    text: 'Allows `listeners` that other machines can reach. Such listeners have no encryption and no login. (ours)',
+    text: 'Allows `listeners` that other machines can reach although they lack TLS, or need neither a login nor a client certificate. The node then logs a warning every hour. (ours)',
   }),
   'http.listeners': listKey({
     default: [],

@@ -18,7 +18,13 @@ import {
   type NodeId,
 } from '@millrace/base'
 import type { describeFeatures } from '@millrace/metadata'
-import { dispatchOn, type RequestContext, Server, type ServerLimits } from '@millrace/net'
+import {
+  dispatchOn,
+  type ListenerOptions,
+  type RequestContext,
+  Server,
+  type ServerLimits,
+} from '@millrace/net'
 import {
   advertisedVersions,
   type ControllerHandlers,
@@ -38,6 +44,8 @@ export interface ControllerServerOptions {
   /** Called when a broker closes its heartbeat connection. */
   readonly onBrokerDisconnected: (broker: NodeId) => void
 }
+
+type Listener = Endpoint & Partial<Pick<ListenerOptions, 'name' | 'security'>>
 
 const LISTENER = 'CONTROLLER'
 const API_KEYS = advertisedVersions('controller')
@@ -68,16 +76,20 @@ export class ControllerServer {
   }
 
   /** @returns where it listens. @throws NetError */
-  listen(endpoint: Endpoint): Promise<Endpoint> {
+  listen(listener: Listener): Promise<Endpoint> {
+    const { host, port } = listener
     return new Promise((resolve, reject: (error: NetError) => void) => {
-      this.#closer = this.#options.env.net.listen(endpoint, {
-        onReady: resolve,
-        onError: (error) => {
-          this.#closer = null
-          reject(error)
+      this.#closer = this.#options.env.net.listen(
+        { host, port },
+        {
+          onReady: resolve,
+          onError: (error) => {
+            this.#closer = null
+            reject(error)
+          },
+          onConnection: (conn) => this.#serve(conn, listener),
         },
-        onConnection: (conn) => this.#serve(conn),
-      })
+      )
     })
   }
 
@@ -89,9 +101,9 @@ export class ControllerServer {
     await Promise.all([portFree, this.#server.close(deadlineMs)])
   }
 
-  #serve(conn: Conn): ConnEvents {
+  #serve(conn: Conn, { name = LISTENER, security }: Listener): ConnEvents {
     const remote = formatEndpoint(conn.remote)
-    const served = this.#server.serve(conn, LISTENER)
+    const served = this.#server.serve(conn, name, security)
     return {
       onData: (chunk) => served.onData(chunk),
       receiveBuffer: () => served.receiveBuffer?.(),

@@ -159,7 +159,11 @@ describe('several listeners of a broker', () => {
     ],
     ['of which the chosen one is missing', { 'inter.broker.listener.name': 'OTHER' }, 'not among INTERNAL'],
     ['without a protocol', { 'listener.security.protocol.map': '' }, 'add INTERNAL:PLAINTEXT to listener.'],
-    ['of another protocol', { listeners: 'SSL://127.0.0.1:1' }, 'security protocol SSL is not supported'],
+    [
+      'of an unknown protocol',
+      { 'listener.security.protocol.map': 'INTERNAL:TLS' },
+      'must be one of PLAINTEXT',
+    ],
     [
       'that share a port',
       { listeners: 'INTERNAL://127.0.0.1:1,EXTERNAL://127.0.0.1:1' },

@@ -1,0 +1,33 @@
+/** A node's TLS settings for one listener. They are plain values, because they are sent to worker threads. */
+
+/** Where the keys and certificates are, as in Kafka's `ssl.*` keys. Paths are absolute. Null means "not set". */
+export interface KeyStores {
+  /** Path of a PEM, PKCS#12 or JKS file with the node's key and certificates. */
+  readonly keystore: string | null
+  readonly keystorePassword: string | null
+  /** PEM text or a path. With `certificateChain`, it replaces `keystore`. */
+  readonly key: string | null
+  readonly certificateChain: string | null
+  readonly keyPassword: string | null
+  /** Path of a PEM, PKCS#12 or JKS file with the certificates of the trusted authorities. */
+  readonly truststore: string | null
+  readonly truststorePassword: string | null
+  /** PEM text or a path. It replaces `truststore`. */
+  readonly trustedCertificates: string | null
+  /** Path of a file with revocation lists. */
+  readonly revocations: string | null
+}
+
+export type TlsVersion = 'TLSv1.2' | 'TLSv1.3'
+
+export interface TlsSettings {
+  readonly stores: KeyStores
+  /** `requested`: a client may come without a certificate, but not with an invalid one. */
+  readonly clientAuth: 'required' | 'requested' | 'none'
+  readonly minVersion: TlsVersion
+  readonly maxVersion: TlsVersion
+  /** The standard names of the allowed cipher suites. Empty: Node's defaults. */
+  readonly cipherSuites: readonly string[]
+  /** Whether a dialled node's certificate must name the host that was dialled. */
+  readonly checksHostname: boolean
+}

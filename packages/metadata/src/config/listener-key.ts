@@ -1,0 +1,33 @@
+/** Names of keys that are set for one listener: `listener.name.NAME.KEY` and `listener.name.NAME.MECHANISM.KEY`. */
+import type { ConfigKey } from '@millrace/base'
+
+const PREFIX = 'listener.name.'
+
+export interface ListenerKey {
+  /** The key's name without the prefix. */
+  readonly name: string
+  readonly key: ConfigKey
+  /** The `scopeName` of the listener, or of `LISTENER.MECHANISM`. */
+  readonly scope: string
+}
+
+/** @returns null unless the name has the prefix, and ends in a key that may be set for one listener */
+export function parseListenerKey(
+  fullName: string,
+  table: { entries(): Iterable<[string, ConfigKey]> },
+): ListenerKey | null {
+  if (!fullName.startsWith(PREFIX)) return null
+  const rest = fullName.slice(PREFIX.length)
+  let longest: ListenerKey | null = null
+  for (const [name, key] of table.entries()) {
+    if (key.scope === undefined || !rest.endsWith(`.${name}`)) continue
+    if (longest === null || name.length > longest.name.length)
+      longest = { name, key, scope: scopeName(rest.slice(0, -name.length - 1)) }
+  }
+  return longest
+}
+
+/** Ignores case and the kind of separator, because the name of an environment variable can't show them. */
+export function scopeName(text: string): string {
+  return text.toLowerCase().replaceAll(/[-_.]+/g, '.')
+}

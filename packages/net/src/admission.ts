@@ -1,0 +1,23 @@
+/** Decides who a new connection is, from its listener's security and its TLS handshake. Pure. */
+import type { Conn } from '@millrace/base'
+import { hasLogin, hasTls, type ListenerSecurity } from './listener-security.ts'
+import { ANONYMOUS } from './request-context.ts'
+
+export interface Admission {
+  readonly listener: string
+  readonly security: ListenerSecurity
+  readonly principal: string
+  /** False if the peer still has to log in. */
+  readonly authenticated: boolean
+  readonly isTransitional: boolean
+}
+
+/** @returns the admission, or why the connection must be closed */
+export function admit(listener: string, security: ListenerSecurity, tls: Conn['tls']): Admission | string {
+  const { protocol, isInTransition = false } = security
+  const lacksTls = hasTls(protocol) && tls === undefined
+  if (lacksTls && !isInTransition) return 'the listener needs TLS'
+  const isTransitional = isInTransition && (lacksTls || hasLogin(protocol))
+  const authenticated = isTransitional || !hasLogin(protocol)
+  return { listener, security, principal: ANONYMOUS, authenticated, isTransitional }
+}

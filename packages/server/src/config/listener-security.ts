@@ -1,0 +1,112 @@
+/** Builds one listener's security from its keys. It reads no files. */
+import { resolve } from 'node:path'
+import { JAAS_FORM, type KeyStores, parseJaas, type TlsSettings } from '@millrace/base'
+import { hasLogin, hasTls, type ListenerSecurity, type NodeLogin, type SecurityProtocol } from '@millrace/net'
+import { protocolOf } from './listener-protocols.ts'
+import { type ListenerValues, listenerValues } from './listener-values.ts'
+import { invalidValue, type LoadedConfig } from './load-config.ts'
+
+/** The nodes that a listener is for, besides clients. */
+export type ListenerPeers = 'brokers' | 'controllers' | null
+
+/** @throws StartupError CONFIG_INVALID */
+export function listenerSecurity(loaded: LoadedConfig, name: string, peers: ListenerPeers): ListenerSecurity {
+  const protocol = protocolOf(name, loaded)
+  const own = listenerValues(loaded, name)
+  return {
+    protocol,
+    tls: hasTls(protocol) ? tlsSettings(own, protocol) : undefined,
+    principalRules: own.values['ssl.principal.mapping.rules'] ?? undefined,
+    nodeLogin: hasLogin(protocol) && peers !== null ? nodeLogin(loaded, name, peers) : undefined,
+    isInTransition: protocol !== 'PLAINTEXT' && loaded.values['security.transition'] !== null,
+  }
+}
+
+/** The key that names the mechanism with which these nodes log in. */
+export function mechanismKey(
+  peers: NonNullable<ListenerPeers>,
+): 'sasl.mechanism.inter.broker.protocol' | 'sasl.mechanism.controller.protocol' {
+  return peers === 'brokers' ? 'sasl.mechanism.inter.broker.protocol' : 'sasl.mechanism.controller.protocol'
+}
+
+function tlsSettings(own: ListenerValues, protocol: SecurityProtocol): TlsSettings {
+  const { values, overridden } = own
+  const versions = (['TLSv1.2', 'TLSv1.3'] as const).filter((version) =>
+    values['ssl.enabled.protocols'].includes(version),
+  )
+  const [minVersion] = versions
+  if (minVersion === undefined)
+    throw invalidValue('ssl.enabled.protocols', own, 'list TLSv1.2, TLSv1.3 or both')
+  const clientAuth =
+    protocol === 'SSL' || overridden.has('ssl.client.auth') ? values['ssl.client.auth'] : 'none'
+  const stores = keyStores(own)
+  if (clientAuth !== 'none' && stores.truststore === null && stores.trustedCertificates === null) {
+    const problem = 'set ssl.truststore.location to the authority that issues the certificates of clients'
+    throw invalidValue('ssl.client.auth', own, problem)
+  }
+  return {
+    stores,
+    clientAuth,
+    minVersion,
+    maxVersion: versions.at(-1)!,
+    cipherSuites: values['ssl.cipher.suites'],
+    checksHostname: values['ssl.endpoint.identification.algorithm'].toLowerCase() === 'https',
+  }
+}
+
+function keyStores(own: ListenerValues): KeyStores {
+  const { values } = own
+  const usesKeystore = choosesFile(own, 'ssl.keystore.location', 'ssl.keystore.key')
+  const usesTruststore = choosesFile(own, 'ssl.truststore.location', 'ssl.truststore.certificates')
+  const key = usesKeystore ? null : values['ssl.keystore.key']
+  const certificateChain = usesKeystore ? null : values['ssl.keystore.certificate.chain']
+  if (key !== null && certificateChain === null)
+    throw invalidValue('ssl.keystore.key', own, 'it needs ssl.keystore.certificate.chain')
+  if (key === null && certificateChain !== null)
+    throw invalidValue('ssl.keystore.certificate.chain', own, 'it needs ssl.keystore.key')
+  return {
+    keystore: usesKeystore ? absolute(values['ssl.keystore.location']) : null,
+    keystorePassword: values['ssl.keystore.password'],
+    key,
+    certificateChain,
+    keyPassword: values['ssl.key.password'],
+    truststore: usesTruststore ? absolute(values['ssl.truststore.location']) : null,
+    truststorePassword: values['ssl.truststore.password'],
+    trustedCertificates: usesTruststore ? null : values['ssl.truststore.certificates'],
+    revocations: absolute(values['ssl.crl.location']),
+  }
+}
+
+/** Chooses between a store's file and its PEM text. If both are set, the one with the listener's prefix wins. */
+function choosesFile(
+  own: ListenerValues,
+  file: 'ssl.keystore.location' | 'ssl.truststore.location',
+  text: 'ssl.keystore.key' | 'ssl.truststore.certificates',
+): boolean {
+  const { values, overridden } = own
+  if (values[file] === null || values[text] === null) return values[file] !== null
+  if (overridden.has(file) === overridden.has(text))
+    throw invalidValue(file, own, `set either this key or ${text}`)
+  return overridden.has(file)
+}
+
+function absolute(path: string | null): string | null {
+  return path === null ? null : resolve(path)
+}
+
+/** @returns undefined if the mechanism, the user or the password is missing, which suits only a single node */
+function nodeLogin(
+  loaded: LoadedConfig,
+  name: string,
+  peers: NonNullable<ListenerPeers>,
+): NodeLogin | undefined {
+  const mechanism = loaded.values[mechanismKey(peers)] ?? loaded.values[mechanismKey('brokers')]
+  if (mechanism === null) return undefined
+  const own = listenerValues(loaded, name, mechanism)
+  const text = own.values['sasl.jaas.config']
+  const jaas = text === null ? undefined : parseJaas(text)
+  if (jaas === null) throw invalidValue('sasl.jaas.config', own, `it can't be read. ${JAAS_FORM}`)
+  const username = own.values['sasl.node.username'] ?? jaas?.options.get('username')
+  const password = own.values['sasl.node.password'] ?? jaas?.options.get('password')
+  return username && password ? { mechanism, username, password } : undefined
+}

@@ -1,0 +1,82 @@
+/** Works out how this node dials others, and checks that nodes can tell each other from clients. */
+import type { ListenerConfig } from '@millrace/broker'
+import {
+  hasLogin,
+  type ListenerSecurity,
+  NO_SECURITY,
+  type NodeRoute,
+  type NodeSecurity,
+} from '@millrace/net'
+import { controllerListenerName, mappedProtocols } from './listener-protocols.ts'
+import { type ListenerPeers, listenerSecurity, mechanismKey } from './listener-security.ts'
+import { invalidValue, type LoadedConfig } from './load-config.ts'
+import type { NodeListeners } from './node-listeners.ts'
+import type { NodeRoles } from './node-roles.ts'
+
+const MAP = 'listener.security.protocol.map'
+
+/** @throws StartupError CONFIG_INVALID */
+export function nodeSecurity(loaded: LoadedConfig, roles: NodeRoles, listeners: NodeListeners): NodeSecurity {
+  const hasPeers = roles.voters.some((voter) => voter !== roles.ownVoter)
+  const brokers = listeners.broker === null ? null : brokersRoute(loaded, listeners.broker.listener, hasPeers)
+  const controllers = hasPeers || listeners.controller !== null ? controllersRoute(loaded, brokers) : null
+  const routes = [brokers, controllers].filter((route) => route !== null)
+  return {
+    brokers,
+    controllers,
+    ownPrincipals: [...new Set(routes.flatMap(({ principal }) => principal ?? []))],
+    isSecured: routes.some(({ protocol }) => protocol !== 'PLAINTEXT'),
+  }
+}
+
+function brokersRoute(loaded: LoadedConfig, listener: ListenerConfig, hasPeers: boolean): NodeRoute {
+  const { name, security = NO_SECURITY } = listener
+  if (hasPeers) requireProof(loaded, name, security, 'brokers')
+  return routeOf(loaded, name, security)
+}
+
+function controllersRoute(loaded: LoadedConfig, brokers: NodeRoute | null): NodeRoute {
+  const name = controllerListenerName(loaded)
+  const security = listenerSecurity(loaded, name, 'controllers')
+  const isOpenByDefault = security.protocol === 'PLAINTEXT' && !mappedProtocols(loaded).has(name)
+  if (isOpenByDefault && brokers !== null && brokers.protocol !== 'PLAINTEXT') {
+    const remedy = `add ${name}:${brokers.protocol}, or ${name}:PLAINTEXT to leave them open`
+    throw invalidValue(
+      MAP,
+      loaded,
+      `the brokers are secured, but the controllers have no protocol: ${remedy}`,
+    )
+  }
+  requireProof(loaded, name, security, 'controllers')
+  return routeOf(loaded, name, security)
+}
+
+/** A secured listener for nodes needs a login or client certificates. Otherwise nodes would look like anybody else. */
+function requireProof(
+  loaded: LoadedConfig,
+  name: string,
+  { protocol, tls, nodeLogin }: ListenerSecurity,
+  peers: NonNullable<ListenerPeers>,
+): void {
+  if (hasLogin(protocol) && nodeLogin === undefined) {
+    const remedy = `set ${mechanismKey(peers)}, sasl.node.username and sasl.node.password`
+    throw invalidValue('listeners', loaded, `nodes must log in on listener ${name}: ${remedy}`)
+  }
+  // Clients without a certificate may share the brokers' listener, but not the controllers'.
+  const isMutual = tls?.clientAuth === 'required' || (peers === 'brokers' && tls?.clientAuth === 'requested')
+  if (protocol === 'SSL' && !isMutual) {
+    const remedy = `set listener.name.${name.toLowerCase()}.ssl.client.auth=required`
+    throw invalidValue('listeners', loaded, `nodes must show a certificate on listener ${name}: ${remedy}`)
+  }
+}
+
+function routeOf(loaded: LoadedConfig, listener: string, security: ListenerSecurity): NodeRoute {
+  const { protocol, tls = null, nodeLogin: login = null } = security
+  if (login?.mechanism === 'PLAIN' && tls === null) {
+    const problem = `PLAIN would send the nodes' password in the clear on listener ${listener}: use SASL_SSL, or SCRAM-SHA-512`
+    throw invalidValue('listeners', loaded, problem)
+  }
+  const principal = login === null ? null : `User:${login.username}`
+  const dialsPlain = loaded.values['security.transition'] === 'accept'
+  return { listener, protocol, principal, tls: dialsPlain ? null : tls, login: dialsPlain ? null : login }
+}
