@@ -1,6 +1,7 @@
 /** Lists the handlers of all requests that the controller decides, from clients and brokers. Each has its own file. */
 import type { ApiNameOn, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { handleAllocateProducerIds } from './allocate-producer-ids.ts'
+import { handleCreateAcls, handleDeleteAcls } from './alter-acls.ts'
 import { handleIncrementalAlterConfigs } from './alter-configs.ts'
 import { handleAlterPartition } from './alter-partition.ts'
 import { handleAlterPartitionReassignments } from './alter-partition-reassignments.ts'
@@ -31,6 +32,8 @@ export const controllerHandlers: ControllerHandlers = {
   CreatePartitions: handleCreatePartitions,
   AlterConfigs: handleAlterConfigs,
   IncrementalAlterConfigs: handleIncrementalAlterConfigs,
+  CreateAcls: handleCreateAcls,
+  DeleteAcls: handleDeleteAcls,
   BrokerRegistration: handleBrokerRegistration,
   BrokerHeartbeat: handleBrokerHeartbeat,
   AlterPartition: handleAlterPartition,

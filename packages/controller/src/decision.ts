@@ -57,6 +57,8 @@ export interface LiveSessions {
 export interface RandomInput {
   /** Unused ids for new topics: at least `topicIdsNeeded`. */
   readonly topicIds: readonly Uuid[]
+  /** Unused ids for new ACLs: at least `aclIdsNeeded`. Only CreateAcls gets them. */
+  readonly aclIds?: readonly Uuid[]
   /**
    * Index at which round-robin placement starts among the brokers, so that first partitions do not all go to the first
    * broker.
@@ -68,6 +70,8 @@ export interface ControllerConfig extends ConfigOf<typeof controllerArea> {
   readonly nodeId: NodeId
   /** `offsets.topic.replication.factor`: applies to internal topics once there are enough brokers. */
   readonly internalReplicationFactor: number
+  /** Whether `authorizer.class.name` is set. Default: false. */
+  readonly hasAuthorizer?: boolean
   /** Every key that a broker has. */
   readonly brokerKeys: ConfigTable
   /** Only the keys set in this node's file, flags and environment. */

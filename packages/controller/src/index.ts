@@ -1,3 +1,4 @@
+export { aclIdsNeeded } from './alter-acls.ts'
 export { BrokerSessions, type BrokerSessionsConfig, type EndedSession } from './broker-sessions.ts'
 export { controllerHandlers, type DecidedApi } from './controller-handlers.ts'
 export { controllerArea } from './controller-keys.ts'

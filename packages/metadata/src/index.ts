@@ -61,3 +61,4 @@ export {
 } from './feature-level.ts'
 export { describeFeatures } from './describe-features.ts'
 export { parseListenerKey, scopeName } from './config/listener-key.ts'
+export { describeAcls, NO_AUTHORIZER } from './describe-acls.ts'

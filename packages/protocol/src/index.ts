@@ -68,3 +68,7 @@ export {
 } from './consumer-protocol/consumer-protocol.ts'
 export type { ConsumerAssignment, ConsumerSubscription } from './consumer-protocol/consumer-protocol.ts'
 export { DecodeError } from './decode-error.ts'
+export * from './acl/acl-entry.ts'
+export * from './acl/acl-filter.ts'
+export { AclIndex } from './acl/acl-index.ts'
+export * from './acl/decide-access.ts'

@@ -3,6 +3,7 @@
  * answers are listed here, and a missing one does not compile. The others are routed to a coordinator or the controller.
  */
 import { type GroupApiName, withShortFilters } from '@millrace/coordinator'
+import { describeAcls } from '@millrace/metadata'
 import type { RequestContext } from '@millrace/net'
 import { type ApiNameOn, type Handler, type Handlers, type HandlersOf, mapApisOn } from '@millrace/protocol'
 import type { ShardConfig } from '../config.ts'
@@ -60,6 +61,8 @@ export function localHandlers(dependencies: HandlerDependencies): LocalHandlers 
     SaslHandshake: handleSaslHandshake,
     ApiVersions: apiVersionsHandler(dependencies),
     DescribeConfigs: describeConfigsHandler(dependencies),
+    DescribeAcls: (filter) =>
+      describeAcls(filter, dependencies.cluster.image, dependencies.config.permissions.hasAuthorizer),
     ListConfigResources: listConfigResourcesHandler(dependencies),
     DeleteRecords: deleteRecordsHandler(dependencies),
     InitProducerId: initProducerIdHandler(dependencies),

@@ -1,7 +1,7 @@
 /** All areas of config keys that a broker reads, and where each area's settings go in its configuration. */
 import { configArea } from '@millrace/base'
 import { groupCoordinatorArea } from '@millrace/coordinator/config'
-import { type ServerLimits, serverLimitsArea } from '@millrace/net'
+import { permissionArea, type ServerLimits, serverLimitsArea } from '@millrace/net'
 import { replicationArea } from '@millrace/replication'
 import { housekeepingArea } from './housekeeping-keys.ts'
 import { membershipArea } from './membership-keys.ts'
@@ -14,16 +14,17 @@ import { topicCreationArea } from './topic-creation-keys.ts'
 export const brokerKeys = {
   membership: membershipArea.keys,
   network: { ...serverLimitsArea.keys, ...requestArea.keys },
+  permissions: permissionArea.keys,
   topicCreation: topicCreationArea.keys,
   groups: { ...groupCoordinatorArea.keys, ...offsetsTopicArea.keys },
   housekeeping: { ...replicationArea.keys, ...housekeepingArea.keys },
   resources: resourceArea.keys,
 }
 
-const { membership, network, topicCreation, groups, housekeeping, resources } = brokerKeys
+const { membership, network, permissions, topicCreation, groups, housekeeping, resources } = brokerKeys
 
 export const brokerArea = configArea(
-  { ...membership, ...network, ...topicCreation, ...groups, ...housekeeping, ...resources },
+  { ...membership, ...network, ...permissions, ...topicCreation, ...groups, ...housekeeping, ...resources },
   (values) => {
     const limits: Partial<ServerLimits> = serverLimitsArea.read(values)
     return {
@@ -34,6 +35,7 @@ export const brokerArea = configArea(
       ...resourceArea.read(values),
       /** Limits on connections, per shard. */
       limits,
+      permissions: permissionArea.read(values),
       groups: { ...offsetsTopicArea.read(values), coordinator: groupCoordinatorArea.read(values) },
       replication: replicationArea.read(values),
     }

@@ -7,7 +7,7 @@ import { aclFields } from './acl-fields.ts'
 export const createAcls = defineApi({
   key: 30,
   name: 'CreateAcls',
-  servedBy: {},
+  servedBy: { broker: 'active-controller', controller: 'active-controller' },
   versions: '0-3',
   flexible: '2+',
   served: '1-3',

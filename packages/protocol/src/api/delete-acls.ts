@@ -7,7 +7,7 @@ import { aclFields, aclFilterFields } from './acl-fields.ts'
 export const deleteAcls = defineApi({
   key: 31,
   name: 'DeleteAcls',
-  servedBy: {},
+  servedBy: { broker: 'active-controller', controller: 'active-controller' },
   versions: '0-3',
   flexible: '2+',
   served: '1-3',

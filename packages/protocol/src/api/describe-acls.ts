@@ -7,7 +7,7 @@ import { aclFields, aclFilterFields } from './acl-fields.ts'
 export const describeAcls = defineApi({
   key: 29,
   name: 'DescribeAcls',
-  servedBy: {},
+  servedBy: { broker: 'any-shard', controller: 'any-controller' },
   versions: '0-3',
   flexible: '2+',
   served: '1-3',

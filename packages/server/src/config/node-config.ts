@@ -5,7 +5,13 @@ import { type ConfigOf, type NodeId, nodeId } from '@millrace/base'
 import type { BrokerConfig, ListenerConfig } from '@millrace/broker'
 import { controllerArea, type ControllerConfig } from '@millrace/controller'
 import { quorumArea, type QuorumConfig } from '@millrace/metadata-log'
-import { type NodeSecurity, type ServerLimits, serverLimitsArea } from '@millrace/net'
+import {
+  type NodeSecurity,
+  permissionArea,
+  type PermissionConfig,
+  type ServerLimits,
+  serverLimitsArea,
+} from '@millrace/net'
 import { brokerConfig, dataDirectory } from './broker-config.ts'
 import { clusterWaitsArea, leaderBalanceArea } from './cluster-keys.ts'
 import { invalidConfig, type LoadedConfig } from './load-config.ts'
@@ -32,6 +38,7 @@ export interface NodeConfig {
   readonly decisions: ControllerConfig
   /** Connection limits of the controller listener. A broker's limits go to its shards. */
   readonly limits: Partial<ServerLimits>
+  readonly permissions: PermissionConfig
   readonly membership: ConfigOf<typeof clusterWaitsArea> & { readonly sessionTimeoutMs: number }
   readonly leaderBalance: ConfigOf<typeof leaderBalanceArea>
 }
@@ -44,6 +51,7 @@ export function nodeConfig(loaded: LoadedConfig): NodeConfig {
   if (roles.isBroker) requireHeartbeatsInSession(loaded)
   const security = nodeSecurity(loaded, roles, listeners)
   const id = nodeId(values['node.id'])
+  const permissions = permissionArea.read(values)
   return {
     nodeId: id,
     clusterId: values['cluster.id'],
@@ -55,10 +63,12 @@ export function nodeConfig(loaded: LoadedConfig): NodeConfig {
     broker: listeners.broker === null ? null : { ...brokerConfig(loaded, '', listeners.broker), security },
     security,
     limits: serverLimitsArea.read(values),
+    permissions,
     decisions: {
       ...controllerArea.read(values),
       nodeId: id,
       internalReplicationFactor: values['offsets.topic.replication.factor'],
+      hasAuthorizer: permissions.hasAuthorizer,
       brokerKeys: configTable,
       staticEntries: explicit,
     },

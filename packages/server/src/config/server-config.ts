@@ -59,6 +59,7 @@ export const configSections: readonly ConfigSection[] = [
     'How the nodes of a secured cluster prove their identity to each other.',
     betweenNodesKeys,
   ),
+  section('Permissions', 'What clients may do, and who may act as a node.', brokerKeys.permissions),
   section(
     'New topics',
     'How topics are created, and their defaults.',

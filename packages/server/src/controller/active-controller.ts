@@ -12,6 +12,7 @@
 import { assert, DiskError, type Env, type NodeId, type Offset, randomUuid, type Rng } from '@millrace/base'
 import type { ControllerApi, ControllerChannel } from '@millrace/broker'
 import {
+  aclIdsNeeded,
   balanceLeaders,
   type BrokerProcess,
   type ControllerConfig,
@@ -32,6 +33,7 @@ import {
   type ApiName,
   type ApiNameOn,
   ErrorCode,
+  errorCodesIn,
   type Handler,
   isServedOn,
   LateAnswer,
@@ -204,6 +206,8 @@ export class ActiveController implements ControllerChannel {
       ...(declared as unknown as Handlers),
       // These APIs need more than a decision: they draw fresh ids, or change the brokers' sessions.
       CreateTopics: (request) => this.#createTopics(request),
+      CreateAcls: (request) => this.#changeAcls('CreateAcls', request, aclIdsNeeded(request)),
+      DeleteAcls: (request) => this.#changeAcls('DeleteAcls', request, 0),
       UnregisterBroker: (request) => this.#unregisterBroker(request),
       BrokerRegistration: (request) => this.#registerBroker(request),
       BrokerHeartbeat: (request) => this.#heartbeat(request),
@@ -215,6 +219,31 @@ export class ActiveController implements ControllerChannel {
     const count = topicIdsNeeded(request, decisions)
     const topicIds = Array.from({ length: count }, () => randomUuid(env.entropy))
     return this.#decide('CreateTopics', request, topicIds)
+  }
+
+  /**
+   * Reports success only once every live broker enforces the change. A repeated request waits too, although it finds
+   * nothing left to change.
+   */
+  async #changeAcls<N extends 'CreateAcls' | 'DeleteAcls'>(
+    api: N,
+    request: RequestOf<N>,
+    idCount: number,
+  ): Promise<ResponseInputOf<N>> {
+    if (!this.#mayDecide) return refuse(api, request, NOT_ACTIVE)
+    const { quorum, env, propagationTimeoutMs } = this.#options
+    const context = this.#context()
+    const aclIds = Array.from({ length: idCount }, () => randomUuid(env.entropy))
+    const decision = controllerHandlers[api](request, { ...context, random: { ...context.random, aclIds } })
+    const response = await this.#commit(api, request, decision, null)
+    if (errorCodesIn(api, response).every((errorCode) => errorCode !== ErrorCode.NONE)) return response
+    const { position, brokers } = quorum.image
+    const late = await this.#applies.lateBrokers(position.lastOffset, brokers, propagationTimeoutMs)
+    if (late.length === 0) return response
+    return refuse(api, request, {
+      errorCode: ErrorCode.REQUEST_TIMED_OUT,
+      errorMessage: `The change is stored, but broker ${late.join(', ')} may not enforce it yet. Repeat the request to wait again.`,
+    })
   }
 
   /**

@@ -1,7 +1,13 @@
 /** The controller role of a node: the active controller, and the listener through which other nodes reach it. */
 import { type Endpoint, type Env, NetError } from '@millrace/base'
 import type { DecidedApi } from '@millrace/controller'
-import { describeConfigs, describeFeatures, FEATURE_LEVEL_MAX, featureLevel } from '@millrace/metadata'
+import {
+  describeAcls,
+  describeConfigs,
+  describeFeatures,
+  FEATURE_LEVEL_MAX,
+  featureLevel,
+} from '@millrace/metadata'
 import type { MetadataQuorum } from '@millrace/metadata-log'
 import type { RequestContext } from '@millrace/net'
 import { ErrorCode, type Handler, type HandlersOf, mapApisOn } from '@millrace/protocol'
@@ -119,6 +125,7 @@ export class ControllerRole {
           keys: configTable,
           staticEntries: decisions.staticEntries,
         }),
+      DescribeAcls: (filter) => describeAcls(filter, quorum.image, config.permissions.hasAuthorizer),
       DescribeCluster: (request) => describeControllers(request, { clusterId, quorum }),
     }
   }

@@ -13,7 +13,7 @@ import type { MetadataQuorum } from '@millrace/metadata-log'
 export class PendingApplies {
   readonly #quorum: Pick<MetadataQuorum, 'whenApplied'>
   readonly #self: NodeId
-  readonly #waiters = new Map<NodeId, Set<() => void>>()
+  readonly #waiters = new Map<NodeId, Set<(isLate: boolean) => void>>()
 
   constructor(quorum: Pick<MetadataQuorum, 'whenApplied'>, self: NodeId) {
     this.#quorum = quorum
@@ -27,27 +27,42 @@ export class PendingApplies {
     await Promise.all(live.map(({ id }) => this.#applied(offset, id, timeoutMs)))
   }
 
+  /**
+   * Like `whenApplied`, but also waits for the shards of this process's own broker.
+   * @returns the live brokers that are not known to have applied the change
+   */
+  async lateBrokers(offset: Offset, brokers: BrokersImage, timeoutMs: number): Promise<NodeId[]> {
+    const live = [...brokers.values()].filter(({ fenced }) => !fenced).map(({ id }) => id)
+    const areLate = await Promise.all(live.map((id) => this.#applied(offset, id, timeoutMs)))
+    return live.filter((_, at) => areLate[at]!)
+  }
+
   /** Ends all waits for a broker, such as one that was fenced. */
   release(broker: NodeId): void {
-    for (const end of [...(this.#waiters.get(broker) ?? [])]) end()
+    this.#end(broker, false)
   }
 
   releaseAll(): void {
-    for (const broker of [...this.#waiters.keys()]) this.release(broker)
+    for (const broker of [...this.#waiters.keys()]) this.#end(broker, true)
   }
 
-  #applied(offset: Offset, broker: NodeId, timeoutMs: number): Promise<void> {
+  #end(broker: NodeId, isLate: boolean): void {
+    for (const end of [...(this.#waiters.get(broker) ?? [])]) end(isLate)
+  }
+
+  /** @returns whether the broker is late */
+  #applied(offset: Offset, broker: NodeId, timeoutMs: number): Promise<boolean> {
     return new Promise((resolve, reject) => {
-      const end = (): void => {
+      const end = (isLate: boolean): void => {
         const waiters = this.#waiters.get(broker)
         waiters?.delete(end)
         if (waiters?.size === 0) this.#waiters.delete(broker)
-        resolve()
+        resolve(isLate)
       }
       const waiters = this.#waiters.get(broker)
       if (waiters === undefined) this.#waiters.set(broker, new Set([end]))
       else waiters.add(end)
-      this.#quorum.whenApplied(offset, [broker], timeoutMs).then(end, reject)
+      this.#quorum.whenApplied(offset, [broker], timeoutMs).then((isApplied) => end(!isApplied), reject)
     })
   }
 }

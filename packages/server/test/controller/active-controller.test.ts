@@ -8,9 +8,9 @@ import {
   type Uuid,
 } from '@millrace/base'
 import type { ControllerConfig } from '@millrace/controller'
-import { ConfigTable, topicDefaultKeys } from '@millrace/metadata'
+import { ConfigTable, FEATURE_NAME, topicDefaultKeys } from '@millrace/metadata'
 import { localRequester } from '@millrace/net'
-import { ErrorCode, type RequestOf } from '@millrace/protocol'
+import { ErrorCode, metadataRecord, type RequestOf } from '@millrace/protocol'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { LoopbackNet } from '../../../net/test/virtual/loopback-net.ts'
 import { VirtualWorld } from '../../../net/test/virtual/world.ts'
@@ -29,6 +29,7 @@ const decisions: ControllerConfig = {
   partitionsPerRequestMax: 10_000,
   brokerKeys: new ConfigTable(topicDefaultKeys),
   staticEntries: new Map(),
+  hasAuthorizer: true,
 }
 
 let world: VirtualWorld
@@ -553,4 +554,40 @@ test('a block of producer ids that is not committed is not given', async () => {
   expect(await isSettled(lost)).toBe(false)
   quorum.depose()
   expect((await lost).errorCode).toBe(ErrorCode.REQUEST_TIMED_OUT)
+})
+
+describe('a change of ACLs', () => {
+  const acl = { resourceType: 2, resourceName: 'a', resourcePatternType: 3, principal: 'User:a', host: '*' }
+  const create = async (): Promise<number | undefined> => {
+    const creations = [{ ...acl, operation: 3, permissionType: 3 }]
+    return (await controller.request('CreateAcls', { creations }, context)).results[0]!.errorCode
+  }
+  const whenWaiting = async (count: number): Promise<void> => {
+    await expect.poll(() => quorum.waits.length, { interval: 1 }).toBe(count)
+  }
+
+  beforeEach(async () => {
+    quorum.elect()
+    await join(1, CONTROLLER)
+    await quorum.append([metadataRecord('FeatureLevelRecord', { name: FEATURE_NAME, featureLevel: 2 })])
+    quorum.applies = false
+  })
+
+  test("succeeds only once every live broker has applied it, also the controller's own and on a repeat", async () => {
+    const first = create()
+    await whenWaiting(2)
+    for (const wait of quorum.waits.splice(0)) wait.resolve(wait.broker !== CONTROLLER)
+    expect(await first).toBe(ErrorCode.REQUEST_TIMED_OUT)
+    const second = create()
+    await whenWaiting(2)
+    for (const wait of quorum.waits) wait.resolve(true)
+    expect(await second).toBe(ErrorCode.NONE)
+  })
+
+  test('reports no success if the controller is deposed while it waits for the brokers', async () => {
+    const answer = create()
+    await whenWaiting(2)
+    quorum.depose()
+    expect(await answer).toBe(ErrorCode.REQUEST_TIMED_OUT)
+  })
 })

@@ -1,0 +1,137 @@
+/** CreateAcls and DeleteAcls (KIP-140). Each ACL or filter of a request succeeds or fails on its own. */
+import { type AclImage, mayWrite, type MetadataRecord, NO_AUTHORIZER } from '@millrace/metadata'
+import {
+  type AclEntry,
+  aclEntryOf,
+  aclFilterProblem,
+  AclOperationCode,
+  AclPatternCode,
+  AclPermissionCode,
+  AclResourceCode,
+  CLUSTER_NAME,
+  ErrorCode,
+  matchesAclFilter,
+  metadataRecord,
+  refuse,
+  type RequestOf,
+  type ResponseInputOf,
+  unknownAclCode,
+} from '@millrace/protocol'
+import { type Decision, type DecisionContext, type Refusal, refusal } from './decision.ts'
+
+/** How many ACLs one request may create or delete, as in Kafka. */
+const ACLS_PER_REQUEST_MAX = 10_000
+/** Limit on the names, principals and hosts of one CreateAcls request together, in UTF-16 units. */
+const REQUEST_LENGTH_MAX = 2 ** 22
+/** Limit on filters times ACLs in one DeleteAcls request, because the controller does nothing else meanwhile. */
+const COMPARISONS_MAX = 20_000_000
+
+/** How many ids `handleCreateAcls` may use. */
+export function aclIdsNeeded({ creations }: RequestOf<'CreateAcls'>): number {
+  return creations.length > ACLS_PER_REQUEST_MAX ? 0 : creations.length
+}
+
+/**
+ * An ACL that exists already is no error, and is not stored twice. Errors per ACL: INVALID_REQUEST. Errors for all:
+ * SECURITY_DISABLED, UNSUPPORTED_VERSION (a node is too old), POLICY_VIOLATION (too much at once).
+ */
+export function handleCreateAcls(
+  request: RequestOf<'CreateAcls'>,
+  context: DecisionContext,
+): Decision<ResponseInputOf<'CreateAcls'>> {
+  const problem = unavailable(context) ?? tooManyCreations(request)
+  if (problem !== null) return { records: [], response: refuse('CreateAcls', request, problem) }
+  const known = new Set(Array.from(context.image.security.acls.values(), keyOf))
+  const records: MetadataRecord[] = []
+  const results = request.creations.map(({ resourcePatternType: patternType, ...fields }) => {
+    const acl = { ...fields, patternType }
+    const invalid = aclProblem(acl)
+    if (invalid !== null) return refusal(ErrorCode.INVALID_REQUEST, invalid)
+    if (!known.has(keyOf(acl))) {
+      known.add(keyOf(acl))
+      const id = context.random.aclIds![records.length]!
+      records.push(metadataRecord('AccessControlEntryRecord', { id, ...acl }))
+    }
+    return { errorCode: ErrorCode.NONE }
+  })
+  return { records, response: { results } }
+}
+
+/**
+ * An ACL is listed for each filter that matches it. A filter that fails deletes nothing. Errors per filter:
+ * INVALID_REQUEST (an unknown number, too many matches). Errors for all: as for CreateAcls.
+ */
+export function handleDeleteAcls(
+  request: RequestOf<'DeleteAcls'>,
+  context: DecisionContext,
+): Decision<ResponseInputOf<'DeleteAcls'>> {
+  const acls = [...context.image.security.acls.values()]
+  const problem = unavailable(context) ?? tooManyFilters(request.filters.length, acls.length)
+  if (problem !== null) return { records: [], response: refuse('DeleteAcls', request, problem) }
+  const deleted = new Set<AclImage>()
+  let listed = 0
+  const filterResults = request.filters.map((filter) => {
+    const invalid = aclFilterProblem(filter)
+    if (invalid !== null) return { ...refusal(ErrorCode.INVALID_REQUEST, invalid), matchingAcls: [] }
+    const matching = acls.filter((acl) => matchesAclFilter(filter, acl))
+    if (listed + matching.length > ACLS_PER_REQUEST_MAX) return { ...TOO_MANY_MATCHES, matchingAcls: [] }
+    listed += matching.length
+    for (const acl of matching) deleted.add(acl)
+    return { errorCode: ErrorCode.NONE, matchingAcls: matching.map(aclEntryOf) }
+  })
+  const records = Array.from(deleted, ({ id }) => metadataRecord('RemoveAccessControlEntryRecord', { id }))
+  return { records, response: { filterResults } }
+}
+
+const TOO_MANY_MATCHES = refusal(
+  ErrorCode.INVALID_REQUEST,
+  `One request may delete at most ${ACLS_PER_REQUEST_MAX} ACLs. Use narrower filters.`,
+)
+
+function unavailable({ image, config }: DecisionContext): Refusal | null {
+  if (config.hasAuthorizer !== true) return NO_AUTHORIZER
+  if (mayWrite(image, 'AccessControlEntryRecord')) return null
+  return refusal(
+    ErrorCode.UNSUPPORTED_VERSION,
+    'Some nodes of the cluster are too old to read ACLs. Update all brokers and controllers first.',
+  )
+}
+
+function tooManyCreations({ creations }: RequestOf<'CreateAcls'>): Refusal | null {
+  let length = 0
+  for (const { resourceName, principal, host } of creations)
+    length += resourceName.length + principal.length + host.length
+  if (creations.length <= ACLS_PER_REQUEST_MAX && length <= REQUEST_LENGTH_MAX) return null
+  return refusal(
+    ErrorCode.POLICY_VIOLATION,
+    `One request may create at most ${ACLS_PER_REQUEST_MAX} ACLs, with ${REQUEST_LENGTH_MAX} characters in all. Split it.`,
+  )
+}
+
+function tooManyFilters(filters: number, acls: number): Refusal | null {
+  const max = Math.min(ACLS_PER_REQUEST_MAX, Math.ceil(COMPARISONS_MAX / Math.max(1, acls)))
+  if (filters <= max) return null
+  return refusal(
+    ErrorCode.POLICY_VIOLATION,
+    `With ${acls} ACLs in the cluster, one request may have at most ${max} filters. Split it.`,
+  )
+}
+
+function aclProblem(acl: AclEntry): string | null {
+  const { Literal, Prefixed } = AclPatternCode
+  const unknown =
+    unknownAclCode('resource type', acl.resourceType, AclResourceCode) ??
+    unknownAclCode('pattern type', acl.patternType, { Literal, Prefixed }) ??
+    unknownAclCode('operation', acl.operation, AclOperationCode) ??
+    unknownAclCode('permission type', acl.permissionType, AclPermissionCode)
+  if (unknown !== null) return unknown
+  if (acl.resourceName === '')
+    return 'The resource name must not be empty. Use * for all resources of a type.'
+  if (acl.resourceType === AclResourceCode.cluster && acl.resourceName !== CLUSTER_NAME)
+    return `The name of the cluster resource must be ${CLUSTER_NAME}.`
+  return acl.principal.includes(':') ? null : 'A principal needs a type and a name, such as User:billing.'
+}
+
+function keyOf(acl: AclEntry): string {
+  return JSON.stringify(Object.values(aclEntryOf(acl)))
+}

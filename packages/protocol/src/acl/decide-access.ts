@@ -1,0 +1,110 @@
+/**
+ * Whether a principal may do something, by the rules of Kafka's StandardAuthorizer (KIP-801). Brokers, controllers and
+ * `millrace acl check` all ask this function.
+ *
+ * One rule differs from Kafka's: `allow.everyone.if.no.acl.found` never grants ClusterAction, because a client could
+ * then act as a node.
+ */
+import {
+  type AclEntry,
+  AclOperationCode,
+  AclPatternCode,
+  AclPermissionCode,
+  EVERY_PRINCIPAL,
+  WILDCARD,
+} from './acl-entry.ts'
+import type { AclIndex, PatternAcls } from './acl-index.ts'
+import { canonicalHost } from './canonical-host.ts'
+
+export interface AccessQuestion {
+  readonly principal: string
+  /** The client's IP address. With `*`, only the ACLs for any host apply. */
+  readonly host: string
+  readonly operation: number
+  readonly resourceType: number
+  readonly resourceName: string
+}
+
+/** A node's configuration that takes part in the decision. */
+export interface AccessPolicy {
+  /** `super.users` */
+  readonly superUsers: readonly string[]
+  /** `allow.everyone.if.no.acl.found` */
+  readonly allowsEveryoneWithoutAcl: boolean
+}
+
+/** `reason` says which rule decides. */
+export type AccessDecision<Acl extends AclEntry = AclEntry> =
+  | { readonly isAllowed: true; readonly reason: 'super-user'; readonly acl: null }
+  | { readonly isAllowed: boolean; readonly reason: 'acl'; readonly acl: Acl }
+  /** The resource has no ACLs for anyone, so `allow.everyone.if.no.acl.found` decides. */
+  | { readonly isAllowed: boolean; readonly reason: 'no-acls'; readonly acl: null }
+  /** The resource has ACLs, but none of them allows or denies this. */
+  | { readonly isAllowed: false; readonly reason: 'no-match'; readonly acl: null }
+
+const { All, Read, Write, Delete, Alter, Describe, ClusterAction, DescribeConfigs, AlterConfigs } =
+  AclOperationCode
+
+/** The first rule that applies decides: super users, an ACL that denies, an ACL that allows, the default. */
+export function decideAccess<Acl extends AclEntry>(
+  acls: AclIndex<Acl>,
+  question: AccessQuestion,
+  { superUsers, allowsEveryoneWithoutAcl }: AccessPolicy,
+): AccessDecision<Acl> {
+  if (superUsers.includes(question.principal)) return { isAllowed: true, reason: 'super-user', acl: null }
+  const patterns = acls.covering(question.resourceType, question.resourceName)
+  if (patterns.length === 0) {
+    const isAllowed = allowsEveryoneWithoutAcl && question.operation !== ClusterAction
+    return { isAllowed, reason: 'no-acls', acl: null }
+  }
+  const matching = matchingAcls(patterns, question)
+  const acl = matching.find(({ permissionType }) => permissionType !== AclPermissionCode.Allow) ?? matching[0]
+  if (acl === undefined) return { isAllowed: false, reason: 'no-match', acl: null }
+  return { isAllowed: acl.permissionType === AclPermissionCode.Allow, reason: 'acl', acl }
+}
+
+/** No real name contains this character, so it ends a name that only prefixes and `*` cover. */
+const UNUSED_NAME = '\0'
+
+/** Whether the principal may do this to at least one resource of the type, existing or not (KIP-679). */
+export function mayAccessAny(
+  acls: AclIndex,
+  question: Omit<AccessQuestion, 'resourceName'>,
+  policy: AccessPolicy,
+): boolean {
+  const isAllowed = (resourceName: string): boolean =>
+    decideAccess(acls, { ...question, resourceName }, policy).isAllowed
+  return (
+    isAllowed(UNUSED_NAME) ||
+    matchingAcls(acls.patterns(question.resourceType), question).some(
+      ({ permissionType, patternType, resourceName }) =>
+        permissionType === AclPermissionCode.Allow &&
+        isAllowed(patternType === AclPatternCode.Prefixed ? resourceName + UNUSED_NAME : resourceName),
+    )
+  )
+}
+
+function matchingAcls<Acl extends AclEntry>(
+  patterns: readonly PatternAcls<Acl>[],
+  { principal, host, operation }: Omit<AccessQuestion, 'resourceName'>,
+): Acl[] {
+  const address = canonicalHost(host)
+  const matching: Acl[] = []
+  for (const byPrincipal of patterns) {
+    for (const holder of [principal, EVERY_PRINCIPAL]) {
+      for (const acl of byPrincipal.get(holder) ?? []) {
+        if (!coversOperation(acl, operation)) continue
+        if (acl.host === WILDCARD || canonicalHost(acl.host) === address) matching.push(acl)
+      }
+    }
+  }
+  return matching
+}
+
+/** Allowing an operation also allows its description. Denying an operation denies only that operation. */
+function coversOperation({ operation: given, permissionType }: AclEntry, asked: number): boolean {
+  if (given === asked || given === All) return true
+  if (permissionType !== AclPermissionCode.Allow) return false
+  if (asked === DescribeConfigs) return given === AlterConfigs
+  return asked === Describe && (given === Read || given === Write || given === Delete || given === Alter)
+}
