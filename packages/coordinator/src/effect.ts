@@ -4,7 +4,7 @@
  */
 import type { Offset } from '@millrace/base'
 import type { CoordinatorRecord } from '@millrace/protocol'
-import type { GroupResponse } from './message.ts'
+import type { GroupResponse, TransactionalProducer, TransactionMarker } from './message.ts'
 
 export type CoordinatorEffect = CoreEffect<GroupResponse, CoordinatorRecord>
 
@@ -12,9 +12,16 @@ export type CoordinatorEffect = CoreEffect<GroupResponse, CoordinatorRecord>
 export type CoreEffect<Response, Stored> =
   /**
    * Append these records now, in one batch if `isAtomic`, and report `appended` or `append-failed` before any other
-   * event. Always the last effect of its step.
+   * event. Always the last effect of its step. With a `producer`, the records are one batch of its open transaction.
    */
-  | { readonly kind: 'append'; readonly records: readonly Stored[]; readonly isAtomic?: boolean }
+  | {
+      readonly kind: 'append'
+      readonly records: readonly Stored[]
+      readonly isAtomic?: boolean
+      readonly producer?: TransactionalProducer
+    }
+  /** Like `append`, for a transaction marker. */
+  | { readonly kind: 'append-marker'; readonly marker: TransactionMarker }
   /**
    * Send the response once the log is committed up to `committedOffset` (0: at once). If that fails or times out, send
    * `refusal(request, coordinatorError(…))` instead. The core is not told about such a failure, and the records stay in

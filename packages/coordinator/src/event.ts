@@ -3,10 +3,10 @@
  * interface. A core lives for one leader epoch. It first loads the log, and answers COORDINATOR_LOAD_IN_PROGRESS until
  * it has every record that existed at its start.
  */
-import type { Offset } from '@millrace/base'
+import type { Offset, ProducerId } from '@millrace/base'
 import type { CoordinatorRecord, ErrorCode } from '@millrace/protocol'
 import type { GroupCoordinatorConfig } from './coordinator-config.ts'
-import type { GroupRequest, Requester, TopicsView } from './message.ts'
+import type { GroupRequest, MarkerRequest, Requester, TopicsView } from './message.ts'
 
 /** The time of an event. */
 export interface Now {
@@ -19,10 +19,18 @@ export interface Now {
 export interface LoadedRecord<Stored = CoordinatorRecord> {
   readonly offset: Offset
   readonly record: Stored
+  /** Set if the record is in a transactional batch. */
+  readonly producerId?: ProducerId
+}
+
+export interface LoadedMarker {
+  readonly offset: Offset
+  readonly producerId: ProducerId
+  readonly isCommit: boolean
 }
 
 export interface GroupCall {
-  readonly request: GroupRequest
+  readonly request: GroupRequest | MarkerRequest
   readonly requester: Requester
   /** A random value, new for each JoinGroup, that becomes the end of a new member's id. Empty for other requests. */
   readonly memberUuid: string
@@ -38,7 +46,13 @@ export type CoreEvent<Call, Stored> =
    * The next records of the log, in order, without those of unknown types. An unreadable record must fail the load, so
    * that partial state is never served.
    */
-  | { readonly kind: 'loaded'; readonly records: readonly LoadedRecord<Stored>[]; readonly isLast: boolean }
+  | {
+      readonly kind: 'loaded'
+      readonly records: readonly LoadedRecord<Stored>[]
+      /** The transaction markers of the same part of the log, in order. */
+      readonly markers?: readonly LoadedMarker[]
+      readonly isLast: boolean
+    }
   /** Answered by exactly one `respond`, sooner or later, unless its connection closes. */
   | ({ readonly kind: 'request'; readonly requestId: number } & Call)
   /** The connection closed. Its parked requests get no response. */
@@ -50,7 +64,7 @@ export type CoreEvent<Call, Stored> =
   /** This broker no longer leads the partition. Parked and later requests get NOT_COORDINATOR. */
   | { readonly kind: 'resign' }
 
-  // The two results of an `append`. One of them must be the next event after it.
+  // The two results of an `append` or `append-marker`. One of them must be the next event after it.
 
   /** The records are in the log, not yet committed. `endOffset` is the offset after the last of them. */
   | { readonly kind: 'appended'; readonly endOffset: Offset }

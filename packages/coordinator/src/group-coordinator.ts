@@ -3,10 +3,9 @@
  * requests, and writes what must outlive it.
  *
  * Owns: the cycle of a write (append, replay, answer) and the one timer. Must not know: the log, the network, clocks.
- * Invariant: `store` is what a replay of the log yields. Nothing but `replay` changes it.
+ * Invariant: `store` is what a replay of the log yields. Nothing but a replay changes it.
  *
- * The new group protocol (KIP-848) and transactional offsets will add handlers and record types, and use the same
- * cycle.
+ * The new group protocol (KIP-848) will add handlers and record types, and use the same cycle.
  */
 import { assert, type Offset } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
@@ -45,6 +44,15 @@ interface Active {
 function notCoordinator({ requestId, request }: EventOf<'request'>): CoordinatorEffect {
   const response = refusal(request, ErrorCode.NOT_COORDINATOR)
   return { kind: 'respond', requestId, response, committedOffset: AT_ONCE }
+}
+
+function appendOf(writes: readonly Write[]): CoordinatorEffect {
+  const { producer, marker } = writes.find((write) => (write.producer ?? write.marker) !== undefined) ?? {}
+  assert(writes.length === 1 || (producer ?? marker) === undefined, 'a transactional write is not alone')
+  if (marker !== undefined) return { kind: 'append-marker', marker }
+  const records = writes.flatMap((write) => write.records)
+  const isAtomic = writes.some((write) => write.isAtomic === true)
+  return { kind: 'append', records, isAtomic, ...(producer && { producer }) }
 }
 
 export class GroupCoordinator {
@@ -125,9 +133,14 @@ export class GroupCoordinator {
     }
   }
 
-  #load(turn: Turn, { records, isLast }: EventOf<'loaded'>): void {
+  #load(turn: Turn, { records, markers = [], isLast }: EventOf<'loaded'>): void {
     assert(this.#active === null, 'records were loaded after the last slice')
-    for (const { offset, record } of records) this.store.replay(offset, record)
+    const entries =
+      markers.length === 0 ? records : [...records, ...markers].sort((a, b) => a.offset - b.offset)
+    for (const entry of entries) {
+      if ('record' in entry) this.store.replay(entry.offset, entry.record, entry.producerId)
+      else this.store.replayMarker(entry.offset, entry.producerId, entry.isCommit)
+    }
     if (!isLast) return
     const { monoMs } = turn.now
     const live = new LiveGroups(this.#config, this.store, monoMs, this.#shardFill)
@@ -154,7 +167,13 @@ export class GroupCoordinator {
     const writes = this.#writes
     this.#writes = []
     const records = writes.flatMap((write) => write.records)
-    records.forEach((record, i) => this.store.replay((endOffset - records.length + i) as Offset, record))
+    const { producer, marker } = writes[0]!
+    const baseOffset = endOffset - records.length
+    records.forEach((record, i) =>
+      this.store.replay((baseOffset + i) as Offset, record, producer?.producerId),
+    )
+    if (marker !== undefined)
+      this.store.replayMarker((endOffset - 1) as Offset, marker.producerId, marker.type === 'commit')
     for (const { onAppended } of writes) onAppended(turn, endOffset)
   }
 
@@ -188,8 +207,7 @@ export class GroupCoordinator {
     }
     if (writes.length > 0) {
       this.#writes = writes
-      const isAtomic = writes.some((write) => write.isAtomic === true)
-      effects.push({ kind: 'append', records: writes.flatMap(({ records }) => records), isAtomic })
+      effects.push(appendOf(writes))
     }
     return effects
   }

@@ -1,14 +1,15 @@
 /**
  * The hard state: the groups and committed offsets that are in the log.
  *
- * Only `replay` changes it, both for loaded and for newly written records, so it always equals what a new leader would
+ * Only `replay` and `replayMarker` change it, both for loaded and for newly written records, so it always equals what a new leader would
  * load. It accepts any sequence that compaction can leave, such as a tombstone without the record it deletes, or a
- * commit before its group.
+ * commit before its group. Of two records for a partition the later one wins, whenever their transactions end.
  */
-import { NO_LEADER_EPOCH, NO_TIMESTAMP, type Offset, ZERO_UUID } from '@millrace/base'
+import { NO_LEADER_EPOCH, NO_TIMESTAMP, type Offset, type ProducerId, ZERO_UUID } from '@millrace/base'
 import { coordinatorRecord, type CoordinatorRecord } from '@millrace/protocol'
+import { PendingOffsets, type ReadonlyPendingOffsets } from './pending-offsets.ts'
 import { groupBytes, metadataBytes, offsetBytes, topicBytes } from './state-bytes.ts'
-import type { CommittedOffset, GroupMetadataValue, StoredGroup } from './stored-group.ts'
+import type { CommittedOffset, GroupMetadataValue, OffsetKey, StoredGroup } from './stored-group.ts'
 
 interface MutableGroup extends StoredGroup {
   metadata: GroupMetadataValue | null
@@ -16,18 +17,22 @@ interface MutableGroup extends StoredGroup {
   endOffset: Offset
 }
 
-type OffsetKey = Extract<CoordinatorRecord, { readonly type: 'OffsetCommit' }>['key']
-
 export class GroupStore {
   readonly #groups = new Map<string, MutableGroup>()
   /** Groups that have committed offsets of a topic. */
   readonly #groupsOfTopic = new Map<string, Set<string>>()
+  readonly #pending = new PendingOffsets()
   #bytes = 0
   #endOffset = 0 as Offset
 
   /** Rough size in memory, kept up to date by `replay`. */
   get bytes(): number {
-    return this.#bytes
+    return this.#bytes + this.#pending.bytes
+  }
+
+  /** The offsets of open transactions. A group that has only such offsets exists until they end. */
+  get pending(): ReadonlyPendingOffsets {
+    return this.#pending
   }
 
   /** The offset after the last replayed record. */
@@ -61,13 +66,18 @@ export class GroupStore {
     return this.#groupsOfTopic.get(topic) ?? []
   }
 
-  replay(offset: Offset, record: CoordinatorRecord): void {
+  /** @param producerId set if the record is in a transactional batch */
+  replay(offset: Offset, record: CoordinatorRecord, producerId?: ProducerId): void {
     this.#endOffset = (offset + 1) as Offset
     switch (record.type) {
       case 'OffsetCommit':
-        return this.#replayOffset(record.key, record.value)
+        return this.#replayOffset(record.key, record.value, producerId)
       case 'LegacyOffsetCommit':
-        return this.#replayOffset(record.key, record.value && { ...LATER_FIELDS, ...record.value })
+        return this.#replayOffset(
+          record.key,
+          record.value && { ...LATER_FIELDS, ...record.value },
+          producerId,
+        )
       case 'GroupMetadata':
         return this.#replayMetadata(record.key.group, record.value)
       case 'ConsumerGroupMetadata':
@@ -76,15 +86,39 @@ export class GroupStore {
     }
   }
 
-  #replayOffset({ group: groupId, topic, partition }: OffsetKey, value: CommittedOffset | null): void {
+  /** A marker without pending offsets changes nothing. Compaction may have removed its transaction's records. */
+  replayMarker(offset: Offset, producerId: ProducerId, isCommit: boolean): void {
+    this.#endOffset = (offset + 1) as Offset
+    const groups = new Set<MutableGroup>()
+    for (const { key, value, isSuperseded } of this.#pending.end(producerId, isCommit)) {
+      const group = this.#groups.get(key.group)!
+      groups.add(group)
+      group.endOffset = this.#endOffset
+      if (isCommit && !isSuperseded) this.#setOffset(group, key, value)
+    }
+    for (const group of groups) this.#maybeForget(group)
+  }
+
+  #replayOffset(key: OffsetKey, value: CommittedOffset | null, producerId: ProducerId | undefined): void {
+    const groupId = key.group
     const group = value === null ? this.#groups.get(groupId) : this.#getOrCreate(groupId)
     if (group === undefined) return
     group.endOffset = this.#endOffset
-    const before = group.offsets.get(topic)?.get(partition)
-    if (before !== undefined) this.#bytes -= offsetBytes(before)
-    if (value === null) return this.#deleteOffset(group, topic, partition)
-    this.#bytes += offsetBytes(value)
-    this.#partitionsOf(group, topic).set(partition, value)
+    if (value === null) {
+      this.#pending.delete(key)
+      this.#deleteOffset(group, key)
+      this.#maybeForget(group)
+    } else if (producerId === undefined) {
+      this.#pending.supersede(key)
+      this.#setOffset(group, key, value)
+    } else this.#pending.add(producerId, key, value)
+  }
+
+  #setOffset(group: MutableGroup, { topic, partition }: OffsetKey, value: CommittedOffset): void {
+    const partitions = this.#partitionsOf(group, topic)
+    const before = partitions.get(partition)
+    this.#bytes += offsetBytes(value) - (before === undefined ? 0 : offsetBytes(before))
+    partitions.set(partition, value)
   }
 
   #partitionsOf(group: MutableGroup, topic: string): Map<number, CommittedOffset> {
@@ -99,9 +133,11 @@ export class GroupStore {
     return partitions
   }
 
-  #deleteOffset(group: MutableGroup, topic: string, partition: number): void {
+  #deleteOffset(group: MutableGroup, { topic, partition }: OffsetKey): void {
     const partitions = group.offsets.get(topic)
-    if (partitions === undefined) return
+    const before = partitions?.get(partition)
+    if (partitions === undefined || before === undefined) return
+    this.#bytes -= offsetBytes(before)
     partitions.delete(partition)
     if (partitions.size > 0) return
     group.offsets.delete(topic)
@@ -109,7 +145,6 @@ export class GroupStore {
     const groups = this.#groupsOfTopic.get(topic)!
     groups.delete(group.groupId)
     if (groups.size === 0) this.#groupsOfTopic.delete(topic)
-    this.#maybeForget(group)
   }
 
   #replayMetadata(groupId: string, value: GroupMetadataValue | null): void {
@@ -132,12 +167,12 @@ export class GroupStore {
   }
 
   #maybeForget({ groupId, metadata, offsets }: MutableGroup): void {
-    if (metadata !== null || offsets.size > 0) return
+    if (metadata !== null || offsets.size > 0 || this.#pending.hasGroup(groupId)) return
     this.#groups.delete(groupId)
     this.#bytes -= groupBytes(groupId)
   }
 
-  /** The records that a fully compacted log of this state would have. */
+  /** The records that a fully compacted log of this state would have, without those of open transactions. */
   *records(): IterableIterator<CoordinatorRecord> {
     for (const { groupId: group, metadata, offsets } of this.#groups.values()) {
       if (metadata !== null) yield coordinatorRecord('GroupMetadata', { group }, metadata)

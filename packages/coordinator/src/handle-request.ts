@@ -15,6 +15,7 @@ import type { TopicsView } from './message.ts'
 import { handleOffsetCommit } from './offsets/offset-commit.ts'
 import { handleOffsetDelete } from './offsets/offset-delete.ts'
 import { handleOffsetFetch } from './offsets/offset-fetch.ts'
+import { handleMarker, handleTxnOffsetCommit } from './offsets/txn-offset-commit.ts'
 import { refusal } from './refusal.ts'
 import { AT_ONCE, type Turn } from './turn.ts'
 
@@ -35,6 +36,10 @@ export function handleRequest(live: LiveGroups, topics: TopicsView, turn: Turn, 
       return turn.respond(requestId, handleLeaveGroup(live, turn, version, body))
     case 'OffsetCommit':
       return handleOffsetCommit({ ...context, request: body, topics })
+    case 'TxnOffsetCommit':
+      return handleTxnOffsetCommit({ ...context, request: body, topics })
+    case 'WriteTxnMarkers':
+      return handleMarker(live, turn, requestId, body)
     case 'OffsetFetch':
       return turn.respond(requestId, handleOffsetFetch(live.store, topics, version, body))
     case 'OffsetDelete':

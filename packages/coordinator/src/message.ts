@@ -1,6 +1,6 @@
 /** The requests that a group coordinator serves, and what the driver knows about their senders. */
-import type { Uuid } from '@millrace/base'
-import type { ApiNameOn, RequestOf, ResponseInputOf } from '@millrace/protocol'
+import type { ProducerEpoch, ProducerId, Uuid } from '@millrace/base'
+import type { ApiNameOn, ErrorCode, RequestOf, ResponseInputOf } from '@millrace/protocol'
 
 export type GroupApiName = ApiNameOn<'broker', 'group-coordinator'>
 
@@ -14,7 +14,33 @@ export type GroupRequest = {
   }
 }[GroupApiName]
 
-export type GroupResponse = { readonly [N in GroupApiName]: ResponseInputOf<N> }[GroupApiName]
+export type GroupResponse =
+  | { readonly [N in GroupApiName]: ResponseInputOf<N> }[GroupApiName]
+  | MarkerResponse
+
+export interface TransactionalProducer {
+  readonly producerId: ProducerId
+  readonly producerEpoch: ProducerEpoch
+}
+
+/** Ends a producer's transaction in one partition. */
+export interface TransactionMarker extends TransactionalProducer {
+  readonly type: 'abort' | 'commit'
+  readonly coordinatorEpoch: number
+  /** From 2 on, the marker's epoch is higher than the epoch of the transaction's records (KIP-890). */
+  readonly transactionVersion: number
+}
+
+/** The part of a WriteTxnMarkers request that is for this partition of `__consumer_offsets`. */
+export interface MarkerRequest {
+  readonly api: 'WriteTxnMarkers'
+  readonly version: number
+  readonly body: TransactionMarker
+}
+
+export interface MarkerResponse {
+  readonly errorCode: ErrorCode
+}
 
 /** The sender of a request. */
 export interface Requester {

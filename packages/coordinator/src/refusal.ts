@@ -3,14 +3,33 @@
  * not committed.
  */
 import { ErrorCode, refuse, type ResponseInputOf } from '@millrace/protocol'
-import type { GroupApiName, GroupRequest, GroupResponse } from './message.ts'
+import type { GroupApiName, GroupRequest, GroupResponse, MarkerRequest } from './message.ts'
 
 const NO_BYTES = new Uint8Array(0)
 
 /** @returns the response to a request that failed as a whole */
-export function refusal({ api, body }: GroupRequest, errorCode: ErrorCode): GroupResponse {
+export function refusal(
+  { api, version, body }: GroupRequest | MarkerRequest,
+  errorCode: ErrorCode,
+): GroupResponse {
+  // The sender of a marker looks for the partition's leader, not for a coordinator.
+  if (api === 'WriteTxnMarkers')
+    return {
+      errorCode: errorCode === ErrorCode.NOT_COORDINATOR ? ErrorCode.NOT_LEADER_OR_FOLLOWER : errorCode,
+    }
+  if (api === 'TxnOffsetCommit') return refuse(api, body, { errorCode: txnCommitError(version, errorCode) })
   // The compiler can't see that `body` belongs to `api`.
   return refuse(api, body as never, { errorCode }) as GroupResponse
+}
+
+/** Replaces the errors that the producers of older versions can't handle. */
+function txnCommitError(version: number, errorCode: ErrorCode): ErrorCode {
+  // KAFKA-7296
+  if (version < 2 && errorCode === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
+    return ErrorCode.COORDINATOR_NOT_AVAILABLE
+  return version < 4 && errorCode === ErrorCode.TRANSACTION_ABORTABLE
+    ? ErrorCode.INVALID_TXN_STATE
+    : errorCode
 }
 
 /** The error response to a parked JoinGroup. It takes a version, because the request itself is not kept. */
@@ -30,7 +49,11 @@ export function refusedSync(errorCode: ErrorCode): ResponseInputOf<'SyncGroup'> 
  * Maps the error of a failed append or commit wait to the coordinator's error code, as Kafka does. Unlike in Kafka,
  * OffsetFetch gets NOT_COORDINATOR instead of COORDINATOR_NOT_AVAILABLE, which consumers before 3.9 don't retry.
  */
-export function coordinatorError(api: GroupApiName, appendError: ErrorCode): ErrorCode {
+export function coordinatorError(
+  api: GroupApiName | MarkerRequest['api'],
+  appendError: ErrorCode,
+): ErrorCode {
+  if (api === 'WriteTxnMarkers') return appendError
   switch (appendError) {
     case ErrorCode.NOT_ENOUGH_REPLICAS:
     case ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND:
@@ -42,7 +65,9 @@ export function coordinatorError(api: GroupApiName, appendError: ErrorCode): Err
       return ErrorCode.NOT_COORDINATOR
     case ErrorCode.MESSAGE_TOO_LARGE:
     case ErrorCode.RECORD_LIST_TOO_LARGE:
-      return api === 'OffsetCommit' ? ErrorCode.INVALID_COMMIT_OFFSET_SIZE : ErrorCode.UNKNOWN_SERVER_ERROR
+      return api === 'OffsetCommit' || api === 'TxnOffsetCommit'
+        ? ErrorCode.INVALID_COMMIT_OFFSET_SIZE
+        : ErrorCode.UNKNOWN_SERVER_ERROR
     default:
       return appendError
   }

@@ -3,7 +3,7 @@
  * have to stop unbounded growth.
  */
 import type { ClassicMember } from './classic/classic-member.ts'
-import type { CommittedOffset, GroupMetadataValue } from './stored-group.ts'
+import type { CommittedOffset, GroupMetadataValue, OffsetKey } from './stored-group.ts'
 
 /** Estimated size of an object with a few numbers, including its entry in a map. */
 const ENTRY_BYTES = 120
@@ -24,6 +24,11 @@ export function topicBytes(topic: string): number {
 
 export function offsetBytes({ metadata }: CommittedOffset): number {
   return OFFSET_BYTES + textBytes(metadata)
+}
+
+/** An offset in an open transaction. It keeps its own copy of its key, and is listed by partition and by producer. */
+export function pendingOffsetBytes({ group, topic }: OffsetKey, value: CommittedOffset): number {
+  return 3 * ENTRY_BYTES + textBytes(group) + 2 * textBytes(topic) + offsetBytes(value)
 }
 
 export function pendingBytes(memberId: string): number {

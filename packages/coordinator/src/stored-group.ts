@@ -16,11 +16,13 @@ export interface GroupMetadataValue extends Omit<DecodedMetadata, 'members'> {
 
 export type CommittedOffset = NonNullable<CoordinatorRecordOf<'OffsetCommit'>['value']>
 
+export type OffsetKey = CoordinatorRecordOf<'OffsetCommit'>['key']
+
 export interface StoredGroup {
   readonly groupId: string
   /** Null for a group that only commits offsets and never had members. */
   readonly metadata: GroupMetadataValue | null
-  /** Committed offsets by topic and partition. A topic without offsets has no entry. */
+  /** Committed offsets by topic and partition, without pending ones. A topic without offsets has no entry. */
   readonly offsets: ReadonlyMap<string, ReadonlyMap<number, CommittedOffset>>
   /**
    * The offset after the last record that changed the group. A response about the group waits until this is

@@ -6,7 +6,7 @@ import { assert, type Offset } from '@millrace/base'
 import type { CoordinatorRecord, ErrorCode } from '@millrace/protocol'
 import type { CoordinatorEffect } from './effect.ts'
 import type { Now } from './event.ts'
-import type { GroupResponse } from './message.ts'
+import type { GroupResponse, TransactionalProducer, TransactionMarker } from './message.ts'
 
 /** For responses that don't depend on uncommitted records. */
 export const AT_ONCE = 0 as Offset
@@ -18,6 +18,10 @@ export interface Write {
    * the first ones.
    */
   readonly isAtomic?: boolean
+  /** Makes the records a part of this producer's transaction. The turn must have no other write. */
+  readonly producer?: TransactionalProducer
+  /** Written instead of records. The turn must have no other write. */
+  readonly marker?: TransactionMarker
   /** The records are in the log and replayed. Responses that depend on them wait until `endOffset` is committed. */
   readonly onAppended: (turn: Turn, endOffset: Offset) => void
   /** Nothing was written. */

@@ -2,7 +2,7 @@
  * The smallest driver that there can be: a log in memory, virtual time, and every message through Kafka's codec, so that a
  * response that doesn't fit its version fails here.
  */
-import { assert, type Offset, type Uuid } from '@millrace/base'
+import { assert, type Offset, type ProducerEpoch, type ProducerId, type Uuid } from '@millrace/base'
 import {
   type CoordinatorRecord,
   decodeCoordinatorRecord,
@@ -16,7 +16,7 @@ import {
   type ResponseOf,
 } from '@millrace/protocol'
 import { groupCoordinatorArea, type GroupCoordinatorConfig } from '../src/coordinator-config.ts'
-import type { CoordinatorEvent, LoadedRecord } from '../src/event.ts'
+import type { CoordinatorEvent, LoadedMarker, LoadedRecord } from '../src/event.ts'
 import { GroupCoordinator } from '../src/group-coordinator.ts'
 import type { GroupApiName, GroupRequest, TopicsView } from '../src/message.ts'
 
@@ -26,6 +26,8 @@ const CONFIG: GroupCoordinatorConfig = {
   groupMaxSize: 1000,
   stateBytesMax: 100_000_000,
 }
+
+export type LogEntry = LoadedRecord | LoadedMarker
 
 const SLICE_LENGTH = 20
 
@@ -75,6 +77,7 @@ const NEWEST: Readonly<Record<GroupApiName, number>> = {
   Heartbeat: 4,
   LeaveGroup: 5,
   OffsetCommit: 9,
+  TxnOffsetCommit: 5,
   OffsetFetch: 9,
   OffsetDelete: 0,
   ListGroups: 5,
@@ -98,7 +101,7 @@ function asStored(record: CoordinatorRecord): CoordinatorRecord {
 
 export class GroupDriver {
   /** Offsets are its indices. */
-  readonly log: LoadedRecord[] = []
+  readonly log: LogEntry[] = []
   /** Answers that tell of what lies behind wait. */
   highWatermark = Infinity
   #held: HeldAnswer[] = []
@@ -147,18 +150,25 @@ export class GroupDriver {
           this.hasAskedForReload = true
           break
         case 'append':
-          this.#append(effect.records)
+          this.#append(
+            effect.records.map((record) => ({
+              record: asStored(record),
+              ...(effect.producer && { producerId: effect.producer.producerId }),
+            })),
+          )
+          break
+        case 'append-marker':
+          this.#append([{ producerId: effect.marker.producerId, isCommit: effect.marker.type === 'commit' }])
       }
     }
   }
 
-  #append(records: readonly LoadedRecord['record'][]): void {
+  #append(records: readonly (Omit<LoadedRecord, 'offset'> | Omit<LoadedMarker, 'offset'>)[]): void {
     assert(records.length > 0, 'an append without records')
     this.longestAppend = Math.max(this.longestAppend, records.length)
     if (this.appendError?.isWritten !== true && this.appendError !== null)
       return this.#failAppend(this.appendError)
-    for (const record of records)
-      this.log.push({ offset: this.log.length as Offset, record: asStored(record) })
+    for (const entry of records) this.log.push({ offset: this.log.length as Offset, ...entry })
     if (this.appendError !== null) return this.#failAppend(this.appendError)
     this.step({ kind: 'appended', endOffset: this.log.length as Offset })
   }
@@ -184,11 +194,13 @@ export class GroupDriver {
     }
     assert(sent !== undefined, `request ${requestId} is answered twice, or on a closed connection`)
     this.#sent.delete(requestId)
+    sent.committedOffset = committedOffset
+    // The response to one marker is not a message of the wire.
+    if ((sent.api as string) === 'WriteTxnMarkers') return void (sent.response = response as never)
     const frame = Buffer.concat(encodeKafkaResponse(sent.api, sent.version, 1, response as never))
     const decoded = decodeKafkaResponse(sent.api, sent.version, frame.subarray(4))
     assert(decoded.kind === 'response', JSON.stringify(decoded))
     sent.response = decoded.body
-    sent.committedOffset = committedOffset
   }
 
   send<N extends GroupApiName>(
@@ -213,6 +225,37 @@ export class GroupDriver {
     })
     // The frame's memory is used again.
     frame.fill(0xff)
+    return sent
+  }
+
+  /** Sends the marker that ends a producer's transaction. */
+  endTransaction(
+    producerId: number,
+    isCommit: boolean,
+  ): { readonly response: { errorCode: ErrorCode } | null } {
+    const requestId = this.#nextRequestId++
+    const sent = {
+      api: 'WriteTxnMarkers',
+      version: 2,
+      connectionId: -1,
+      response: null,
+      committedOffset: null,
+    }
+    this.#sent.set(requestId, sent as unknown as Sent<GroupApiName>)
+    const producer = { producerId: producerId as ProducerId, producerEpoch: 1 as ProducerEpoch }
+    const body = {
+      ...producer,
+      type: isCommit ? ('commit' as const) : ('abort' as const),
+      coordinatorEpoch: 0,
+      transactionVersion: 2,
+    }
+    this.step({
+      kind: 'request',
+      requestId,
+      request: { api: 'WriteTxnMarkers', version: 2, body },
+      requester: { clientId: null, clientHost: '', connectionId: -1 },
+      memberUuid: '',
+    })
     return sent
   }
 
@@ -251,16 +294,23 @@ export class GroupDriver {
   }
 
   /** The core loads the log, in slices. @param meanwhile what happens after each but the last */
-  load(records: readonly LoadedRecord[] = this.log, meanwhile = (): void => {}): void {
+  load(records: readonly LogEntry[] = this.log, meanwhile = (): void => {}): void {
     for (let i = 0; i < records.length; i += SLICE_LENGTH) {
-      this.step({ kind: 'loaded', records: records.slice(i, i + SLICE_LENGTH), isLast: false })
+      const slice = records.slice(i, i + SLICE_LENGTH)
+      const markers = slice.filter((entry) => 'isCommit' in entry)
+      this.step({
+        kind: 'loaded',
+        records: slice.filter((entry) => 'record' in entry),
+        markers,
+        isLast: false,
+      })
       meanwhile()
     }
     this.step({ kind: 'loaded', records: [], isLast: true })
   }
 
   /** Another leader takes over. @param records what compaction left of the log */
-  failOver(records: readonly LoadedRecord[] = this.log, meanwhile?: () => void): void {
+  failOver(records: readonly LogEntry[] = this.log, meanwhile?: () => void): void {
     this.step({ kind: 'resign' })
     for (const { requestId } of this.#held) this.#sent.delete(requestId)
     this.#held = []

@@ -25,6 +25,7 @@ const requests = (
     'Heartbeat',
     'LeaveGroup',
     'OffsetCommit',
+    'TxnOffsetCommit',
     'OffsetFetch',
     'OffsetDelete',
     'ListGroups',

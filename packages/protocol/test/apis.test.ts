@@ -126,6 +126,7 @@ describe('a listener', () => {
       'InitProducerId',
       'OffsetForLeaderEpoch',
       'WriteTxnMarkers',
+      'TxnOffsetCommit',
       'DescribeAcls',
       'CreateAcls',
       'DeleteAcls',

@@ -38,9 +38,9 @@ export const groupMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/coordinator/src/group-store.ts',
-        find: '? this.#groups.get(groupId) : this.#getOrCreate(groupId)\n    if (group === undefined) return\n    group.endOffset = this.#endOffset\n    const before',
+        find: '? this.#groups.get(groupId) : this.#getOrCreate(groupId)\n    if (group === undefined) return\n    group.endOffset = this.#endOffset\n    if (value === null) {',
         replace:
-          '? this.#getOrCreate(groupId) : this.#getOrCreate(groupId)\n    group.endOffset = this.#endOffset\n    const before',
+          '? this.#getOrCreate(groupId) : this.#getOrCreate(groupId)\n    group.endOffset = this.#endOffset\n    if (value === null) {',
       },
     ],
   },

@@ -1,11 +1,12 @@
 /** Consumer groups as a kind of coordinator: `__consumer_offsets`, its records, and the core of `@millrace/coordinator`. */
 import type { Entropy } from '@millrace/base'
 import { coordinatorError, GroupCoordinator, refusal } from '@millrace/coordinator'
-import type { GroupCall, GroupResponse } from '@millrace/coordinator'
+import type { GroupCall, GroupResponse, TransactionMarker } from '@millrace/coordinator'
 import { type CoordinatorRecord, decodeCoordinatorRecord, encodeCoordinatorRecord } from '@millrace/protocol'
 import type { ShardConfig } from '../config.ts'
 import { heartbeatsInBackground } from './background-heartbeats.ts'
 import type { CoordinatorKind } from './runtime/coordinator-kind.ts'
+import type { TransactionalCalls } from './runtime/transactional-calls.ts'
 
 export const GROUPS_TOPIC = '__consumer_offsets'
 
@@ -14,6 +15,9 @@ export const GROUPS_TOPIC = '__consumer_offsets'
  * 60 topics each.
  */
 const BATCH_BYTES_MAX = 4 * 1024 * 1024
+
+/** From this version on, TxnOffsetCommit itself adds the offsets' partition to the transaction (KIP-890). */
+const ADDING_VERSION = 5
 
 export interface Groups {
   readonly call: GroupCall
@@ -27,6 +31,7 @@ export function groupKind(
   { groups }: Pick<ShardConfig, 'groups'>,
   entropy: Entropy,
   shardFill: () => number,
+  verify: TransactionalCalls<GroupCall>['verify'],
 ): CoordinatorKind<Groups> {
   return {
     noun: 'group',
@@ -40,6 +45,15 @@ export function groupKind(
       }),
     },
     commitTimeoutMs: groups.commitTimeoutMs,
+    transactions: {
+      isMarker: ({ request }) => request.api === 'WriteTxnMarkers',
+      writerOf: ({ request: { api, version, body } }) => {
+        if (api !== 'TxnOffsetCommit') return null
+        const { transactionalId, producerId, producerEpoch } = body
+        return { transactionalId, producerId, producerEpoch, adds: version >= ADDING_VERSION }
+      },
+      verify,
+    },
     newCore: (topics) => new GroupCoordinator({ config: groups.coordinator, topics, shardFill }),
     callOf: (request, { requester: { clientId, remote }, connection }, connectionId) => ({
       request,
@@ -53,6 +67,15 @@ export function groupKind(
     }),
     refusal,
     commitError: coordinatorError,
+  }
+}
+
+/** The call that has a group coordinator write a marker. It comes from the broker itself. */
+export function markerCall(marker: TransactionMarker): GroupCall {
+  return {
+    request: { api: 'WriteTxnMarkers', version: 2, body: marker },
+    requester: { clientId: null, clientHost: '', connectionId: -1 },
+    memberUuid: '',
   }
 }
 

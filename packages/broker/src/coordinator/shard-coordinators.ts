@@ -6,13 +6,14 @@
  * Invariant: coordinators on every shard are notified when a connection closes, after its last request.
  */
 import type { BufferPool, Env } from '@millrace/base'
-import type { StoredGroup } from '@millrace/coordinator'
+import type { MarkerResponse, StoredGroup } from '@millrace/coordinator'
 import type { Connection } from '@millrace/net'
-import type { Deadlines, Partition } from '@millrace/partition'
+import type { Deadlines, Partition, TransactionMarker } from '@millrace/partition'
 import type { ShardConfig } from '../config.ts'
+import type { TransactionVerifier } from '../transactions/transaction-verifier.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import type { TopicTable } from '../view/topic-table.ts'
-import { groupKind, type Groups } from './group-kind.ts'
+import { groupKind, type Groups, markerCall } from './group-kind.ts'
 import type { CoordinatorKind, CoordinatorTypes } from './runtime/coordinator-kind.ts'
 import type { CoordinatorPeers, CoordinatorSlice } from './runtime/coordinator-router.ts'
 import { CoordinatorRouter, given } from './runtime/coordinator-router.ts'
@@ -27,6 +28,7 @@ interface ShardCoordinatorsOptions extends Pick<CoordinatorTopicDependencies, 'c
   readonly topics: TopicTable
   readonly deadlines: Deadlines
   readonly pool: BufferPool
+  readonly verifier: Pick<TransactionVerifier, 'verify'>
   peers(): CoordinatorPeers
   /** Heap used by idempotent producers, which share a budget with groups. */
   producerBytes(): number
@@ -53,12 +55,23 @@ export class ShardCoordinators {
       producerBytes,
       replicas: () => this.groups.runtime.coordinators(),
     })
-    this.groups = this.#serve(groupKind(config, env.entropy, () => this.groupBudget.fill()))
+    const verify: TransactionVerifier['verify'] = (write) => options.verifier.verify(write)
+    this.groups = this.#serve(groupKind(config, env.entropy, () => this.groupBudget.fill(), verify))
   }
 
   /** The groups that this shard coordinates, as stored in the log. */
   *storedGroups(): Generator<StoredGroup> {
     for (const { view } of this.groups.runtime.coordinators()) if (view !== null) yield* view.groups()
+  }
+
+  /**
+   * Has the group coordinator write a marker, because the marker changes its offsets.
+   * @returns NONE once the marker is committed, or an error code; null unless the partition holds groups
+   */
+  writeMarker({ topic, index }: Partition, marker: TransactionMarker): Promise<number> | null {
+    if (topic !== this.groups.topic.name) return null
+    const answer = given(this.groups.runtime.ask(index, markerCall(marker)))
+    return answer.then((response) => (response as MarkerResponse).errorCode)
   }
 
   /** Call before a partition starts. */

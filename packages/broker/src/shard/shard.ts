@@ -318,7 +318,8 @@ export class Shard implements ShardControl {
       compactionOf: (partition) => this.#cleaner.stateOf(partition),
       replicaServing: this.#replicaServing,
       verifier: this.#verifier,
-      writeMarker: appendMarker,
+      writeMarker: (partition, marker) =>
+        this.#coordinators.writeMarker(partition, marker) ?? appendMarker(partition, marker),
       producerIds: new ProducerIds({
         clock,
         log,
@@ -377,6 +378,7 @@ export class Shard implements ShardControl {
       controller: controllerThrough(supervisor),
       peers: () => this.#peers,
       producerBytes: () => this.#producerBudget.usedBytes,
+      verifier: this.#verifier,
     })
   }
 

@@ -33,6 +33,8 @@ const PENDING_MEMBERS_MAX = 10_000
  * restart when the budget is used up.
  */
 const MEMBERS_FILL_MAX = 1.25
+/** The same margin for pending offsets. It lets transactions go on committing known offsets when the budget is used up. */
+const PENDING_OFFSETS_FILL_MAX = 1.25
 
 type Contact = ClassicMember | PendingMember
 
@@ -70,6 +72,12 @@ export class LiveGroups {
   /** Whether there is memory for new groups and committed offsets. */
   hasRoomForState(): boolean {
     return this.store.bytes < this.config.stateBytesMax && this.#shardFill() < 1
+  }
+
+  /** Whether there is memory for pending offsets that will replace committed ones. */
+  hasRoomForPendingOffsets(): boolean {
+    const fill = Math.max(this.store.bytes / this.config.stateBytesMax, this.#shardFill())
+    return fill < PENDING_OFFSETS_FILL_MAX
   }
 
   /** Whether there is memory for more members, or for larger subscriptions and assignments. */

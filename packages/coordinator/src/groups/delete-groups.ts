@@ -1,6 +1,6 @@
 /**
- * DeleteGroups v0–2: deletes groups without members, with their committed offsets. If there are too many offsets for
- * one turn, some are deleted and the client is told to retry.
+ * DeleteGroups v0–2: deletes groups without members, with their committed and pending offsets. If there are too many
+ * offsets for one turn, some are deleted and the client is told to retry.
  */
 import { ErrorCode, type RequestOf } from '@millrace/protocol'
 import type { LiveGroups } from '../classic/live-groups.ts'
@@ -18,7 +18,8 @@ export function handleDeleteGroups(
   const tombstones = new Tombstones()
   const results = groupIds.map((groupId) => {
     const errorCode = refusalFor(live, groupId)
-    const isUnfinished = errorCode === ErrorCode.NONE && !tombstones.addGroup(live.store.get(groupId)!)
+    const isUnfinished =
+      errorCode === ErrorCode.NONE && !tombstones.addGroup(live.store.get(groupId)!, live.store.pending)
     return { groupId, errorCode: isUnfinished ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : errorCode }
   })
   const { records } = tombstones

@@ -1,8 +1,8 @@
-/** Deletes the committed offsets of deleted topics, so that a new topic of the same name starts without any. */
+/** Deletes the committed and pending offsets of deleted topics, so that a new topic of the same name starts without any. */
 import { type Uuid, ZERO_UUID } from '@millrace/base'
 import type { GroupStore } from '../group-store.ts'
 import type { TopicsView } from '../message.ts'
-import type { CommittedOffset } from '../stored-group.ts'
+import type { CommittedOffset, OffsetKey } from '../stored-group.ts'
 import type { Turn } from '../turn.ts'
 import { isOfTopic } from './offset-fetch.ts'
 import { Tombstones } from './tombstones.ts'
@@ -33,7 +33,9 @@ export class DeletedTopics {
 
   onTopicsChanged(before: TopicsView, now: TopicsView, turn: Turn): void {
     const tombstones = new Tombstones()
-    for (const topic of this.#store.topics()) {
+    const topics = new Set(this.#store.topics())
+    for (const { key } of this.#store.pending.all()) topics.add(key.topic)
+    for (const topic of topics) {
       const [formerId, topicId] = [before.byName(topic)?.id, now.byName(topic)?.id]
       if (topicId === formerId) continue
       // An offset without a topic id belongs to the topic that had this name when the offset was committed.
@@ -64,12 +66,27 @@ export class DeletedTopics {
 
   /** @returns false if there was no room for all tombstones */
   #delete(topic: string, tombstones: Tombstones, isStale: (offset: CommittedOffset) => boolean): boolean {
-    for (const groupId of this.#store.groupsOfTopic(topic)) {
-      for (const [partition, offset] of this.#store.get(groupId)!.offsets.get(topic)!) {
-        if (isStale(offset) && !tombstones.addOffset(groupId, topic, partition)) return false
-      }
+    for (const [key, offset] of this.#offsetsOf(topic)) {
+      // A tombstone deletes all offsets of its partition. An open transaction may have one for the new topic.
+      const isDeleted = isStale(offset) && this.#store.pending.at(key).every(({ value }) => isStale(value))
+      if (isDeleted && !tombstones.addOffset(key.group, topic, key.partition)) return false
     }
     return true
+  }
+
+  /** One offset for each group and partition: the committed offset, or else a pending one. */
+  *#offsetsOf(topic: string): Generator<readonly [OffsetKey, CommittedOffset]> {
+    const store = this.#store
+    for (const group of store.groupsOfTopic(topic)) {
+      for (const [partition, offset] of store.get(group)!.offsets.get(topic)!)
+        yield [{ group, topic, partition }, offset]
+    }
+    for (const pending of store.pending.all()) {
+      const { key, value } = pending
+      if (key.topic !== topic || store.committedOffset(key.group, topic, key.partition) !== undefined)
+        continue
+      if (store.pending.at(key)[0] === pending) yield [key, value]
+    }
   }
 
   #write(turn: Turn, { records }: Tombstones): void {

@@ -4,32 +4,19 @@
  * An offset that is committed again unchanged is written only once a minute, because many clients commit on a timer,
  * whether they have consumed anything or not.
  */
-import {
-  NO_LEADER_EPOCH,
-  NO_TIMESTAMP,
-  type Offset,
-  type TimestampMs,
-  type Uuid,
-  ZERO_UUID,
-} from '@millrace/base'
-import {
-  coordinatorRecord,
-  type CoordinatorRecord,
-  ErrorCode,
-  type RequestOf,
-  type ResponseInputOf,
-} from '@millrace/protocol'
+import { NO_LEADER_EPOCH, NO_TIMESTAMP, type Offset, type TimestampMs, ZERO_UUID } from '@millrace/base'
+import { coordinatorRecord, type CoordinatorRecord, ErrorCode, type RequestOf } from '@millrace/protocol'
 import type { LiveGroups } from '../classic/live-groups.ts'
 import { memberOf } from '../classic/validate-member.ts'
 import type { TopicsView, TopicView } from '../message.ts'
+import { placeOf } from '../pending-offsets.ts'
 import { coordinatorError, refusal } from '../refusal.ts'
 import type { CommittedOffset } from '../stored-group.ts'
 import { AT_ONCE, type Turn } from '../turn.ts'
+import { committedOffsetOf, grows, noteActivity, partitionError, withError } from './commit-rules.ts'
 import { requestedTopic } from './requested-topic.ts'
 
 const UNCHANGED_MS = 60_000
-/** The metadata of a known offset may always grow to this length, also when memory is short. */
-const SHORT_METADATA_CHARS = 64
 
 type Request = RequestOf<'OffsetCommit'>
 type Partition = Request['topics'][number]['partitions'][number]
@@ -64,9 +51,7 @@ export function handleOffsetCommit(commit: Commit): void {
     return { name: topic.name, topicId: topic.topicId, partitions }
   })
   const answer = (to: Turn, committedOffset: Offset) => {
-    // Track activity only for stored groups, so that a refused commit leaves nothing in memory.
-    if (!hasMembers(live, request.groupId) && live.store.get(request.groupId) !== undefined)
-      live.quiet.disturb(request.groupId, to.now.monoMs)
+    noteActivity(live, to, request.groupId)
     to.respond(requestId, { topics }, committedOffset)
   }
   if (records.size === 0) return answer(turn, live.store.get(request.groupId)?.endOffset ?? AT_ONCE)
@@ -77,10 +62,6 @@ export function handleOffsetCommit(commit: Commit): void {
     onRefused: (to, error) =>
       to.respond(requestId, withError(topics, coordinatorError('OffsetCommit', error))),
   })
-}
-
-function hasMembers(live: LiveGroups, groupId: string): boolean {
-  return (live.get(groupId)?.members.size ?? 0) > 0
 }
 
 /**
@@ -112,49 +93,27 @@ function commitPartition(
   records: Map<string, CoordinatorRecord>,
   hasRoom: boolean,
 ): ErrorCode {
-  const { partitionIndex, committedMetadata } = partition
-  if (topic === undefined || partitionIndex < 0 || partitionIndex >= topic.partitions.length) {
-    return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-  }
-  const { offsetMetadataMaxBytes } = live.config
-  if (committedMetadata !== null && committedMetadata.length > offsetMetadataMaxBytes) {
-    return ErrorCode.OFFSET_METADATA_TOO_LARGE
-  }
-  const before = live.store.committedOffset(request.groupId, topic.name, partitionIndex)
-  const grows =
-    before === undefined ||
-    (committedMetadata?.length ?? 0) > Math.max(before.metadata.length, SHORT_METADATA_CHARS)
-  if (grows && !hasRoom) {
-    return ErrorCode.INVALID_COMMIT_OFFSET_SIZE
-  }
-  const value = valueOf(partition, topic.id, request.retentionTimeMs, turn.now.wallMs)
-  const place = `${partitionIndex} ${topic.name}`
-  if (before !== undefined && isSame(before, value)) records.delete(place)
-  else {
-    const key = { group: request.groupId, topic: topic.name, partition: partitionIndex }
-    records.set(place, coordinatorRecord('OffsetCommit', key, value))
-  }
+  const errorCode = partitionError(live, topic, partition)
+  if (topic === undefined || errorCode !== ErrorCode.NONE) return errorCode
+  const key = { group: request.groupId, topic: topic.name, partition: partition.partitionIndex }
+  const before = live.store.committedOffset(key.group, key.topic, key.partition)
+  if (grows(before, partition) && !hasRoom) return ErrorCode.INVALID_COMMIT_OFFSET_SIZE
+  const value = withRetention(committedOffsetOf(partition, topic, turn.now.wallMs), request.retentionTimeMs)
+  // Beside a pending offset, even an unchanged commit has an effect: it wins over the transaction.
+  const isNeedless = before !== undefined && isSame(before, value) && live.store.pending.at(key).length === 0
+  if (isNeedless) records.delete(placeOf(key))
+  else records.set(placeOf(key), coordinatorRecord('OffsetCommit', key, value))
   return ErrorCode.NONE
 }
 
-function valueOf(
-  { committedOffset, committedLeaderEpoch, committedMetadata }: Partition,
-  topicId: Uuid,
-  retentionTimeMs: number,
-  nowMs: number,
-): CommittedOffset {
-  const value = {
-    offset: committedOffset,
-    leaderEpoch: committedLeaderEpoch,
-    metadata: committedMetadata ?? '',
-    commitTimestamp: nowMs as TimestampMs,
-    expireTimestamp: NO_TIMESTAMP,
-    topicId,
-  }
+function withRetention(value: CommittedOffset, retentionTimeMs: number): CommittedOffset {
   if (retentionTimeMs < 0) return value
   // Drop the leader epoch and topic id: the record version with an expiry time can't store them, so the state
   // would differ after a reload.
-  const expireTimestamp = Math.min(nowMs + retentionTimeMs, Number.MAX_SAFE_INTEGER) as TimestampMs
+  const expireTimestamp = Math.min(
+    value.commitTimestamp + retentionTimeMs,
+    Number.MAX_SAFE_INTEGER,
+  ) as TimestampMs
   return { ...value, expireTimestamp, leaderEpoch: NO_LEADER_EPOCH, topicId: ZERO_UUID }
 }
 
@@ -168,18 +127,4 @@ function isSame(before: CommittedOffset, value: CommittedOffset): boolean {
     value.expireTimestamp === NO_TIMESTAMP &&
     Math.abs(value.commitTimestamp - before.commitTimestamp) < UNCHANGED_MS
   )
-}
-
-type Topics = ResponseInputOf<'OffsetCommit'>['topics']
-
-/** Partitions that had an error of their own keep it. */
-function withError(topics: Topics, errorCode: ErrorCode): ResponseInputOf<'OffsetCommit'> {
-  return {
-    topics: topics.map((topic) => ({
-      ...topic,
-      partitions: topic.partitions.map((partition) =>
-        partition.errorCode === ErrorCode.NONE ? { ...partition, errorCode } : partition,
-      ),
-    })),
-  }
 }

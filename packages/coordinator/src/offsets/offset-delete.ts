@@ -1,6 +1,6 @@
 /**
  * OffsetDelete v0: deletes offsets of partitions that no member subscribes to (KIP-496). A partition without an offset
- * is not an error.
+ * is not an error. Pending offsets are deleted too, so their transaction's commit does not bring an offset back.
  */
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import type { LiveGroups } from '../classic/live-groups.ts'
@@ -41,7 +41,9 @@ export function handleOffsetDelete(
   let isUnfinished = false
   for (const { name, partitions } of topics) {
     for (const { partitionIndex, errorCode } of partitions) {
-      const offset = stored?.offsets.get(name)?.get(partitionIndex)
+      const offset =
+        stored?.offsets.get(name)?.get(partitionIndex) ??
+        live.store.pending.at({ group: groupId, topic: name, partition: partitionIndex })[0]
       if (errorCode !== ErrorCode.NONE || offset === undefined || seen.has(offset)) continue
       seen.add(offset)
       isUnfinished ||= !tombstones.addOffset(groupId, name, partitionIndex)

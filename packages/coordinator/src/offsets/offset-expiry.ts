@@ -6,7 +6,7 @@
  * - in a stable group, if no member subscribes to the topic: at its commit.
  *
  * Nothing expires during a rebalance. A commit with its own retention time (OffsetCommit v2–4) uses that
- * time.
+ * time. An offset stays while an open transaction commits to its partition, and so does the group.
  */
 import type { LiveGroups } from '../classic/live-groups.ts'
 import type { TopicsView } from '../message.ts'
@@ -82,10 +82,13 @@ export class OffsetExpiry {
     const { offsetsRetentionMs } = this.#live.config
     const start = this.#retentionStart(group, monoMs)
     if (start === null) return true
+    const { pending } = this.#live.store
+    const hasPending = pending.hasGroup(group.groupId)
     let kept = 0
     for (const [topic, partitions] of group.offsets) {
       const topicId = topics.byName(topic)?.id
       for (const [partition, offset] of partitions) {
+        if (hasPending && pending.at({ group: group.groupId, topic, partition }).length > 0) continue
         const since = start(topic, offset)
         const endMs = offset.expireTimestamp >= 0 ? offset.expireTimestamp : (since ?? 0) + offsetsRetentionMs
         // Deleting a topic deletes its offsets. This catches any that were missed.
@@ -94,7 +97,8 @@ export class OffsetExpiry {
         else if (!tombstones.addOffset(group.groupId, topic, partition)) return false
       }
     }
-    if (kept === 0 && this.#live.get(group.groupId) === undefined) tombstones.addMetadata(group)
+    if (kept === 0 && !hasPending && this.#live.get(group.groupId) === undefined)
+      tombstones.addMetadata(group)
     return true
   }
 

@@ -6,6 +6,9 @@
  *
  * A group or partition without an offset gets −1 and no error. Requests name one group up to v7, and a list from v8 on.
  * If the request repeats a whole group, or an offset that has metadata, the answer has it only once.
+ *
+ * Offsets of open transactions are never returned. With `requireStable`, their partitions get UNSTABLE_OFFSET_COMMIT,
+ * so that a new owner waits for the transaction of the former owner (KIP-447).
  */
 import { NO_LEADER_EPOCH, NO_OFFSET, type Uuid, ZERO_UUID } from '@millrace/base'
 import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
@@ -17,43 +20,50 @@ import { requestedTopic } from './requested-topic.ts'
 type Request = RequestOf<'OffsetFetch'>
 type GroupTopics = Request['groups'][number]['topics']
 
+interface Fetch {
+  readonly store: GroupStore
+  readonly topics: TopicsView
+  readonly version: number
+  readonly requireStable: boolean
+  /** The offsets with metadata that the response has already. */
+  readonly answered: Set<CommittedOffset>
+}
+
 export function handleOffsetFetch(
   store: GroupStore,
   topics: TopicsView,
   version: number,
   request: Request,
 ): ResponseInputOf<'OffsetFetch'> {
-  const answered = new Set<CommittedOffset>()
-  const fetch = (groupId: string, asked: GroupTopics) =>
-    asked === null
-      ? allOffsets(store, topics, groupId, version)
-      : asked.map((topic) => askedOffsets(store, topics, groupId, topic, version, answered))
+  const fetch: Fetch = { store, topics, version, requireStable: request.requireStable, answered: new Set() }
+  const offsetsOf = (groupId: string, asked: GroupTopics) =>
+    asked === null ? allOffsets(fetch, groupId) : asked.map((topic) => askedOffsets(fetch, groupId, topic))
   if (version < 8) {
     const asked = request.topics?.map((topic) => ({ ...topic, topicId: ZERO_UUID })) ?? null
-    return { topics: fetch(request.groupId, asked) }
+    return { topics: offsetsOf(request.groupId, asked) }
   }
   const whole = new Set<string>()
   const groups = request.groups.filter(
     ({ groupId, topics: asked }) => asked !== null || (!whole.has(groupId) && whole.add(groupId).size > 0),
   )
   return {
-    groups: groups.map(({ groupId, topics: asked }) => ({ groupId, topics: fetch(groupId, asked) })),
+    groups: groups.map(({ groupId, topics: asked }) => ({ groupId, topics: offsetsOf(groupId, asked) })),
   }
 }
 
 function askedOffsets(
-  store: GroupStore,
-  topics: TopicsView,
+  fetch: Fetch,
   groupId: string,
   { name: askedName, topicId, partitionIndexes }: NonNullable<GroupTopics>[number],
-  version: number,
-  answered: Set<CommittedOffset>,
 ) {
+  const { store, topics, version, answered } = fetch
   const view = requestedTopic(topics, { name: askedName, topicId }, version)
   const name = view?.name ?? askedName
   const isUnknownId = view === undefined && version >= 10 && (topicId !== ZERO_UUID || askedName === '')
   const partitions = partitionIndexes.flatMap((partitionIndex) => {
-    if (isUnknownId) return { ...fetched(partitionIndex, undefined), errorCode: ErrorCode.UNKNOWN_TOPIC_ID }
+    if (isUnknownId) return failed(partitionIndex, ErrorCode.UNKNOWN_TOPIC_ID)
+    if (isUnstable(fetch, groupId, name, partitionIndex))
+      return failed(partitionIndex, ErrorCode.UNSTABLE_OFFSET_COMMIT)
     const committed = store.committedOffset(groupId, name, partitionIndex)
     if (committed !== undefined && committed.metadata !== '') {
       if (answered.has(committed)) return []
@@ -64,15 +74,34 @@ function askedOffsets(
   return { name, topicId, partitions }
 }
 
-function allOffsets(store: GroupStore, topics: TopicsView, groupId: string, version: number) {
+/** As in Kafka, this leaves out a partition that has only a pending offset. */
+function allOffsets(fetch: Fetch, groupId: string) {
+  const { store, topics, version } = fetch
   return [...(store.get(groupId)?.offsets ?? [])].flatMap(([name, partitions]) => {
     const topicId = topics.byName(name)?.id
     if (topicId === undefined && version >= 10) return []
     const known = [...partitions].filter(([, committed]) => isOfTopic(committed, topicId))
     if (known.length === 0) return []
-    const fetchedPartitions = known.map(([partitionIndex, committed]) => fetched(partitionIndex, committed))
+    const fetchedPartitions = known.map(([partitionIndex, committed]) =>
+      isUnstable(fetch, groupId, name, partitionIndex)
+        ? failed(partitionIndex, ErrorCode.UNSTABLE_OFFSET_COMMIT)
+        : fetched(partitionIndex, committed),
+    )
     return [{ name, topicId: topicId ?? ZERO_UUID, partitions: fetchedPartitions }]
   })
+}
+
+function isUnstable(
+  { store, requireStable }: Fetch,
+  group: string,
+  topic: string,
+  partition: number,
+): boolean {
+  return requireStable && store.pending.at({ group, topic, partition }).length > 0
+}
+
+function failed(partitionIndex: number, errorCode: ErrorCode) {
+  return { ...fetched(partitionIndex, undefined), errorCode }
 }
 
 /** False if the offset was committed for a deleted topic of the same name. */
@@ -87,6 +116,6 @@ function fetched(partitionIndex: number, committed: CommittedOffset | undefined)
     committedLeaderEpoch: committed?.leaderEpoch ?? NO_LEADER_EPOCH,
     // Never null: kafkajs and others count on it.
     metadata: committed?.metadata ?? '',
-    errorCode: ErrorCode.NONE,
+    errorCode: ErrorCode.NONE as ErrorCode,
   }
 }

@@ -1,5 +1,6 @@
 /** Collects the records that delete offsets and groups. */
 import { coordinatorRecord, type CoordinatorRecord } from '@millrace/protocol'
+import type { ReadonlyPendingOffsets } from '../pending-offsets.ts'
 import type { StoredGroup } from '../stored-group.ts'
 
 /**
@@ -22,7 +23,7 @@ export class Tombstones {
     return this.#bytes >= TURN_BYTES_MAX
   }
 
-  /** @returns false if there was no room for it */
+  /** Deletes the partition's committed offset and its pending ones. @returns false if there was no room for it */
   addOffset(group: string, topic: string, partition: number): boolean {
     if (this.isFull) return false
     this.records.push(coordinatorRecord('OffsetCommit', { group, topic, partition }, null))
@@ -38,11 +39,15 @@ export class Tombstones {
   }
 
   /** Deletes all records of the group. @returns false if there was no room for all of it */
-  addGroup(group: StoredGroup): boolean {
+  addGroup(group: StoredGroup, pending: ReadonlyPendingOffsets): boolean {
     if (this.isFull) return false
     for (const [topic, partitions] of group.offsets) {
       for (const partition of partitions.keys())
         if (!this.addOffset(group.groupId, topic, partition)) return false
+    }
+    for (const { topic, partition } of pending.keysOf(group.groupId)) {
+      const isAdded = group.offsets.get(topic)?.has(partition) === true
+      if (!isAdded && !this.addOffset(group.groupId, topic, partition)) return false
     }
     this.addMetadata(group)
     return true

@@ -1,9 +1,9 @@
 /** What is true of a core at any moment. */
 import type { ClassicGroup } from '../../src/classic/classic-group.ts'
-import type { LoadedRecord } from '../../src/event.ts'
 import type { GroupCoordinator } from '../../src/group-coordinator.ts'
 import { GroupStore } from '../../src/group-store.ts'
 import { groupBytes, memberBytes, pendingBytes } from '../../src/state-bytes.ts'
+import type { LogEntry } from '../group-driver.ts'
 import { requireSame } from './require-same.ts'
 
 /** JSON with byte arrays as lists, whichever kind they are of. */
@@ -16,16 +16,19 @@ function textOf(value: unknown): string {
 
 /** The hard state, in an order that doesn't depend on its history. */
 export function stateOf(store: GroupStore): string[] {
-  return [...store.records()].map(textOf).sort()
+  return [...store.records(), ...store.pending.all()].map(textOf).sort()
 }
 
-export function replayed(log: readonly LoadedRecord[]): GroupStore {
+export function replayed(log: readonly LogEntry[]): GroupStore {
   const store = new GroupStore()
-  for (const { offset, record } of log) store.replay(offset, record)
+  for (const entry of log) {
+    if ('record' in entry) store.replay(entry.offset, entry.record, entry.producerId)
+    else store.replayMarker(entry.offset, entry.producerId, entry.isCommit)
+  }
   return store
 }
 
-export function checkCore({ store, live }: GroupCoordinator, log: readonly LoadedRecord[]): void {
+export function checkCore({ store, live }: GroupCoordinator, log: readonly LogEntry[]): void {
   const fromLog = replayed(log)
   requireSame(stateOf(store), stateOf(fromLog), 'the state and what the log says')
   requireSame(store.bytes, fromLog.bytes, 'counted bytes of the state')

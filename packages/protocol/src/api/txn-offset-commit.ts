@@ -20,7 +20,7 @@ import { onGroups, onTopics, onTransactions } from '../schema/resource.ts'
 export const txnOffsetCommit = defineApi({
   key: 28,
   name: 'TxnOffsetCommit',
-  servedBy: {},
+  servedBy: { broker: 'group-coordinator' },
   versions: '0-5',
   flexible: '3+',
   served: '0-5',

@@ -9,6 +9,7 @@ import type { Deadlines } from '@millrace/partition'
 import type { ApiName, ErrorCode } from '@millrace/protocol'
 import type { RecordCodec } from './coordinator-records.ts'
 import type { TopicLayout } from './coordinator-topic.ts'
+import type { TransactionalCalls } from './transactional-calls.ts'
 
 /** Bundles the types of one kind of coordinator, so that generic code needs only one type parameter. */
 export interface CoordinatorTypes {
@@ -39,6 +40,8 @@ export interface CoordinatorKind<T extends CoordinatorTypes> {
   readonly codec: RecordCodec<T['record']>
   /** How long a response waits for its records to be committed. */
   readonly commitTimeoutMs: number
+  /** Set if producers' transactions can include records of this kind's topic. */
+  readonly transactions?: TransactionalCalls<T['call']>
   newCore(topics: TopicsView): Core<T>
   /** Builds the call for a request. It runs on the shard that has the client's connection. */
   callOf(request: T['call']['request'], context: RequestContext, connectionId: number): T['call']

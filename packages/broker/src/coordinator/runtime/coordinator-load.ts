@@ -5,10 +5,14 @@
  * Invariant: reports all records in order, or a failure. It reports nothing after `stop`.
  */
 import type { BufferPool, Clock, Offset } from '@millrace/base'
-import type { LoadedRecord } from '@millrace/coordinator'
 import type { Deadline, Deadlines, Partition } from '@millrace/partition'
 import { ErrorCode } from '@millrace/protocol'
-import { readCoordinatorRecords, type RecordCodec, UnreadableRecordError } from './coordinator-records.ts'
+import {
+  type LoadedSlice,
+  readCoordinatorRecords,
+  type RecordCodec,
+  UnreadableRecordError,
+} from './coordinator-records.ts'
 
 interface CoordinatorLoadOptions<Stored> {
   readonly partition: Partition
@@ -16,7 +20,7 @@ interface CoordinatorLoadOptions<Stored> {
   readonly pool: BufferPool
   readonly clock: Clock
   readonly deadlines: Deadlines
-  onRecords(records: readonly LoadedRecord<Stored>[], isLast: boolean): void
+  onRecords(slice: LoadedSlice<Stored>, isLast: boolean): void
   /** @param reason human-readable */
   onFailed(reason: string): void
 }
@@ -60,7 +64,7 @@ export class CoordinatorLoad<Stored extends object> {
   #readOnce(): boolean {
     const { partition, codec, pool, onRecords, onFailed } = this.#options
     if (this.#offset >= this.#endOffset) {
-      onRecords([], true)
+      onRecords({ records: [], markers: [] }, true)
       return true
     }
     const read = partition.read(this.#offset, READ_BYTES, this.#endOffset, true, pool)
@@ -70,9 +74,9 @@ export class CoordinatorLoad<Stored extends object> {
       )
       return true
     }
-    let records: LoadedRecord<Stored>[]
+    let slice: LoadedSlice<Stored>
     try {
-      records = readCoordinatorRecords(codec, read.records)
+      slice = readCoordinatorRecords(codec, read.records)
     } catch (error) {
       if (!(error instanceof UnreadableRecordError)) throw error
       onFailed(error.message)
@@ -82,7 +86,7 @@ export class CoordinatorLoad<Stored extends object> {
     }
     this.#offset = read.records.length === 0 ? this.#endOffset : read.nextOffset
     const isLast = this.#offset >= this.#endOffset
-    onRecords(records, isLast)
+    onRecords(slice, isLast)
     return isLast
   }
 }

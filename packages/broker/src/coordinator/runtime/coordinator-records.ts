@@ -1,6 +1,12 @@
 /** Converts a coordinator's records to record batches and back. */
-import type { LoadedRecord } from '@millrace/coordinator'
-import { CorruptRecordError, readRecords, RecordBatchBuilder, RecordBatchView } from '@millrace/record'
+import type { LoadedMarker, LoadedRecord, TransactionalProducer } from '@millrace/coordinator'
+import {
+  CorruptRecordError,
+  parseEndTxnMarker,
+  readRecords,
+  RecordBatchBuilder,
+  RecordBatchView,
+} from '@millrace/record'
 
 /** A record type must have no field named `kind`, which marks a failure to decode. */
 export interface RecordCodec<Stored> {
@@ -26,18 +32,31 @@ export class UnreadableRecordError extends Error {
   override readonly name = 'UnreadableRecordError'
 }
 
+interface BatchOptions {
+  readonly maxBatchBytes: number
+  /** All records must be in one batch, so that a crash keeps either all of them or none. */
+  readonly isAtomic: boolean
+  /** The records belong to this producer's open transaction. It needs `isAtomic`. */
+  readonly producer?: TransactionalProducer | undefined
+}
+
+/** A part of a coordinator's log. Both lists are in log order. */
+export interface LoadedSlice<Stored> {
+  readonly records: readonly LoadedRecord<Stored>[]
+  readonly markers: readonly LoadedMarker[]
+}
+
 /**
  * Encodes records into as few batches as possible. It gives up at the first record that doesn't fit, without encoding the
  * rest. Each record repeats its key, such as a group id, so a small request can expand to gigabytes of records.
  *
- * @param isAtomic all records must be in one batch, so that a crash keeps either all of them or none
  * @returns null if they don't fit
  */
 export function recordBatchesOf<Stored>(
   codec: RecordCodec<Stored>,
   records: readonly Stored[],
   nowWallMs: number,
-  { maxBatchBytes, isAtomic }: { readonly maxBatchBytes: number; readonly isAtomic: boolean },
+  { maxBatchBytes, isAtomic, producer }: BatchOptions,
 ): Buffer[] | null {
   const batches: Buffer[] = []
   let builder = new RecordBatchBuilder({ maxBytes: maxBatchBytes })
@@ -52,7 +71,8 @@ export function recordBatchesOf<Stored>(
     // The batch can be too large, because a builder accepts its first record whatever its size.
     if (builder.sizeInBytes > maxBatchBytes) return null
   }
-  return [...batches, builder.build()]
+  // As in Kafka, each of a coordinator's transactional batches starts at sequence number 0.
+  return [...batches, builder.build(producer && { ...producer, baseSequence: 0, isTransactional: true })]
 }
 
 /**
@@ -62,18 +82,25 @@ export function recordBatchesOf<Stored>(
 export function readCoordinatorRecords<Stored extends object>(
   codec: RecordCodec<Stored>,
   batches: Buffer,
-): LoadedRecord<Stored>[] {
-  const loaded: LoadedRecord<Stored>[] = []
+): LoadedSlice<Stored> {
+  const records: LoadedRecord<Stored>[] = []
+  const markers: LoadedMarker[] = []
   const view = new RecordBatchView(batches)
   for (let position = 0; position < batches.length; position = view.end) {
     view.at(batches, position)
-    if (view.isControl) continue
+    const { isControl, isTransactional, producerId } = view
     const reader = readRecords(batches, { position, maxDecompressedBytes: DECOMPRESSED_BYTES_MAX })
     if ('kind' in reader) throw new UnreadableRecordError(reader.message)
     try {
       for (const { offset, key, value } of reader) {
+        if (isControl) {
+          const marker = parseEndTxnMarker(key, value)
+          if (marker !== null) markers.push({ offset, producerId, isCommit: marker.type === 'commit' })
+          continue
+        }
         const record = codec.decode(key, value)
-        if (!('kind' in record)) loaded.push({ offset, record })
+        if (!('kind' in record))
+          records.push(isTransactional ? { offset, record, producerId } : { offset, record })
         else if (record.kind === 'unreadable-record')
           throw new UnreadableRecordError(`offset ${offset}: ${record.reason}`)
       }
@@ -82,5 +109,5 @@ export function readCoordinatorRecords<Stored extends object>(
       throw error
     }
   }
-  return loaded
+  return { records, markers }
 }

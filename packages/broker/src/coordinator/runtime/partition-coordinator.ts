@@ -7,17 +7,21 @@
  * Each request is answered exactly once, also when the leadership ends.
  */
 import { AssertionError, type Offset } from '@millrace/base'
+import type { TransactionMarker } from '@millrace/coordinator'
 import type { CommitWaiter, Deadline, Partition, PartitionObserver } from '@millrace/partition'
 import { EncodeError, ErrorCode, LateAnswer } from '@millrace/protocol'
 import type { CoordinatorDependencies, CoordinatorKind, CoordinatorTypes } from './coordinator-kind.ts'
 import type { Core, EffectOf, EventOf } from './coordinator-kind.ts'
 import { CoordinatorLoad } from './coordinator-load.ts'
-import { recordBatchesOf } from './coordinator-records.ts'
+import { type LoadedSlice, recordBatchesOf } from './coordinator-records.ts'
+import { whenVerified } from './transactional-calls.ts'
 
 interface WaitingRequest<T extends CoordinatorTypes> {
   readonly call: T['call']
   readonly answer: LateAnswer<T['response']>
 }
+
+type AppendEffect<T extends CoordinatorTypes> = Extract<EffectOf<T>, { readonly kind: 'append' }>
 
 /** A failed load is retried after this pause: the disk may have recovered, or compaction may have removed the damage. */
 const RELOAD_PAUSE_MS = 10_000
@@ -33,6 +37,8 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
   #isLed = false
   #core: Core<T> | null = null
   #load: CoordinatorLoad<T['record']> | null = null
+  /** The requests that wait for the end of the load; null once the log is loaded. */
+  #afterLoad: number[] | null = null
   #nextRequestId = 0
   #timer: Deadline | null = null
   /** Waiters for the batch that is being appended. */
@@ -76,8 +82,21 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     const answer = new LateAnswer<T['response']>()
     const requestId = this.#nextRequestId++
     this.#waiting.set(requestId, { call, answer })
-    this.#step({ kind: 'request', requestId, ...call })
+    const { transactions } = this.#kind
+    if (transactions === undefined) this.#pass(requestId)
+    else if (this.#afterLoad === null) {
+      whenVerified(transactions, this.#partition, call, (errorCode) => this.#pass(requestId, errorCode))
+    } else if (transactions.isMarker(call)) this.#afterLoad.push(requestId)
+    else this.#pass(requestId)
     return answer
+  }
+
+  /** Gives a request to the core, or refuses it. Does nothing if the request was refused while it waited. */
+  #pass(requestId: number, errorCode: ErrorCode = ErrorCode.NONE): void {
+    const call = this.#waiting.get(requestId)?.call
+    if (call === undefined) return
+    if (errorCode === ErrorCode.NONE) this.#step({ kind: 'request', requestId, ...call })
+    else this.#refuse(requestId, errorCode)
   }
 
   onConnectionClosed(connectionId: number): void {
@@ -104,13 +123,14 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     const partition = this.#partition
     const core = this.#kind.newCore(topics())
     this.#core = core
+    this.#afterLoad = []
     this.#load = new CoordinatorLoad({
       partition,
       codec: this.#kind.codec,
       pool,
       clock,
       deadlines,
-      onRecords: (records, isLast) => this.#step({ kind: 'loaded', records, isLast }),
+      onRecords: (slice, isLast) => this.#onLoaded(slice, isLast),
       onFailed: (reason) => {
         const { topic, index } = partition
         logger.error({ topic, partition: index, reason }, `${this.#kind.noun}s could not be loaded`)
@@ -118,6 +138,13 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
       },
     })
     this.#load.start()
+  }
+
+  #onLoaded(slice: LoadedSlice<T['record']>, isLast: boolean): void {
+    const held = this.#afterLoad ?? []
+    if (isLast) this.#afterLoad = null
+    this.#step({ kind: 'loaded', ...slice, isLast })
+    if (isLast) for (const requestId of held) this.#pass(requestId)
   }
 
   #reload(): void {
@@ -176,7 +203,9 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
   #carryOut(effect: EffectOf<T>): void {
     switch (effect.kind) {
       case 'append':
-        return this.#append(effect.records, effect.isAtomic === true)
+        return this.#append(effect)
+      case 'append-marker':
+        return this.#appendMarker(effect.marker)
       case 'respond':
         return this.#respond(effect.requestId, effect.response, effect.committedOffset)
       case 'timer':
@@ -187,12 +216,11 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     }
   }
 
-  #append(records: readonly T['record'][], isAtomic: boolean): void {
-    const batches = this.#encode(records, isAtomic)
+  #append(effect: AppendEffect<T>): void {
+    const batches = this.#encode(effect)
     if (typeof batches === 'number')
       return this.#step({ kind: 'append-failed', errorCode: batches, isRefused: true })
-    this.#isAppending = true
-    try {
+    this.#whileAppending(() => {
       for (const [i, batch] of batches.entries()) {
         const isLast = i === batches.length - 1
         const failure = this.#partition.own.append(batch, (endOffset) =>
@@ -208,6 +236,20 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
         })
         break
       }
+    })
+  }
+
+  #appendMarker(marker: TransactionMarker): void {
+    this.#whileAppending(() => {
+      const failure = this.#partition.own.appendMarker(marker, (endOffset) => this.#onAppended(endOffset))
+      if (failure !== null) this.#step({ kind: 'append-failed', ...failure })
+    })
+  }
+
+  #whileAppending(append: () => void): void {
+    this.#isAppending = true
+    try {
+      append()
     } finally {
       this.#isAppending = false
       this.#batchWaiters = null
@@ -224,13 +266,14 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
   }
 
   /** @returns the batches, or why the records can't be written */
-  #encode(records: readonly T['record'][], isAtomic: boolean): Buffer[] | ErrorCode {
+  #encode({ records, isAtomic = false, producer }: AppendEffect<T>): Buffer[] | ErrorCode {
     const { maxBatchBytes, topic } = this.#partition
     const { codec, noun } = this.#kind
     try {
       const batches = recordBatchesOf(codec, records, this.#dependencies.clock.wallMs(), {
         maxBatchBytes,
         isAtomic,
+        producer,
       })
       if (batches !== null) return batches
       this.#warn(

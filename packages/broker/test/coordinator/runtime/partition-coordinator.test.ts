@@ -16,7 +16,12 @@ import { recordBatchesOf } from '../../../src/coordinator/runtime/coordinator-re
 import { PartitionCoordinator } from '../../../src/coordinator/runtime/partition-coordinator.ts'
 import { testConfig } from '../../support/config.ts'
 
-const GROUPS = groupKind(testConfig('/data'), { bytes: (count) => new Uint8Array(count) }, () => 0)
+const GROUPS = groupKind(
+  testConfig('/data'),
+  { bytes: (count) => new Uint8Array(count) },
+  () => 0,
+  () => Promise.reject(new Error('no transactions')),
+)
 const REQUESTER = { clientId: 'test', clientHost: '/127.0.0.1', connectionId: 1 }
 const HEARTBEAT: GroupRequest = {
   api: 'Heartbeat',

@@ -1,0 +1,47 @@
+/**
+ * Checks a call that writes in a producer's transaction, before the core gets it. The checks are those of a produced
+ * batch (KIP-890). Without them, a late call could open a transaction that no marker would ever end.
+ */
+import type { TransactionalProducer } from '@millrace/coordinator'
+import type { Partition } from '@millrace/partition'
+import { ErrorCode } from '@millrace/protocol'
+
+interface Writer extends TransactionalProducer {
+  readonly transactionalId: string
+  /** Whether the call adds the partition to the transaction. If not, the producer must have added it. */
+  readonly adds: boolean
+}
+
+export interface TransactionalCalls<Call> {
+  /** A marker is not refused while the coordinator loads. It waits, because readers may be waiting for it. */
+  isMarker(call: Call): boolean
+  /** @returns null unless the call writes in a transaction */
+  writerOf(call: Call): Writer | null
+  /** Asks the transaction's coordinator whether the partition is in the transaction. */
+  verify(write: Writer & { readonly topic: string; readonly partition: number }): Promise<ErrorCode>
+}
+
+/**
+ * @param onChecked is called at once if the transaction's coordinator need not be asked. Its verdict holds only until
+ *   the next marker, so it must append before it returns.
+ */
+export function whenVerified<Call>(
+  calls: TransactionalCalls<Call>,
+  partition: Partition,
+  call: Call,
+  onChecked: (errorCode: ErrorCode) => void,
+): void {
+  const writer = calls.writerOf(call)
+  if (writer === null) return onChecked(ErrorCode.NONE)
+  const { producerId, producerEpoch } = writer
+  const { transactions, topic, index } = partition
+  if (transactions.isOpen(producerId, producerEpoch))
+    return onChecked(transactions.refusal(producerId, producerEpoch, null))
+  const guard = transactions.guard(producerId, producerEpoch)
+  void calls.verify({ ...writer, topic, partition: index }).then((errorCode) => {
+    const verdict =
+      errorCode === ErrorCode.NONE ? transactions.refusal(producerId, producerEpoch, guard) : errorCode
+    guard.release()
+    onChecked(verdict)
+  })
+}

@@ -1,0 +1,70 @@
+/** The rules that OffsetCommit and TxnOffsetCommit share. */
+import { NO_TIMESTAMP, type TimestampMs } from '@millrace/base'
+import { ErrorCode, type RequestOf } from '@millrace/protocol'
+import type { LiveGroups } from '../classic/live-groups.ts'
+import type { TopicView } from '../message.ts'
+import type { CommittedOffset } from '../stored-group.ts'
+import type { Turn } from '../turn.ts'
+
+/** The metadata of a known offset may always grow to this length, also when memory is short. */
+const SHORT_METADATA_CHARS = 64
+
+export type CommitPartition = RequestOf<'TxnOffsetCommit'>['topics'][number]['partitions'][number]
+
+export function partitionError(
+  live: LiveGroups,
+  topic: TopicView | undefined,
+  { partitionIndex, committedMetadata }: CommitPartition,
+): ErrorCode {
+  if (topic === undefined || partitionIndex < 0 || partitionIndex >= topic.partitions.length) {
+    return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+  }
+  const isTooLarge = (committedMetadata?.length ?? 0) > live.config.offsetMetadataMaxBytes
+  return isTooLarge ? ErrorCode.OFFSET_METADATA_TOO_LARGE : ErrorCode.NONE
+}
+
+/** Whether the commit needs more memory than the offset that it replaces. */
+export function grows(before: CommittedOffset | undefined, { committedMetadata }: CommitPartition): boolean {
+  if (before === undefined) return true
+  return (committedMetadata?.length ?? 0) > Math.max(before.metadata.length, SHORT_METADATA_CHARS)
+}
+
+export function committedOffsetOf(
+  { committedOffset, committedLeaderEpoch, committedMetadata }: CommitPartition,
+  topic: TopicView,
+  nowWallMs: number,
+): CommittedOffset {
+  return {
+    offset: committedOffset,
+    leaderEpoch: committedLeaderEpoch,
+    metadata: committedMetadata ?? '',
+    commitTimestamp: nowWallMs as TimestampMs,
+    expireTimestamp: NO_TIMESTAMP,
+    topicId: topic.id,
+  }
+}
+
+/** Postpones the expiry of a group without members. Only stored groups are tracked, so a refused commit leaves nothing. */
+export function noteActivity(live: LiveGroups, turn: Turn, groupId: string): void {
+  if (live.store.get(groupId) === undefined) live.quiet.remove(groupId)
+  else if ((live.get(groupId)?.members.size ?? 0) === 0) live.quiet.disturb(groupId, turn.now.monoMs)
+}
+
+interface AnsweredTopic {
+  readonly partitions: readonly { readonly errorCode: ErrorCode }[]
+}
+
+/** The response after a failed write. Partitions that had an error of their own keep it. */
+export function withError<Topic extends AnsweredTopic>(
+  topics: readonly Topic[],
+  errorCode: ErrorCode,
+): { topics: Topic[] } {
+  return {
+    topics: topics.map((topic) => ({
+      ...topic,
+      partitions: topic.partitions.map((partition) =>
+        partition.errorCode === ErrorCode.NONE ? { ...partition, errorCode } : partition,
+      ),
+    })),
+  }
+}

@@ -1,0 +1,110 @@
+/**
+ * TxnOffsetCommit v0–5, and the markers that end transactions. The accepted offsets are written as one transactional
+ * batch, and are pending until the marker. The driver has already checked the transaction with its coordinator.
+ *
+ * An unchanged offset is written too, because the transaction must win over every earlier commit.
+ */
+import { coordinatorRecord, type CoordinatorRecord, ErrorCode, type RequestOf } from '@millrace/protocol'
+import type { LiveGroups } from '../classic/live-groups.ts'
+import { memberOf } from '../classic/validate-member.ts'
+import type { TopicsView, TopicView, TransactionMarker } from '../message.ts'
+import { placeOf } from '../pending-offsets.ts'
+import { coordinatorError, refusal } from '../refusal.ts'
+import type { Turn } from '../turn.ts'
+import { committedOffsetOf, type CommitPartition, grows, noteActivity } from './commit-rules.ts'
+import { partitionError, withError } from './commit-rules.ts'
+
+type Request = RequestOf<'TxnOffsetCommit'>
+
+interface TxnCommit {
+  readonly live: LiveGroups
+  readonly topics: TopicsView
+  readonly turn: Turn
+  readonly requestId: number
+  readonly version: number
+  readonly request: Request
+}
+
+export function handleTxnOffsetCommit(commit: TxnCommit): void {
+  const { live, turn, requestId, version, request } = commit
+  const errorCode = validate(live, request)
+  if (errorCode !== ErrorCode.NONE) {
+    return turn.respond(requestId, refusal({ api: 'TxnOffsetCommit', version, body: request }, errorCode))
+  }
+  const records = new Map<string, CoordinatorRecord>()
+  const room = { forNew: live.hasRoomForState(), forKnown: live.hasRoomForPendingOffsets() }
+  const topics = request.topics.map(({ name, partitions }) => ({
+    name,
+    partitions: partitions.map((partition) => ({
+      partitionIndex: partition.partitionIndex,
+      errorCode: commitPartition(commit, commit.topics.byName(name), partition, records, room),
+    })),
+  }))
+  if (records.size === 0) return turn.respond(requestId, { topics })
+  turn.write({
+    records: [...records.values()],
+    isAtomic: true,
+    producer: { producerId: request.producerId, producerEpoch: request.producerEpoch },
+    onAppended: (to, endOffset) => to.respond(requestId, { topics }, endOffset),
+    onRefused: (to, error) =>
+      to.respond(requestId, withError(topics, coordinatorError('TxnOffsetCommit', error))),
+  })
+}
+
+/**
+ * Fences a producer whose consumer has lost its place in the group (KIP-447). A commit that names no member always
+ * passes, because versions before 3 can't name one.
+ */
+function validate(
+  live: LiveGroups,
+  { groupId, memberId, groupInstanceId, generationId }: Request,
+): ErrorCode {
+  if (groupId === '') return ErrorCode.INVALID_GROUP_ID
+  const group = live.get(groupId)
+  const isEmpty = group === undefined || group.state === 'Empty'
+  if (generationId < 0 && (isEmpty || (memberId === '' && groupInstanceId === null))) return ErrorCode.NONE
+  if (group === undefined && live.store.get(groupId) === undefined) return ErrorCode.ILLEGAL_GENERATION
+  const member = memberOf(group, memberId, groupInstanceId)
+  if (typeof member === 'number') return member
+  return generationId === group!.generationId ? ErrorCode.NONE : ErrorCode.ILLEGAL_GENERATION
+}
+
+/** @returns the partition's error code. On success a record is added. */
+function commitPartition(
+  { live, turn, request }: TxnCommit,
+  topic: TopicView | undefined,
+  partition: CommitPartition,
+  records: Map<string, CoordinatorRecord>,
+  room: { readonly forNew: boolean; readonly forKnown: boolean },
+): ErrorCode {
+  const errorCode = partitionError(live, topic, partition)
+  if (topic === undefined || errorCode !== ErrorCode.NONE) return errorCode
+  const key = { group: request.groupId, topic: topic.name, partition: partition.partitionIndex }
+  const before = live.store.committedOffset(key.group, key.topic, key.partition)
+  if (!(grows(before, partition) ? room.forNew : room.forKnown)) return ErrorCode.INVALID_COMMIT_OFFSET_SIZE
+  const value = committedOffsetOf(partition, topic, turn.now.wallMs)
+  records.set(placeOf(key), coordinatorRecord('OffsetCommit', key, value))
+  return ErrorCode.NONE
+}
+
+/**
+ * Writes the marker even if the producer has no pending offsets. The partition must learn the producer's new epoch, to
+ * refuse late commits. The response has the partition's own error codes, as for a marker of any other topic.
+ */
+export function handleMarker(
+  live: LiveGroups,
+  turn: Turn,
+  requestId: number,
+  marker: TransactionMarker,
+): void {
+  const groupIds = live.store.pending.groupsOf(marker.producerId)
+  turn.write({
+    records: [],
+    marker,
+    onAppended: (to, endOffset) => {
+      for (const groupId of groupIds) noteActivity(live, to, groupId)
+      to.respond(requestId, { errorCode: ErrorCode.NONE }, endOffset)
+    },
+    onRefused: (to, errorCode) => to.respond(requestId, { errorCode }),
+  })
+}

@@ -1,0 +1,126 @@
+/**
+ * The offsets that open transactions have committed. They take effect when the transaction's commit marker is replayed.
+ * This is a part of `GroupStore`, and only the store changes it.
+ *
+ * Invariant: the offsets of a partition are listed in log order, with at most one for each producer.
+ */
+import type { ProducerId } from '@millrace/base'
+import { pendingOffsetBytes } from './state-bytes.ts'
+import type { CommittedOffset, OffsetKey } from './stored-group.ts'
+
+export interface PendingOffset {
+  readonly key: OffsetKey
+  readonly producerId: ProducerId
+  readonly value: CommittedOffset
+  /**
+   * True if a later record for the same partition has taken effect. This offset then never does. Compaction keeps the
+   * later record, so the state would otherwise depend on whether the log was compacted.
+   */
+  readonly isSuperseded: boolean
+}
+
+interface Entry extends PendingOffset {
+  isSuperseded: boolean
+}
+
+export type ReadonlyPendingOffsets = Pick<PendingOffsets, 'at' | 'hasGroup' | 'keysOf' | 'groupsOf' | 'all'>
+
+const NONE: readonly Entry[] = []
+
+export class PendingOffsets {
+  /** By group, then by `placeOf`. No map or list is empty. */
+  readonly #byGroup = new Map<string, Map<string, readonly Entry[]>>()
+  readonly #byProducer = new Map<ProducerId, Set<Entry>>()
+  #bytes = 0
+
+  /** Rough size in memory. */
+  get bytes(): number {
+    return this.#bytes
+  }
+
+  at(key: OffsetKey): readonly PendingOffset[] {
+    return this.#at(key)
+  }
+
+  hasGroup(groupId: string): boolean {
+    return this.#byGroup.has(groupId)
+  }
+
+  /** The partitions for which the group has pending offsets. */
+  *keysOf(groupId: string): Generator<OffsetKey> {
+    for (const entries of this.#byGroup.get(groupId)?.values() ?? []) yield entries[0]!.key
+  }
+
+  /** The groups for which the producer has pending offsets. */
+  groupsOf(producerId: ProducerId): ReadonlySet<string> {
+    const groupIds = new Set<string>()
+    for (const { key } of this.#byProducer.get(producerId) ?? NONE) groupIds.add(key.group)
+    return groupIds
+  }
+
+  *all(): Generator<PendingOffset> {
+    for (const entries of this.#byProducer.values()) yield* entries
+  }
+
+  /** Replaces the producer's earlier offset for the partition. */
+  add(producerId: ProducerId, key: OffsetKey, value: CommittedOffset): void {
+    const earlier = this.#at(key).find((entry) => entry.producerId === producerId)
+    if (earlier !== undefined) this.#remove(earlier)
+    const entry = { key, producerId, value, isSuperseded: false }
+    this.#list(key, [...this.#at(key), entry])
+    const ofProducer = this.#byProducer.get(producerId)
+    if (ofProducer === undefined) this.#byProducer.set(producerId, new Set([entry]))
+    else ofProducer.add(entry)
+    this.#bytes += pendingOffsetBytes(key, value)
+  }
+
+  /** A commit outside a transaction was replayed. */
+  supersede(key: OffsetKey): void {
+    for (const entry of this.#at(key)) entry.isSuperseded = true
+  }
+
+  /** A tombstone was replayed. */
+  delete(key: OffsetKey): void {
+    for (const entry of this.#at(key)) this.#remove(entry)
+  }
+
+  /** Removes the offsets of a transaction that has ended, and returns them. */
+  end(producerId: ProducerId, isCommit: boolean): readonly PendingOffset[] {
+    const ended = [...(this.#byProducer.get(producerId) ?? NONE)]
+    for (const entry of ended) {
+      if (isCommit) {
+        const entries = this.#at(entry.key)
+        for (const earlier of entries.slice(0, entries.indexOf(entry))) earlier.isSuperseded = true
+      }
+      this.#remove(entry)
+    }
+    return ended
+  }
+
+  #at(key: OffsetKey): readonly Entry[] {
+    return this.#byGroup.get(key.group)?.get(placeOf(key)) ?? NONE
+  }
+
+  #remove(entry: Entry): void {
+    const { key, producerId, value } = entry
+    const others = this.#at(key).filter((other) => other !== entry)
+    this.#list(key, others)
+    const ofProducer = this.#byProducer.get(producerId)!
+    ofProducer.delete(entry)
+    if (ofProducer.size === 0) this.#byProducer.delete(producerId)
+    this.#bytes -= pendingOffsetBytes(key, value)
+  }
+
+  #list(key: OffsetKey, entries: readonly Entry[]): void {
+    const places = this.#byGroup.get(key.group) ?? new Map<string, readonly Entry[]>()
+    if (entries.length > 0) places.set(placeOf(key), entries)
+    else places.delete(placeOf(key))
+    if (places.size > 0) this.#byGroup.set(key.group, places)
+    else this.#byGroup.delete(key.group)
+  }
+}
+
+/** Identifies a partition within a group. */
+export function placeOf({ topic, partition }: OffsetKey): string {
+  return `${partition} ${topic}`
+}
