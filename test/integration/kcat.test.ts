@@ -71,12 +71,20 @@ describe.runIf(kcat !== null)('kcat', () => {
     expect(consumed.stdout.toString()).toBe('0 a=one(3) trace=42\n1 b=(-1) trace=42\n')
   })
 
-  it('is told at once that transactions are not supported', async () => {
-    await runTool(kcat!, ['-b', broker.bootstrap, '-P', '-t', 'kcat-refused'], Buffer.from('x\n'))
-    const flags = ['-P', '-t', 'kcat-refused', '-X', 'transactional.id=t']
-    const refused = await runTool(kcat!, ['-b', broker.bootstrap, ...flags], Buffer.from('x\n'))
-    expect(refused.code).toBe(1)
-    expect(refused.stderr).toContain('transactions are not supported yet')
+  it('commits a transaction, and reads it as committed', async () => {
+    const flags = ['-b', broker.bootstrap, '-t', 'kcat-transaction']
+    const produced = await runTool(kcat!, [...flags, '-P', '-X', 'transactional.id=t'], Buffer.from('x\ny\n'))
+    expect(produced.code, produced.stderr).toBe(0)
+    const consumed = await runTool(kcat!, [
+      ...flags,
+      '-C',
+      '-c',
+      '2',
+      '-q',
+      '-X',
+      'isolation.level=read_committed',
+    ])
+    expect(consumed.stdout.toString()).toBe('x\ny\n')
   })
 
   it('is told at once that topics of the cluster itself take no records', async () => {

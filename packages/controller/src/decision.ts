@@ -68,8 +68,10 @@ export interface RandomInput {
 
 export interface ControllerConfig extends ConfigOf<typeof controllerArea> {
   readonly nodeId: NodeId
-  /** `offsets.topic.replication.factor`: applies to internal topics once there are enough brokers. */
+  /** `offsets.topic.replication.factor`: applies to `__consumer_offsets` once there are enough brokers. */
   readonly internalReplicationFactor: number
+  /** `transaction.state.log.replication.factor`: the same for `__transaction_state`. */
+  readonly transactionsReplicationFactor: number
   /** Whether `authorizer.class.name` is set. Default: false. */
   readonly hasAuthorizer?: boolean
   /** Every key that a broker has. */

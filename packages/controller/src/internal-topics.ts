@@ -2,7 +2,7 @@
  * Adds replicas to internal topics as brokers join. The first consumer of a starting cluster may create
  * `__consumer_offsets` while there is only one broker, and an operator is unlikely to check its replication later.
  */
-import { INTERNAL_TOPICS, type MetadataImage, type TopicImage } from '@millrace/metadata'
+import { INTERNAL_TOPICS, type MetadataImage, type TopicImage, TRANSACTIONS_TOPIC } from '@millrace/metadata'
 import { ErrorCode, type RequestOf } from '@millrace/protocol'
 import { handleAlterPartitionReassignments, isInProgress } from './alter-partition-reassignments.ts'
 import type { Decision, DecisionContext } from './decision.ts'
@@ -43,7 +43,9 @@ function* internalTopics({ topics }: MetadataImage): Generator<TopicImage> {
 /** Existing replicas are kept. The new order spreads the preferred leaders over all brokers. */
 function grown({ name, partitions }: TopicImage, { image, config }: Known): ReassignedTopic | null {
   const available = availableBrokers(image.brokers)
-  const replicationFactor = Math.min(config.internalReplicationFactor, available.length)
+  const configured =
+    name === TRANSACTIONS_TOPIC ? config.transactionsReplicationFactor : config.internalReplicationFactor
+  const replicationFactor = Math.min(configured, available.length)
   const lacks = partitions.map(
     (partition) => partition.replicas.length < replicationFactor && !isInProgress(partition),
   )

@@ -33,6 +33,7 @@ const testConfig: ControllerConfig = {
   defaultPartitions: 2,
   defaultReplicationFactor: 1,
   internalReplicationFactor: 3,
+  transactionsReplicationFactor: 3,
   partitionsPerRequestMax: 10_000,
   brokerKeys: new ConfigTable({ ...topicDefaultKeys, 'num.partitions': intKey({ default: 1, text: '' }) }),
   staticEntries: new Map(),

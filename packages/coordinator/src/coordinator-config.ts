@@ -1,6 +1,8 @@
 /** The group coordinator's config keys and settings. */
 import { configArea, type ConfigOf, INT_MAX, intKey, longKey } from '@millrace/base'
 
+export { transactionCoordinatorArea } from './transactions/transaction-config.ts'
+
 const MINUTE_MS = 60_000
 
 export const groupCoordinatorArea = configArea(

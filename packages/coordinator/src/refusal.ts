@@ -2,8 +2,8 @@
  * Error-only responses. The core uses them, and so does the driver if there is no core or if a response's records were
  * not committed.
  */
-import { ErrorCode, refuse, type ResponseInputOf } from '@millrace/protocol'
-import type { GroupApiName, GroupRequest, GroupResponse, MarkerRequest } from './message.ts'
+import { type ApiName, ErrorCode, refuse, type ResponseInputOf } from '@millrace/protocol'
+import type { GroupRequest, GroupResponse, MarkerRequest } from './message.ts'
 
 const NO_BYTES = new Uint8Array(0)
 
@@ -49,10 +49,7 @@ export function refusedSync(errorCode: ErrorCode): ResponseInputOf<'SyncGroup'> 
  * Maps the error of a failed append or commit wait to the coordinator's error code, as Kafka does. Unlike in Kafka,
  * OffsetFetch gets NOT_COORDINATOR instead of COORDINATOR_NOT_AVAILABLE, which consumers before 3.9 don't retry.
  */
-export function coordinatorError(
-  api: GroupApiName | MarkerRequest['api'],
-  appendError: ErrorCode,
-): ErrorCode {
+export function coordinatorError(api: ApiName, appendError: ErrorCode): ErrorCode {
   if (api === 'WriteTxnMarkers') return appendError
   switch (appendError) {
     case ErrorCode.NOT_ENOUGH_REPLICAS:

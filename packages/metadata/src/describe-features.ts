@@ -2,22 +2,33 @@
 import type { ResponseInputOf } from '@millrace/protocol'
 import { FEATURE_LEVEL_MAX, FEATURE_NAME, featureLevel } from './feature-level.ts'
 import type { MetadataImage } from './image/metadata-image.ts'
+import { hasTransactions } from './transactions-level.ts'
 
 type Features = Pick<
   ResponseInputOf<'ApiVersions'>,
   'supportedFeatures' | 'finalizedFeaturesEpoch' | 'finalizedFeatures'
 >
 
-/**
- * Kafka's own features are left out on purpose, so that clients keep using the older transaction protocol (KIP-890).
- */
+/** Kafka's feature by which clients choose their transaction protocol. At 2, each transaction has its own epoch (KIP-890). */
+const TRANSACTION_FEATURE = 'transaction.version'
+const TRANSACTION_VERSION = 2
+
+/** `transaction.version` is not stored: it follows from the cluster's feature level. */
 export function describeFeatures(image: MetadataImage): Features {
-  const level = featureLevel(image)
+  const levels = [
+    { name: FEATURE_NAME, max: FEATURE_LEVEL_MAX, level: featureLevel(image) },
+    {
+      name: TRANSACTION_FEATURE,
+      max: TRANSACTION_VERSION,
+      level: hasTransactions(image) ? TRANSACTION_VERSION : 0,
+    },
+  ]
   return {
     // Java clients before 3.9 throw if `minVersion` is 0.
-    supportedFeatures: [{ name: FEATURE_NAME, minVersion: 1, maxVersion: FEATURE_LEVEL_MAX }],
+    supportedFeatures: levels.map(({ name, max }) => ({ name, minVersion: 1, maxVersion: max })),
     finalizedFeaturesEpoch: image.position.lastOffset,
-    finalizedFeatures:
-      level === 0 ? [] : [{ name: FEATURE_NAME, minVersionLevel: level, maxVersionLevel: level }],
+    finalizedFeatures: levels
+      .filter(({ level }) => level > 0)
+      .map(({ name, level }) => ({ name, minVersionLevel: level, maxVersionLevel: level })),
   }
 }

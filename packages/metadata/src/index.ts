@@ -48,7 +48,13 @@ export {
 } from './image/security-image.ts'
 export type { LocatedPartition } from './image/topics-image.ts'
 export type { PartitionImage, TopicImage } from './image/topic-image.ts'
-export { collisionKey, INTERNAL_TOPICS, invalidTopicName, isInternalTopic } from './topic-name.ts'
+export {
+  collisionKey,
+  INTERNAL_TOPICS,
+  invalidTopicName,
+  isInternalTopic,
+  TRANSACTIONS_TOPIC,
+} from './topic-name.ts'
 export {
   FEATURE_LEVEL_MAX,
   FEATURE_NAME,
@@ -59,6 +65,7 @@ export {
   tooOld,
   unreadableLevel,
 } from './feature-level.ts'
+export { hasTransactions, TRANSACTIONS_LEVEL } from './transactions-level.ts'
 export { describeFeatures } from './describe-features.ts'
 export { parseListenerKey, scopeName } from './config/listener-key.ts'
 export { describeAcls, NO_AUTHORIZER } from './describe-acls.ts'

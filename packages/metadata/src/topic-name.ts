@@ -5,9 +5,11 @@
 const NAME_LENGTH_MAX = 249
 const LEGAL_NAME = /^[a-zA-Z0-9._-]+$/
 
+export const TRANSACTIONS_TOPIC = '__transaction_state'
+
 /** Folder of the metadata log in a data folder; a topic of this name would share it. */
 const METADATA_TOPIC = '__cluster_metadata'
-export const INTERNAL_TOPICS: ReadonlySet<string> = new Set(['__consumer_offsets', '__transaction_state'])
+export const INTERNAL_TOPICS: ReadonlySet<string> = new Set(['__consumer_offsets', TRANSACTIONS_TOPIC])
 
 /** @returns why the name can't be a topic's, or null when it can */
 export function invalidTopicName(name: string): string | null {

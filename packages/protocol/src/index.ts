@@ -40,6 +40,8 @@ export {
   type CoordinatorRecordOf,
   type CoordinatorRecordType,
 } from './coordinator-record/coordinator-record.ts'
+export { decodeTransactionRecord, encodeTransactionRecord } from './transaction-record/codec.ts'
+export type { TransactionLogValue, TransactionRecord } from './transaction-record/transaction-log.ts'
 export { decodeMetadataRecord, encodeMetadataRecord } from './metadata-record/codec.ts'
 export { NO_LEADER_CHANGE } from './metadata-record/partition-change-record.ts'
 export {

@@ -23,6 +23,7 @@ describe('the list of APIs', () => {
       case 'every-shard':
         return expect(parts).toEqual(['merge'])
       case 'group-coordinator':
+      case 'transaction-coordinator':
         return expect(['key', 'merge', 'merge,split', 'key,merge,split']).toContain(parts.join())
       case 'any-shard':
       case 'active-controller':
@@ -45,7 +46,9 @@ describe('the version table', () => {
     for (const name of names) {
       const { served } = apiOf(name)
       const min = name === 'Produce' ? 0 : served.min
-      expect(advertised.get(name), name).toMatchObject({ minVersion: min, maxVersion: served.max })
+      // Later versions of AddPartitionsToTxn are only for brokers.
+      const max = name === 'AddPartitionsToTxn' ? 3 : served.max
+      expect(advertised.get(name), name).toMatchObject({ minVersion: min, maxVersion: max })
     }
   })
 
@@ -125,6 +128,9 @@ describe('a listener', () => {
       'DeleteRecords',
       'InitProducerId',
       'OffsetForLeaderEpoch',
+      'AddPartitionsToTxn',
+      'AddOffsetsToTxn',
+      'EndTxn',
       'WriteTxnMarkers',
       'TxnOffsetCommit',
       'DescribeAcls',
@@ -145,6 +151,8 @@ describe('a listener', () => {
       'DescribeCluster',
       'DescribeProducers',
       'UnregisterBroker',
+      'DescribeTransactions',
+      'ListTransactions',
       'ListConfigResources',
       'DescribeTopicPartitions',
       'AddRaftVoter',

@@ -8,6 +8,7 @@ import { apis } from '../src/apis.ts'
 import { metadataRecordSchemas } from '../src/metadata-record/metadata-record.ts'
 import { quorumRecordSchemas } from '../src/quorum-record/quorum-record.ts'
 import { coordinatorRecordSchemas } from '../src/coordinator-record/coordinator-record.ts'
+import { transactionLog } from '../src/transaction-record/transaction-log.ts'
 import type { Api } from '../src/schema/define-api.ts'
 import type { RecordSchema } from '../src/schema/define-record.ts'
 import type { DefaultValue, FieldSpec, TypeSpec } from '../src/schema/field.ts'
@@ -23,7 +24,7 @@ export interface Schemas {
   readonly metadataRecords: readonly RecordSchema[]
   /** Control records of the quorum. */
   readonly quorumRecords: readonly RecordSchema[]
-  /** Records of `__consumer_offsets`. */
+  /** Records of `__consumer_offsets` and `__transaction_state`. */
   readonly coordinatorRecords: readonly RecordSchema[]
 }
 
@@ -31,7 +32,7 @@ export const declaredSchemas: Schemas = {
   apis: Object.values(apis),
   metadataRecords: metadataRecordSchemas,
   quorumRecords: quorumRecordSchemas,
-  coordinatorRecords: coordinatorRecordSchemas,
+  coordinatorRecords: [...coordinatorRecordSchemas, transactionLog],
 }
 
 export interface SchemaLock {

@@ -64,6 +64,7 @@ export const TEST_SETTINGS = {
   ...ONE_THREAD_SETTINGS,
   'flush.policy': 'os',
   'offsets.topic.num.partitions': 1,
+  'transaction.state.log.num.partitions': 1,
   'group.initial.rebalance.delay.ms': 0,
 } as const
 

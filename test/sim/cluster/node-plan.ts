@@ -77,6 +77,7 @@ function common(shape: ClusterShape): NodePlan['settings'] {
     'broker.heartbeat.interval.ms': scaled(400),
     'controlled.shutdown.timeout.ms': scaled(5000),
     'offsets.topic.num.partitions': '2',
+    'transaction.state.log.num.partitions': '2',
     'group.initial.rebalance.delay.ms': '500',
     'initial.broker.registration.timeout.ms': '3600000',
     // Topics keep their records by default. Otherwise a jump of the wall clock would expire acknowledged records.

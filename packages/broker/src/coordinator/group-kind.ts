@@ -24,6 +24,8 @@ export interface Groups {
   readonly response: GroupResponse
   readonly record: CoordinatorRecord
   readonly view: Pick<GroupCoordinator, 'groups'>
+  readonly task: never
+  readonly outcome: never
 }
 
 /** @param shardFill how full the budget of the shard's groups is, as a fraction */
@@ -35,7 +37,7 @@ export function groupKind(
 ): CoordinatorKind<Groups> {
   return {
     noun: 'group',
-    topic: { name: GROUPS_TOPIC, ...groups.topic, batchBytesMax: BATCH_BYTES_MAX },
+    topic: { name: GROUPS_TOPIC, ...groups.topic, minInSyncReplicas: 2, batchBytesMax: BATCH_BYTES_MAX },
     codec: {
       encode: encodeCoordinatorRecord,
       decode: decodeCoordinatorRecord,

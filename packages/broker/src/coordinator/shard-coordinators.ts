@@ -11,6 +11,8 @@ import type { Connection } from '@millrace/net'
 import type { Deadlines, Partition, TransactionMarker } from '@millrace/partition'
 import type { ShardConfig } from '../config.ts'
 import type { TransactionVerifier } from '../transactions/transaction-verifier.ts'
+import type { ProducerIds } from '../handlers/producer-ids.ts'
+import { MarkerSender, type MarkerSenderOptions } from '../transactions/marker-sender.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import type { TopicTable } from '../view/topic-table.ts'
 import { groupKind, type Groups, markerCall } from './group-kind.ts'
@@ -20,15 +22,18 @@ import { CoordinatorRouter, given } from './runtime/coordinator-router.ts'
 import { CoordinatorRuntime } from './runtime/coordinator-runtime.ts'
 import { CoordinatorTopic, type CoordinatorTopicDependencies } from './runtime/coordinator-topic.ts'
 import { StateBudget } from './state-budget.ts'
+import { transactionKind, type Transactions } from './transaction-kind.ts'
 
 interface ShardCoordinatorsOptions extends Pick<CoordinatorTopicDependencies, 'controller'> {
-  readonly env: Pick<Env, 'clock' | 'entropy' | 'log'>
+  readonly env: Pick<Env, 'clock' | 'entropy' | 'log' | 'timers'>
   readonly config: ShardConfig
   readonly cluster: Pick<ClusterView, 'image'>
   readonly topics: TopicTable
   readonly deadlines: Deadlines
   readonly pool: BufferPool
   readonly verifier: Pick<TransactionVerifier, 'verify'>
+  readonly producerIds: Pick<ProducerIds, 'take'>
+  readonly sendMarkers: MarkerSenderOptions['send']
   peers(): CoordinatorPeers
   /** Heap used by idempotent producers, which share a budget with groups. */
   producerBytes(): number
@@ -36,7 +41,10 @@ interface ShardCoordinatorsOptions extends Pick<CoordinatorTopicDependencies, 'c
 
 export class ShardCoordinators {
   readonly groups: CoordinatorRouter<Groups>
+  readonly transactions: CoordinatorRouter<Transactions>
+  /** Shared by groups and transactional ids. */
   readonly groupBudget: StateBudget
+  readonly #markers: MarkerSender
   readonly #options: ShardCoordinatorsOptions
   readonly #shardCount: number
   /** The runtime of each kind, by the name of its topic. */
@@ -53,10 +61,26 @@ export class ShardCoordinators {
       log: env.log,
       heapBytes: config.shardHeapBytes ?? Infinity,
       producerBytes,
-      replicas: () => this.groups.runtime.coordinators(),
+      replicas: () => [...this.groups.runtime.coordinators(), ...this.transactions.runtime.coordinators()],
     })
     const verify: TransactionVerifier['verify'] = (write) => options.verifier.verify(write)
     this.groups = this.#serve(groupKind(config, env.entropy, () => this.groupBudget.fill(), verify))
+    this.#markers = new MarkerSender({
+      clock: env.clock,
+      timers: env.timers,
+      deadlines: options.deadlines,
+      logger: env.log,
+      image: () => options.cluster.image,
+      send: options.sendMarkers,
+    })
+    this.transactions = this.#serve(
+      transactionKind(config, {
+        markers: this.#markers,
+        producerIds: options.producerIds,
+        groupsTopic: this.groups.topic,
+        shardFill: () => this.groupBudget.fill(),
+      }),
+    )
   }
 
   /** The groups that this shard coordinates, as stored in the log. */
@@ -81,6 +105,7 @@ export class ShardCoordinators {
 
   onTopicsChanged(): void {
     for (const runtime of this.#runtimes.values()) runtime.onTopicsChanged()
+    this.#markers.onTopicsChanged()
   }
 
   close(): void {

@@ -20,7 +20,7 @@ export interface StateBudgetOptions {
   readonly heapBytes: number
   readonly clock: Pick<Clock, 'monoMs'>
   readonly log: Pick<Logger, 'warn'>
-  /** The shard's replicas of `__consumer_offsets`. */
+  /** The shard's replicas of `__consumer_offsets` and `__transaction_state`. */
   readonly replicas: () => Iterable<Replica>
   /** Heap used by idempotent producers on the same shard. */
   readonly producerBytes: () => number
@@ -55,7 +55,7 @@ export class StateBudget {
       this.#warnedAtMonoMs = clock.monoMs()
       log.warn(
         { ...use, producerBytes: producerBytes() },
-        'new groups and offsets are refused: delete unused groups, or raise shard.heap.max.bytes',
+        'new groups, offsets and transactional ids are refused: delete unused groups, lower transactional.id.expiration.ms, or raise shard.heap.max.bytes',
       )
     }
     // Above 1, the result measures the extra margin that members of known groups may use. The margin is computed as if

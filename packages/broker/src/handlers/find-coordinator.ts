@@ -1,39 +1,46 @@
 /**
- * FindCoordinator v0–6: the broker that leads the group's partition of `__consumer_offsets`. The first request creates that
- * topic.
+ * FindCoordinator v0–6: the broker that leads the key's partition of `__consumer_offsets` (groups) or of
+ * `__transaction_state` (transactional ids). The first request for each kind creates its topic.
  *
- * - COORDINATOR_NOT_AVAILABLE while the partition has no leader. Clients retry.
- * - Transactions are not supported yet, and get an error that clients don't retry. With COORDINATOR_NOT_AVAILABLE, clients
- *   would wait for ever.
+ * COORDINATOR_NOT_AVAILABLE while the partition has no leader, and for transactions while a node of the cluster is too old
+ * for them. Clients retry.
  */
 import { NO_NODE } from '@millrace/base'
+import { FEATURE_NAME, hasTransactions, TRANSACTIONS_LEVEL } from '@millrace/metadata'
 import type { RequestContext, Requester } from '@millrace/net'
-import { ErrorCode } from '@millrace/protocol'
+import { ErrorCode, refuse } from '@millrace/protocol'
 import type { Handler } from '@millrace/protocol'
 import type { CoordinatorTopic } from '../coordinator/runtime/coordinator-topic.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 
 const NOBODY = { nodeId: NO_NODE, host: '', port: -1 } as const
-const NOT_SUPPORTED = {
-  errorCode: ErrorCode.UNSUPPORTED_VERSION,
-  errorMessage: 'transactions are not supported yet',
-  ...NOBODY,
-} as const
 
 const GROUP = 0
+const TRANSACTION = 1
+
+const OTHER_KEY_TYPE = {
+  errorCode: ErrorCode.INVALID_REQUEST,
+  errorMessage: 'only groups (key type 0) and transactional ids (key type 1) have coordinators',
+}
+const NODES_TOO_OLD = {
+  errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE,
+  errorMessage: `transactions need ${FEATURE_NAME} ${TRANSACTIONS_LEVEL}: update every node of the cluster`,
+}
 
 export interface FindCoordinatorDependencies {
   readonly cluster: ClusterView
   readonly groupsTopic: CoordinatorTopic
+  readonly transactionsTopic: CoordinatorTopic
 }
 
 export function findCoordinatorHandler({
   cluster,
   groupsTopic,
+  transactionsTopic,
 }: FindCoordinatorDependencies): Handler<'FindCoordinator', RequestContext> {
-  const coordinatorOf = (groupId: string, requester: Requester) => {
-    const partitions = cluster.image.topics.byName(groupsTopic.name)?.partitions ?? []
-    const leader = partitions[groupsTopic.partitionOf(groupId)]?.leader ?? NO_NODE
+  const coordinatorOf = (topic: CoordinatorTopic, key: string, requester: Requester) => {
+    const partitions = cluster.image.topics.byName(topic.name)?.partitions ?? []
+    const leader = partitions[topic.partitionOf(key)]?.leader ?? NO_NODE
     const address = cluster.addressOf(leader, requester)
     if (address === null) {
       const errorMessage = 'the coordinator is not available'
@@ -42,19 +49,17 @@ export function findCoordinatorHandler({
     const { nodeId, host, port } = address
     return { errorCode: ErrorCode.NONE, nodeId, host, port }
   }
-  return async ({ key, keyType, coordinatorKeys }, { requester }) => {
-    if (keyType !== GROUP) {
-      return {
-        ...NOT_SUPPORTED,
-        // librdkafka sends a single key, and keeps retrying after any other error.
-        errorCode: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
-        coordinators: coordinatorKeys.map((each) => ({ key: each, ...NOT_SUPPORTED })),
-      }
-    }
-    if (cluster.image.topics.byName(groupsTopic.name) === undefined) await groupsTopic.create(requester)
+  return async (request, { requester }) => {
+    const { key, keyType, coordinatorKeys } = request
+    if (keyType !== GROUP && keyType !== TRANSACTION)
+      return refuse('FindCoordinator', request, OTHER_KEY_TYPE)
+    if (keyType === TRANSACTION && !hasTransactions(cluster.image))
+      return refuse('FindCoordinator', request, NODES_TOO_OLD)
+    const topic = keyType === GROUP ? groupsTopic : transactionsTopic
+    if (!topic.exists) await topic.create(requester)
     return {
-      ...coordinatorOf(key, requester),
-      coordinators: coordinatorKeys.map((each) => ({ key: each, ...coordinatorOf(each, requester) })),
+      ...coordinatorOf(topic, key, requester),
+      coordinators: coordinatorKeys.map((each) => ({ key: each, ...coordinatorOf(topic, each, requester) })),
     }
   }
 }

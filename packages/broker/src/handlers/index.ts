@@ -5,6 +5,7 @@
 import { type GroupApiName, withShortFilters } from '@millrace/coordinator'
 import { describeAcls } from '@millrace/metadata'
 import type { RequestContext } from '@millrace/net'
+import type { Deadlines } from '@millrace/partition'
 import { type ApiNameOn, type Handler, type Handlers, type HandlersOf, mapApisOn } from '@millrace/protocol'
 import type { ShardConfig } from '../config.ts'
 import type { ControllerChannel, ForwardedApi } from '../controller-channel.ts'
@@ -27,6 +28,7 @@ import { metadataHandler } from './metadata.ts'
 import { offsetForLeaderEpochHandler } from './offset-for-leader-epoch.ts'
 import { produceHandler } from './produce.ts'
 import { handleSaslHandshake } from './sasl-handshake.ts'
+import { transactionHandlers } from './transaction-handlers.ts'
 import { writeTxnMarkersHandler } from './write-txn-markers.ts'
 
 /** Everything that the handlers need from their shard. */
@@ -80,13 +82,14 @@ interface Routes {
   /** Null if this is the broker's only shard. */
   readonly shards: Shards | null
   readonly coordinators: ShardCoordinators
+  readonly deadlines: Deadlines
   readonly controller: ControllerChannel<ForwardedApi>
 }
 
 /** The handlers for requests from clients, whether this shard, another shard or the controller answers them. */
 export function brokerHandlers(
   local: LocalHandlers,
-  { shards, coordinators, controller }: Routes,
+  { shards, coordinators, deadlines, controller }: Routes,
 ): Handlers<RequestContext> {
   const forwarded =
     <N extends ForwardedApi>(api: N): Handler<N, RequestContext> =>
@@ -100,6 +103,7 @@ export function brokerHandlers(
     ...local,
     ...(shards !== null && shardedHandlers(local, shards)),
     ...routed,
+    ...transactionHandlers(coordinators, deadlines),
     ListGroups: (request, context) => routed.ListGroups(withShortFilters(request), context),
   }
 }

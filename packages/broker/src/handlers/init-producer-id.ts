@@ -1,25 +1,37 @@
 /**
  * InitProducerId: gives an idempotent producer a new id, even if it already had an id. An idempotent producer bumps its
- * epoch without the broker's help (KIP-360). A transactional id gets a fatal error, because transactions are not
- * supported.
+ * epoch without the broker's help (KIP-360). A request with a transactional id goes to that id's coordinator.
  */
+import { hasTransactions } from '@millrace/metadata'
 import type { RequestContext } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
 import type { Handler, ResponseInputOf } from '@millrace/protocol'
+import type { CoordinatorRouter } from '../coordinator/runtime/coordinator-router.ts'
+import type { Transactions } from '../coordinator/transaction-kind.ts'
+import type { ClusterView } from '../view/cluster-view.ts'
 import { NoProducerIdError } from './producer-ids.ts'
 import type { ProducerIds } from './producer-ids.ts'
 
 export interface InitProducerIdDependencies {
   readonly producerIds: Pick<ProducerIds, 'take'>
+  readonly cluster: Pick<ClusterView, 'image'>
+  readonly transactions: Pick<CoordinatorRouter<Transactions>, 'askOwner'>
 }
 
-/** Errors: UNSUPPORTED_VERSION, INVALID_REQUEST; COORDINATOR_LOAD_IN_PROGRESS while the controller gives no ids. */
+/** Errors, besides the coordinator's: INVALID_REQUEST; COORDINATOR_LOAD_IN_PROGRESS while the controller gives no ids. */
 export function initProducerIdHandler({
   producerIds,
+  cluster,
+  transactions,
 }: InitProducerIdDependencies): Handler<'InitProducerId', RequestContext> {
-  return ({ transactionalId }) => {
+  return (request, context) => {
+    const { transactionalId } = request
     if (transactionalId === '') return { errorCode: ErrorCode.INVALID_REQUEST }
-    if (transactionalId !== null) return { errorCode: ErrorCode.UNSUPPORTED_VERSION }
+    if (transactionalId !== null) {
+      // No other request can write to a coordinator's log before this one has.
+      if (!hasTransactions(cluster.image)) return { errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE }
+      return transactions.askOwner('InitProducerId', request, transactionalId, context)
+    }
     return producerIds.take().then(
       (producerId): ResponseInputOf<'InitProducerId'> => ({ producerId, producerEpoch: 0 }),
       (error: unknown) => {

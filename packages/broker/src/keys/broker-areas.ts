@@ -1,6 +1,6 @@
 /** All areas of config keys that a broker reads, and where each area's settings go in its configuration. */
 import { configArea } from '@millrace/base'
-import { groupCoordinatorArea } from '@millrace/coordinator/config'
+import { groupCoordinatorArea, transactionCoordinatorArea } from '@millrace/coordinator/config'
 import { permissionArea, type ServerLimits, serverLimitsArea } from '@millrace/net'
 import { replicationArea } from '@millrace/replication'
 import { housekeepingArea } from './housekeeping-keys.ts'
@@ -9,6 +9,7 @@ import { offsetsTopicArea } from './offsets-topic-keys.ts'
 import { requestArea } from './request-keys.ts'
 import { resourceArea } from './resource-keys.ts'
 import { topicCreationArea } from './topic-creation-keys.ts'
+import { transactionTopicArea } from './transaction-topic-keys.ts'
 
 /** The keys by section of the manual. */
 export const brokerKeys = {
@@ -17,14 +18,25 @@ export const brokerKeys = {
   permissions: permissionArea.keys,
   topicCreation: topicCreationArea.keys,
   groups: { ...groupCoordinatorArea.keys, ...offsetsTopicArea.keys },
+  transactions: { ...transactionCoordinatorArea.keys, ...transactionTopicArea.keys },
   housekeeping: { ...replicationArea.keys, ...housekeepingArea.keys },
   resources: resourceArea.keys,
 }
 
-const { membership, network, permissions, topicCreation, groups, housekeeping, resources } = brokerKeys
+const { membership, network, permissions, topicCreation, groups, transactions, housekeeping, resources } =
+  brokerKeys
 
 export const brokerArea = configArea(
-  { ...membership, ...network, ...permissions, ...topicCreation, ...groups, ...housekeeping, ...resources },
+  {
+    ...membership,
+    ...network,
+    ...permissions,
+    ...topicCreation,
+    ...groups,
+    ...transactions,
+    ...housekeeping,
+    ...resources,
+  },
   (values) => {
     const limits: Partial<ServerLimits> = serverLimitsArea.read(values)
     return {
@@ -37,6 +49,10 @@ export const brokerArea = configArea(
       limits,
       permissions: permissionArea.read(values),
       groups: { ...offsetsTopicArea.read(values), coordinator: groupCoordinatorArea.read(values) },
+      transactions: {
+        ...transactionTopicArea.read(values),
+        coordinator: transactionCoordinatorArea.read(values),
+      },
       replication: replicationArea.read(values),
     }
   },

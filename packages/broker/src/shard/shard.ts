@@ -85,6 +85,7 @@ export class Shard implements ShardControl {
   readonly #unsentRecords: UnsentRecords
   readonly #coordinators: ShardCoordinators
   readonly #producerBudget: ProducerBudget
+  readonly #producerIds: ProducerIds
   readonly #peers: ShardPeers
   readonly #brokerRequests: BrokerRequests
   readonly #verifier: TransactionVerifier
@@ -133,6 +134,7 @@ export class Shard implements ShardControl {
     this.#brokerRequests = this.#newBrokerRequests(dialNode, () => handlers)
     this.#verifier = this.#newVerifier()
     this.#producerBudget = this.#newProducerBudget()
+    this.#producerIds = this.#newProducerIds(supervisor)
     this.#coordinators = this.#newCoordinators(pool, supervisor)
     this.#partitions = this.#partitionHost(topics, supervisor)
     this.#cleaner = new LogCleaner({ env, config, partitions: () => this.#partitions.partitions() })
@@ -162,6 +164,7 @@ export class Shard implements ShardControl {
     const handlers = brokerHandlers(local, {
       shards: this.#shardCount > 1 ? { topics, pool, peers: this.#peers } : null,
       coordinators: this.#coordinators,
+      deadlines,
       controller: controllerThrough(supervisor),
     })
     this.dispatch = dispatchOn('broker', handlers)
@@ -305,7 +308,6 @@ export class Shard implements ShardControl {
   }
 
   #localHandlers(topics: TopicTable, pool: BufferPool, supervisor: SupervisorCalls): LocalHandlers {
-    const { clock, log } = this.#env
     const config = this.#config
     const controller = controllerThrough(supervisor)
     return localHandlers({
@@ -320,15 +322,12 @@ export class Shard implements ShardControl {
       verifier: this.#verifier,
       writeMarker: (partition, marker) =>
         this.#coordinators.writeMarker(partition, marker) ?? appendMarker(partition, marker),
-      producerIds: new ProducerIds({
-        clock,
-        log,
-        allocate: () =>
-          supervisor.allocateProducerIds({ brokerId: config.nodeId, brokerEpoch: this.#brokerEpoch }),
-      }),
+      producerIds: this.#producerIds,
       metadataWaits: this.#metadataWaits,
       topicCreation: new TopicCreation(controller, this.#deadlines, config),
       groupsTopic: this.#coordinators.groups.topic,
+      transactionsTopic: this.#coordinators.transactions.topic,
+      transactions: this.#coordinators.transactions,
       isDraining: () => this.#draining,
       describeConfigs: (request) => supervisor.describeConfigs(request),
     })
@@ -357,6 +356,13 @@ export class Shard implements ShardControl {
     })
   }
 
+  #newProducerIds(supervisor: SupervisorCalls): ProducerIds {
+    const { clock, log } = this.#env
+    const allocate = () =>
+      supervisor.allocateProducerIds({ brokerId: this.#config.nodeId, brokerEpoch: this.#brokerEpoch })
+    return new ProducerIds({ clock, log, allocate })
+  }
+
   #newProducerBudget(): ProducerBudget {
     return new ProducerBudget({
       clock: this.#env.clock,
@@ -376,6 +382,9 @@ export class Shard implements ShardControl {
       deadlines: this.#deadlines,
       pool,
       controller: controllerThrough(supervisor),
+      producerIds: this.#producerIds,
+      sendMarkers: (broker, request, timeoutMs) =>
+        this.#brokerRequests.send(broker, 'WriteTxnMarkers', request, timeoutMs),
       peers: () => this.#peers,
       producerBytes: () => this.#producerBudget.usedBytes,
       verifier: this.#verifier,

@@ -7,7 +7,7 @@
  */
 import { NO_NODE } from '@millrace/base'
 import type { Logger, NodeId, ProducerEpoch, ProducerId, Timers } from '@millrace/base'
-import type { MetadataImage } from '@millrace/metadata'
+import { type MetadataImage, TRANSACTIONS_TOPIC } from '@millrace/metadata'
 import type { Deadlines } from '@millrace/partition'
 import { ErrorCode } from '@millrace/protocol'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
@@ -43,7 +43,6 @@ interface Question extends Verification {
 /** The questions of one request, by transactional id. Those of one id agree in producer, epoch and `adds`. */
 type Round = Map<string, Question[]>
 
-const TRANSACTION_STATE_TOPIC = '__transaction_state'
 /** Long enough for the previous transaction's markers to get past a failover. */
 const TIMEOUT_MS = 10_000
 /** Keeps a request far below the limit on entries that its receiver enforces. */
@@ -72,7 +71,7 @@ export class TransactionVerifier {
     const { nodeId, image } = this.#options
     const questions = this.#questions
     this.#questions = []
-    const partitions = image().topics.byName(TRANSACTION_STATE_TOPIC)?.partitions ?? []
+    const partitions = image().topics.byName(TRANSACTIONS_TOPIC)?.partitions ?? []
     const coordinatorOf = ({ transactionalId }: Question): NodeId =>
       partitions[keyPartition(transactionalId, partitions.length)]?.leader ?? NO_NODE
     for (const [broker, asked] of Map.groupBy(questions, coordinatorOf)) {

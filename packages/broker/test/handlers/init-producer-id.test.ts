@@ -21,11 +21,12 @@ it('tries again later while there are no ids', async () => {
   expect(await handle(REQUEST, context)).toEqual({ errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS })
 })
 
-it('transactional ids are refused for good', () => {
+it('transactional ids have to wait while a node is too old for them; an empty one is refused', () => {
   const take = () => Promise.reject(new Error('not asked'))
-  const handle = initProducerIdHandler({ producerIds: { take } })
+  const cluster = { image: { features: new Map([['millrace.version', 1]]) } }
+  const handle = initProducerIdHandler({ producerIds: { take }, cluster })
   expect(handle({ ...REQUEST, transactionalId: 'copier' }, context)).toEqual({
-    errorCode: ErrorCode.UNSUPPORTED_VERSION,
+    errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE,
   })
   expect(handle({ ...REQUEST, transactionalId: '' }, context)).toEqual({
     errorCode: ErrorCode.INVALID_REQUEST,

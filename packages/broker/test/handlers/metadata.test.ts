@@ -340,20 +340,23 @@ describe('FindCoordinator', () => {
     })
   })
 
-  it('has none to offer for transactions, and says so in a way that nobody waits for one', async () => {
+  it('has none for transactions while a node is too old for them, and names the remedy', async () => {
     await using fixture = await ShardFixture.open()
-    const none = { errorCode: ErrorCode.UNSUPPORTED_VERSION, nodeId: -1, host: '', port: -1 }
-    expect(
-      await fixture.send('FindCoordinator', { key: 'x', keyType: 1 }, { version: 2 }),
-      'to librdkafka',
-    ).toMatchObject({
+    const none = { errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE, nodeId: -1, host: '', port: -1 }
+    expect(await fixture.send('FindCoordinator', { key: 'x', keyType: 1 }, { version: 2 })).toMatchObject({
       ...none,
-      errorCode: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
-      errorMessage: 'transactions are not supported yet',
+      errorMessage: 'transactions need millrace.version 2: update every node of the cluster',
     })
     const keys = { keyType: 1, coordinatorKeys: ['a'] }
     const { coordinators } = await fixture.send('FindCoordinator', keys, { version: 4 })
     expect(coordinators).toMatchObject([{ key: 'a', ...none }])
+    expect(fixture.broker.metadata.image.topics.byName('__transaction_state')).toBeUndefined()
+  })
+
+  it('refuses other key types for good', async () => {
+    await using fixture = await ShardFixture.open()
+    const { coordinators } = await fixture.send('FindCoordinator', { keyType: 2, coordinatorKeys: ['a'] })
+    expect(coordinators).toMatchObject([{ errorCode: ErrorCode.INVALID_REQUEST }])
   })
 })
 
@@ -378,8 +381,14 @@ describe('ApiVersions', () => {
 
   it('offers Produce from version 0, which old clients look for before they compress', async () => {
     await using fixture = await ShardFixture.open()
-    const { apiKeys, supportedFeatures } = await fixture.send('ApiVersions', {}, { version: 3 })
+    const { apiKeys } = await fixture.send('ApiVersions', {}, { version: 3 })
     expect(apiKeys.find(({ apiKey }) => apiKey === 0)).toMatchObject({ minVersion: 0 })
-    expect(supportedFeatures.map(({ name }) => name)).toEqual(['millrace.version'])
+  })
+
+  it('does not offer the newer transaction protocol while a node is too old for transactions', async () => {
+    await using fixture = await ShardFixture.open()
+    const { supportedFeatures, finalizedFeatures } = await fixture.send('ApiVersions', {}, { version: 3 })
+    expect(supportedFeatures.map(({ name }) => name)).toEqual(['millrace.version', 'transaction.version'])
+    expect(finalizedFeatures).toEqual([])
   })
 })

@@ -6,7 +6,7 @@ import { onGroups, onTransactions } from '../schema/resource.ts'
 export const addOffsetsToTxn = defineApi({
   key: 25,
   name: 'AddOffsetsToTxn',
-  servedBy: {},
+  servedBy: { broker: 'transaction-coordinator' },
   versions: '0-4',
   flexible: '3+',
   served: '0-4',

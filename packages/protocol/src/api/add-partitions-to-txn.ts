@@ -5,7 +5,6 @@
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bool, int16, int32, producerEpoch, producerId, string, struct } from '../schema/field.ts'
 import { onCluster, onTopics, onTransactions } from '../schema/resource.ts'
-import { splitList } from '../schema/route.ts'
 
 const topic = struct({ name: string(), partitions: array(int32()) })
 const topicResult = struct({
@@ -16,7 +15,7 @@ const topicResult = struct({
 export const addPartitionsToTxn = defineApi({
   key: 24,
   name: 'AddPartitionsToTxn',
-  servedBy: {},
+  servedBy: { broker: 'transaction-coordinator' },
   versions: '0-5',
   flexible: '3+',
   served: '0-5',
@@ -52,8 +51,12 @@ export const addPartitionsToTxn = defineApi({
   },
   route: {
     key: ({ v3AndBelowTransactionalId }, version) => (version < 4 ? v3AndBelowTransactionalId : null),
+    // Each transaction is a slice of its own, because each may have to wait for the end of the previous one.
     split: (request, partitionOf) =>
-      splitList(request, 'transactions', ({ transactionalId }) => partitionOf(transactionalId)),
+      request.transactions.map((one) => [
+        partitionOf(one.transactionalId),
+        { ...request, transactions: [one] },
+      ]),
     // The error of a slice is also in each of its partitions, so it does not fail the other slices.
     merge: (answers) => ({
       resultsByTransaction: answers.flatMap(({ resultsByTransaction }) => resultsByTransaction ?? []),

@@ -16,7 +16,7 @@ import { splitList } from '../schema/route.ts'
 export const describeTransactions = defineApi({
   key: 65,
   name: 'DescribeTransactions',
-  servedBy: {},
+  servedBy: { broker: 'transaction-coordinator' },
   versions: '0',
   flexible: '0+',
   served: '0',
@@ -29,11 +29,11 @@ export const describeTransactions = defineApi({
         transactionalId: string(),
         transactionState: string({ default: '' }),
         transactionTimeoutMs: int32({ default: 0 }),
-        /** −1 if no transaction has begun in this epoch. */
+        /** −1 if no transaction has begun since InitProducerId. */
         transactionStartTimeMs: clampedInt64({ default: 0 }),
         producerId: producerId({ default: 0 }),
         producerEpoch: producerEpoch({ default: 0 }),
-        /** While a transaction is being ended: the partitions that still lack their marker. */
+        /** Empty once the transaction is complete. */
         topics: array(struct({ topic: string(), partitions: array(int32()) }), { default: [] }),
       }),
     ),

@@ -9,7 +9,7 @@ import { onTransactions } from '../schema/resource.ts'
 export const endTxn = defineApi({
   key: 26,
   name: 'EndTxn',
-  servedBy: {},
+  servedBy: { broker: 'transaction-coordinator' },
   versions: '0-5',
   flexible: '3+',
   served: '0-5',

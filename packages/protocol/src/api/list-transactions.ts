@@ -9,7 +9,7 @@ import { onTransactions } from '../schema/resource.ts'
 export const listTransactions = defineApi({
   key: 66,
   name: 'ListTransactions',
-  servedBy: {},
+  servedBy: { broker: 'transaction-coordinator' },
   versions: '0-2',
   flexible: '0+',
   served: '0-2',
@@ -34,7 +34,6 @@ export const listTransactions = defineApi({
   route: {
     merge: (answers) => ({
       errorCode: answers.find(({ errorCode }) => errorCode !== 0)?.errorCode ?? 0,
-      unknownStateFilters: answers[0]?.unknownStateFilters ?? [],
       transactionStates: answers.flatMap(({ transactionStates }) => transactionStates),
     }),
   },

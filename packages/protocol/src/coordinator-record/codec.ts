@@ -7,6 +7,7 @@ import { DecodeError } from '../decode-error.ts'
 import { KafkaReader } from '../kafka/reader.ts'
 import { recordCodec, recordKeyCodec } from '../kafka/record-codec.ts'
 import { KafkaWriter } from '../kafka/writer.ts'
+import type { RecordSchema } from '../schema/define-record.ts'
 import {
   type CoordinatorRecord,
   coordinatorRecordSchema,
@@ -34,17 +35,32 @@ export interface UnreadableCoordinatorRecord {
   readonly reason: string
 }
 
+/** A record of any coordinator, without the types of its schema. */
+interface KeyedRecord {
+  readonly type: string
+  readonly key: object
+  readonly value: object | null
+}
+
+type SchemaByKey = (recordType: number) => RecordSchema | undefined
+
 const writer = new KafkaWriter()
 
 /** @returns bytes that are never overwritten */
 export function encodeCoordinatorRecord(record: CoordinatorRecord): EncodedCoordinatorRecord {
-  const schema = coordinatorRecordSchema(record.type)
+  return encodeKeyed(coordinatorRecordSchema(record.type), writtenVersion(record), record)
+}
+
+export function encodeKeyed(
+  schema: RecordSchema,
+  version: number,
+  record: Omit<KeyedRecord, 'type'>,
+): EncodedCoordinatorRecord {
   writer.begin()
   writer.int16(schema.key)
   recordKeyCodec(schema).encode(writer, record.key)
   const key = written()
   if (record.value === null) return { key, value: null }
-  const version = writtenVersion(record)
   writer.begin()
   writer.int16(version)
   recordCodec(schema, version)!.encode(writer, record.value)
@@ -76,8 +92,16 @@ export function decodeCoordinatorRecord(
   key: Uint8Array | null,
   value: Uint8Array | null,
 ): CoordinatorRecord | UnknownCoordinatorRecord | UnreadableCoordinatorRecord {
+  return decodeKeyed(coordinatorRecordSchemaByKey, key, value) as ReturnType<typeof decodeCoordinatorRecord>
+}
+
+export function decodeKeyed(
+  schemaOf: SchemaByKey,
+  key: Uint8Array | null,
+  value: Uint8Array | null,
+): KeyedRecord | UnknownCoordinatorRecord | UnreadableCoordinatorRecord {
   try {
-    return decode(key, value)
+    return decode(schemaOf, key, value)
   } catch (error) {
     if (error instanceof DecodeError) return { kind: 'unreadable-record', reason: error.message }
     throw error
@@ -85,18 +109,19 @@ export function decodeCoordinatorRecord(
 }
 
 function decode(
+  schemaOf: SchemaByKey,
   keyBytes: Uint8Array | null,
   valueBytes: Uint8Array | null,
-): CoordinatorRecord | UnknownCoordinatorRecord {
+): KeyedRecord | UnknownCoordinatorRecord {
   if (keyBytes === null) throw new DecodeError('a coordinator record without a key')
   const keyReader = readerOf(keyBytes)
   const recordType = keyReader.int16()
-  const schema = coordinatorRecordSchemaByKey(recordType)
+  const schema = schemaOf(recordType)
   if (schema === undefined) return { kind: 'unknown-record', recordType }
   const key = recordKeyCodec(schema).decode(keyReader)
   keyReader.finish()
   const value = valueBytes === null ? null : decodeValue(schema, readerOf(ownBytes(schema, valueBytes)))
-  return { type: schema.name, key, value } as CoordinatorRecord
+  return { type: schema.name, key, value } as KeyedRecord
 }
 
 /** Copies the bytes, except for a committed offset: it has no byte arrays, and there may be millions to load. */

@@ -11,6 +11,8 @@ export interface ServedBy {
     | 'every-shard'
     /** The coordinators that `route.key` or `route.split` selects; without either, every coordinator on this broker. */
     | 'group-coordinator'
+    /** The same for the coordinators of transactional ids. */
+    | 'transaction-coordinator'
     /** The broker forwards the request unchanged. */
     | 'active-controller'
   readonly controller?:
@@ -64,8 +66,11 @@ export interface Route<Request, Response, Partitions = PartitionFields> {
    * Returns the key that selects the coordinator. Returns null if this version has several keys; `split` is used then.
    */
   readonly key?: (request: Request, version: number) => string | null
-  /** Divides a request with several keys into one slice for each partition of the coordinators' topic. */
-  readonly split?: (request: Request, partitionOf: (key: string) => number) => Map<number, Request>
+  /** Divides a request with several keys into slices, each with its partition of the coordinators' topic. */
+  readonly split?: (
+    request: Request,
+    partitionOf: (key: string) => number,
+  ) => Iterable<readonly [number, Request]>
   /** Combines the answers to all slices. */
   readonly merge?: (answers: readonly Response[]) => Response
 }

@@ -69,6 +69,7 @@ export function nodeConfig(loaded: LoadedConfig): NodeConfig {
       nodeId: id,
       internalReplicationFactor: values['offsets.topic.replication.factor'],
       hasAuthorizer: permissions.hasAuthorizer,
+      transactionsReplicationFactor: values['transaction.state.log.replication.factor'],
       brokerKeys: configTable,
       staticEntries: explicit,
     },

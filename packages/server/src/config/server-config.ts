@@ -71,6 +71,11 @@ export const configSections: readonly ConfigSection[] = [
     'What members of a group may ask for, and how their offsets are kept.',
     brokerKeys.groups,
   ),
+  section(
+    'Transactions',
+    'What transactional producers may ask for, and how their state is kept.',
+    brokerKeys.transactions,
+  ),
   section('Housekeeping', 'How often background maintenance runs.', brokerKeys.housekeeping),
   section(
     'Replication throttles',

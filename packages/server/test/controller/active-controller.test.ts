@@ -26,6 +26,7 @@ const decisions: ControllerConfig = {
   defaultPartitions: 1,
   defaultReplicationFactor: 1,
   internalReplicationFactor: 3,
+  transactionsReplicationFactor: 3,
   partitionsPerRequestMax: 10_000,
   brokerKeys: new ConfigTable(topicDefaultKeys),
   staticEntries: new Map(),

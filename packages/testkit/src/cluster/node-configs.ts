@@ -17,9 +17,10 @@ export interface NodeConfig extends ListeningRole {
 const NODES_MAX = 100
 const REPLICAS_MAX = 3
 
-/** Defaults that suit a test: a small offsets topic, and no waiting for more members of a group. */
+/** Defaults that suit a test: small internal topics, and no waiting for more members of a group. */
 const DEFAULTS = {
   'offsets.topic.num.partitions': 1,
+  'transaction.state.log.num.partitions': 1,
   'group.initial.rebalance.delay.ms': 0,
 } as const
 

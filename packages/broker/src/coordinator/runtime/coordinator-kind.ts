@@ -8,6 +8,7 @@ import type { RequestContext } from '@millrace/net'
 import type { Deadlines } from '@millrace/partition'
 import type { ApiName, ErrorCode } from '@millrace/protocol'
 import type { RecordCodec } from './coordinator-records.ts'
+import type { CoreTask, TaskOwner } from './coordinator-task.ts'
 import type { TopicLayout } from './coordinator-topic.ts'
 import type { TransactionalCalls } from './transactional-calls.ts'
 
@@ -22,10 +23,13 @@ export interface CoordinatorTypes {
   readonly record: object
   /** What the rest of the shard may read from a core, for example for metrics. */
   readonly view: object
+  /** Work that the core hands to `perform`, and the events that report its end. `never` if there is none. */
+  readonly task: CoreTask
+  readonly outcome: { readonly kind: string }
 }
 
-export type EventOf<T extends CoordinatorTypes> = CoreEvent<T['call'], T['record']>
-export type EffectOf<T extends CoordinatorTypes> = CoreEffect<T['response'], T['record']>
+export type EventOf<T extends CoordinatorTypes> = CoreEvent<T['call'], T['record']> | T['outcome']
+export type EffectOf<T extends CoordinatorTypes> = CoreEffect<T['response'], T['record']> | T['task']
 
 export type Core<T extends CoordinatorTypes> = T['view'] & {
   /** Estimated memory of its state. */
@@ -49,6 +53,8 @@ export interface CoordinatorKind<T extends CoordinatorTypes> {
   refusal(request: T['call']['request'], errorCode: ErrorCode): T['response']
   /** Translates a partition's error, or a timeout, into the error that clients of this API expect. */
   commitError(api: T['call']['request']['api'], errorCode: ErrorCode): ErrorCode
+  /** Starts a task whose records are committed. Required if the core has tasks. */
+  perform?(task: T['task'], owner: TaskOwner<T['outcome']>): void
 }
 
 /** What all coordinators of a shard share. */

@@ -55,13 +55,22 @@ export class CoordinatorRouter<T extends CoordinatorTypes> {
     const route = routeOf(api)
     return (request, context) => {
       const key = route.key?.(request, context.requester.apiVersion) ?? null
-      if (key === null) return this.#askEach(api, request, context)
-      const answer = this.#askOne(api, request, this.topic.partitionOf(key), context)
-      return answer as ReturnType<Handler<N, RequestContext>>
+      return key === null ? this.askEach(api, request, context) : this.askOwner(api, request, key, context)
     }
   }
 
-  async #askEach<N extends ApiOf<T>>(
+  /** Asks the coordinator of one key. */
+  askOwner<N extends ApiOf<T>>(
+    api: N,
+    request: RequestOf<N>,
+    key: string,
+    context: RequestContext,
+  ): Answer<ResponseInputOf<N>> {
+    return this.#askOne(api, request, this.topic.partitionOf(key), context) as Answer<ResponseInputOf<N>>
+  }
+
+  /** Asks the coordinators of the request's keys; if the API has no keys, all coordinators on this broker. */
+  async askEach<N extends ApiOf<T>>(
     api: N,
     request: RequestOf<N>,
     context: RequestContext,

@@ -15,6 +15,7 @@ export interface TopicLayout {
   readonly name: string
   readonly partitions: number
   readonly replicationFactor: number
+  readonly minInSyncReplicas: number
   readonly segmentBytes: number
   readonly batchBytesMax: number
 }
@@ -40,6 +41,10 @@ export class CoordinatorTopic {
     this.#dependencies = dependencies
   }
 
+  get exists(): boolean {
+    return this.#dependencies.image().topics.byName(this.name) !== undefined
+  }
+
   /** @returns −1 if the topic does not exist yet */
   partitionOf(key: string): number {
     const partitions = this.#dependencies.image().topics.byName(this.name)?.partitions.length
@@ -54,7 +59,8 @@ export class CoordinatorTopic {
 
   async #request(requester: Requester): Promise<void> {
     const { controller, logger, image } = this.#dependencies
-    const { name, partitions, replicationFactor, segmentBytes, batchBytesMax } = this.#layout
+    const { name, partitions, replicationFactor, minInSyncReplicas, segmentBytes, batchBytesMax } =
+      this.#layout
     const brokers = [...image().brokers.values()].filter(({ fenced }) => !fenced)
     const topic = {
       name,
@@ -67,7 +73,7 @@ export class CoordinatorTopic {
         { name: 'segment.bytes', value: String(segmentBytes) },
         { name: 'max.message.bytes', value: String(Math.min(batchBytesMax, segmentBytes)) },
         // The effective value is capped at the number of replicas.
-        { name: 'min.insync.replicas', value: '2' },
+        { name: 'min.insync.replicas', value: String(minInSyncReplicas) },
       ],
     }
     const request = { topics: [topic], timeoutMs: CREATION_TIMEOUT_MS, validateOnly: false }

@@ -7,13 +7,14 @@
  * Each request is answered exactly once, also when the leadership ends.
  */
 import { AssertionError, type Offset } from '@millrace/base'
-import type { TransactionMarker } from '@millrace/coordinator'
+import type { CoreEffect, TransactionMarker } from '@millrace/coordinator'
 import type { CommitWaiter, Deadline, Partition, PartitionObserver } from '@millrace/partition'
 import { EncodeError, ErrorCode, LateAnswer } from '@millrace/protocol'
 import type { CoordinatorDependencies, CoordinatorKind, CoordinatorTypes } from './coordinator-kind.ts'
 import type { Core, EffectOf, EventOf } from './coordinator-kind.ts'
 import { CoordinatorLoad } from './coordinator-load.ts'
 import { type LoadedSlice, recordBatchesOf } from './coordinator-records.ts'
+import { persistentWaiter, type TaskOwner } from './coordinator-task.ts'
 import { whenVerified } from './transactional-calls.ts'
 
 interface WaitingRequest<T extends CoordinatorTypes> {
@@ -21,7 +22,10 @@ interface WaitingRequest<T extends CoordinatorTypes> {
   readonly answer: LateAnswer<T['response']>
 }
 
-type AppendEffect<T extends CoordinatorTypes> = Extract<EffectOf<T>, { readonly kind: 'append' }>
+type AppendEffect<T extends CoordinatorTypes> = Extract<
+  CoreEffect<T['response'], T['record']>,
+  { readonly kind: 'append' }
+>
 
 /** A failed load is retried after this pause: the disk may have recovered, or compaction may have removed the damage. */
 const RELOAD_PAUSE_MS = 10_000
@@ -208,6 +212,8 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
         return this.#appendMarker(effect.marker)
       case 'respond':
         return this.#respond(effect.requestId, effect.response, effect.committedOffset)
+      case 'task':
+        return this.#startTask(effect)
       case 'timer':
         return this.#setTimer(effect.atMonoMs)
       case 'reload':
@@ -317,7 +323,26 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
         fail(errorCode)
       },
     }
-    if (this.#batchWaiters === null) partition.own.whenCommitted(waiter)
+    this.#whenCommitted(waiter)
+  }
+
+  #startTask(task: T['task']): void {
+    const partition = this.#partition
+    const core = this.#core
+    const owner: TaskOwner<T['outcome']> = {
+      coordinatorEpoch: partition.replica.leaderEpoch,
+      hasEnded: () => this.#core !== core,
+      report: (outcome) => {
+        if (this.#core === core) this.#step(outcome)
+      },
+    }
+    const start = (): void => this.#kind.perform!(task, owner)
+    if (task.committedOffset <= partition.highWatermark) start()
+    else this.#whenCommitted(persistentWaiter(partition, this.#dependencies.deadlines, owner, start))
+  }
+
+  #whenCommitted(waiter: CommitWaiter): void {
+    if (this.#batchWaiters === null) this.#partition.own.whenCommitted(waiter)
     else this.#batchWaiters.push(waiter)
   }
 

@@ -1,0 +1,82 @@
+/** Transactions as a kind of coordinator: `__transaction_state`, its records, and the work that its core hands out. */
+import { coordinatorError, TransactionCoordinator, transactionRefusal } from '@millrace/coordinator'
+import type {
+  TransactionCall,
+  TransactionOutcome,
+  TransactionResponse,
+  TransactionTask,
+} from '@millrace/coordinator'
+import { TRANSACTIONS_TOPIC } from '@millrace/metadata'
+import { decodeTransactionRecord, encodeTransactionRecord, type TransactionRecord } from '@millrace/protocol'
+import type { ShardConfig } from '../config.ts'
+import { NoProducerIdError, type ProducerIds } from '../handlers/producer-ids.ts'
+import type { MarkerSender } from '../transactions/marker-sender.ts'
+import type { CoordinatorKind } from './runtime/coordinator-kind.ts'
+import type { CoordinatorTopic } from './runtime/coordinator-topic.ts'
+
+/** A transaction's partitions are one record, which must fit into one batch. */
+const BATCH_BYTES_MAX = 4 * 1024 * 1024
+/** After this long without a commit, the client is told to find its coordinator again. */
+const COMMIT_TIMEOUT_MS = 5000
+
+export interface Transactions {
+  readonly call: TransactionCall
+  readonly response: TransactionResponse
+  readonly record: TransactionRecord
+  readonly view: Pick<TransactionCoordinator, 'transactions'>
+  readonly task: TransactionTask
+  readonly outcome: TransactionOutcome
+}
+
+export interface TransactionKindDependencies {
+  readonly markers: Pick<MarkerSender, 'send'>
+  readonly producerIds: Pick<ProducerIds, 'take'>
+  readonly groupsTopic: Pick<CoordinatorTopic, 'name' | 'partitionOf'>
+  /** How full the budget of the shard's coordinators is, as a fraction. */
+  readonly shardFill: () => number
+}
+
+export function transactionKind(
+  { transactions }: Pick<ShardConfig, 'transactions'>,
+  { markers, producerIds, groupsTopic, shardFill }: TransactionKindDependencies,
+): CoordinatorKind<Transactions> {
+  return {
+    noun: 'transaction',
+    topic: { name: TRANSACTIONS_TOPIC, ...transactions.topic, batchBytesMax: BATCH_BYTES_MAX },
+    codec: {
+      encode: encodeTransactionRecord,
+      decode: decodeTransactionRecord,
+      describe: ({ transactionalId }) => ({ transactionalId: transactionalId.slice(0, 200) }),
+    },
+    commitTimeoutMs: COMMIT_TIMEOUT_MS,
+    newCore: (topics) => new TransactionCoordinator({ config: transactions.coordinator, topics, shardFill }),
+    callOf: (request, _context, connectionId) => ({
+      request,
+      requester: { connectionId },
+      offsetsPartition:
+        request.api === 'AddOffsetsToTxn'
+          ? { topic: groupsTopic.name, partitionIds: [groupsTopic.partitionOf(request.body.groupId)] }
+          : null,
+    }),
+    refusal: transactionRefusal,
+    commitError: coordinatorError,
+    perform: (task, owner) => {
+      if (task.work === 'write-markers') {
+        const { transactionalId } = task.markers
+        return markers.send(task.markers, owner, () =>
+          owner.report({ kind: 'markers-written', transactionalId }),
+        )
+      }
+      void producerIds
+        .take()
+        .catch(noIdToNull)
+        .then((producerId) => owner.report({ kind: 'producer-id', requestId: task.requestId, producerId }))
+    },
+  }
+}
+
+/** The core tells its client to try again. */
+function noIdToNull(error: unknown): null {
+  if (error instanceof NoProducerIdError) return null
+  throw error
+}

@@ -1,0 +1,143 @@
+/** AddPartitionsToTxn and AddOffsetsToTxn. The first partition begins the transaction. */
+import { ErrorCode, type RequestOf } from '@millrace/protocol'
+import type { TopicsView } from '../message.ts'
+import { type Decision, NO_ROOM, producerError, refused, type Situation, WAIT } from './decision.ts'
+import type { TransactionRequest, TransactionResponse } from './message.ts'
+import { isPrepared, ongoing, type Producer, Status, type TopicPartitions } from './transaction-state.ts'
+import type { TransactionState } from './transaction-state.ts'
+import { partitionsBytes } from './transaction-store.ts'
+
+type Request = TransactionRequest<'AddPartitionsToTxn'>
+type Addition = RequestOf<'AddPartitionsToTxn'>['transactions'][number]
+
+/** A transaction this small is never refused for lack of memory, so that known producers keep working. */
+const SMALL_BYTES = 1024
+/** Larger transactions of known producers may use this much more memory than new ids may. */
+const FILL_MAX = 1.25
+
+/** The request's one transaction, in whichever fields its version has it. */
+export function additionOf({ version, body }: Request): Addition {
+  if (version >= 4) return body.transactions[0]!
+  return {
+    transactionalId: body.v3AndBelowTransactionalId,
+    producerId: body.v3AndBelowProducerId,
+    producerEpoch: body.v3AndBelowProducerEpoch,
+    verifyOnly: false,
+    topics: body.v3AndBelowTopics,
+  }
+}
+
+export function handleAddPartitions(request: Request, situation: Situation): Decision {
+  const addition = additionOf(request)
+  const { topics } = situation
+  const asked = addition.topics.map(({ name, partitions }) => ({ topic: name, partitionIds: partitions }))
+  if (!allExist(topics, asked)) {
+    const response = responseOf(request, (topic, partition) =>
+      exists(topics, topic, partition)
+        ? ErrorCode.OPERATION_NOT_ATTEMPTED
+        : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+    )
+    return { kind: 'answer', response }
+  }
+  if (addition.verifyOnly) return verify(request, addition, situation)
+  return add(
+    request,
+    addition,
+    asked,
+    situation,
+    responseOf(request, () => ErrorCode.NONE),
+  )
+}
+
+export function handleAddOffsets(
+  request: TransactionRequest<'AddOffsetsToTxn'>,
+  offsetsPartition: TopicPartitions,
+  situation: Situation,
+): Decision {
+  // The groups' topic is still being created.
+  if (!allExist(situation.topics, [offsetsPartition]))
+    return refused(request, ErrorCode.COORDINATOR_NOT_AVAILABLE)
+  return add(request, request.body, [offsetsPartition], situation, { errorCode: ErrorCode.NONE })
+}
+
+function add(
+  request: TransactionRequest,
+  producer: Producer,
+  asked: readonly TopicPartitions[],
+  situation: Situation,
+  response: TransactionResponse,
+): Decision {
+  const { state, wallMs } = situation
+  if (state === undefined) return refused(request, ErrorCode.INVALID_PRODUCER_ID_MAPPING)
+  // Wait before the producer is checked: it may already use the id that it gets when the transaction completes.
+  if (isPrepared(state)) return WAIT
+  const error = producerError(state, producer)
+  if (error !== null) return refused(request, error)
+  const partitions = openPartitions(state)
+  if (!addAll(partitions, asked)) return { kind: 'answer', response }
+  const all = [...partitions].map(([topic, ids]) => ({ topic, partitionIds: [...ids] }))
+  if (partitionsBytes(all) > SMALL_BYTES && situation.shardFill() >= FILL_MAX)
+    return refused(request, NO_ROOM)
+  return { kind: 'answer', response, next: ongoing(state, all, wallMs) }
+}
+
+/**
+ * A verification never waits. A batch that meets a prepared transaction is a late one, and after a wait it would pass as
+ * part of the next transaction.
+ */
+function verify(request: Request, producer: Producer, { state }: Situation): Decision {
+  if (state === undefined) return refused(request, ErrorCode.INVALID_PRODUCER_ID_MAPPING)
+  const error = producerError(state, producer)
+  if (error !== null) return refused(request, error)
+  const partitions = openPartitions(state)
+  const response = responseOf(request, (topic, partition) =>
+    partitions.get(topic)?.has(partition) === true ? ErrorCode.NONE : ErrorCode.TRANSACTION_ABORTABLE,
+  )
+  return { kind: 'answer', response }
+}
+
+/** The partitions that the producer may write to, by topic. */
+function openPartitions(state: TransactionState): Map<string, Set<number>> {
+  const partitions = new Map<string, Set<number>>()
+  if (state.transactionStatus === Status.Ongoing) addAll(partitions, state.transactionPartitions ?? [])
+  return partitions
+}
+
+/** @returns whether any of them was new */
+function addAll(partitions: Map<string, Set<number>>, added: readonly TopicPartitions[]): boolean {
+  let hasGrown = false
+  for (const { topic, partitionIds } of added) {
+    const ids = partitions.get(topic) ?? new Set<number>()
+    const sizeBefore = ids.size
+    for (const id of partitionIds) ids.add(id)
+    if (ids.size === sizeBefore) continue
+    partitions.set(topic, ids)
+    hasGrown = true
+  }
+  return hasGrown
+}
+
+function allExist(topics: TopicsView, asked: readonly TopicPartitions[]): boolean {
+  return asked.every(({ topic, partitionIds }) => partitionIds.every((id) => exists(topics, topic, id)))
+}
+
+function exists(topics: TopicsView, topic: string, partition: number): boolean {
+  return partition >= 0 && partition < (topics.byName(topic)?.partitions.length ?? 0)
+}
+
+function responseOf(
+  request: Request,
+  errorOf: (topic: string, partition: number) => ErrorCode,
+): TransactionResponse {
+  const { transactionalId, topics } = additionOf(request)
+  const topicResults = topics.map(({ name, partitions }) => ({
+    name,
+    resultsByPartition: partitions.map((partitionIndex) => ({
+      partitionIndex,
+      partitionErrorCode: errorOf(name, partitionIndex),
+    })),
+  }))
+  return request.version >= 4
+    ? { resultsByTransaction: [{ transactionalId, topicResults }] }
+    : { resultsByTopicV3AndBelow: topicResults }
+}

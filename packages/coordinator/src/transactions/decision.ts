@@ -1,0 +1,54 @@
+/** What a handler of one transactional id's request knows, and what it can decide. Handlers change nothing themselves. */
+import { ErrorCode, refuse } from '@millrace/protocol'
+import type { TopicsView } from '../message.ts'
+import type { TransactionRequest, TransactionResponse } from './message.ts'
+import type { TransactionCoordinatorConfig } from './transaction-config.ts'
+import { isCurrent, type Producer, type TransactionState } from './transaction-state.ts'
+
+export interface Situation {
+  /** Undefined if the transactional id is unknown. */
+  readonly state: TransactionState | undefined
+  readonly wallMs: number
+  readonly config: TransactionCoordinatorConfig
+  readonly topics: TopicsView
+  /** Null until the handler has asked for one with `NEEDS_PRODUCER_ID`. */
+  readonly newProducerId: number | null
+  /** The used fraction of the memory that the shard's coordinators share (1: full). */
+  shardFill(): number
+}
+
+export type Decision =
+  /** Writes `next`, if there is one. The response leaves when the id's last record is committed. */
+  | { readonly kind: 'answer'; readonly response: TransactionResponse; readonly next?: TransactionState }
+  /** Writes `next`, if there is one. The request is handled again when the prepared transaction is complete. */
+  | { readonly kind: 'wait'; readonly next?: TransactionState }
+  /** The request is handled again with a `newProducerId`. */
+  | { readonly kind: 'needs-producer-id' }
+
+export const WAIT: Decision = { kind: 'wait' }
+export const NEEDS_PRODUCER_ID: Decision = { kind: 'needs-producer-id' }
+
+/** The error while the shard's memory is full. Clients try again until their own timeout. */
+export const NO_ROOM = ErrorCode.COORDINATOR_NOT_AVAILABLE
+
+export function refused(request: TransactionRequest, errorCode: ErrorCode): Decision {
+  return { kind: 'answer', response: transactionRefusal(request, errorCode) }
+}
+
+/** The response to a request that failed as a whole. */
+export function transactionRefusal(
+  { api, version, body }: TransactionRequest,
+  errorCode: ErrorCode,
+): TransactionResponse {
+  // KIP-588 added PRODUCER_FENCED.
+  const isTooNew = errorCode === ErrorCode.PRODUCER_FENCED && version < (api === 'InitProducerId' ? 4 : 2)
+  const refusal = { errorCode: isTooNew ? ErrorCode.INVALID_PRODUCER_EPOCH : errorCode }
+  // The compiler can't see that `body` belongs to `api`.
+  return refuse(api, body as never, refusal) as TransactionResponse
+}
+
+/** @returns why this is not the id's current producer; null if it is */
+export function producerError(state: TransactionState, producer: Producer): ErrorCode | null {
+  if (producer.producerId !== state.producerId) return ErrorCode.INVALID_PRODUCER_ID_MAPPING
+  return isCurrent(state, producer) ? null : ErrorCode.PRODUCER_FENCED
+}

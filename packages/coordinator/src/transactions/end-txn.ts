@@ -1,0 +1,81 @@
+/**
+ * EndTxn. The client is answered once the decision (a Prepare state) is committed; the markers follow.
+ *
+ * From version 5 on, each end raises the epoch (KIP-890). A request from the epoch before is then a retry, which gets the
+ * same answer again. Once the next transaction has begun, that request is fenced.
+ */
+import { ErrorCode } from '@millrace/protocol'
+import { type Decision, NEEDS_PRODUCER_ID, producerError, refused, type Situation, WAIT } from './decision.ts'
+import type { TransactionRequest } from './message.ts'
+import {
+  completed,
+  isCommitted,
+  isOneBehind,
+  isPrepared,
+  NONE,
+  prepared,
+  preparedInNextEpoch,
+  PRODUCER_EPOCH_MAX,
+  Status,
+  type TransactionState,
+  withNewProducerId,
+} from './transaction-state.ts'
+
+type Request = TransactionRequest<'EndTxn'>
+
+const FIRST_RAISING_VERSION = 5
+
+export function handleEndTxn(request: Request, situation: Situation): Decision {
+  const { state } = situation
+  if (state === undefined) return refused(request, ErrorCode.INVALID_PRODUCER_ID_MAPPING)
+  return request.version >= FIRST_RAISING_VERSION
+    ? endAndRaise(request, state, situation)
+    : endInSameEpoch(request, state, situation)
+}
+
+function endInSameEpoch(request: Request, state: TransactionState, { wallMs }: Situation): Decision {
+  const { committed } = request.body
+  const error = producerError(state, request.body)
+  if (error !== null) return refused(request, error)
+  const response = { errorCode: ErrorCode.NONE }
+  if (state.transactionStatus === Status.Ongoing)
+    return { kind: 'answer', response, next: prepared(state, committed, wallMs) }
+  const isRetry = state.transactionStatus !== Status.Empty && committed === isCommitted(state)
+  return isRetry ? { kind: 'answer', response } : refused(request, ErrorCode.INVALID_TXN_STATE)
+}
+
+function endAndRaise(request: Request, state: TransactionState, situation: Situation): Decision {
+  const { body } = request
+  const { newProducerId, wallMs } = situation
+  const isOngoing = state.transactionStatus === Status.Ongoing
+  const isDecided = !isOngoing && state.transactionStatus !== Status.Empty
+  if (isDecided && isOneBehind(state, body)) return repeat(request, state, situation)
+  if (isPrepared(state)) return WAIT
+  const error = producerError(state, body)
+  if (error !== null) return refused(request, error)
+  // An abort with nothing open is valid, because the client can't know which of its requests have arrived.
+  if (body.committed && !isOngoing) return refused(request, ErrorCode.INVALID_TXN_STATE)
+  const nextProducerId = state.producerEpoch < PRODUCER_EPOCH_MAX ? NONE : newProducerId
+  if (nextProducerId === null) return NEEDS_PRODUCER_ID
+  const decided = { ...preparedInNextEpoch(state, body.committed, wallMs), nextProducerId }
+  const next = isOngoing ? decided : completed({ ...decided, transactionStartTimestampMs: wallMs }, wallMs)
+  return { kind: 'answer', response: responseOf(next), next }
+}
+
+/** Answers a producer whose transaction is already decided: by its own earlier request, or by its timeout. */
+function repeat(request: Request, state: TransactionState, { newProducerId }: Situation): Decision {
+  if (request.body.committed !== isCommitted(state)) return refused(request, ErrorCode.INVALID_TXN_STATE)
+  if (state.producerEpoch <= PRODUCER_EPOCH_MAX || state.nextProducerId !== NONE)
+    return { kind: 'answer', response: responseOf(state) }
+  // A timeout used up the last epoch. It reserved no new id, so that the abort did not depend on the controller.
+  if (isPrepared(state)) return WAIT
+  if (newProducerId === null) return NEEDS_PRODUCER_ID
+  const next = withNewProducerId(state, newProducerId)
+  return { kind: 'answer', response: responseOf(next), next }
+}
+
+function responseOf({ producerId, producerEpoch, nextProducerId }: TransactionState) {
+  return nextProducerId === NONE
+    ? { errorCode: ErrorCode.NONE, producerId, producerEpoch }
+    : { errorCode: ErrorCode.NONE, producerId: nextProducerId, producerEpoch: 0 }
+}

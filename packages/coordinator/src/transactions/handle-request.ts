@@ -1,0 +1,48 @@
+/** Picks the handler for a request that concerns one transactional id. */
+import { ErrorCode } from '@millrace/protocol'
+import { additionOf, handleAddOffsets, handleAddPartitions } from './add-partitions.ts'
+import { type Decision, refused, type Situation } from './decision.ts'
+import { handleEndTxn } from './end-txn.ts'
+import { handleInitProducerId } from './init-producer-id.ts'
+import type { TransactionCall, TransactionRequest } from './message.ts'
+
+type ProducerRequest = TransactionRequest<
+  'InitProducerId' | 'AddPartitionsToTxn' | 'AddOffsetsToTxn' | 'EndTxn'
+>
+
+/** A request of a producer, from its arrival until it is answered. */
+export interface ProducerCall extends TransactionCall {
+  readonly requestId: number
+  readonly transactionalId: string
+  readonly request: ProducerRequest
+  /** The request waits no longer than this, however often it has to wait. */
+  readonly waitsUntilMonoMs: number
+}
+
+/** A record's key has room for 32,767 bytes, and a character may take three. */
+const ID_LENGTH_MAX = 10_000
+
+export function transactionalIdOf(request: ProducerRequest): string {
+  const { transactionalId } = request.api === 'AddPartitionsToTxn' ? additionOf(request) : request.body
+  return transactionalId ?? ''
+}
+
+export function handleProducerCall(call: ProducerCall, situation: Situation): Decision {
+  const { request, transactionalId } = call
+  if (situation.state === undefined && !isValidId(transactionalId))
+    return refused(request, ErrorCode.INVALID_REQUEST)
+  switch (request.api) {
+    case 'InitProducerId':
+      return handleInitProducerId(request, situation)
+    case 'AddPartitionsToTxn':
+      return handleAddPartitions(request, situation)
+    case 'AddOffsetsToTxn':
+      return handleAddOffsets(request, call.offsetsPartition!, situation)
+    case 'EndTxn':
+      return handleEndTxn(request, situation)
+  }
+}
+
+function isValidId(transactionalId: string): boolean {
+  return transactionalId !== '' && transactionalId.length <= ID_LENGTH_MAX
+}

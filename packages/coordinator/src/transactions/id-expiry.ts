@@ -1,0 +1,58 @@
+/**
+ * Finds transactional ids that have been idle for `transactional.id.expiration.ms`. It looks at all ids once in each check
+ * interval, a slice at a time.
+ *
+ * Invariant: an id expires only if it has not changed for a whole interval of monotonic time, because wall clocks jump.
+ */
+import type { Offset } from '@millrace/base'
+import type { Now } from '../event.ts'
+import type { TransactionCoordinatorConfig } from './transaction-config.ts'
+import { isOpen } from './transaction-state.ts'
+import type { StoredTransaction, TransactionStore } from './transaction-store.ts'
+
+const SLICE_IDS = 2000
+
+export class IdExpiry {
+  readonly #store: TransactionStore
+  readonly #config: TransactionCoordinatorConfig
+  #dueMonoMs: number
+  /** The store's end after the previous check. */
+  #checkedEndOffset: Offset
+  /** The ids that the running check has yet to look at. */
+  #rest: Iterator<StoredTransaction> | null = null
+
+  constructor(store: TransactionStore, config: TransactionCoordinatorConfig, monoMs: number) {
+    this.#store = store
+    this.#config = config
+    this.#dueMonoMs = monoMs + config.expirationCheckIntervalMs
+    this.#checkedEndOffset = store.endOffset
+  }
+
+  get nextMonoMs(): number {
+    return this.#store.size === 0 ? Infinity : this.#dueMonoMs
+  }
+
+  /** @returns the expired ids of the next slice, if one is due. Ids that are not deleted come again in the next check. */
+  takeExpired({ monoMs, wallMs }: Now): string[] {
+    if (monoMs < this.#dueMonoMs) return []
+    const rest = (this.#rest ??= this.#store.all())
+    const expired: string[] = []
+    for (let count = 0; count < SLICE_IDS; count++) {
+      const next = rest.next()
+      if (next.done === true) {
+        this.#rest = null
+        this.#dueMonoMs = monoMs + this.#config.expirationCheckIntervalMs
+        this.#checkedEndOffset = this.#store.endOffset
+        return expired
+      }
+      if (this.#isExpired(next.value, wallMs)) expired.push(next.value.transactionalId)
+    }
+    this.#dueMonoMs = monoMs + 1
+    return expired
+  }
+
+  #isExpired({ state, endOffset }: StoredTransaction, wallMs: number): boolean {
+    const idleMs = wallMs - state.transactionLastUpdateTimestampMs
+    return !isOpen(state) && endOffset <= this.#checkedEndOffset && idleMs >= this.#config.idExpirationMs
+  }
+}

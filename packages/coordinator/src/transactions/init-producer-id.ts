@@ -1,0 +1,68 @@
+/**
+ * InitProducerId with a transactional id. A new producer gets the next epoch, which fences all earlier ones; their open
+ * transaction is aborted first. A producer that names its id and epoch asks to continue after an error (KIP-360), and is
+ * refused if another has taken over.
+ */
+import { ErrorCode } from '@millrace/protocol'
+import { type Decision, NEEDS_PRODUCER_ID, NO_ROOM, refused, type Situation, WAIT } from './decision.ts'
+import type { TransactionRequest } from './message.ts'
+import {
+  initialized,
+  isCurrent,
+  isOneBehind,
+  isPrepared,
+  NONE,
+  preparedInNextEpoch,
+  PRODUCER_EPOCH_MAX,
+  Status,
+} from './transaction-state.ts'
+
+type Request = TransactionRequest<'InitProducerId'>
+
+export function handleInitProducerId(request: Request, situation: Situation): Decision {
+  const { body } = request
+  const { state, config, wallMs } = situation
+  const isNewProducer = body.producerId === NONE
+  if (isNewProducer !== (body.producerEpoch === NONE)) return refused(request, ErrorCode.INVALID_REQUEST)
+  if (body.transactionTimeoutMs <= 0 || body.transactionTimeoutMs > config.maxTimeoutMs)
+    return refused(request, ErrorCode.INVALID_TRANSACTION_TIMEOUT)
+  if (state === undefined) {
+    // Any id and epoch are accepted here: the producer may have outlived its transactional id.
+    if (situation.shardFill() >= 1) return refused(request, NO_ROOM)
+    return grantNewId(request, situation, NONE, NONE)
+  }
+  if (isPrepared(state)) return WAIT
+  const isOngoing = state.transactionStatus === Status.Ongoing
+  // An open transaction proves that the producer knows its epoch. A request from the epoch before is then a late one.
+  const isRetry = !isOngoing && isOneBehind(state, body)
+  if (!isNewProducer && !isRetry && !isCurrent(state, body))
+    return refused(request, ErrorCode.PRODUCER_FENCED)
+  const lastProducerEpoch = body.producerEpoch
+  if (isOngoing)
+    return { kind: 'wait', next: { ...preparedInNextEpoch(state, false, wallMs), lastProducerEpoch } }
+  const producerEpoch = isRetry ? state.producerEpoch : state.producerEpoch + 1
+  if (producerEpoch > PRODUCER_EPOCH_MAX)
+    return grantNewId(request, situation, state.producerId, lastProducerEpoch)
+  return grant(request, situation, { ...state, producerEpoch, lastProducerEpoch })
+}
+
+function grantNewId(
+  request: Request,
+  situation: Situation,
+  previousProducerId: number,
+  lastProducerEpoch: number,
+): Decision {
+  const { newProducerId: producerId } = situation
+  if (producerId === null) return NEEDS_PRODUCER_ID
+  return grant(request, situation, { producerId, producerEpoch: 0, previousProducerId, lastProducerEpoch })
+}
+
+function grant(
+  { body }: Request,
+  { wallMs }: Situation,
+  producer: Parameters<typeof initialized>[0],
+): Decision {
+  const { producerId, producerEpoch } = producer
+  const next = initialized(producer, body.transactionTimeoutMs, wallMs)
+  return { kind: 'answer', response: { errorCode: ErrorCode.NONE, producerId, producerEpoch }, next }
+}

@@ -1,0 +1,271 @@
+/**
+ * The coordinator of the transactional ids of one partition of `__transaction_state`, for one leader epoch.
+ *
+ * Owns: the cycle of a write (append, replay, answer), waiting requests, and the one timer. Must not know: the log, the
+ * network, clocks.
+ * Invariants:
+ * - `store` is what a replay of the log yields.
+ * - Markers are sent only for a committed Prepare record, so no later coordinator can decide otherwise.
+ * - Complete is written only when all markers are committed. Nothing waits for its commit except answers about the same id.
+ *   So the next transaction can't begin while a later coordinator might send the markers again.
+ */
+import { assert, type Offset } from '@millrace/base'
+import { ErrorCode } from '@millrace/protocol'
+import type { Now } from '../event.ts'
+import type { TopicsView } from '../message.ts'
+import { coordinatorError } from '../refusal.ts'
+import { handleDescribeTransactions, handleListTransactions } from './describe-transactions.ts'
+import { handleProducerCall, type ProducerCall, transactionalIdOf } from './handle-request.ts'
+import { IdDeadlines } from './id-deadlines.ts'
+import { IdExpiry } from './id-expiry.ts'
+import type { TransactionEffect, TransactionEvent, TransactionResponse } from './message.ts'
+import type { TransactionCoordinatorConfig } from './transaction-config.ts'
+import { completed, isCommitted, isPrepared, preparedInNextEpoch, Status } from './transaction-state.ts'
+import { type StoredTransaction, TransactionStore } from './transaction-store.ts'
+import { AT_ONCE, TransactionTurn } from './transaction-turn.ts'
+import { WAIT_MAX_MS, WaitingCalls } from './waiting-calls.ts'
+
+export interface TransactionCoordinatorOptions {
+  readonly config: TransactionCoordinatorConfig
+  readonly topics: TopicsView
+  /** The used fraction of the memory that the shard's coordinators share (1: full). Omit it for no limit. */
+  readonly shardFill?: () => number
+}
+
+/** Pause before a refused write that no client would repeat is tried again. */
+const RETRY_MS = 250
+/** One timer event ends at most this many transactions. The timer then fires again. */
+const DUE_IDS_MAX = 1000
+
+type EventOf<Kind extends TransactionEvent['kind']> = Extract<TransactionEvent, { readonly kind: Kind }>
+
+export class TransactionCoordinator {
+  readonly store = new TransactionStore()
+  readonly #config: TransactionCoordinatorConfig
+  readonly #shardFill: () => number
+  readonly #waiting = new WaitingCalls()
+  /** Calls that wait for a new producer id, by request id. */
+  readonly #needingId = new Map<number, ProducerCall>()
+  /** For an ongoing transaction, its timeout. For a prepared one with all its markers, the next try to complete it. */
+  readonly #deadlines = new IdDeadlines()
+  #topics: TopicsView
+  /** Null until the log is loaded. */
+  #expiry: IdExpiry | null = null
+  #hasEnded = false
+  /** The turn whose append is in flight. */
+  #appending: TransactionTurn | null = null
+  #timerAtMonoMs = Infinity
+
+  constructor({ config, topics, shardFill = () => 0 }: TransactionCoordinatorOptions) {
+    this.#config = config
+    this.#topics = topics
+    this.#shardFill = shardFill
+  }
+
+  /** Estimated memory of the transactional ids. */
+  get bytes(): number {
+    return this.store.bytes
+  }
+
+  /** The ids stored in the log; none until it is loaded. */
+  transactions(): Iterable<StoredTransaction> {
+    return this.#expiry === null ? [] : this.store.all()
+  }
+
+  step(now: Now, event: TransactionEvent): readonly TransactionEffect[] {
+    const turn = new TransactionTurn(now, this.store)
+    if (this.#hasEnded) {
+      if (event.kind === 'request') turn.refuse(event, ErrorCode.NOT_COORDINATOR)
+      return turn.effects
+    }
+    const isAnswer = event.kind === 'appended' || event.kind === 'append-failed'
+    assert(isAnswer === (this.#appending !== null), 'an append and its result must follow each other')
+    this.#handle(turn, event)
+    this.#setTimer(turn)
+    this.#appending = turn.records.length > 0 ? turn : null
+    if (this.#appending !== null) turn.effects.push({ kind: 'append', records: turn.records })
+    return turn.effects
+  }
+
+  #handle(turn: TransactionTurn, event: TransactionEvent): void {
+    switch (event.kind) {
+      case 'loaded':
+        return this.#load(turn, event)
+      case 'request':
+        return this.#request(turn, event)
+      case 'connection-closed':
+        return this.#connectionClosed(event.connectionId)
+      case 'timer':
+        return this.#timer(turn)
+      case 'metadata':
+        this.#topics = event.topics
+        return
+      case 'resign':
+        return this.#end(turn)
+      case 'appended':
+        return this.#appended(turn, event.endOffset)
+      case 'append-failed':
+        return this.#appendFailed(turn, event)
+      case 'markers-written':
+        return this.#finish(turn, event.transactionalId)
+      case 'producer-id':
+        return this.#producerId(turn, event)
+    }
+  }
+
+  #load(turn: TransactionTurn, { records, isLast }: EventOf<'loaded'>): void {
+    assert(this.#expiry === null, 'records were loaded after the last slice')
+    for (const { offset, record } of records) this.store.replay(offset, record)
+    if (!isLast) return
+    this.#expiry = new IdExpiry(this.store, this.#config, turn.now.monoMs)
+    for (const { transactionalId } of this.store.all()) this.#follow(turn, transactionalId)
+  }
+
+  /* ------------------------------------------------ requests */
+
+  #request(turn: TransactionTurn, event: EventOf<'request'>): void {
+    const { requestId, request } = event
+    const { store } = this
+    if (this.#expiry === null) return turn.refuse(event, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
+    // These two don't wait for commits, so that an operator can still see the transactions while replicas are missing.
+    if (request.api === 'DescribeTransactions')
+      return turn.respond(requestId, handleDescribeTransactions(store, request.body), AT_ONCE)
+    if (request.api === 'ListTransactions')
+      return turn.respond(requestId, handleListTransactions(store, request.body, turn.now.wallMs), AT_ONCE)
+    const transactionalId = transactionalIdOf(request)
+    this.#decide(turn, {
+      ...event,
+      request,
+      transactionalId,
+      waitsUntilMonoMs: turn.now.monoMs + WAIT_MAX_MS,
+    })
+  }
+
+  #decide(turn: TransactionTurn, call: ProducerCall, newProducerId: number | null = null): void {
+    const { transactionalId, requestId } = call
+    const decision = handleProducerCall(call, {
+      state: turn.stateOf(transactionalId),
+      wallMs: turn.now.wallMs,
+      config: this.#config,
+      topics: this.#topics,
+      newProducerId,
+      shardFill: this.#shardFill,
+    })
+    if (decision.kind === 'needs-producer-id') {
+      this.#needingId.set(requestId, call)
+      turn.effects.push({ kind: 'task', work: 'take-producer-id', requestId, committedOffset: AT_ONCE })
+      return
+    }
+    if (decision.next !== undefined) turn.write(transactionalId, decision.next)
+    const response = decision.kind === 'answer' ? decision.response : null
+    if (turn.writes(transactionalId)) turn.held.push({ call, response })
+    else this.#settle(turn, call, response)
+  }
+
+  /** @param response null lets the call wait */
+  #settle(turn: TransactionTurn, call: ProducerCall, response: TransactionResponse | null): void {
+    if (response !== null)
+      turn.respond(call.requestId, response, this.store.get(call.transactionalId)?.endOffset ?? AT_ONCE)
+    else if (!this.#waiting.add(call)) turn.refuse(call, ErrorCode.CONCURRENT_TRANSACTIONS)
+  }
+
+  #producerId(turn: TransactionTurn, { requestId, producerId }: EventOf<'producer-id'>): void {
+    const call = this.#needingId.get(requestId)
+    if (call === undefined) return
+    this.#needingId.delete(requestId)
+    if (producerId === null) turn.refuse(call, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
+    else this.#decide(turn, call, producerId)
+  }
+
+  #connectionClosed(connectionId: number): void {
+    this.#waiting.dropOfConnection(connectionId)
+    for (const [requestId, { requester }] of this.#needingId) {
+      if (requester.connectionId === connectionId) this.#needingId.delete(requestId)
+    }
+  }
+
+  /* ------------------------------------------------ the coordinator's own steps */
+
+  /** Starts what the id's stored state calls for. Runs once for each state. */
+  #follow(turn: TransactionTurn, transactionalId: string): void {
+    const stored = this.store.get(transactionalId)
+    if (stored === undefined) return
+    const { state, endOffset: committedOffset } = stored
+    if (state.transactionStatus === Status.Ongoing) {
+      if (this.#deadlines.has(transactionalId)) return
+      // After a failover, the start is by another broker's clock, and may lie in the future.
+      const passedMs = Math.max(0, turn.now.wallMs - state.transactionStartTimestampMs)
+      return this.#deadlines.set(transactionalId, turn.now.monoMs + state.transactionTimeoutMs - passedMs)
+    }
+    this.#deadlines.delete(transactionalId)
+    if (!isPrepared(state)) return
+    const markers = {
+      transactionalId,
+      producerId: state.producerId,
+      producerEpoch: state.producerEpoch,
+      isCommit: isCommitted(state),
+      transactionVersion: state.clientTransactionVersion,
+      partitions: state.transactionPartitions ?? [],
+    }
+    turn.effects.push({ kind: 'task', work: 'write-markers', markers, committedOffset })
+  }
+
+  /** Aborts a transaction that has timed out, or completes one that has all its markers. */
+  #finish(turn: TransactionTurn, transactionalId: string): void {
+    const { monoMs, wallMs } = turn.now
+    const state = turn.stateOf(transactionalId)!
+    // The replay of the record removes this deadline. It stays if the append is refused.
+    this.#deadlines.set(transactionalId, monoMs + RETRY_MS)
+    if (!isPrepared(state)) return turn.write(transactionalId, preparedInNextEpoch(state, false, wallMs))
+    turn.write(transactionalId, completed(state, wallMs))
+    for (const call of this.#waiting.takeOf(transactionalId)) this.#decide(turn, call)
+  }
+
+  #timer(turn: TransactionTurn): void {
+    const { monoMs } = turn.now
+    this.#timerAtMonoMs = Infinity
+    for (const call of this.#waiting.takeDue(monoMs)) turn.refuse(call, ErrorCode.CONCURRENT_TRANSACTIONS)
+    for (const transactionalId of this.#expiry?.takeExpired(turn.now) ?? []) turn.write(transactionalId, null)
+    for (let count = 0; count < DUE_IDS_MAX; count++) {
+      const transactionalId = this.#deadlines.firstDue(monoMs)
+      if (transactionalId === null) return
+      this.#finish(turn, transactionalId)
+    }
+  }
+
+  /** Never postpones the timer. Most deadlines are removed long before they are due, and an early event is harmless. */
+  #setTimer(turn: TransactionTurn): void {
+    if (this.#hasEnded || this.#expiry === null) return
+    const atMonoMs = Math.min(this.#waiting.nextMonoMs, this.#deadlines.nextMonoMs, this.#expiry.nextMonoMs)
+    if (atMonoMs >= this.#timerAtMonoMs) return
+    this.#timerAtMonoMs = atMonoMs
+    turn.effects.push({ kind: 'timer', atMonoMs })
+  }
+
+  /* ------------------------------------------------ the results of an append */
+
+  #appended(turn: TransactionTurn, endOffset: Offset): void {
+    const { records, held } = this.#appending!
+    records.forEach((record, i) => {
+      this.store.replay((endOffset - records.length + i) as Offset, record)
+      this.#follow(turn, record.transactionalId)
+    })
+    for (const { call, response } of held) this.#settle(turn, call, response)
+  }
+
+  #appendFailed(turn: TransactionTurn, { errorCode, isRefused }: EventOf<'append-failed'>): void {
+    for (const { call } of this.#appending!.held)
+      turn.refuse(call, isRefused ? coordinatorError(call.request.api, errorCode) : ErrorCode.NOT_COORDINATOR)
+    if (isRefused) return
+    // The records may or may not be in the log, so the state must be loaded again.
+    this.#end(turn)
+    turn.effects.push({ kind: 'reload' })
+  }
+
+  #end(turn: TransactionTurn): void {
+    for (const call of [...this.#waiting.takeDue(Infinity), ...this.#needingId.values()])
+      turn.refuse(call, ErrorCode.NOT_COORDINATOR)
+    this.#hasEnded = true
+    turn.effects.push({ kind: 'timer', atMonoMs: null })
+  }
+}

@@ -1,0 +1,145 @@
+/**
+ * The state of one transactional id, which is the value of its last record, and the changes that lead from one state to
+ * the next. Who may ask for a change is decided elsewhere.
+ *
+ *     Empty, Complete ─add─▶ Ongoing ─end─▶ Prepare ─markers are written─▶ Complete ─InitProducerId─▶ Empty
+ */
+import type { TransactionLogValue } from '@millrace/protocol'
+
+export type TransactionState = TransactionLogValue
+export type TopicPartitions = NonNullable<TransactionState['transactionPartitions']>[number]
+
+/** Kafka's names and numbers. It never stores the last two. */
+export const Status = {
+  Empty: 0,
+  Ongoing: 1,
+  PrepareCommit: 2,
+  PrepareAbort: 3,
+  CompleteCommit: 4,
+  CompleteAbort: 5,
+  Dead: 6,
+  PrepareEpochFence: 7,
+} as const
+
+export const STATUS_NAMES: readonly string[] = Object.keys(Status)
+
+/** Stands for "none" in ids, epochs and timestamps. */
+export const NONE = -1
+/** The highest epoch that a producer gets. One more is left for the markers that end its last transaction. */
+export const PRODUCER_EPOCH_MAX = 32_766
+/** From this transaction version on, the end of a transaction raises the epoch (KIP-890). */
+export const RAISING_VERSION = 2
+
+export interface Producer {
+  readonly producerId: number
+  readonly producerEpoch: number
+}
+
+export function isPrepared({ transactionStatus }: TransactionState): boolean {
+  return transactionStatus === Status.PrepareCommit || transactionStatus === Status.PrepareAbort
+}
+
+/** Whether a transaction has begun and is not complete. */
+export function isOpen(state: TransactionState): boolean {
+  return state.transactionStatus === Status.Ongoing || isPrepared(state)
+}
+
+export function isCommitted({ transactionStatus }: TransactionState): boolean {
+  return transactionStatus === Status.PrepareCommit || transactionStatus === Status.CompleteCommit
+}
+
+export function isCurrent(state: TransactionState, { producerId, producerEpoch }: Producer): boolean {
+  return (
+    producerId === state.producerId &&
+    producerEpoch === state.producerEpoch &&
+    producerEpoch <= PRODUCER_EPOCH_MAX
+  )
+}
+
+/** Whether the producer has missed only the last raise of its own epoch, so that its request may be a retry. */
+export function isOneBehind(state: TransactionState, { producerId, producerEpoch }: Producer): boolean {
+  if (producerEpoch < 0 || producerEpoch !== state.lastProducerEpoch) return false
+  return producerId === (state.producerEpoch === 0 ? state.previousProducerId : state.producerId)
+}
+
+/** The state after InitProducerId. */
+export function initialized(
+  producer: Producer & Pick<TransactionState, 'previousProducerId' | 'lastProducerEpoch'>,
+  transactionTimeoutMs: number,
+  wallMs: number,
+): TransactionState {
+  return {
+    producerId: producer.producerId,
+    previousProducerId: producer.previousProducerId,
+    nextProducerId: NONE,
+    producerEpoch: producer.producerEpoch,
+    nextProducerEpoch: NONE,
+    transactionTimeoutMs,
+    transactionStatus: Status.Empty,
+    transactionPartitions: null,
+    transactionLastUpdateTimestampMs: wallMs,
+    transactionStartTimestampMs: NONE,
+    clientTransactionVersion: 0,
+    lastProducerEpoch: producer.lastProducerEpoch,
+  }
+}
+
+/** @param partitions all partitions of the transaction */
+export function ongoing(
+  state: TransactionState,
+  partitions: TopicPartitions[],
+  wallMs: number,
+): TransactionState {
+  const hasBegun = state.transactionStatus === Status.Ongoing
+  return {
+    ...state,
+    transactionStatus: Status.Ongoing,
+    transactionPartitions: partitions,
+    transactionLastUpdateTimestampMs: wallMs,
+    transactionStartTimestampMs: hasBegun ? state.transactionStartTimestampMs : wallMs,
+  }
+}
+
+/** Decides the transaction and keeps the epoch, as clients from before KIP-890 expect. */
+export function prepared(state: TransactionState, isCommit: boolean, wallMs: number): TransactionState {
+  return {
+    ...state,
+    transactionStatus: isCommit ? Status.PrepareCommit : Status.PrepareAbort,
+    transactionLastUpdateTimestampMs: wallMs,
+    clientTransactionVersion: 0,
+  }
+}
+
+/** Decides the transaction and raises the epoch. The markers then fence all late requests of this transaction. */
+export function preparedInNextEpoch(
+  state: TransactionState,
+  isCommit: boolean,
+  wallMs: number,
+): TransactionState {
+  return {
+    ...prepared(state, isCommit, wallMs),
+    producerEpoch: state.producerEpoch + 1,
+    lastProducerEpoch: state.producerEpoch,
+    clientTransactionVersion: RAISING_VERSION,
+  }
+}
+
+export function completed(state: TransactionState, wallMs: number): TransactionState {
+  const next = {
+    ...state,
+    transactionStatus: isCommitted(state) ? Status.CompleteCommit : Status.CompleteAbort,
+    transactionPartitions: [],
+    transactionLastUpdateTimestampMs: wallMs,
+  }
+  return state.nextProducerId === NONE ? next : withNewProducerId(next, state.nextProducerId)
+}
+
+export function withNewProducerId(state: TransactionState, producerId: number): TransactionState {
+  return {
+    ...state,
+    producerId,
+    producerEpoch: 0,
+    previousProducerId: state.producerId,
+    nextProducerId: NONE,
+  }
+}

@@ -1,0 +1,60 @@
+/**
+ * Collects the results of one event. Several decisions in a turn can build on each other, and their records share one
+ * append. So a transaction's Complete record costs no flush of its own if the producer's next request is already waiting.
+ *
+ * Invariant: the store changes only after the append, so a refused append changes nothing.
+ */
+import type { Offset } from '@millrace/base'
+import type { ErrorCode, TransactionRecord } from '@millrace/protocol'
+import type { Now } from '../event.ts'
+import { transactionRefusal } from './decision.ts'
+import type { ProducerCall } from './handle-request.ts'
+import type { TransactionEffect, TransactionRequest, TransactionResponse } from './message.ts'
+import type { TransactionState } from './transaction-state.ts'
+import type { TransactionStore } from './transaction-store.ts'
+
+/** For effects that don't depend on uncommitted records. */
+export const AT_ONCE = 0 as Offset
+
+export class TransactionTurn {
+  readonly now: Now
+  readonly effects: TransactionEffect[] = []
+  readonly records: TransactionRecord[] = []
+  /** Calls that were decided on this turn's records. They are answered, or begin to wait (null), after the append. */
+  readonly held: { readonly call: ProducerCall; readonly response: TransactionResponse | null }[] = []
+  readonly #store: TransactionStore
+  readonly #written = new Map<string, TransactionState | undefined>()
+
+  constructor(now: Now, store: TransactionStore) {
+    this.now = now
+    this.#store = store
+  }
+
+  /** The id's state, with this turn's records. */
+  stateOf(transactionalId: string): TransactionState | undefined {
+    return this.writes(transactionalId)
+      ? this.#written.get(transactionalId)
+      : this.#store.get(transactionalId)?.state
+  }
+
+  writes(transactionalId: string): boolean {
+    return this.#written.has(transactionalId)
+  }
+
+  /** @param value null deletes the id */
+  write(transactionalId: string, value: TransactionState | null): void {
+    this.records.push({ transactionalId, value })
+    this.#written.set(transactionalId, value ?? undefined)
+  }
+
+  respond(requestId: number, response: TransactionResponse, committedOffset: Offset): void {
+    this.effects.push({ kind: 'respond', requestId, response, committedOffset })
+  }
+
+  refuse(
+    call: { readonly requestId: number; readonly request: TransactionRequest },
+    errorCode: ErrorCode,
+  ): void {
+    this.respond(call.requestId, transactionRefusal(call.request, errorCode), AT_ONCE)
+  }
+}

@@ -1,0 +1,69 @@
+/**
+ * Requests that wait for the end of a prepared transaction. Kafka answers them with CONCURRENT_TRANSACTIONS, and its
+ * clients then pause before they try again.
+ *
+ * Invariants: each id's requests keep their order. The number of requests and the time that each waits are limited.
+ */
+import { DueHeap } from '@millrace/base'
+import type { ProducerCall } from './handle-request.ts'
+
+/** Markers normally take milliseconds. A longer wait would hold up the other requests on the same connection. */
+export const WAIT_MAX_MS = 1000
+export const WAITING_PER_ID_MAX = 256
+const WAITING_MAX = 10_000
+
+interface Waiting {
+  readonly call: ProducerCall
+  readonly dueMs: number
+  position: number
+}
+
+export class WaitingCalls {
+  readonly #byId = new Map<string, Set<Waiting>>()
+  readonly #deadlines = new DueHeap<Waiting>()
+
+  get size(): number {
+    return this.#deadlines.size
+  }
+
+  get nextMonoMs(): number {
+    return this.#deadlines.first?.dueMs ?? Infinity
+  }
+
+  /** @returns false if there is no room */
+  add(call: ProducerCall): boolean {
+    const queue = this.#byId.get(call.transactionalId) ?? new Set()
+    if (queue.size >= WAITING_PER_ID_MAX || this.size >= WAITING_MAX) return false
+    const waiting = { call, dueMs: call.waitsUntilMonoMs, position: -1 }
+    this.#byId.set(call.transactionalId, queue.add(waiting))
+    this.#deadlines.add(waiting)
+    return true
+  }
+
+  takeOf(transactionalId: string): ProducerCall[] {
+    return [...(this.#byId.get(transactionalId) ?? [])].map((waiting) => this.#take(waiting))
+  }
+
+  takeDue(monoMs: number): ProducerCall[] {
+    const due: ProducerCall[] = []
+    while (this.size > 0 && this.nextMonoMs <= monoMs) due.push(this.#take(this.#deadlines.first!))
+    return due
+  }
+
+  /** Their client has given up on them, so they must not take effect in its next transaction. */
+  dropOfConnection(connectionId: number): void {
+    for (const queue of this.#byId.values()) {
+      for (const waiting of queue)
+        if (waiting.call.requester.connectionId === connectionId) this.#take(waiting)
+    }
+  }
+
+  #take(waiting: Waiting): ProducerCall {
+    const { transactionalId } = waiting.call
+    const queue = this.#byId.get(transactionalId)!
+    queue.delete(waiting)
+    if (queue.size === 0) this.#byId.delete(transactionalId)
+    this.#deadlines.remove(waiting)
+    return waiting.call
+  }
+}

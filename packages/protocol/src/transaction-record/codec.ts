@@ -1,0 +1,29 @@
+/** Records of `__transaction_state` as key and value, framed like those of `__consumer_offsets`. */
+import {
+  decodeKeyed,
+  type EncodedCoordinatorRecord,
+  encodeKeyed,
+  type UnknownCoordinatorRecord,
+  type UnreadableCoordinatorRecord,
+} from '../coordinator-record/codec.ts'
+import { transactionLog, type TransactionLogValue, type TransactionRecord } from './transaction-log.ts'
+
+const WRITTEN_VERSION = 1
+
+/** @returns bytes that are never overwritten */
+export function encodeTransactionRecord({
+  transactionalId,
+  value,
+}: TransactionRecord): EncodedCoordinatorRecord {
+  return encodeKeyed(transactionLog, WRITTEN_VERSION, { key: { transactionalId }, value })
+}
+
+export function decodeTransactionRecord(
+  key: Uint8Array | null,
+  value: Uint8Array | null,
+): TransactionRecord | UnknownCoordinatorRecord | UnreadableCoordinatorRecord {
+  const record = decodeKeyed((type) => (type === transactionLog.key ? transactionLog : undefined), key, value)
+  if ('kind' in record) return record
+  const { transactionalId } = record.key as { readonly transactionalId: string }
+  return { transactionalId, value: record.value as TransactionLogValue | null }
+}
