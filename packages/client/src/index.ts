@@ -48,6 +48,15 @@ export type { OngoingReassignment, PartitionReassignment } from './admin/reassig
 export type { CreatedTopic, NewPartitions, NewTopic, TopicListing } from './admin/topic-operations.ts'
 export { SCRAM_MECHANISMS } from './admin/user-operations.ts'
 export type { ScramMechanism, ScramPassword, ScramUser } from './admin/user-operations.ts'
+export type {
+  FencedProducer,
+  ListTransactionsOptions,
+  ProducerDescription,
+  TransactionDescription,
+  TransactionListing,
+  TransactionToAbort,
+} from './admin/transaction-operations.ts'
+export type { GroupOffset, GroupOffsets } from './group-offsets.ts'
 export { formatEndpoint } from '@millrace/base'
 export { parseBootstrap } from './bootstrap.ts'
 export { brokerTimeoutMs, CLIENT_OPTION_NAMES, requireBetween, withDefaults } from './client-options.ts'
@@ -60,6 +69,7 @@ export type { ClusterOptions, ClusterRequestOptions } from './cluster/cluster.ts
 export { versionOf } from './cluster/link.ts'
 export type { Dial, DialOptions, Link, RequestOptions, Wire } from './cluster/link.ts'
 export { findCoordinator } from './cluster/find-coordinator.ts'
+export type { CoordinatorKind } from './cluster/find-coordinator.ts'
 export { isolationLevelId, listOffsets } from './cluster/list-offsets.ts'
 export type { FoundOffset, IsolationLevel, OffsetQuery, OffsetSpec } from './cluster/list-offsets.ts'
 export { MetadataCache } from './cluster/metadata-cache.ts'

@@ -41,6 +41,21 @@ import { createPartitions, createTopics, deleteTopics, listTopics } from './topi
 import type { CreatedTopic, NewPartitions, NewTopic, TopicListing } from './topic-operations.ts'
 import { deleteScramUsers, describeScramUsers, setScramUsers } from './user-operations.ts'
 import type { ScramMechanism, ScramPassword, ScramUser } from './user-operations.ts'
+import {
+  abortTransaction,
+  describeProducers,
+  describeTransactions,
+  fenceProducers,
+  listTransactions,
+} from './transaction-operations.ts'
+import type {
+  FencedProducer,
+  ListTransactionsOptions,
+  ProducerDescription,
+  TransactionDescription,
+  TransactionListing,
+  TransactionToAbort,
+} from './transaction-operations.ts'
 
 export interface ValidateOptions extends CallOptions {
   /** Checks the request without carrying it out. */
@@ -263,6 +278,40 @@ export class Admin {
   /** Removes groups without members, with their offsets. @throws BrokerError NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND */
   deleteGroups(groups: readonly string[], options: CallOptions = {}): Promise<void> {
     return deleteGroups(this.#cluster, groups, this.#cluster.scope(options))
+  }
+
+  /** The transactional ids of all brokers, sorted, with the state of each. Needs Kafka 3.0. */
+  listTransactions(options: ListTransactionsOptions = {}): Promise<TransactionListing[]> {
+    return listTransactions(this.#cluster, options, this.#cluster.scope(options))
+  }
+
+  /** The latest transaction of each id, in the order of `ids`. Needs Kafka 3.0. @throws BrokerError TRANSACTIONAL_ID_NOT_FOUND */
+  describeTransactions(ids: readonly string[], options: CallOptions = {}): Promise<TransactionDescription[]> {
+    return describeTransactions(this.#cluster, ids, this.#cluster.scope(options))
+  }
+
+  /** The producers that the partitions' leaders remember, with their open transactions; by partition, then by id. */
+  describeProducers(
+    partitions: readonly TopicPartition[],
+    options: CallOptions = {},
+  ): Promise<ProducerDescription[]> {
+    return describeProducers(this.#cluster, partitions, this.#cluster.scope(options))
+  }
+
+  /** Aborts the open transaction of each transactional id, and keeps its producer from starting another. */
+  fenceProducers(ids: readonly string[], options: CallOptions = {}): Promise<FencedProducer[]> {
+    return fenceProducers(this.#cluster, ids, this.#cluster.scope(options))
+  }
+
+  /**
+   * Aborts a hanging transaction in one partition, without its coordinator (KIP-664). If the coordinator still knows the
+   * transaction, use `fenceProducers` instead: otherwise its other partitions may commit.
+   *
+   * @param transaction as `describeProducers` returns it
+   * @throws BrokerError INVALID_PRODUCER_EPOCH, TRANSACTION_COORDINATOR_FENCED
+   */
+  abortTransaction(transaction: TransactionToAbort, options: CallOptions = {}): Promise<void> {
+    return abortTransaction(this.#cluster, transaction, this.#cluster.scope(options))
   }
 
   /** Brokers that clients may use. `includeFenced` adds the other registered brokers. */
