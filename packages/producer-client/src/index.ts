@@ -19,6 +19,7 @@ export type {
   SendManyResult,
   StoredRange,
 } from './producer-record.ts'
+export type { Transaction } from './transaction/transaction.ts'
 export {
   AuthenticationError,
   BrokerError,
@@ -46,6 +47,8 @@ export type {
   ClientEventName,
   ClientIdentity,
   ClientOptions,
+  GroupOffset,
+  GroupOffsets,
   Logger,
   OpenTelemetryApi,
   PasswordLogin,

@@ -19,12 +19,15 @@ import type { Partitioner } from './partitioner/partitioner.ts'
 import { batchEvents } from './batch-events.ts'
 import type { ResolvedProducerOptions } from './producer-options.ts'
 import { Sender } from './sender/sender.ts'
+import type { TransactionGate } from './transaction/transaction-gate.ts'
 
 export interface IntakeOptions {
   readonly cluster: Cluster
   readonly options: ResolvedProducerOptions
   readonly compression: CompressionType
   readonly pool: BufferPool
+  /** Set if all records belong to transactions. */
+  readonly transactions?: TransactionGate | undefined
 }
 
 interface FlushWaiter {
@@ -59,7 +62,7 @@ export class Intake {
   #timer: TimerId | null = null
   #timerAtMs = Infinity
 
-  constructor({ cluster, options, compression, pool }: IntakeOptions) {
+  constructor({ cluster, options, compression, pool, transactions }: IntakeOptions) {
     this.#cluster = cluster
     this.#options = options
     const { clock } = cluster.env
@@ -83,11 +86,26 @@ export class Intake {
       onProgress: () => this.#advance(),
       isUrgent: () => this.#isFull || this.#flushes > 0,
       onFatal: (error) => this.#onFatal(error),
+      transactions,
     })
   }
 
   get bufferedBytes(): number {
     return this.#accumulator.bufferedBytes
+  }
+
+  /** Why a record is not stored yet; undefined if no try has failed. */
+  get lastError(): Error | undefined {
+    const batches = [...this.#accumulator.active].flatMap((queue) => queue.batches)
+    return (
+      batches.find(({ lastError }) => lastError !== null)?.lastError ??
+      this.#lookupErrors.values().next().value
+    )
+  }
+
+  /** Looks again for batches that can be sent. */
+  wake(): void {
+    this.#sender.wake()
   }
 
   /**
@@ -144,14 +162,12 @@ export class Intake {
     }
   }
 
-  /** Fails everything that is not delivered. */
+  /** Fails everything that is not delivered, and all later records. */
   stop(error: Error): void {
     this.#sender.stop()
     if (this.#timer !== null) this.#cluster.env.timers.cancel(this.#timer)
     this.#timer = null
-    this.#admission.fail(error)
-    for (const batch of this.#accumulator.takeAll()) batch.fail(error)
-    this.#checkFlushes()
+    this.#onFatal(error)
   }
 
   /** Fails all current and future records, because the producer can never send again. */

@@ -15,7 +15,7 @@ export interface ProducerOptions extends ClientOptions, TracingOptions {
    * the default with it. Turn it off for brokers without producer ids (Kafka before 0.11), or every record fails.
    */
   readonly enableIdempotence?: boolean | undefined
-  /** How long a batch waits for more records. Default 5; 0 sends at the end of the event loop turn. */
+  /** How long a batch waits for more records. Default 5, and 0 in transactions; 0 sends at the end of the event loop turn. */
   readonly lingerMs?: number | undefined
   /** A batch of this size is sent without waiting. Default 65,536. */
   readonly batchBytes?: number | undefined
@@ -53,6 +53,14 @@ export interface ProducerOptions extends ClientOptions, TracingOptions {
   readonly partitioner?: PartitionerOption | undefined
   /** Whether a send to an unknown topic may create it, if the brokers allow that too. Default true. */
   readonly allowAutoTopicCreation?: boolean | undefined
+  /**
+   * The producer's name for `transaction`. Its first transaction fences any earlier producer with this name, and aborts
+   * what that one has left open. So keep the name across restarts, and give each running instance its own. `send` and
+   * `sendMany` ignore it.
+   */
+  readonly transactionalId?: string | undefined
+  /** A transaction that takes longer is aborted. After a crash, readers wait for up to this long. Default 60,000. */
+  readonly transactionTimeoutMs?: number | undefined
 }
 
 export type Acks = 0 | 1 | 'all'
@@ -62,11 +70,11 @@ export type Compression = (typeof COMPRESSIONS)[number]
 
 const PARTITIONERS = ['default', 'round-robin']
 
-/** The producer's own options, with the defaults filled in. */
+type OtherOption = keyof ClientOptions | keyof TracingOptions | 'transactionalId' | 'transactionTimeoutMs'
+
+/** The options for sending, with the defaults filled in. */
 export type ResolvedProducerOptions = {
-  readonly [Key in Exclude<keyof ProducerOptions, keyof ClientOptions | keyof TracingOptions>]-?: NonNullable<
-    ProducerOptions[Key]
-  >
+  readonly [Key in Exclude<keyof ProducerOptions, OtherOption>]-?: NonNullable<ProducerOptions[Key]>
 }
 
 const DEFAULTS: ResolvedProducerOptions = {
@@ -89,10 +97,12 @@ const DEFAULTS: ResolvedProducerOptions = {
 
 export const PRODUCER_OPTION_NAMES: readonly string[] = [
   ...CLIENT_OPTION_NAMES,
-  ...Object.keys({ tracing: true, ...DEFAULTS } satisfies Record<
-    Exclude<keyof ProducerOptions, keyof ClientOptions>,
-    unknown
-  >),
+  ...Object.keys({
+    tracing: true,
+    transactionalId: true,
+    transactionTimeoutMs: true,
+    ...DEFAULTS,
+  } satisfies Record<Exclude<keyof ProducerOptions, keyof ClientOptions>, unknown>),
 ]
 
 const INT32_MAX = 2 ** 31 - 1

@@ -25,6 +25,7 @@ import { BulkDelivery } from './delivery/bulk-delivery.ts'
 import { SendRun } from './delivery/send-run.ts'
 import { encodeField, encodeHeaders } from './encode-record.ts'
 import { Intake } from './intake.ts'
+import type { IntakeOptions } from './intake.ts'
 import { PRODUCER_OPTION_NAMES, resolveProducerOptions } from './producer-options.ts'
 import type { ProducerOptions, ResolvedProducerOptions } from './producer-options.ts'
 import type { BulkRecords, ProducerRecord, RecordResult, SendManyResult } from './producer-record.ts'
@@ -32,6 +33,9 @@ import { tracedSend, tracedSendMany } from './send-spans.ts'
 import { ReadBackCheck } from './read-back-check.ts'
 import { RecordClock } from './record-clock.ts'
 import { checkRecord } from './record-check.ts'
+import type { Transaction } from './transaction/transaction.ts'
+import { Transactions } from './transaction/transactions.ts'
+import type { TransactionOptions } from './transaction/transactions.ts'
 
 /** A topic to send to. The output types of its serdes don't matter here. */
 type ProducedTopic<Key, Value> = Topic<unknown, unknown, Key, Value>
@@ -62,6 +66,10 @@ export class Producer {
   readonly #tracer: MessagingTracer | null
   /** Each `sendMany` that still takes records. */
   readonly #taking = new Set<BulkDelivery>()
+  readonly #intakeOptions: IntakeOptions
+  /** Checked at the first transaction, because a program that has none may pass any values. */
+  readonly #transactionOptions: TransactionOptions
+  #transactions: Transactions | null = null
   #closing: Promise<void> | null = null
 
   /** @throws ConfigError for options that cannot work */
@@ -77,12 +85,15 @@ export class Producer {
     this.#readBack = new ReadBackCheck(this.#cluster.warnings)
     this.#tracer = MessagingTracer.of(options, this.#cluster.options.clientId)
     const pool = new BufferPool({ maxPooledBytes: this.#options.bufferBytes * POOLED_SHARE })
-    this.#intake = new Intake({ cluster: this.#cluster, options: this.#options, compression, pool })
+    this.#intakeOptions = { cluster: this.#cluster, options: this.#options, compression, pool }
+    this.#intake = new Intake(this.#intakeOptions)
+    const { transactionalId, transactionTimeoutMs, lingerMs } = options
+    this.#transactionOptions = { transactionalId, transactionTimeoutMs, lingerMs: lingerMs ?? undefined }
   }
 
   /** Bytes of records that are accepted and not acknowledged yet. */
   get bufferedBytes(): number {
-    return this.#intake.bufferedBytes
+    return this.#intake.bufferedBytes + (this.#transactions?.bufferedBytes ?? 0)
   }
 
   /** Reaches the cluster now instead of at the first record. */
@@ -113,28 +124,39 @@ export class Producer {
     record: ProducerRecord<Key, Value>,
     options?: CallOptions,
   ): Promise<RecordResult> {
+    return this.#sendThrough(this.#intake, topic, record, options)
+  }
+
+  #sendThrough<Key, Value>(
+    intake: Intake,
+    topic: string | ProducedTopic<Key, Value>,
+    record: ProducerRecord<Key, Value>,
+    options: CallOptions | undefined,
+  ): Promise<RecordResult> {
     if (topic === undefined || record === undefined)
       return Promise.reject(
         new ConfigError("send takes a topic and a record: send('orders', { key, value })"),
       )
     return this.#tracer === null
-      ? this.#send(topic, record, options)
-      : this.#sendTraced(this.#tracer, topicOf(topic), record, options)
+      ? this.#send(intake, topic, record, options)
+      : this.#sendTraced(intake, this.#tracer, topicOf(topic), record, options)
   }
 
   /** This is a separate method, because a closure inside `send` would cost every call an allocation. */
   #sendTraced<Key, Value>(
+    intake: Intake,
     tracer: MessagingTracer,
     topic: ProducedTopic<Key, Value>,
     record: ProducerRecord<Key, Value>,
     options: CallOptions | undefined,
   ): Promise<RecordResult> {
     return tracedSend<Key, Value>(tracer, topic.name, record, (stamped) =>
-      this.#send(topic, stamped, options),
+      this.#send(intake, topic, stamped, options),
     )
   }
 
   #send<Key, Value>(
+    intake: Intake,
     topic: string | ProducedTopic<Key, Value>,
     record: ProducerRecord<Key, Value>,
     options: CallOptions | undefined,
@@ -144,19 +166,24 @@ export class Producer {
     const typed = topicOf(topic)
     try {
       const timestamp = givenTimestamp(record) ?? this.#clock.nowMs()
-      const taken = this.#take(typed, record, timestamp)
-      if (!(taken instanceof ProducerBatch)) return this.#sendLater(typed.name, taken, options)
+      const taken = this.#take(intake, typed, record, timestamp)
+      if (!(taken instanceof ProducerBatch)) return this.#sendLater(intake, typed.name, taken, options)
       const result = joinRun(taken, timestamp)
-      return options === undefined ? result : this.#limited(result, typed.name, null, options)
+      return options === undefined ? result : this.#limited(intake, result, typed.name, null, options)
     } catch (error) {
       return Promise.reject(error as Error)
     }
   }
 
-  #sendLater(topic: string, record: WaitingRecord, options: CallOptions | undefined): Promise<RecordResult> {
+  #sendLater(
+    intake: Intake,
+    topic: string,
+    record: WaitingRecord,
+    options: CallOptions | undefined,
+  ): Promise<RecordResult> {
     const run = new SendRun(record.timestamp)
-    this.#intake.accept(topic, { ...record, sink: run, onLeft: null })
-    return options === undefined ? run.first : this.#limited(run.first, topic, run, options)
+    intake.accept(topic, { ...record, sink: run, onLeft: null })
+    return options === undefined ? run.first : this.#limited(intake, run.first, topic, run, options)
   }
 
   /**
@@ -186,14 +213,25 @@ export class Producer {
     records: BulkRecords<Key, Value>,
     { signal }: Pick<CallOptions, 'signal'> = {},
   ): Promise<SendManyResult> {
+    return await this.#sendManyThrough(this.#intake, topic, records, signal)
+  }
+
+  async #sendManyThrough<Key, Value>(
+    intake: Intake,
+    topic: string | ProducedTopic<Key, Value>,
+    records: BulkRecords<Key, Value>,
+    signal: AbortSignal | undefined,
+  ): Promise<SendManyResult> {
     const typed = topicOf(topic)
-    const send = (all: BulkRecords<Key, Value>): Promise<SendManyResult> => this.#sendMany(typed, all, signal)
+    const send = (all: BulkRecords<Key, Value>): Promise<SendManyResult> =>
+      this.#sendMany(intake, typed, all, signal)
     return await (this.#tracer === null
       ? send(records)
       : tracedSendMany(this.#tracer, typed.name, records, send))
   }
 
   async #sendMany<Key, Value>(
+    intake: Intake,
     typed: ProducedTopic<Key, Value>,
     records: BulkRecords<Key, Value>,
     signal: AbortSignal | undefined,
@@ -202,14 +240,14 @@ export class Producer {
     this.#taking.add(bulk)
     try {
       signal?.throwIfAborted()
-      this.#requireOpen()
-      const accepting = this.#acceptAll(typed, records, bulk, signal)
+      this.#requireOpen(intake)
+      const accepting = this.#acceptAll(intake, typed, records, bulk, signal)
       // The input may stay quiet forever, so a stop or an abort must not wait for its next record.
       await abortable(abortable(accepting, bulk.stopped), signal)
     } catch (error) {
       bulk.stop(error as Error)
       // As with `send`, a record that still waits in line is not sent.
-      if (signal?.aborted === true) this.#intake.withdraw(typed.name, bulk)
+      if (signal?.aborted === true) intake.withdraw(typed.name, bulk)
     } finally {
       this.#taking.delete(bulk)
     }
@@ -217,20 +255,62 @@ export class Producer {
   }
 
   /**
+   * Stores all records and offsets of `body`, or none. Commits when `body` has resolved and all its sends are stored;
+   * otherwise aborts, and rethrows. Needs `transactionalId`. Calls run one after another, so never await one inside
+   * another. `send` and `sendMany` of the producer itself are not part of a transaction.
+   *
+   * @param options for the whole call, including its wait for earlier calls
+   * @returns what `body` has returned
+   * @throws MillraceError `TRANSACTION_UNKNOWN` if the commit was sent but not confirmed. After any other error, nothing
+   * is committed: `TRANSACTION_TIMED_OUT`, `TRANSACTION_ABORTED`, `PRODUCER_FENCED`, or the error of `body` or of a
+   * send. Only `PRODUCER_FENCED` keeps the producer from further transactions.
+   * @example
+   * ```ts
+   * await producer.transaction((tx) => {
+   *   tx.send(entries, { key: 'ada', value: -100 })
+   *   tx.send(entries, { key: 'grace', value: 100 })
+   * })
+   * ```
+   */
+  async transaction<Result>(
+    body: (tx: Transaction) => Result,
+    options: CallOptions = {},
+  ): Promise<Awaited<Result>> {
+    this.#requireOpen(this.#intake)
+    // The casts are safe: `Transaction` has the same overloads as the producer.
+    this.#transactions ??= new Transactions(this.#intakeOptions, this.#transactionOptions, {
+      send: (intake, topic, record, limits) =>
+        this.#sendThrough(intake, topic as string, record as never, limits),
+      sendMany: (intake, topic, records, signal) =>
+        this.#sendManyThrough(intake, topic as string, records as never, signal),
+    })
+    return (await this.#transactions.run(body, options)) as Awaited<Result>
+  }
+
+  /**
    * Sends all accepted records without lingering, and resolves when they are delivered or have failed. Failures go to
    * the calls that sent the records, not to `flush`.
    */
-  async flush({ timeoutMs, signal }: CallOptions = {}): Promise<void> {
+  flush(options: CallOptions = {}): Promise<void> {
+    return this.#flush(options, () => this.#transactions?.drain())
+  }
+
+  async #flush(
+    { timeoutMs, signal }: CallOptions,
+    transactions: () => Promise<void> | undefined,
+  ): Promise<void> {
     const { maxBlockMs, deliveryTimeoutMs } = this.#options
     const longestMs = maxBlockMs + deliveryTimeoutMs + this.#cluster.options.requestTimeoutMs
     const scope = this.#cluster.scope({ timeoutMs: timeoutMs ?? longestMs, signal })
     const error = (): Error =>
       new TimeoutError(`flush: ${this.bufferedBytes} bytes are not acknowledged in time`)
-    await withinScope(this.#cluster.env, scope, error, () => this.#intake.drain())
+    await withinScope(this.#cluster.env, scope, error, () =>
+      Promise.all([this.#intake.drain(), transactions()]),
+    )
   }
 
   /**
-   * Flushes, then closes the connections. Records that are not delivered by then fail with a `ClosedError`, and so does
+   * Flushes and waits for the transactions, then closes the connections. Records that are not delivered by then fail with a `ClosedError`, and so does
    * a `sendMany` that has not taken all of its input: await it first.
    *
    * @throws TimeoutError when the flush did not succeed in time; the producer is closed all the same
@@ -246,26 +326,29 @@ export class Producer {
 
   async #close(options: CallOptions): Promise<void> {
     try {
-      await this.flush(options)
+      await this.#flush(options, () => this.#transactions?.whenIdle())
     } finally {
       const error = new ClosedError('producer')
       this.#intake.stop(error)
+      this.#transactions?.stop(error)
       for (const bulk of this.#taking) bulk.stop(error)
       this.#cluster.close()
     }
   }
 
-  #requireOpen(): void {
-    if (this.#closing !== null) throw new ClosedError('producer')
+  /** A transaction that was called before the close may still send. */
+  #requireOpen(intake: Intake): void {
+    if (this.#closing !== null && intake === this.#intake) throw new ClosedError('producer')
   }
 
   /** @returns the batch that has the record now, or the encoded record if it can't enter at once */
   #take<Key, Value>(
+    intake: Intake,
     topic: ProducedTopic<Key, Value>,
     record: ProducerRecord<Key, Value>,
     timestamp: number,
   ): ProducerBatch | WaitingRecord {
-    this.#requireOpen()
+    this.#requireOpen(intake)
     const { name } = topic
     const partition = record.partition === undefined ? -1 : validPartition(record.partition)
     // A missing key becomes null. The cast is safe: a record may omit its key only if the topic accepts null keys.
@@ -277,8 +360,7 @@ export class Producer {
     const givenHeaders = record.headers ?? null
     const headers = givenHeaders === null ? undefined : encodeHeaders(givenHeaders, name)
     try {
-      const batch =
-        check === null ? this.#intake.tryAppend(name, partition, timestamp, key, value, headers) : null
+      const batch = check === null ? intake.tryAppend(name, partition, timestamp, key, value, headers) : null
       if (batch !== null) return batch
     } catch (error) {
       // The partitioner threw. Report the error through the record's sink, as for a record that had to wait.
@@ -288,6 +370,7 @@ export class Producer {
   }
 
   async #acceptAll<Key, Value>(
+    intake: Intake,
     topic: ProducedTopic<Key, Value>,
     records: BulkRecords<Key, Value>,
     bulk: BulkDelivery,
@@ -297,12 +380,12 @@ export class Producer {
     const turn = new LoopTurn(clock)
     // Besides yielding by time, yield after `batchBytesMax` bytes. An answer may have arrived, and the broker stays
     // idle until we read it.
-    let turnEndBytes = this.bufferedBytes + this.#options.batchBytesMax
+    let turnEndBytes = intake.bufferedBytes + this.#options.batchBytesMax
     const nextTurn = (): Promise<void> =>
       new Promise((resolve) =>
         timers.endOfTurn(() => {
           turn.begin()
-          turnEndBytes = this.bufferedBytes + this.#options.batchBytesMax
+          turnEndBytes = intake.bufferedBytes + this.#options.batchBytesMax
           resolve()
         }),
       )
@@ -312,12 +395,12 @@ export class Producer {
     const leaving = (): Promise<void> => new Promise((resolve) => (resume = resolve))
     const acceptOne = (record: ProducerRecord<Key, Value>, nowMs?: number): Promise<void> | null => {
       if (bulk.error !== null) throw bulk.error
-      const taken = this.#take(topic, record, givenTimestamp(record) ?? nowMs ?? clock.wallMs())
+      const taken = this.#take(intake, topic, record, givenTimestamp(record) ?? nowMs ?? clock.wallMs())
       bulk.onAccepted()
       if (taken instanceof ProducerBatch) taken.setSink(bulk)
-      else if (!this.#intake.accept(topic.name, { ...taken, sink: bulk, onLeft }))
+      else if (!intake.accept(topic.name, { ...taken, sink: bulk, onLeft }))
         return abortable(leaving().then(nextTurn), signal)
-      return turn.isOverAfterItem() || this.bufferedBytes > turnEndBytes
+      return turn.isOverAfterItem() || intake.bufferedBytes > turnEndBytes
         ? abortable(nextTurn(), signal)
         : null
     }
@@ -350,6 +433,7 @@ export class Producer {
   }
 
   async #limited(
+    intake: Intake,
     promise: Promise<RecordResult>,
     topic: string,
     waiting: DeliverySink | null,
@@ -365,7 +449,7 @@ export class Producer {
     } catch (reason) {
       // The record can still be in line only after a timeout or an abort. The search is linear, so it is done only
       // here.
-      if (waiting !== null) this.#intake.withdraw(topic, waiting)
+      if (waiting !== null) intake.withdraw(topic, waiting)
       throw reason
     }
   }

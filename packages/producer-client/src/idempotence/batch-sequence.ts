@@ -5,4 +5,5 @@ export interface BatchSequence {
   readonly producerEpoch: ProducerEpoch
   /** Sequence number of the batch's first record. */
   readonly baseSequence: number
+  readonly isTransactional?: true
 }

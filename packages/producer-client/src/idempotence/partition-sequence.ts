@@ -63,11 +63,20 @@ export class PartitionSequence {
    * @param identity the producer's latest identity from the cluster
    */
   assign(recordCount: number, identity: ProducerIdentity): BatchSequence {
-    if (this.#hasGap) this.#beginEpoch(identity)
-    const { producerId, producerEpoch } = this.#identity
+    if (identity.isTransactional === true) this.#follow(identity)
+    else if (this.#hasGap) this.#beginEpoch(identity)
     const baseSequence = this.#next
     this.#next = addToSequence(this.#next, recordCount)
-    return { producerId, producerEpoch, baseSequence }
+    return { ...this.#identity, baseSequence }
+  }
+
+  /** A gap needs no new epoch here, because it fails the whole transaction. */
+  #follow(identity: ProducerIdentity): void {
+    this.#hasGap = false
+    if (identity === this.#identity) return
+    this.#identity = identity
+    this.#next = 0
+    this.#isProven = false
   }
 
   #beginEpoch(identity: ProducerIdentity): void {

@@ -13,6 +13,8 @@ export interface ProducerIdentity {
   readonly producerId: ProducerId
   /** The first epoch that may be used. Each partition raises it on its own (KIP-360). */
   readonly producerEpoch: ProducerEpoch
+  /** If set, only the coordinator raises the epoch, for all partitions at once. */
+  readonly isTransactional?: true
 }
 
 export interface ProducerIdsOptions {

@@ -25,9 +25,11 @@ export function produceRequest(
   acks: Acks,
   timeoutMs: number,
   topicIdOf: (topic: string) => Uuid | undefined,
+  transactionalId: string | null = null,
 ): RequestInputOf<'Produce'> {
   const byTopic = Map.groupBy(batches, ({ batch }) => batch.topic)
   return {
+    transactionalId,
     acks: ACKS_ON_THE_WIRE[acks],
     timeoutMs,
     topicData: [...byTopic].map(([name, ofTopic]) => ({

@@ -26,6 +26,8 @@ import type { ProducerBatch } from '../accumulator/producer-batch.ts'
 import { ProducerIds } from '../idempotence/producer-ids.ts'
 import type { ProducerIdentity } from '../idempotence/producer-ids.ts'
 import type { ResolvedProducerOptions } from '../producer-options.ts'
+import { cappedVersion, concurrentBackoffMs } from '../transaction/coordinator-requests.ts'
+import type { TransactionGate } from '../transaction/transaction-gate.ts'
 import { isOutOfOrder, judgeSequenced, losesIdentity, mayBeStored } from './failure-verdict.ts'
 import {
   judgeAnswer,
@@ -51,6 +53,8 @@ export interface SenderOptions {
   readonly isUrgent: () => boolean
   /** Called when the producer can never send again. */
   readonly onFatal: (error: Error) => void
+  /** Set if all batches belong to transactions. */
+  readonly transactions?: TransactionGate | undefined
 }
 
 /** The queues that can send to one leader now. */
@@ -82,8 +86,9 @@ export class Sender {
   readonly #options: SenderOptions['options']
   readonly #onProgress: () => void
   readonly #isUrgent: () => boolean
-  /** Null for a producer without idempotence. */
+  /** Null without idempotence, and for transactions. */
   readonly #producerIds: ProducerIds | null
+  readonly #transactions: TransactionGate | null
   readonly #inFlight = new Map<string, number>()
   /** Leaders that throttle this producer, and until when (KIP-219): batches grow meanwhile, and may still expire. */
   readonly #mutedUntilMs = new Map<string, number>()
@@ -94,16 +99,18 @@ export class Sender {
   #timerAtMs = Infinity
   #stopped = false
 
-  constructor({ cluster, accumulator, options, onProgress, isUrgent, onFatal }: SenderOptions) {
+  constructor({ cluster, accumulator, options, onProgress, isUrgent, onFatal, transactions }: SenderOptions) {
     this.#env = cluster.env
     this.#cluster = cluster
     this.#accumulator = accumulator
     this.#options = options
     this.#onProgress = onProgress
     this.#isUrgent = isUrgent
-    this.#producerIds = options.enableIdempotence
-      ? new ProducerIds({ cluster, onReady: () => this.wake(), onFatal })
-      : null
+    this.#transactions = transactions ?? null
+    this.#producerIds =
+      options.enableIdempotence && transactions === undefined
+        ? new ProducerIds({ cluster, onReady: () => this.wake(), onFatal })
+        : null
   }
 
   /** Looks for work at the end of this turn. */
@@ -126,6 +133,11 @@ export class Sender {
 
   /** Drops the state of a deleted topic. @returns false when records for it still wait */
   forget(topic: string): boolean {
+    // If the topic is not really gone, its leaders would take new batches of the same epoch for duplicates.
+    if (this.#transactions !== null) {
+      this.#transactions.onTopicGone()
+      return false
+    }
     const used = this.#accumulator.forget(topic)
     for (const identity of used ?? []) this.#producerIds?.retire(identity)
     return used !== null
@@ -157,7 +169,7 @@ export class Sender {
     this.#cluster.refreshIfStale()
     // Read the identity once per pass. A partition that runs out of epochs abandons it, but the other partitions can
     // still use it in this pass.
-    const identity = this.#producerIds?.current() ?? null
+    const identity = this.#producerIds?.current() ?? this.#transactions?.identity ?? null
     for (const group of this.#groups(nowMs, identity).values()) this.#sendGroup(group, identity)
   }
 
@@ -204,9 +216,9 @@ export class Sender {
     return groups
   }
 
-  /** Whether the queue must wait for a producer id. Its batches wait until they expire. */
+  /** Whether the queue must wait for a producer id, or for its place in the transaction. Its batches wait until they expire. */
   #lacksIdentity(queue: PartitionQueue, identity: ProducerIdentity | null): boolean {
-    if (this.#producerIds === null) return false
+    if (this.#producerIds === null) return this.#transactions?.admits(queue) === false
     if (identity === null) return true
     if (!queue.sequence.needsOther(identity)) return false
     this.#producerIds.abandon(identity.producerId)
@@ -260,7 +272,9 @@ export class Sender {
       while (willing.length > 0 && take(willing.at(-1)!)) willing.pop()
       ready.push(...again)
       this.#inFlight.set(key, (this.#inFlight.get(key) ?? 0) + 1)
-      void this.#send(endpoint, taken).finally(() => {
+      const sending = this.#send(endpoint, taken)
+      this.#transactions?.onRequest(sending)
+      void sending.finally(() => {
         this.#inFlight.set(key, this.#inFlight.get(key)! - 1)
         // Send a full batch before the application fills the next one, so that client and broker work at the same time.
         if (taken.some(({ queue, batch }) => batch.isDone && queue.hasFullBatch)) this.#drain()
@@ -294,9 +308,12 @@ export class Sender {
         acks,
         brokerTimeoutMs(timeoutMs),
         (topic) => this.#cluster.metadata.topic(topic)?.topicId,
+        this.#transactions?.transactionalId,
       )
       if (acks === 0) await this.#requireUnrefused(endpoint)
       const link = await this.#cluster.link(endpoint, { lane: LANE })
+      // The transaction may have been aborted meanwhile.
+      if (this.#stopped) return
       hasLeft = true
       if (acks === 0) {
         this.#unansweredLinks.set(formatEndpoint(endpoint), link)
@@ -304,7 +321,11 @@ export class Sender {
         for (const { queue, batch } of sent)
           this.#settle(queue, batch, () => this.#accumulator.deliver(queue, batch, unacknowledged(batch)))
       } else {
-        const response = await link.request('Produce', request, { timeoutMs })
+        const version =
+          this.#transactions === null
+            ? undefined
+            : cappedVersion(link, 'Produce', this.#transactions.produceVersionMax)
+        const response = await link.request('Produce', request, { timeoutMs, version })
         const { mutedUntilMs = 0 } = link
         if (mutedUntilMs > this.#env.clock.monoMs())
           this.#mutedUntilMs.set(formatEndpoint(endpoint), mutedUntilMs)
@@ -376,7 +397,10 @@ export class Sender {
       batch.lastError = error
       if (failure.hasLeft && mayBeStored(error)) batch.isUncertain = true
       const { retryBackoffMs: initialMs, retryBackoffMaxMs: maxMs } = this.#cluster.options
-      const retryAtMs = nowMs + backoffMs({ initialMs, maxMs }, batch.attempts, this.#env.rng.u32())
+      const isConcurrent = failure.answer?.errorCode === ErrorCode.CONCURRENT_TRANSACTIONS
+      const shortMs = isConcurrent ? concurrentBackoffMs(batch.attempts) : null
+      const retryAtMs =
+        nowMs + (shortMs ?? backoffMs({ initialMs, maxMs }, batch.attempts, this.#env.rng.u32()))
       const isTriedAgain = this.#isTriedAgain(queue, batch, error)
       if (isTriedAgain && retryAtMs < batch.deadlineMs) {
         const retry = {
@@ -402,6 +426,7 @@ export class Sender {
     const verdict = judgeSequenced({ error, wasFirst, isUncertain })
     if (verdict === 'usual') return isRetriable(error)
     if (verdict === 'anew') {
+      if (this.#transactions !== null) return false
       if (!queue.sequence.hasGap && isOutOfOrder(error)) {
         const { topic, partition } = batch
         const cause = `lost:${topic}-${partition}`

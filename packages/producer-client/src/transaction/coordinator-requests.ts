@@ -1,0 +1,117 @@
+/** Sends a transactional producer's requests to coordinators, and repeats them until the answer is final. */
+import type { Endpoint } from '@millrace/base'
+import { BrokerError, ConnectionError, delay, findCoordinator, versionOf } from '@millrace/client'
+import type { CallScope, Cluster, CoordinatorKind, Link } from '@millrace/client'
+import { ErrorCode, errorInfo } from '@millrace/protocol'
+import type { ApiName, RequestInputOf, ResponseOf } from '@millrace/protocol'
+import { isWithoutEffect } from './transaction-verdict.ts'
+
+export interface CoordinatorRequest<Name extends ApiName> {
+  /** Names the request in errors. */
+  readonly what: string
+  readonly api: Name
+  readonly body: RequestInputOf<Name>
+  readonly versionMax?: number | undefined
+  /** The error that stands for the whole answer. */
+  readonly errorOf: (response: ResponseOf<Name>) => number
+}
+
+/** On Kafka's wire, a request that waits for the previous transaction's end would hold up others on its connection. */
+const LANE = 'transaction'
+/** Apache Kafka refuses requests for a few milliseconds after each transaction, so the usual backoff is too long. */
+const CONCURRENT_BACKOFF_MS = 5
+const CONCURRENT_TRIES = 10
+
+/** The wait after the `attempts`-th CONCURRENT_TRANSACTIONS; null if the usual backoff applies. */
+export function concurrentBackoffMs(attempts: number): number | null {
+  return attempts <= CONCURRENT_TRIES ? attempts * CONCURRENT_BACKOFF_MS : null
+}
+
+export class CoordinatorRequests {
+  /** How many tries ended without showing whether they took effect. */
+  strayCount = 0
+  /** Why the latest try failed; undefined if it succeeded. */
+  lastError: unknown
+  readonly #cluster: Cluster
+  readonly #key: string
+  readonly #kind: CoordinatorKind
+  #endpoint: Endpoint | null = null
+
+  constructor(cluster: Cluster, key: string, kind: CoordinatorKind) {
+    this.#cluster = cluster
+    this.#key = key
+    this.#kind = kind
+  }
+
+  /**
+   * @returns the first answer without a retriable error
+   * @throws TimeoutError; the signal's reason; what FindCoordinator fails with
+   */
+  ask<Name extends ApiName>(request: CoordinatorRequest<Name>, scope: CallScope): Promise<ResponseOf<Name>> {
+    const cluster = this.#cluster
+    let refusals = 0
+    return cluster.retrying(request.what, scope, async (signal) => {
+      try {
+        for (;;) {
+          const response = await this.#askOnce(request, signal)
+          const errorCode = request.errorOf(response)
+          this.lastError = undefined
+          if (errorCode === ErrorCode.NONE || !errorInfo(errorCode).retriable) return response
+          if (!isWithoutEffect(errorCode)) this.strayCount++
+          const isConcurrent = errorCode === ErrorCode.CONCURRENT_TRANSACTIONS
+          const delayMs = isConcurrent ? concurrentBackoffMs(++refusals) : null
+          if (delayMs === null) throw new BrokerError(errorCode, request.what)
+          await delay(cluster.env.timers, delayMs, signal)
+        }
+      } catch (error) {
+        this.#endpoint = null
+        if (error !== signal.reason) this.lastError = error
+        if (error instanceof BrokerError || error instanceof ConnectionError) cluster.doubtLastAnswer()
+        throw error
+      }
+    })
+  }
+
+  /** Whether the cluster has finalized part 2 of KIP-890. */
+  raisesEpochs(scope: CallScope): Promise<boolean> {
+    return this.ask(
+      {
+        what: `find the transaction version for ${this.#key}`,
+        api: 'ApiVersions',
+        body: { clientSoftwareName: 'millrace', clientSoftwareVersion: '1' },
+        errorOf: ({ errorCode }) => errorCode,
+      },
+      scope,
+    ).then(({ finalizedFeatures }) =>
+      finalizedFeatures.some(
+        ({ name, maxVersionLevel }) => name === 'transaction.version' && maxVersionLevel >= 2,
+      ),
+    )
+  }
+
+  async #askOnce<Name extends ApiName>(
+    { api, body, versionMax }: CoordinatorRequest<Name>,
+    signal: AbortSignal,
+  ): Promise<ResponseOf<Name>> {
+    const cluster = this.#cluster
+    const endpoint = (this.#endpoint ??= await findCoordinator(cluster, this.#key, signal, this.#kind))
+    const link = await cluster.link(endpoint, { lane: LANE, signal })
+    signal.throwIfAborted()
+    const version = cappedVersion(link, api, versionMax ?? Infinity)
+    // Counted first, because the caller may give up before the request ends.
+    this.strayCount++
+    const response = await link.request(api, body, {
+      timeoutMs: cluster.options.requestTimeoutMs,
+      signal,
+      version,
+    })
+    this.strayCount--
+    return response
+  }
+}
+
+/** The version to ask for; undefined for the link's own choice. */
+export function cappedVersion(link: Link, api: ApiName, versionMax: number): number | undefined {
+  const version = versionOf(link, api)
+  return version > versionMax && version !== Infinity ? versionMax : undefined
+}

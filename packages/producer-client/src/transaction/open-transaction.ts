@@ -1,0 +1,169 @@
+/**
+ * One transaction, from the start of its body until it is ready to commit or has failed: its sends, its offsets, and the
+ * partitions that the coordinator knows.
+ *
+ * Invariant: `prepare` resolves only if every send has been stored, whether or not the body has awaited it.
+ */
+import { TopicMap } from '@millrace/base'
+import { abortable, ConfigError, MillraceError, partitionName } from '@millrace/client'
+import type { CallOptions, GroupOffsets, TopicPartition } from '@millrace/client'
+import type { Intake } from '../intake.ts'
+import { endedError } from './transaction-errors.ts'
+import type { Transaction } from './transaction.ts'
+import type { TransactionalSession } from './transactional-session.ts'
+
+/** The producer's ways to send, through a given intake. */
+export interface Sending {
+  send(intake: Intake, topic: unknown, record: unknown, options: CallOptions | undefined): Promise<unknown>
+  sendMany(intake: Intake, topic: unknown, records: unknown, signal: AbortSignal): Promise<unknown>
+}
+
+export interface OpenTransactionOptions {
+  readonly session: TransactionalSession
+  readonly intake: Intake
+  readonly sending: Sending
+  /** For requests to coordinators, on the monotonic clock. The transaction times out first, and aborts them. */
+  readonly deadlineMs: number
+}
+
+export class OpenTransaction {
+  /** What the body gets. Its methods work without `this`, so that the body may destructure it. */
+  readonly handle: Transaction
+  readonly #options: OpenTransactionOptions
+  readonly #failing = new AbortController()
+  readonly #offsets: GroupOffsets[] = []
+  /** Whether the coordinator has added each partition; false while it is being asked. */
+  readonly #partitions = new TopicMap<boolean[]>()
+  #unadded: TopicPartition[] = []
+  #adding: Promise<void> = Promise.resolve()
+  #pendingCount = 0
+  #whenStored: (() => void) | null = null
+  #isSealed = false
+  #isPrepared = false
+
+  constructor(options: OpenTransactionOptions) {
+    this.#options = options
+    const { intake, sending } = options
+    const { signal } = this.#failing
+    this.handle = {
+      signal,
+      send: (topic: unknown, record: unknown, limits?: CallOptions) =>
+        this.#track(this.#refusal() ?? sending.send(intake, topic, record, limits)),
+      sendMany: (topic: unknown, records: unknown, limits?: CallOptions) => {
+        const either = limits?.signal === undefined ? signal : AbortSignal.any([signal, limits.signal])
+        return this.#track(this.#refusal() ?? sending.sendMany(intake, topic, records, either))
+      },
+      addOffsets: (offsets) => this.#addOffsets(offsets),
+    } as Transaction
+  }
+
+  /** In the old protocol, the coordinator must add a partition before it gets a batch. */
+  admits({ topic, partition }: TopicPartition): boolean {
+    const { session } = this.#options
+    if (session.raisesEpoch) {
+      session.onOpening()
+      return true
+    }
+    const known = this.#partitions.get(topic) ?? []
+    const isAdded = known[partition]
+    if (isAdded !== undefined) return isAdded
+    known[partition] = false
+    this.#partitions.set(topic, known)
+    if (this.#unadded.push({ topic, partition }) === 1) this.#adding = this.#adding.then(() => this.#add())
+    return false
+  }
+
+  /** Called when the body has resolved. Resolves when only the commit is missing. @throws the first failure */
+  async prepare(): Promise<void> {
+    const { session, intake, deadlineMs } = this.#options
+    const { signal } = this.#failing
+    this.#isSealed = true
+    if (this.#pendingCount > 0) {
+      void intake.drain()
+      await abortable(new Promise<void>((resolve) => (this.#whenStored = resolve)), signal)
+    }
+    for (const offsets of this.#offsets) await session.sendOffsets(offsets, { deadlineMs, signal })
+    signal.throwIfAborted()
+    // From now on, a partition's next owner waits for this transaction. One that came earlier has not seen its offsets.
+    const lost = this.#offsets.flatMap(({ offsets }) => offsets).find((each) => each.signal?.aborted === true)
+    if (lost !== undefined) {
+      const text = `the transaction is aborted, because this member no longer has ${partitionName(lost)}. Its next owner gets the messages again`
+      throw new MillraceError('PARTITION_LOST', text)
+    }
+    this.#isPrepared = true
+  }
+
+  /** Sends nothing more, and fails the sends that are not stored. Only the first failure counts. */
+  fail(error: unknown): void {
+    if (this.#isPrepared || this.#failing.signal.aborted) return
+    const reason = error instanceof Error ? error : new Error(String(error))
+    this.#failing.abort(reason)
+    this.#options.intake.stop(reason)
+  }
+
+  /** Called when the body has failed, or has run out of time. */
+  abandon(error: unknown): void {
+    this.#isSealed = true
+    this.fail(error)
+  }
+
+  #refusal(): Promise<never> | null {
+    return this.#isSealed ? Promise.reject(endedError()) : null
+  }
+
+  #track(sending: Promise<unknown>): Promise<unknown> {
+    // Nothing reports the refusal of a late send, so it must stay an unhandled rejection.
+    if (this.#isSealed) {
+      this.fail(endedError())
+      return sending
+    }
+    this.#pendingCount++
+    sending.then(this.#onStored, this.#onFailed)
+    return sending
+  }
+
+  readonly #onStored = (): void => {
+    if (--this.#pendingCount === 0) this.#whenStored?.()
+  }
+
+  readonly #onFailed = (error: unknown): void => this.fail(error)
+
+  #addOffsets(given: GroupOffsets): void {
+    const problem = this.#isSealed ? endedError() : problemOf(given)
+    if (problem !== null) {
+      this.fail(problem)
+      throw problem
+    }
+    const { group, memberId, generationId, groupInstanceId = null, offsets } = given
+    if (offsets.length > 0)
+      this.#offsets.push({ group, memberId, generationId, groupInstanceId, offsets: [...offsets] })
+  }
+
+  async #add(): Promise<void> {
+    const { session, intake, deadlineMs } = this.#options
+    const { signal } = this.#failing
+    const partitions = this.#unadded
+    this.#unadded = []
+    if (signal.aborted) return
+    try {
+      await session.addPartitions(partitions, { deadlineMs, signal })
+    } catch (error) {
+      return this.fail(error)
+    }
+    for (const { topic, partition } of partitions) this.#partitions.get(topic)![partition] = true
+    intake.wake()
+  }
+}
+
+function problemOf(given: Partial<GroupOffsets> | undefined): ConfigError | null {
+  const { group, memberId, generationId, offsets } = given ?? {}
+  const isValid =
+    typeof group === 'string' &&
+    typeof memberId === 'string' &&
+    Number.isInteger(generationId) &&
+    Array.isArray(offsets) &&
+    offsets.every(({ offset }) => Number.isSafeInteger(offset) && offset >= 0)
+  return isValid
+    ? null
+    : new ConfigError("addOffsets takes a group reader's offsets: tx.addOffsets(reader.offsets())")
+}

@@ -1,0 +1,32 @@
+/** The errors of `Producer.transaction`. All but `TRANSACTION_UNKNOWN` mean that nothing was committed. */
+import { messageOf } from '@millrace/base'
+import { MillraceError } from '@millrace/client'
+
+/** @param mayBeTimeout the brokers can't tell a timeout from another instance */
+export function fencedError(id: string, cause: unknown, mayBeTimeout = false): MillraceError {
+  const reason = mayBeTimeout
+    ? 'either another producer has started with this id, or a transaction has timed out, and these brokers do not say which. Create a new producer if this is the only instance'
+    : 'another producer has started with this id, or an operator has fenced it. Close this producer, and give each running instance its own transactionalId'
+  return new MillraceError('PRODUCER_FENCED', `transactional id ${id} is fenced: ${reason}`, false, cause)
+}
+
+export function timedOutError(id: string, timeoutMs: number, cause?: unknown): MillraceError {
+  const last = cause === undefined ? '' : ` Last: ${messageOf(cause)}`
+  const text = `the transaction of ${id} is aborted, because it took longer than transactionTimeoutMs (${timeoutMs}). Try again, do less in it, or raise the limit.${last}`
+  return new MillraceError('TRANSACTION_TIMED_OUT', text, true, cause)
+}
+
+export function abortedError(id: string, cause: unknown): MillraceError {
+  const text = `the transaction of ${id} is aborted, and may be tried again: ${messageOf(cause)}`
+  return new MillraceError('TRANSACTION_ABORTED', text, true, cause)
+}
+
+export function unknownError(id: string, cause: unknown): MillraceError {
+  const text = `the commit of ${id} was sent but not confirmed, so the transaction is either committed or aborted as a whole. Find out which before you repeat it: ${messageOf(cause)}`
+  return new MillraceError('TRANSACTION_UNKNOWN', text, false, cause)
+}
+
+export function endedError(): MillraceError {
+  const text = 'this transaction has ended: use tx only until the function that received it has resolved'
+  return new MillraceError('TRANSACTION_ENDED', text)
+}

@@ -1,0 +1,15 @@
+/** What a sender of transactional batches needs of its transactions. */
+import type { TopicPartition } from '@millrace/client'
+import type { ProducerIdentity } from '../idempotence/producer-ids.ts'
+
+export interface TransactionGate {
+  readonly transactionalId: string
+  readonly identity: ProducerIdentity | null
+  readonly produceVersionMax: number
+  /** Whether the partition's batches may be sent. If not, the sender is woken when they may. */
+  admits(partition: TopicPartition): boolean
+  /** @param ended resolves when the Produce request has been answered, or has failed */
+  onRequest(ended: Promise<void>): void
+  /** The sender keeps the state of a deleted topic, and should be replaced after this transaction. */
+  onTopicGone(): void
+}

@@ -1,0 +1,318 @@
+/**
+ * A transactional id as its producer holds it: the identity, the protocol, and what the coordinator has yet to confirm.
+ *
+ * Must not know: records, the application's calls.
+ * Invariants: a transaction begins only when nothing is owed. Only the first InitProducerId omits the current identity, so
+ * a fenced producer never takes the id back.
+ */
+import type { Offset, LeaderEpoch, ProducerEpoch } from '@millrace/base'
+import { BrokerError, MillraceError } from '@millrace/client'
+import type { CallScope, Cluster, GroupOffsets, TopicPartition } from '@millrace/client'
+import { ErrorCode } from '@millrace/protocol'
+import type { ProducerIdentity } from '../idempotence/producer-ids.ts'
+import { CoordinatorRequests } from './coordinator-requests.ts'
+import type { CoordinatorRequest } from './coordinator-requests.ts'
+import { abortedError, fencedError, timedOutError, unknownError } from './transaction-errors.ts'
+import {
+  isOutOfStep,
+  isSuperseded,
+  judgeEnd,
+  mayHaveTimedOut,
+  OLD_PROTOCOL,
+  showsTimeout,
+} from './transaction-verdict.ts'
+import type { EndVerdict, Owed } from './transaction-verdict.ts'
+
+/** Later versions are for brokers. */
+const ADD_PARTITIONS_VERSION_MAX = 3
+const GROUPS_MAX = 100
+
+export class TransactionalSession {
+  readonly transactionalId: string
+  identity: ProducerIdentity | null = null
+  /** Whether the session uses part 2 of KIP-890: brokers add the partitions, and each end raises the epoch. */
+  raisesEpoch = false
+  readonly #cluster: Cluster
+  readonly #timeoutMs: number
+  readonly #coordinator: CoordinatorRequests
+  readonly #groups = new Map<string, CoordinatorRequests>()
+  #owed: Owed = 'init'
+  #fenced: MillraceError | null = null
+  /** The time of the transaction's first request; null if the brokers can't know of it. */
+  #openedAtMs: number | null = null
+  /** Whether a request of this epoch may still arrive, or the epoch must end for another reason. */
+  #isEpochSpent = false
+  #isEndRepeated = false
+
+  constructor(cluster: Cluster, transactionalId: string, timeoutMs: number) {
+    this.#cluster = cluster
+    this.transactionalId = transactionalId
+    this.#timeoutMs = timeoutMs
+    this.#coordinator = new CoordinatorRequests(cluster, transactionalId, 'transaction')
+  }
+
+  /** Why the latest request to a coordinator failed; undefined if none did. */
+  get lastError(): unknown {
+    return [this.#coordinator, ...this.#groups.values()].find(({ lastError }) => lastError !== undefined)
+      ?.lastError
+  }
+
+  /** Finishes what an earlier transaction has left, or takes the id over. @throws MillraceError `PRODUCER_FENCED` */
+  async begin(scope: CallScope): Promise<void> {
+    await this.#settle(scope)
+    if (this.#fenced !== null) throw this.#fenced
+    this.#openedAtMs = null
+    this.#isEndRepeated = false
+  }
+
+  /** A request that opens the transaction at the coordinator is about to leave. */
+  onOpening(): void {
+    this.#openedAtMs ??= this.#cluster.env.clock.monoMs()
+  }
+
+  /** The next transaction must have a new epoch, because its sequence numbers start again. */
+  spendEpoch(): void {
+    this.#isEpochSpent = true
+  }
+
+  async addPartitions(partitions: readonly TopicPartition[], scope: CallScope): Promise<void> {
+    const { producerId, producerEpoch } = this.identity!
+    const topics = [...Map.groupBy(partitions, ({ topic }) => topic)]
+    await this.#add(scope, {
+      what: `add ${topics.map(([name]) => name).join(', ')} to the transaction of ${this.transactionalId}`,
+      api: 'AddPartitionsToTxn',
+      body: {
+        v3AndBelowTransactionalId: this.transactionalId,
+        v3AndBelowProducerId: producerId,
+        v3AndBelowProducerEpoch: producerEpoch,
+        v3AndBelowTopics: topics.map(([name, places]) => ({
+          name,
+          partitions: places.map(({ partition }) => partition),
+        })),
+      },
+      versionMax: ADD_PARTITIONS_VERSION_MAX,
+      errorOf: ({ resultsByTopicV3AndBelow: results }) =>
+        firstError(
+          results.flatMap((topic) => topic.resultsByPartition.map((each) => each.partitionErrorCode)),
+        ),
+    })
+  }
+
+  async sendOffsets({ group: groupId, offsets, ...member }: GroupOffsets, scope: CallScope): Promise<void> {
+    const producer = { ...this.#producer, groupId }
+    const what = `commit the offsets of group ${groupId} in the transaction of ${this.transactionalId}`
+    if (this.raisesEpoch) this.onOpening()
+    else await this.#add(scope, { what, api: 'AddOffsetsToTxn', body: producer, errorOf: codeOf })
+    const topics = [...Map.groupBy(offsets, ({ topic }) => topic)].map(([name, places]) => ({
+      name,
+      partitions: places.map(({ partition, offset, leaderEpoch = -1, metadata = '' }) => ({
+        partitionIndex: partition,
+        committedOffset: offset as Offset,
+        committedLeaderEpoch: leaderEpoch as LeaderEpoch,
+        committedMetadata: metadata,
+      })),
+    }))
+    await this.#require(this.#group(groupId), scope, {
+      what,
+      api: 'TxnOffsetCommit',
+      body: { ...producer, ...member, topics },
+      versionMax: this.raisesEpoch ? undefined : OLD_PROTOCOL.TxnOffsetCommit,
+      errorOf: (response) => firstError(response.topics.flatMap(({ partitions }) => partitions.map(codeOf))),
+    })
+  }
+
+  /** @throws MillraceError `TRANSACTION_UNKNOWN`; any other error means that the transaction is not committed */
+  async commit(scope: CallScope): Promise<void> {
+    if (this.#openedAtMs === null) return
+    this.#owed = 'commit'
+    const { outcome, error } = await this.#end(scope).catch((cause: unknown) => {
+      if (this.#isEndRepeated) throw unknownError(this.transactionalId, cause)
+      // No coordinator has taken the commit.
+      this.#owed = 'abort'
+      throw cause
+    })
+    if (outcome === 'unknown') throw unknownError(this.transactionalId, error)
+    await this.#settleIfPossible(scope)
+    if (outcome === 'aborted') throw this.explain(error)
+  }
+
+  /** Never rejects: if the coordinator does not answer, the next transaction or the timeout finishes the abort. */
+  async abort(scope: CallScope): Promise<void> {
+    // In the old protocol the epoch ends even if nothing was sent, because the sequence numbers start again. EndTxn goes
+    // first: Kafka would let a fenced producer's InitProducerId abort the transaction of its successor.
+    if (this.#openedAtMs !== null || !this.raisesEpoch) this.#owed = 'abort'
+    await this.#settleIfPossible(scope)
+  }
+
+  /** After an abort, replaces a broker's refusal by an error that says why it came, and what to do. */
+  explain(error: unknown): unknown {
+    if (!(error instanceof MillraceError && isOutOfStep(error.code))) return error
+    if (this.#fenced !== null) return this.#fenced
+    return this.#mayHaveTimedOut
+      ? timedOutError(this.transactionalId, this.#timeoutMs, error)
+      : abortedError(this.transactionalId, error)
+  }
+
+  get #producer(): ProducerIdentity & { readonly transactionalId: string } {
+    const { producerId, producerEpoch } = this.identity!
+    return { transactionalId: this.transactionalId, producerId, producerEpoch }
+  }
+
+  get #mayHaveTimedOut(): boolean {
+    const openedAtMs = this.#openedAtMs
+    return (
+      openedAtMs !== null && mayHaveTimedOut(this.#cluster.env.clock.monoMs() - openedAtMs, this.#timeoutMs)
+    )
+  }
+
+  #group(group: string): CoordinatorRequests {
+    if (this.#groups.size >= GROUPS_MAX) this.#groups.clear()
+    if (!this.#groups.has(group))
+      this.#groups.set(group, new CoordinatorRequests(this.#cluster, group, 'group'))
+    return this.#groups.get(group)!
+  }
+
+  async #add<Name extends 'AddPartitionsToTxn' | 'AddOffsetsToTxn'>(
+    scope: CallScope,
+    request: CoordinatorRequest<Name>,
+  ): Promise<void> {
+    const isFirst = this.#openedAtMs === null
+    this.onOpening()
+    try {
+      await this.#require(this.#coordinator, scope, request)
+    } catch (error) {
+      // No transaction was open, so none can have timed out.
+      if (isFirst && !this.#isEpochSpent && error instanceof BrokerError && isSuperseded(error.errorCode))
+        this.#fenced = fencedError(this.transactionalId, error)
+      throw error
+    }
+  }
+
+  async #require<Name extends 'AddPartitionsToTxn' | 'AddOffsetsToTxn' | 'TxnOffsetCommit'>(
+    coordinator: CoordinatorRequests,
+    scope: CallScope,
+    request: CoordinatorRequest<Name>,
+  ): Promise<void> {
+    const { strayCount } = coordinator
+    const response = await coordinator.ask(request, scope)
+    if (coordinator.strayCount !== strayCount) this.#isEpochSpent = true
+    const errorCode = request.errorOf(response)
+    if (errorCode !== ErrorCode.NONE) throw new BrokerError(errorCode, request.what)
+  }
+
+  async #settleIfPossible(scope: CallScope): Promise<void> {
+    try {
+      await this.#settle(scope)
+    } catch (error) {
+      // The outcome is known. The next transaction tries again, and reports the error if it stays.
+      this.#cluster.env.log.debug(
+        { error },
+        `the end of a transaction of ${this.transactionalId} is not confirmed`,
+      )
+    }
+  }
+
+  async #settle(scope: CallScope): Promise<void> {
+    while (this.#owed !== 'nothing' && this.#fenced === null) {
+      const owed = this.#owed
+      if (owed === 'init') return await this.#init(scope)
+      const { error } = await this.#end(scope)
+      if (this.#owed === owed && this.#fenced === null) throw error as Error
+    }
+  }
+
+  async #init(scope: CallScope): Promise<void> {
+    const { transactionalId, identity } = this
+    const what = `start transactions as ${transactionalId}`
+    const raisesEpoch = await this.#coordinator.raisesEpochs(scope)
+    const body = { ...(identity && this.#producer), transactionalId, transactionTimeoutMs: this.#timeoutMs }
+    const answer = await this.#coordinator.ask({ what, api: 'InitProducerId', body, errorOf: codeOf }, scope)
+    const { errorCode } = answer
+    if (errorCode === ErrorCode.NONE) {
+      this.raisesEpoch = raisesEpoch
+      this.#owed = 'nothing'
+      return this.#adopt(answer)
+    }
+    const advice = `transactionTimeoutMs (${this.#timeoutMs}) is above the brokers' transaction.max.timeout.ms: lower it`
+    const error = new BrokerError(
+      errorCode,
+      what,
+      errorCode === ErrorCode.INVALID_TRANSACTION_TIMEOUT ? advice : null,
+    )
+    // Without an identity, the producer has only lost a race with another instance's start.
+    if (identity === null || !isSuperseded(errorCode)) throw error
+    this.#fenced = fencedError(transactionalId, error)
+  }
+
+  #adopt({ producerId, producerEpoch }: ProducerIdentity): void {
+    this.identity = { producerId, producerEpoch, isTransactional: true }
+    this.#isEpochSpent = false
+  }
+
+  /** Sends the commit or abort that is owed. */
+  async #end(
+    scope: CallScope,
+  ): Promise<{ readonly outcome: EndVerdict['outcome']; readonly error: unknown }> {
+    const { raisesEpoch } = this
+    const isCommit = this.#owed === 'commit'
+    const what = `${isCommit ? 'commit' : 'abort'} the transaction of ${this.transactionalId}`
+    const body = { ...this.#producer, committed: isCommit }
+    const versionMax = raisesEpoch ? undefined : OLD_PROTOCOL.EndTxn
+    const { strayCount } = this.#coordinator
+    const answer = await this.#coordinator
+      .ask({ what, api: 'EndTxn', body, versionMax, errorOf: codeOf }, scope)
+      .finally(() => (this.#isEndRepeated ||= this.#coordinator.strayCount !== strayCount))
+    const { errorCode } = answer
+    const isRepeated = this.#isEndRepeated
+    const hasStrays = isRepeated || this.#isEpochSpent
+    const { outcome, next } = judgeEnd({ errorCode, isCommit, raisesEpoch, isRepeated, hasStrays })
+    const error = errorCode === ErrorCode.NONE ? null : new BrokerError(errorCode, what)
+    if (outcome === 'unknown') this.#isEndRepeated = true
+    if (next === 'superseded') await this.#onSuperseded(error, scope)
+    else this.#owed = next
+    if (raisesEpoch && error === null) this.#adopt(answer)
+    return { outcome, error }
+  }
+
+  /** Goes on in the coordinator's epoch if a timeout has raised it. Otherwise the producer is fenced. */
+  async #onSuperseded(cause: unknown, scope: CallScope): Promise<void> {
+    const hasTimedOut = this.#mayHaveTimedOut && (await this.#showsTimeout(scope))
+    if (hasTimedOut !== true)
+      return void (this.#fenced = fencedError(this.transactionalId, cause, hasTimedOut === null))
+    const { producerId, producerEpoch } = this.identity!
+    this.#adopt({ producerId, producerEpoch: (producerEpoch + 1) as ProducerEpoch })
+    this.#owed = 'init'
+  }
+
+  /** @returns null if the brokers can't tell, as before Kafka 3.0 */
+  async #showsTimeout(scope: CallScope): Promise<boolean | null> {
+    try {
+      const { transactionStates } = await this.#coordinator.ask(
+        {
+          what: `describe transactional id ${this.transactionalId}`,
+          api: 'DescribeTransactions',
+          body: { transactionalIds: [this.transactionalId] },
+          errorOf: (response) => firstError(response.transactionStates.map(codeOf)),
+        },
+        scope,
+      )
+      const [found] = transactionStates
+      return found?.errorCode === ErrorCode.NONE ? showsTimeout(this.identity!, found) : null
+    } catch (error) {
+      if (error instanceof MillraceError && error.code === 'UNSUPPORTED_VERSION') return null
+      throw error
+    }
+  }
+}
+
+function codeOf({ errorCode }: { readonly errorCode: number }): number {
+  return errorCode
+}
+
+/** OPERATION_NOT_ATTEMPTED only says that another partition has the real error. */
+function firstError(errorCodes: readonly number[]): number {
+  const errors = errorCodes.filter((errorCode) => errorCode !== ErrorCode.NONE)
+  return (
+    errors.find((errorCode) => errorCode !== ErrorCode.OPERATION_NOT_ATTEMPTED) ?? errors[0] ?? ErrorCode.NONE
+  )
+}
