@@ -212,6 +212,10 @@ interface Closer {
 interface Conn {
   readonly local: Endpoint;
   readonly remote: Endpoint;
+  /** Set on an accepted TLS connection. `subject` names the peer's verified certificate (RFC 2253); null without one. */
+  readonly tls?: {
+    readonly subject: string | null;
+  } | undefined;
   /** Bytes accepted by `write` and not yet taken by the operating system. */
   readonly pendingBytes: number;
   /**
@@ -328,6 +332,36 @@ interface Job$1<Input, Output> {
 }
 /** Formats `host:port` for messages and map keys, with brackets around IPv6. */
 export declare function formatEndpoint({ host, port }: Endpoint): string;
+/** A node's TLS settings for one listener. They are plain values, because they are sent to worker threads. */
+/** Where the keys and certificates are, as in Kafka's `ssl.*` keys. Paths are absolute. Null means "not set". */
+interface KeyStores {
+  /** Path of a PEM, PKCS#12 or JKS file with the node's key and certificates. */
+  readonly keystore: string | null;
+  readonly keystorePassword: string | null;
+  /** PEM text or a path. With `certificateChain`, it replaces `keystore`. */
+  readonly key: string | null;
+  readonly certificateChain: string | null;
+  readonly keyPassword: string | null;
+  /** Path of a PEM, PKCS#12 or JKS file with the certificates of the trusted authorities. */
+  readonly truststore: string | null;
+  readonly truststorePassword: string | null;
+  /** PEM text or a path. It replaces `truststore`. */
+  readonly trustedCertificates: string | null;
+  /** Path of a file with revocation lists. */
+  readonly revocations: string | null;
+}
+type TlsVersion = 'TLSv1.2' | 'TLSv1.3';
+interface TlsSettings {
+  readonly stores: KeyStores;
+  /** `requested`: a client may come without a certificate, but not with an invalid one. */
+  readonly clientAuth: 'required' | 'requested' | 'none';
+  readonly minVersion: TlsVersion;
+  readonly maxVersion: TlsVersion;
+  /** The standard names of the allowed cipher suites. Empty: Node's defaults. */
+  readonly cipherSuites: readonly string[];
+  /** Whether a dialled node's certificate must name the host that was dialled. */
+  readonly checksHostname: boolean;
+}
 type Uuid = Brand<string, 'Uuid'>;
 /** `3+`, `0-12` or `7`. */
 type VersionsText = `${number}+` | `${number}-${number}` | `${number}`;
@@ -416,7 +450,7 @@ interface ServedBy {
   readonly broker?:
   /** The shard that received the request. */
   'any-shard' |
-  /** The shards that own the named partitions. Needs `route.partitions` and `route.merge`. */
+  /** The shards that own the named partitions. Needs `route.partitions` or `route.splitByShard`, and `route.merge`. */
   'partition-shard' |
   /** All shards, each for its own part. Needs `route.merge`. */
   'every-shard' |
@@ -1480,7 +1514,9 @@ declare const apis: {
         }[];
       }[];
     }[], false>;
-  }>, {}>;
+  }>, {
+    readonly broker: "partition-shard";
+  }>;
   readonly TxnOffsetCommit: Api<"TxnOffsetCommit", BodiesOf<{
     transactionalId: Field$1<string, string, false>;
     groupId: Field$1<string, string, false>;
@@ -1555,7 +1591,10 @@ declare const apis: {
       readonly resourceName: string;
       readonly resourceType: number;
     }[], false>;
-  }>, {}>;
+  }>, {
+    readonly broker: "any-shard";
+    readonly controller: "any-controller";
+  }>;
   readonly CreateAcls: Api<"CreateAcls", BodiesOf<{
     creations: Field$1<{
       principal: string;
@@ -1583,7 +1622,10 @@ declare const apis: {
       readonly errorCode?: number | undefined;
       readonly errorMessage?: string | null | undefined;
     }[], false>;
-  }>, {}>;
+  }>, {
+    readonly broker: "active-controller";
+    readonly controller: "active-controller";
+  }>;
   readonly DeleteAcls: Api<"DeleteAcls", BodiesOf<{
     filters: Field$1<{
       resourceTypeFilter: number;
@@ -1633,7 +1675,10 @@ declare const apis: {
         readonly resourceType: number;
       }[];
     }[], false>;
-  }>, {}>;
+  }>, {
+    readonly broker: "active-controller";
+    readonly controller: "active-controller";
+  }>;
   readonly DescribeConfigs: Api<"DescribeConfigs", BodiesOf<{
     resources: Field$1<{
       resourceType: number;
@@ -2669,7 +2714,9 @@ declare const apis: {
         readonly partitionIndex: number;
       }[];
     }[], false>;
-  }>, {}>;
+  }>, {
+    readonly broker: "partition-shard";
+  }>;
   readonly BrokerRegistration: Api<"BrokerRegistration", BodiesOf<{
     brokerId: Field$1<NodeId, NodeId, false>;
     clusterId: Field$1<string, string, false>;
@@ -4023,6 +4070,44 @@ interface ScramUser {
     readonly iterations: number;
   }[];
 }
+interface TransactionListing {
+  readonly transactionalId: string;
+  readonly producerId: number;
+  /** Kafka's name: `Empty`, `Ongoing`, `PrepareCommit`, `PrepareAbort`, `CompleteCommit`, `CompleteAbort`, … */
+  readonly state: string;
+  /** The id of the broker that coordinates the transactional id. */
+  readonly coordinator: number;
+}
+interface TransactionDescription extends TransactionListing {
+  readonly producerEpoch: number;
+  readonly timeoutMs: number;
+  /** When the latest transaction began, in milliseconds since 1970; null if there has been none. */
+  readonly startedAt: number | null;
+  /** The partitions of the unfinished transaction, sorted. */
+  readonly partitions: readonly TopicPartition[];
+}
+interface ListTransactionsOptions extends CallOptions {
+  /** Only transactional ids in one of these states, such as `['Ongoing']`. */
+  readonly states?: readonly string[] | undefined;
+  /** Only the transactional ids of these producer ids. */
+  readonly producerIds?: readonly number[] | undefined;
+  /** Only those with a latest transaction that began more than this long ago. Needs Kafka 3.8. */
+  readonly olderThanMs?: number | undefined;
+}
+/** What a partition's leader remembers of one producer. */
+interface ProducerDescription extends TopicPartition {
+  readonly producerId: number;
+  readonly producerEpoch: number;
+  readonly lastSequence: number;
+  /** The timestamp of its latest batch or marker, in milliseconds since 1970. */
+  readonly lastTimestamp: number;
+  /** Epoch of the coordinator that wrote its latest marker; −1 if there is none. */
+  readonly coordinatorEpoch: number;
+  /** The first offset of its open transaction in this partition; null if it has none. */
+  readonly transactionStartOffset: number | null;
+}
+type TransactionToAbort = Pick<ProducerDescription, 'topic' | 'partition' | 'producerId' | 'producerEpoch' | 'coordinatorEpoch'>;
+type FencedProducer = Pick<TransactionDescription, 'transactionalId' | 'producerId' | 'producerEpoch'>;
 interface ValidateOptions extends CallOptions {
   /** Checks the request without carrying it out. */
   readonly validateOnly?: boolean | undefined;
@@ -4144,6 +4229,22 @@ export declare class Admin {
   deleteGroupOffsets(group: string, partitions: readonly TopicPartition[], options?: CallOptions): Promise<void>;
   /** Removes groups without members, with their offsets. @throws BrokerError NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND */
   deleteGroups(groups: readonly string[], options?: CallOptions): Promise<void>;
+  /** The transactional ids of all brokers, sorted, with the state of each. Needs Kafka 3.0. */
+  listTransactions(options?: ListTransactionsOptions): Promise<TransactionListing[]>;
+  /** The latest transaction of each id, in the order of `ids`. Needs Kafka 3.0. @throws BrokerError TRANSACTIONAL_ID_NOT_FOUND */
+  describeTransactions(ids: readonly string[], options?: CallOptions): Promise<TransactionDescription[]>;
+  /** The producers that the partitions' leaders remember, with their open transactions; by partition, then by id. */
+  describeProducers(partitions: readonly TopicPartition[], options?: CallOptions): Promise<ProducerDescription[]>;
+  /** Aborts the open transaction of each transactional id, and keeps its producer from starting another. */
+  fenceProducers(ids: readonly string[], options?: CallOptions): Promise<FencedProducer[]>;
+  /**
+   * Aborts a hanging transaction in one partition, without its coordinator (KIP-664). If the coordinator still knows the
+   * transaction, use `fenceProducers` instead: otherwise its other partitions may commit.
+   *
+   * @param transaction as `describeProducers` returns it
+   * @throws BrokerError INVALID_PRODUCER_EPOCH, TRANSACTION_COORDINATOR_FENCED
+   */
+  abortTransaction(transaction: TransactionToAbort, options?: CallOptions): Promise<void>;
   /** Brokers that clients may use. `includeFenced` adds the other registered brokers. */
   describeCluster(options?: DescribeClusterOptions): Promise<ClusterDescription>;
   /** All registered brokers, sorted by id. Includes fenced brokers if the cluster reports them. */
@@ -4226,6 +4327,23 @@ export declare class Admin {
   /** Closes the connections; calls in progress reject. */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
+}
+interface GroupOffset extends TopicPartition {
+  /** Offset of the next message to read. */
+  readonly offset: number;
+  /** Leader epoch of the message before `offset`. Default −1: unknown. */
+  readonly leaderEpoch?: number | undefined;
+  readonly metadata?: string | undefined;
+  /** Aborts when the member no longer has the partition. The transaction is then aborted too. */
+  readonly signal?: AbortSignal | undefined;
+}
+/** With member and generation, the group refuses the offsets of a former owner (KIP-447). */
+interface GroupOffsets {
+  readonly group: string;
+  readonly memberId: string;
+  readonly generationId: number;
+  readonly groupInstanceId: string | null;
+  readonly offsets: readonly GroupOffset[];
 }
 /**
  * @param bootstrap a string or a list of strings, each with one or more addresses separated by commas
@@ -6598,7 +6716,7 @@ interface ProducerOptions extends ClientOptions, TracingOptions {
    * the default with it. Turn it off for brokers without producer ids (Kafka before 0.11), or every record fails.
    */
   readonly enableIdempotence?: boolean | undefined;
-  /** How long a batch waits for more records. Default 5; 0 sends at the end of the event loop turn. */
+  /** How long a batch waits for more records. Default 5, and 0 in transactions; 0 sends at the end of the event loop turn. */
   readonly lingerMs?: number | undefined;
   /** A batch of this size is sent without waiting. Default 65,536. */
   readonly batchBytes?: number | undefined;
@@ -6636,10 +6754,34 @@ interface ProducerOptions extends ClientOptions, TracingOptions {
   readonly partitioner?: PartitionerOption | undefined;
   /** Whether a send to an unknown topic may create it, if the brokers allow that too. Default true. */
   readonly allowAutoTopicCreation?: boolean | undefined;
+  /**
+   * The producer's name for `transaction`. Its first transaction fences any earlier producer with this name, and aborts
+   * what that one has left open. So keep the name across restarts, and give each running instance its own. `send` and
+   * `sendMany` ignore it.
+   */
+  readonly transactionalId?: string | undefined;
+  /** A transaction that takes longer is aborted. After a crash, readers wait for up to this long. Default 60,000. */
+  readonly transactionTimeoutMs?: number | undefined;
 }
 type Acks = 0 | 1 | 'all';
 export declare const COMPRESSIONS: readonly ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 type Compression = (typeof COMPRESSIONS)[number];
+/** After the body has ended, every method fails with `TRANSACTION_ENDED`. */
+interface Transaction {
+  /** Aborts when the transaction has failed or timed out. Pass it to slow calls in the body. */
+  readonly signal: AbortSignal;
+  /** As `Producer.send`. It need not be awaited. If it fails, the transaction is aborted, even if the body catches the error. */
+  send(topic: string, record: ProducerRecord<RawInput, RawInput>, options?: CallOptions): Promise<RecordResult>;
+  send<Key, Value>(topic: Topic<unknown, unknown, Key, Value>, record: NoInfer<ProducerRecord<Key, Value>>, options?: CallOptions): Promise<RecordResult>;
+  /** As `Producer.sendMany`, with the same rules as `send`. */
+  sendMany(topic: string, records: BulkRecords<RawInput, RawInput>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
+  sendMany<Key, Value>(topic: Topic<unknown, unknown, Key, Value>, records: NoInfer<BulkRecords<Key, Value>>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
+  /**
+   * Commits a group's offsets if and only if the transaction commits.
+   * @example `tx.addOffsets(reader.offsets())`
+   */
+  addOffsets(offsets: GroupOffsets): void;
+}
 /** A topic to send to. The output types of its serdes don't matter here. */
 type ProducedTopic<Key, Value> = Topic<unknown, unknown, Key, Value>;
 /**
@@ -6687,12 +6829,31 @@ export declare class Producer {
   sendMany(topic: string, records: BulkRecords<RawInput, RawInput>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
   sendMany<Key, Value>(topic: ProducedTopic<Key, Value>, records: NoInfer<BulkRecords<Key, Value>>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
   /**
+   * Stores all records and offsets of `body`, or none. Commits when `body` has resolved and all its sends are stored;
+   * otherwise aborts, and rethrows. Needs `transactionalId`. Calls run one after another, so never await one inside
+   * another. `send` and `sendMany` of the producer itself are not part of a transaction.
+   *
+   * @param options for the whole call, including its wait for earlier calls
+   * @returns what `body` has returned
+   * @throws MillraceError `TRANSACTION_UNKNOWN` if the commit was sent but not confirmed. After any other error, nothing
+   * is committed: `TRANSACTION_TIMED_OUT`, `TRANSACTION_ABORTED`, `PRODUCER_FENCED`, or the error of `body` or of a
+   * send. Only `PRODUCER_FENCED` keeps the producer from further transactions.
+   * @example
+   * ```ts
+   * await producer.transaction((tx) => {
+   *   tx.send(entries, { key: 'ada', value: -100 })
+   *   tx.send(entries, { key: 'grace', value: 100 })
+   * })
+   * ```
+   */
+  transaction<Result>(body: (tx: Transaction) => Result, options?: CallOptions): Promise<Awaited<Result>>;
+  /**
    * Sends all accepted records without lingering, and resolves when they are delivered or have failed. Failures go to
    * the calls that sent the records, not to `flush`.
    */
-  flush({ timeoutMs, signal }?: CallOptions): Promise<void>;
+  flush(options?: CallOptions): Promise<void>;
   /**
-   * Flushes, then closes the connections. Records that are not delivered by then fail with a `ClosedError`, and so does
+   * Flushes and waits for the transactions, then closes the connections. Records that are not delivered by then fail with a `ClosedError`, and so does
    * a `sendMany` that has not taken all of its input: await it first.
    *
    * @throws TimeoutError when the flush did not succeed in time; the producer is closed all the same
@@ -7010,6 +7171,25 @@ declare class MetadataDelta {
   apply(position: ImagePosition): MetadataImage;
 }
 type WireName = 'kafka' | 'native';
+/** In the order of their numbers in a broker's registration. */
+declare const SECURITY_PROTOCOLS: readonly ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'];
+type SecurityProtocol = (typeof SECURITY_PROTOCOLS)[number];
+interface ListenerSecurity {
+  readonly protocol: SecurityProtocol;
+  /** Set for SSL and SASL_SSL. */
+  readonly tls?: TlsSettings | undefined;
+  /** `ssl.principal.mapping.rules`, already checked. Default: the certificate's whole subject. */
+  readonly principalRules?: string | undefined;
+  /** The login of other nodes. Set only on a listener for nodes, which must accept it without stored credentials. */
+  readonly nodeLogin?: NodeLogin | undefined;
+  /** `security.transition` is set: the listener also accepts connections without TLS and without a login. */
+  readonly isInTransition?: boolean | undefined;
+}
+interface NodeLogin {
+  readonly mechanism: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512';
+  readonly username: string;
+  readonly password: string;
+}
 /** The sender of a request and how it connected. A plain value, passed unchanged to other threads and to the controller. */
 interface Requester {
   /** From the request header; null if it has none. */
@@ -7055,6 +7235,12 @@ interface Connection {
   authenticated: boolean;
   /** The principal of the connection's next requests. */
   principal: string;
+  /** The security of the listener that accepted the connection. */
+  readonly security: ListenerSecurity;
+  /** Whether the connection uses TLS. During `security.transition` it may not, although its listener does. */
+  readonly isEncrypted: boolean;
+  /** Whether only `security.transition` lets the peer in. Such a connection is `authenticated` until it begins a login. */
+  isTransitional: boolean;
   /** Runs `callback` when the connection is closed, by either side. */
   whenClosed(callback: () => void): void;
   /** Drops the connection, as Kafka does after an error of a request that gets no response (acks 0). */
@@ -7288,4 +7474,4 @@ export declare function startServer(options: ServerOptions): Promise<RunningServ
  * ```
  */
 export declare function startEmbeddedServer(options?: ServerOptions): Promise<RunningServer>;
-export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, IsolationLevel, LetterCount, LetterPlace, LetterSelection, ListLettersOptions, Logger, MessageHeader, MessageOf, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PlannedError, Position, ProducerOptions, ProducerRecord, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StoredRange, SubscribeOptions, TableChange, TableOptions, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Unfinished, ValidateOptions, VoterKey };
+export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, IsolationLevel, LetterCount, LetterPlace, LetterSelection, ListLettersOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PlannedError, Position, ProducerDescription, ProducerOptions, ProducerRecord, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StoredRange, SubscribeOptions, TableChange, TableOptions, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, Unfinished, ValidateOptions, VoterKey };
