@@ -42,6 +42,9 @@ catalogs:
     ioredis:
       specifier: 6.2.0
       version: 6.2.0
+    jose:
+      specifier: 6.3.1
+      version: 6.3.1
     kafkajs:
       specifier: 2.2.4
       version: 2.2.4
@@ -118,6 +121,9 @@ importers:
       dot-properties:
         specifier: 1.1.2
         version: 1.1.2
+      jose:
+        specifier: 6.3.1
+        version: 6.3.1
       pino:
         specifier: 10.4.0
         version: 10.4.0
@@ -187,7 +193,7 @@ importers:
         version: 6.0.0
       bullmq:
         specifier: 'catalog:'
-        version: 6.9.0(ioredis@6.2.0(supports-color@7.2.0))
+        version: 6.9.0(ioredis@6.2.0(supports-color@7.2.0))(pg@8.23.1)
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -264,6 +270,9 @@ importers:
       '@millrace/coordinator':
         specifier: workspace:*
         version: link:../coordinator
+      '@millrace/login':
+        specifier: workspace:*
+        version: link:../login
       '@millrace/metadata':
         specifier: workspace:*
         version: link:../metadata
@@ -306,6 +315,9 @@ importers:
       dot-properties:
         specifier: 'catalog:'
         version: 1.1.2
+      jose:
+        specifier: 'catalog:'
+        version: 6.3.1
       pino:
         specifier: 'catalog:'
         version: 10.4.0
@@ -432,6 +444,24 @@ importers:
       vega-datasets:
         specifier: 'catalog:'
         version: 3.2.1
+
+  packages/login:
+    dependencies:
+      '@millrace/base':
+        specifier: workspace:*
+        version: link:../base
+      '@millrace/metadata':
+        specifier: workspace:*
+        version: link:../metadata
+      '@millrace/net':
+        specifier: workspace:*
+        version: link:../net
+      '@millrace/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      jose:
+        specifier: 'catalog:'
+        version: 6.3.1
 
   packages/member:
     dependencies:
@@ -579,6 +609,9 @@ importers:
       '@millrace/dashboard':
         specifier: workspace:*
         version: link:../dashboard
+      '@millrace/login':
+        specifier: workspace:*
+        version: link:../login
       '@millrace/metadata':
         specifier: workspace:*
         version: link:../metadata
@@ -2571,6 +2604,9 @@ packages:
     resolution: {integrity: sha512-AC/7JofJvZGrrneWNaEnJeOLUx+JlGt7tNa0wZiRPT4MY1wmfKjt2+6O2p2uz2+skll8OZZmJMNqeke7kKbNgQ==}
     hasBin: true
 
+  jose@6.3.1:
+    resolution: {integrity: sha512-mk93iX+xGxYGLrE4ClUZQ7ejfBIr6BO8ZZJ0/sFHlMAA1lJJRkVTN1eOOf+OWHvX6d0yEAixxyPOE7P6oZhOEg==}
+
   json-schema-traverse@1.0.0:
     resolution: {integrity: sha512-NM8/P9n3XjXhIZn1lLhkFaACTOURQXjWhV4BA/RnOv8xvgqtqpAX9IO4mRQxSx1Rlo4tqzeqb0sOlruaOy3dug==}
 
@@ -4330,7 +4366,7 @@ snapshots:
 
   avsc@5.7.9: {}
 
-  bullmq@6.9.0(ioredis@6.2.0(supports-color@7.2.0)):
+  bullmq@6.9.0(ioredis@6.2.0(supports-color@7.2.0))(pg@8.23.1):
     dependencies:
       cron-parser: 5.10.7
       msgpackr: 2.1.4
@@ -4339,6 +4375,7 @@ snapshots:
       tslib: 2.9.1
     optionalDependencies:
       ioredis: 6.2.0(supports-color@7.2.0)
+      pg: 8.23.1
 
   bytestreamjs@2.0.1: {}
 
@@ -4516,6 +4553,8 @@ snapshots:
   is-fullwidth-code-point@3.0.0: {}
 
   jiti@2.7.0: {}
+
+  jose@6.3.1: {}
 
   json-schema-traverse@1.0.0: {}
 

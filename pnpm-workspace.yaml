@@ -27,6 +27,7 @@ catalog:
   dot-properties: 1.1.2
   fast-check: 4.10.2
   ioredis: 6.2.0
+  jose: 6.3.1
   kafkajs: 2.2.4
   knip: 6.44.2
   lz4-napi: 2.10.0

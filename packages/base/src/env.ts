@@ -19,7 +19,15 @@ export interface Env {
   readonly jobs: JobRunner
   readonly host: Host
   readonly log: Logger
+  /** Undefined in an environment without HTTP, such as the simulator. */
+  readonly download?: Download | undefined
 }
+
+/** Gets the body of an HTTP resource. It fails on any status but 200, so it follows no redirect. */
+export type Download = (
+  url: string,
+  limits: { readonly bytesMax: number; readonly timeoutMs: number; readonly signal: AbortSignal },
+) => Promise<Uint8Array>
 
 /** Clients need no disk, no job pools and no process control. */
 export interface ClientEnv extends Pick<Env, 'clock' | 'timers' | 'rng' | 'entropy' | 'net' | 'log'> {

@@ -1,7 +1,8 @@
 /** Java's `sasl.jaas.config`: `LoginModule required name="value" …;`. */
 
 const HEAD = /^([\w.$]+)\s+(?:required|requisite|sufficient|optional)\b/i
-const OPTION = /\s*([\w.$-]+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s"'“”‘’;]+))/gy
+const OPTION =
+  /\s*(?:"((?:[^"\\]|\\.)*)"|([^\s"'“”‘’;=]+))\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s"'“”‘’;]+))/gy
 const ESCAPES: Readonly<Record<string, string>> = {
   a: '\x07',
   b: '\b',
@@ -31,7 +32,10 @@ export function parseJaas(value: string): JaasConfig | null {
   return {
     module: module.slice(module.lastIndexOf('.') + 1),
     options: new Map(
-      pairs.map(([, name, double, single, bare]) => [name!, bare ?? unescaped(double ?? single!)]),
+      pairs.map(([, quoted, name, double, single, bare]) => [
+        name ?? unescaped(quoted!),
+        bare ?? unescaped(double ?? single!),
+      ]),
     ),
   }
 }

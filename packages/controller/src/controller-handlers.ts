@@ -3,6 +3,7 @@ import type { ApiNameOn, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { handleAllocateProducerIds } from './allocate-producer-ids.ts'
 import { handleCreateAcls, handleDeleteAcls } from './alter-acls.ts'
 import { handleIncrementalAlterConfigs } from './alter-configs.ts'
+import { handleAlterUserScramCredentials } from './alter-credentials.ts'
 import { handleAlterPartition } from './alter-partition.ts'
 import { handleAlterPartitionReassignments } from './alter-partition-reassignments.ts'
 import { handleBrokerHeartbeat } from './broker-heartbeat.ts'
@@ -34,6 +35,7 @@ export const controllerHandlers: ControllerHandlers = {
   IncrementalAlterConfigs: handleIncrementalAlterConfigs,
   CreateAcls: handleCreateAcls,
   DeleteAcls: handleDeleteAcls,
+  AlterUserScramCredentials: handleAlterUserScramCredentials,
   BrokerRegistration: handleBrokerRegistration,
   BrokerHeartbeat: handleBrokerHeartbeat,
   AlterPartition: handleAlterPartition,

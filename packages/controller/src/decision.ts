@@ -36,6 +36,14 @@ export interface DecisionContext {
   readonly config: ControllerConfig
   readonly random: RandomInput
   readonly sessions: LiveSessions
+  readonly secrets: Secrets
+}
+
+/** The cryptography of decisions about users. The driver supplies it, because this package is pure. */
+interface Secrets {
+  scramKeys(mechanism: number, saltedPassword: Uint8Array): { storedKey: Uint8Array; serverKey: Uint8Array }
+  /** Returns an unpredictable text. A cluster needs one in its life. */
+  draw(): string
 }
 
 /** What the controller knows of broker processes at the time of the decision: see `BrokerSessions.at`. */

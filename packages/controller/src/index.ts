@@ -1,4 +1,5 @@
 export { aclIdsNeeded } from './alter-acls.ts'
+export { firstUserRecords, type Upsertion } from './alter-credentials.ts'
 export { BrokerSessions, type BrokerSessionsConfig, type EndedSession } from './broker-sessions.ts'
 export { controllerHandlers, type DecidedApi } from './controller-handlers.ts'
 export { controllerArea } from './controller-keys.ts'

@@ -2,7 +2,7 @@
  * The pipeline that every decoded request passes, on brokers and controllers: checks first, then the API's handler.
  *
  * A rule for all APIs is one step. It needs no list of APIs, because their declarations say what it must know:
- * - A login step comes first, and closes connections that are not `authenticated`.
+ * - On a SASL listener, the connection's `Login` comes before all steps.
  * - A permission step checks `resourcesOf` the request against `requester.principal`, and answers with `refuse`.
  * - A quota step comes last and wraps the answer. `clientThrottlesFrom` says whether to delay it.
  *

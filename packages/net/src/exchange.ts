@@ -54,6 +54,15 @@ export class Exchange implements ConnectedContext {
     else void Promise.resolve().then(callback)
   }
 
+  /** Adds the response and the request's phases to `metrics`, which must be set. */
+  countSent(bytes: number, sentAtMs: number): void {
+    const metrics = this.metrics!
+    metrics.responseBytes += bytes
+    metrics.remote.add(this.answeredAtMs - this.handledAtMs)
+    metrics.responseQueue.add(sentAtMs - this.answeredAtMs)
+    metrics.total.add(sentAtMs - this.receivedAtMs)
+  }
+
   /** Removes and returns the callbacks that must run once the response has been written. */
   takeWritten(): Callbacks {
     const callbacks = this.#written

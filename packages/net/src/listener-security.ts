@@ -1,5 +1,6 @@
 /** How listeners are secured, and how a node dials others. Plain values, because they are sent to worker threads. */
 import type { TlsSettings } from '@millrace/base'
+import type { SaslSettings } from './sasl-settings.ts'
 
 /** In the order of their numbers in a broker's registration. */
 export const SECURITY_PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const
@@ -12,6 +13,8 @@ export interface ListenerSecurity {
   readonly tls?: TlsSettings | undefined
   /** `ssl.principal.mapping.rules`, already checked. Default: the certificate's whole subject. */
   readonly principalRules?: string | undefined
+  /** Set for SASL_PLAINTEXT and SASL_SSL. */
+  readonly sasl?: SaslSettings | undefined
   /** The login of other nodes. Set only on a listener for nodes, which must accept it without stored credentials. */
   readonly nodeLogin?: NodeLogin | undefined
   /** `security.transition` is set: the listener also accepts connections without TLS and without a login. */

@@ -103,7 +103,9 @@ export class RequestMemory {
 /** One connection's part of the budget. */
 export class MemoryAccount implements MemoryBudget {
   readonly resume: () => void
-  readonly #memory: RequestMemory
+  /** What the connection holds now. */
+  bytes = 0
+  #memory: RequestMemory
   constructor(memory: RequestMemory, resume: () => void) {
     this.#memory = memory
     this.resume = resume
@@ -114,11 +116,19 @@ export class MemoryAccount implements MemoryBudget {
   }
 
   take(bytes: number): void {
+    this.bytes += bytes
     this.#memory.add(bytes)
   }
 
   give(bytes: number): void {
-    this.#memory.add(-bytes)
+    this.take(-bytes)
+  }
+
+  /** Counts the account's bytes in another budget from now on. The account must not be waiting. */
+  moveTo(memory: RequestMemory): void {
+    this.#memory.add(-this.bytes)
+    memory.add(this.bytes)
+    this.#memory = memory
   }
 
   receivesAhead(isWanted: boolean): boolean {

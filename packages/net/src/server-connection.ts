@@ -13,7 +13,6 @@ import {
   ErrorCode,
   LateAnswer,
   NATIVE_CLIENT_NAME,
-  NATIVE_PREAMBLE,
   NO_RESPONSE,
   type BadRequest,
   type DecodedRequest,
@@ -24,15 +23,18 @@ import { Exchange, ExchangeList, run } from './exchange.ts'
 import { FrameReader } from './frame-reader.ts'
 import type { Admission } from './admission.ts'
 import type { ListenerSecurity } from './listener-security.ts'
+import type { Login, LoginPeer, LoginSource } from './login.ts'
 import type { MemoryAccount, RequestMemory } from './memory-budget.ts'
 import { OversizedRequest } from './oversized-request.ts'
 import { byteLength, Output } from './output.ts'
 import { ProduceWindow, type UnansweredProduce } from './produce-window.ts'
 import { requestChannel } from './request-channel.ts'
-import type { Answer, Connection, Dispatch, Requester } from './request-context.ts'
+import type { Answer, Dispatch, Requester } from './request-context.ts'
 import type { ApiMetrics, RequestMetrics } from './request-metrics.ts'
 import { FRAME_BYTES_PER_MS_LEAST, type ServerLimits } from './server-limits.ts'
-import { KAFKA_WIRE, NATIVE_WIRE, type Wire, type WireName } from './wire.ts'
+import type { StrangerMemory } from './stranger-memory.ts'
+import { WireDetector } from './wire-detector.ts'
+import { KAFKA_WIRE, type Wire, type WireName } from './wire.ts'
 
 /** Responses are flushed early once they reach this size, to free their memory. */
 const FLUSH_BYTES = 256 * 1024
@@ -46,6 +48,8 @@ export interface ConnectionHost {
   readonly log: Logger
   readonly pool: BufferPool
   readonly memory: RequestMemory
+  readonly strangers: StrangerMemory
+  readonly logins: LoginSource | undefined
   readonly unansweredProduce: UnansweredProduce
   readonly dispatch: Dispatch
   readonly metrics: RequestMetrics | null
@@ -57,7 +61,7 @@ export interface ConnectionHost {
   onConnectionClosed(connection: ServerConnection): void
 }
 
-export class ServerConnection implements Connection, ConnEvents {
+export class ServerConnection implements LoginPeer, ConnEvents {
   readonly id: number
   readonly listener: string
   readonly security: ListenerSecurity
@@ -70,9 +74,9 @@ export class ServerConnection implements Connection, ConnEvents {
   readonly #output: Output
   readonly #produceWindow: ProduceWindow
   readonly #inFlight = new ExchangeList()
-  /** The first bytes, kept until they identify the wire. */
-  readonly #opening = Buffer.alloc(NATIVE_PREAMBLE.length)
-  #openingBytes = 0
+  readonly #detector = new WireDetector()
+  /** Null unless the listener has SASL. */
+  readonly #login: Login | null
   /** The oversized request that is arriving, if any. */
   #oversized: OversizedRequest | null = null
   /** The time at which the first byte arrived. A peer may connect long before its first request. */
@@ -118,7 +122,7 @@ export class ServerConnection implements Connection, ConnEvents {
     this.#host = host
     this.#authenticated = authenticated
     this.#lastActivityMs = host.clock.monoMs()
-    this.#memory = host.memory.account(() => this.#process())
+    this.#memory = (authenticated ? host.memory : host.strangers.memory).account(() => this.#process())
     this.#output = new Output(conn)
     this.#produceWindow = new ProduceWindow(host.limits.produceBytesMax, host.unansweredProduce)
     this.#reader = new FrameReader({
@@ -126,6 +130,7 @@ export class ServerConnection implements Connection, ConnEvents {
       memory: this.#memory,
       frameBytesMax: authenticated ? host.limits.frameBytesMax : host.limits.unauthenticatedFrameBytesMax,
     })
+    this.#login = this.security.sasl === undefined ? null : host.logins!.open(this)
   }
 
   get local(): Endpoint {
@@ -142,6 +147,7 @@ export class ServerConnection implements Connection, ConnEvents {
 
   set authenticated(value: boolean) {
     this.#authenticated = value
+    if (value) this.#memory.moveTo(this.#host.memory)
     const { frameBytesMax, unauthenticatedFrameBytesMax } = this.#host.limits
     this.#reader.frameBytesMax = value ? frameBytesMax : unauthenticatedFrameBytesMax
   }
@@ -178,9 +184,17 @@ export class ServerConnection implements Connection, ConnEvents {
 
   close(reason: string): void {
     if (this.#closing) return
+    if (this.#login !== null && !this.#authenticated) return this.#login.abort(reason)
     this.#closing = true
     this.#host.log.warn({ connection: this.id, remote: this.remote, reason }, 'closing a connection')
     this.#conn.destroy()
+  }
+
+  sendBare(bytes: Uint8Array): void {
+    const length = Buffer.alloc(4)
+    length.writeInt32BE(bytes.length)
+    this.#output.add([length, bytes], length.length + bytes.length, null)
+    this.#processAtTurnEnd()
   }
 
   /** Takes no more requests, and closes once those in flight are answered. */
@@ -198,6 +212,7 @@ export class ServerConnection implements Connection, ConnEvents {
   /** @returns which deadline has passed, or null */
   overdue(nowMs: number): string | null {
     const { handshakeTimeoutMs, frameTimeoutMs, idleTimeoutMs } = this.#host.limits
+    this.#login?.onTick(nowMs)
     if (
       !this.#requestSeen &&
       this.#firstByteAtMs !== null &&
@@ -235,6 +250,7 @@ export class ServerConnection implements Connection, ConnEvents {
     if (rest === null) return
     this.#reader.push(rest)
     this.#process()
+    if (!this.#authenticated) this.#host.strangers.onReceived(this, this.#memory)
   }
 
   receiveBuffer(): Buffer | undefined {
@@ -242,7 +258,9 @@ export class ServerConnection implements Connection, ConnEvents {
   }
 
   receivesAhead(): boolean {
-    return this.#memory.receivesAhead(!this.#closing && this.#reader.wantsToReceiveAhead)
+    return this.#memory.receivesAhead(
+      !this.#closing && this.#authenticated && this.#reader.wantsToReceiveAhead,
+    )
   }
 
   onDrain(): void {
@@ -271,14 +289,9 @@ export class ServerConnection implements Connection, ConnEvents {
 
   /** @returns the bytes that belong to frames; null while the wire is unknown */
   #detectWire(chunk: Buffer): Buffer | null {
-    const taken = Math.min(NATIVE_PREAMBLE.length - this.#openingBytes, chunk.length)
-    chunk.copy(this.#opening, this.#openingBytes, 0, taken)
-    this.#openingBytes += taken
-    if (this.#openingBytes < NATIVE_PREAMBLE.length) return null
-    const rest = chunk.subarray(taken)
-    this.#wire = this.#opening.equals(NATIVE_PREAMBLE) ? NATIVE_WIRE : KAFKA_WIRE
-    if (this.#wire === NATIVE_WIRE) return rest
-    return taken === this.#opening.length ? chunk : Buffer.concat([this.#opening, rest])
+    const detected = this.#detector.push(chunk)
+    this.#wire = detected?.wire ?? null
+    return detected?.frames ?? null
   }
 
   /** Serves the frames that are there, sends what is ready, and decides whether to go on reading. */
@@ -311,7 +324,7 @@ export class ServerConnection implements Connection, ConnEvents {
   #onBadLength(length: number): boolean {
     // A large length after a valid request means an oversized request. On a new connection it probably means another
     // protocol.
-    if (!this.#requestSeen || length < 0) {
+    if (!this.#requestSeen || !this.#authenticated || length < 0) {
       this.close(badLengthText(length))
       return false
     }
@@ -351,6 +364,7 @@ export class ServerConnection implements Connection, ConnEvents {
     return (
       !this.#closing &&
       !this.#draining &&
+      this.#login?.isBusy !== true &&
       this.#inFlight.size < inFlightRequestsMax &&
       this.#produceWindow.isOpen &&
       this.#output.pendingBytes + this.#parkedBytes <= outputBytesMax
@@ -383,6 +397,7 @@ export class ServerConnection implements Connection, ConnEvents {
   }
 
   #handle(frame: Buffer, nowMs: number): void {
+    if (this.#login?.takeFrame(frame) === true) return
     const request = this.#wire!.decodeRequest(frame)
     if (request.kind !== 'request') {
       this.#refuse(request, nowMs)
@@ -425,9 +440,13 @@ export class ServerConnection implements Connection, ConnEvents {
   }
 
   #dispatch(request: DecodedRequest, exchange: Exchange): void {
-    if (requestChannel.hasSubscribers) requestChannel.publish({ request, requester: exchange.requester })
+    // A login's messages may contain a password.
+    if (requestChannel.hasSubscribers && request.api !== 'SaslAuthenticate')
+      requestChannel.publish({ request, requester: exchange.requester })
     try {
-      const answer = this.#host.dispatch(request, exchange)
+      const { dispatch } = this.#host
+      const answer =
+        this.#login === null ? dispatch(request, exchange) : this.#login.dispatch(request, exchange, dispatch)
       if (exchange.metrics !== null) this.#onHandled(exchange, exchange.metrics)
       if (answer instanceof LateAnswer) answer.whenGiven((later) => this.#answerLate(exchange, later))
       else if (answer instanceof Promise)
@@ -535,25 +554,13 @@ export class ServerConnection implements Connection, ConnEvents {
   }
 
   #send(exchange: Exchange, bytes: number, hasWaited = false): void {
-    if (exchange.metrics !== null) this.#onSent(exchange, exchange.metrics, bytes, hasWaited)
+    if (exchange.metrics !== null)
+      exchange.countSent(bytes, hasWaited ? this.#host.clock.monoMs() : exchange.answeredAtMs)
     this.#inFlight.remove(exchange)
     this.#produceWindow.give(exchange.produceBytes)
     const callbacks = exchange.takeWritten()
     if (bytes > 0) this.#output.add(exchange.chunks!, bytes, callbacks)
     else run(callbacks)
-  }
-
-  #onSent(
-    { receivedAtMs, handledAtMs, answeredAtMs }: Exchange,
-    metrics: ApiMetrics,
-    bytes: number,
-    hasWaited: boolean,
-  ): void {
-    const sentAtMs = hasWaited ? this.#host.clock.monoMs() : answeredAtMs
-    metrics.responseBytes += bytes
-    metrics.remote.add(answeredAtMs - handledAtMs)
-    metrics.responseQueue.add(sentAtMs - answeredAtMs)
-    metrics.total.add(sentAtMs - receivedAtMs)
   }
 
   #fail(exchange: Exchange, error: unknown): void {

@@ -18,11 +18,13 @@ import {
 import { admit } from './admission.ts'
 import { ConnectionQuota, isNodeClientId, type Seat } from './connection-quota.ts'
 import { type ListenerSecurity, NO_SECURITY } from './listener-security.ts'
+import type { LoginSource } from './login.ts'
 import { RequestMemory } from './memory-budget.ts'
 import type { Dispatch } from './request-context.ts'
 import type { RequestMetrics } from './request-metrics.ts'
 import { ServerConnection, type ConnectionHost } from './server-connection.ts'
 import { type ServerLimits, serverLimitsArea } from './server-limits.ts'
+import { StrangerMemory } from './stranger-memory.ts'
 
 const SWEEP_MS = 1000
 const POOLED_BYTES_MAX = 32 * 1024 * 1024
@@ -40,6 +42,8 @@ export interface ServerOptions {
   readonly pool?: BufferPool
   /** Counts requests and measures their phases. Default: no metrics. */
   readonly metrics?: RequestMetrics | undefined
+  /** Needed if a listener has SASL. */
+  readonly logins?: LoginSource | undefined
   /** Whether peers must authenticate before they may send frames of full length. */
   readonly authentication?: 'required' | 'none'
 }
@@ -80,6 +84,8 @@ export class Server {
       log: env.log,
       pool: pool ?? new BufferPool({ maxPooledBytes: POOLED_BYTES_MAX }),
       memory,
+      strangers: new StrangerMemory(),
+      logins: options.logins,
       unansweredProduce: { bytes: 0 },
       dispatch,
       metrics,
@@ -206,6 +212,7 @@ export class Server {
   #forget(connection: ServerConnection): void {
     this.#quota.leave(this.#connections.get(connection)!)
     this.#connections.delete(connection)
+    this.#host.strangers.forget(connection)
     if (this.#connections.size > 0) return
     if (this.#sweepTimer !== null) this.#env.timers.cancel(this.#sweepTimer)
     this.#sweepTimer = null

@@ -82,6 +82,6 @@ describe('the list of handlers', () => {
     expectTypeOf<'Fetch'>().toExtend<
       ApiNameOn<'broker', 'partition-shard'> & ApiNameOn<'controller', 'quorum'>
     >()
-    expectTypeOf<'SaslAuthenticate'>().not.toExtend<BrokerApiName | ControllerApiName>()
+    expectTypeOf<'SaslAuthenticate'>().toExtend<BrokerApiName & ControllerApiName>()
   })
 })

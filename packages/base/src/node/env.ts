@@ -2,6 +2,7 @@
 import type { Env, Logger } from '../env.ts'
 import { nodeClock } from './clock.ts'
 import { nodeDisk, type NodeDiskOptions } from './disk.ts'
+import { nodeDownload } from './download.ts'
 import { nodeHost } from './host.ts'
 import { inlineJobs } from './inline-jobs.ts'
 import { silentLog } from './log.ts'
@@ -25,5 +26,6 @@ export function nodeEnv({ log = silentLog, ...disk }: NodeEnvOptions = {}): Env 
     jobs: inlineJobs,
     host: nodeHost(log),
     log,
+    download: nodeDownload,
   }
 }

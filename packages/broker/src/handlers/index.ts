@@ -3,7 +3,8 @@
  * answers are listed here, and a missing one does not compile. The others are routed to a coordinator or the controller.
  */
 import { type GroupApiName, withShortFilters } from '@millrace/coordinator'
-import { describeAcls } from '@millrace/metadata'
+import { noLoginHandlers } from '@millrace/login'
+import { describeAcls, describeCredentials } from '@millrace/metadata'
 import type { RequestContext } from '@millrace/net'
 import type { Deadlines } from '@millrace/partition'
 import { type ApiNameOn, type Handler, type Handlers, type HandlersOf, mapApisOn } from '@millrace/protocol'
@@ -27,7 +28,6 @@ import { listOffsetsHandler } from './list-offsets.ts'
 import { metadataHandler } from './metadata.ts'
 import { offsetForLeaderEpochHandler } from './offset-for-leader-epoch.ts'
 import { produceHandler } from './produce.ts'
-import { handleSaslHandshake } from './sasl-handshake.ts'
 import { transactionHandlers } from './transaction-handlers.ts'
 import { writeTxnMarkersHandler } from './write-txn-markers.ts'
 
@@ -60,7 +60,8 @@ export function localHandlers(dependencies: HandlerDependencies): LocalHandlers 
     ListOffsets: listOffsetsHandler(dependencies),
     Metadata: metadataHandler(dependencies),
     FindCoordinator: findCoordinatorHandler(dependencies),
-    SaslHandshake: handleSaslHandshake,
+    ...noLoginHandlers,
+    DescribeUserScramCredentials: (request) => describeCredentials(request, dependencies.cluster.image),
     ApiVersions: apiVersionsHandler(dependencies),
     DescribeConfigs: describeConfigsHandler(dependencies),
     DescribeAcls: (filter) =>

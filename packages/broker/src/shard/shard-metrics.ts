@@ -4,6 +4,7 @@
  */
 import type { DurationCounts, Timers } from '@millrace/base'
 import type { StoredGroup } from '@millrace/coordinator'
+import type { ListenerLogins } from '@millrace/login'
 import type { ApiMetrics } from '@millrace/net'
 import type { Partition, TopicTraffic } from '@millrace/partition'
 
@@ -11,6 +12,7 @@ import type { Partition, TopicTraffic } from '@millrace/partition'
 export interface ShardMetrics {
   /** Open connections, from clients and from other nodes. */
   readonly connections: number
+  readonly logins?: ListenerLogins
   readonly requests: readonly ApiSample[]
   readonly flushTimes: DurationCounts
   /** How late timers run on the shard's thread. */

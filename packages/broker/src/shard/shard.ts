@@ -10,6 +10,7 @@ import { BufferPool, DurationHistogram } from '@millrace/base'
 import type { Endpoint, Env, NodeId } from '@millrace/base'
 import { dispatchOn, nodeDialler, RequestMetrics, Server } from '@millrace/net'
 import type { DialNode, Dispatch } from '@millrace/net'
+import { Logins } from '@millrace/login'
 import { isAvailable, MetadataDelta } from '@millrace/metadata'
 import type { ListenerConfig, ShardConfig } from '../config.ts'
 import type { ControllerChannel, ForwardedApi } from '../controller-channel.ts'
@@ -90,6 +91,7 @@ export class Shard implements ShardControl {
   readonly #brokerRequests: BrokerRequests
   readonly #verifier: TransactionVerifier
   readonly #server: Server
+  readonly #logins: Logins
   readonly #topics: TopicTable
   readonly #requestMetrics: RequestMetrics | null
   readonly #flushTimes = new DurationHistogram()
@@ -168,7 +170,9 @@ export class Shard implements ShardControl {
       controller: controllerThrough(supervisor),
     })
     this.dispatch = dispatchOn('broker', handlers)
+    this.#logins = new Logins(env, { image: () => this.#cluster.image })
     this.#server = new Server({
+      logins: this.#logins,
       env,
       pool,
       limits: config.limits,
@@ -230,6 +234,7 @@ export class Shard implements ShardControl {
     this.#cluster.image = image
     this.#lostLeaders.onImage(image)
     this.#fetcher.onImage(image)
+    if (delta.security.credentials.size > 0) this.#logins.onUsersChanged()
     if (delta.configs.changedBrokers.size > 0) this.#configureQuotas()
     const applied = this.#partitions.apply(delta, image, placements)
     if (!delta.topics.isEmpty) this.#coordinators.onTopicsChanged()
@@ -249,6 +254,7 @@ export class Shard implements ShardControl {
     const { timers } = this.#env
     return {
       connections: this.#server.connectionCount,
+      logins: this.#logins.counts,
       requests: this.#requestMetrics?.values() ?? [],
       flushTimes: this.#flushTimes,
       loopDelays: this.#loop.delays(),
@@ -281,6 +287,7 @@ export class Shard implements ShardControl {
 
   async drain(): Promise<void> {
     this.#draining = true
+    this.#logins.close()
     const closed = this.#server.close(this.#config.drainTimeoutMs)
     this.#replicaServing.drain()
     this.#coordinators.close()
@@ -291,6 +298,7 @@ export class Shard implements ShardControl {
   }
 
   async close(): Promise<ShardStopped> {
+    this.#logins.close()
     this.#peers.close()
     this.#fetcher.close()
     this.#proposals.close()
@@ -397,6 +405,7 @@ export class Shard implements ShardControl {
     port: number,
     shared: Pick<ShardListen, 'reusePort' | 'isFirst'> = { reusePort: false, isFirst: false },
   ): Promise<Endpoint> {
+    this.#logins.prepare(name, security)
     return this.#server.listen({ host, port, name, security, ...shared })
   }
 

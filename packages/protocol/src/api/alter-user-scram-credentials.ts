@@ -6,7 +6,7 @@ import { onCluster } from '../schema/resource.ts'
 export const alterUserScramCredentials = defineApi({
   key: 51,
   name: 'AlterUserScramCredentials',
-  servedBy: {},
+  servedBy: { broker: 'active-controller', controller: 'active-controller' },
   versions: '0',
   flexible: '0+',
   served: '0',

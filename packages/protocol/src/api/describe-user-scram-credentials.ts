@@ -6,7 +6,7 @@ import { onCluster } from '../schema/resource.ts'
 export const describeUserScramCredentials = defineApi({
   key: 50,
   name: 'DescribeUserScramCredentials',
-  servedBy: {},
+  servedBy: { broker: 'any-shard', controller: 'any-controller' },
   versions: '0',
   flexible: '0+',
   served: '0',

@@ -1,14 +1,11 @@
-/**
- * SaslAuthenticate: one message of a login and its answer, after SaslHandshake v1 (KIP-152). Our clients send it; our brokers
- * have no logins and don't serve it.
- */
+/** SaslAuthenticate: one message of a login and its answer, after SaslHandshake v1 (KIP-152). */
 import { defineApi } from '../schema/define-api.ts'
 import { bytes, clampedInt64, int16, string } from '../schema/field.ts'
 
 export const saslAuthenticate = defineApi({
   key: 36,
   name: 'SaslAuthenticate',
-  servedBy: {},
+  servedBy: { broker: 'any-shard', controller: 'any-controller' },
   versions: '0-2',
   flexible: '2+',
   served: '0-2',

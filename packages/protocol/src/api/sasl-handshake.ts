@@ -8,7 +8,7 @@ import { array, int16, string } from '../schema/field.ts'
 export const saslHandshake = defineApi({
   key: 17,
   name: 'SaslHandshake',
-  servedBy: { broker: 'any-shard' },
+  servedBy: { broker: 'any-shard', controller: 'any-controller' },
   versions: '0-1',
   flexible: '2+',
   served: '0-1',

@@ -5,6 +5,7 @@ import { hasLogin, hasTls, type ListenerSecurity, type NodeLogin, type SecurityP
 import { protocolOf } from './listener-protocols.ts'
 import { type ListenerValues, listenerValues } from './listener-values.ts'
 import { invalidValue, type LoadedConfig } from './load-config.ts'
+import { saslSettings } from './sasl-settings.ts'
 
 /** The nodes that a listener is for, besides clients. */
 export type ListenerPeers = 'brokers' | 'controllers' | null
@@ -17,6 +18,7 @@ export function listenerSecurity(loaded: LoadedConfig, name: string, peers: List
     protocol,
     tls: hasTls(protocol) ? tlsSettings(own, protocol) : undefined,
     principalRules: own.values['ssl.principal.mapping.rules'] ?? undefined,
+    sasl: hasLogin(protocol) ? saslSettings(loaded, name) : undefined,
     nodeLogin: hasLogin(protocol) && peers !== null ? nodeLogin(loaded, name, peers) : undefined,
     isInTransition: protocol !== 'PLAINTEXT' && loaded.values['security.transition'] !== null,
   }

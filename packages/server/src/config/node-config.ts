@@ -18,6 +18,7 @@ import { invalidConfig, type LoadedConfig } from './load-config.ts'
 import { type NodeRoles, nodeRoles } from './node-roles.ts'
 import { nodeListeners } from './node-listeners.ts'
 import { nodeSecurity } from './node-security.ts'
+import { type FirstUser, firstUser } from './sasl-settings.ts'
 import { configTable } from './server-config.ts'
 
 export interface NodeConfig {
@@ -35,6 +36,8 @@ export interface NodeConfig {
   /** Null if the node is not a broker. The cluster id is filled in once the data folder is open. */
   readonly broker: BrokerConfig | null
   readonly security: NodeSecurity
+  /** Set only on a controller. */
+  readonly firstUser: FirstUser | null
   readonly decisions: ControllerConfig
   /** Connection limits of the controller listener. A broker's limits go to its shards. */
   readonly limits: Partial<ServerLimits>
@@ -62,6 +65,7 @@ export function nodeConfig(loaded: LoadedConfig): NodeConfig {
     controllerListener: listeners.controller,
     broker: listeners.broker === null ? null : { ...brokerConfig(loaded, '', listeners.broker), security },
     security,
+    firstUser: roles.isController ? firstUser(loaded) : null,
     limits: serverLimitsArea.read(values),
     permissions,
     decisions: {

@@ -4,6 +4,7 @@ import { controllerArea } from '@millrace/controller'
 import { ConfigTable, replicationThrottleKeys, topicDefaultKeys } from '@millrace/metadata'
 import { quorumArea } from '@millrace/metadata-log'
 import { clusterWaitsArea, leaderBalanceArea } from './cluster-keys.ts'
+import { bearerKeys, loginKeys } from './sasl-keys.ts'
 import { betweenNodesKeys, tlsKeys } from './security-keys.ts'
 import { identityKeys, listenerKeys, loggingKeys, roleKeys, shardKeys } from './server-keys.ts'
 
@@ -15,6 +16,8 @@ const serverKeys = {
   ...leaderBalanceArea.keys,
   ...listenerKeys,
   ...tlsKeys,
+  ...loginKeys,
+  ...bearerKeys,
   ...betweenNodesKeys,
   ...controllerArea.keys,
   ...brokerArea.keys,
@@ -54,6 +57,12 @@ export const configSections: readonly ConfigSection[] = [
     brokerKeys.network,
   ),
   section('TLS', 'Certificates and keys of the listeners SSL and SASL_SSL.', tlsKeys),
+  section(
+    'Logins',
+    'How clients log in on the listeners SASL_SSL and SASL_PLAINTEXT.',
+    loginKeys,
+    bearerKeys,
+  ),
   section(
     'Between nodes',
     'How the nodes of a secured cluster prove their identity to each other.',

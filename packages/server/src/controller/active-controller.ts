@@ -46,6 +46,7 @@ import {
   timeoutOf,
 } from '@millrace/protocol'
 import { BrokerWatch } from './broker-watch.ts'
+import { secretsOf } from './first-user.ts'
 import { type LeaderBalanceConfig, LeaderBalancer } from './leader-balancer.ts'
 import { localContext } from './local-context.ts'
 import { PendingApplies } from './pending-applies.ts'
@@ -383,6 +384,7 @@ export class ActiveController implements ControllerChannel {
       config: decisions,
       random: { topicIds, placementStart: this.#rng.below(PLACEMENT_START_MAX) },
       sessions: this.#watch.live,
+      secrets: secretsOf(this.#options.env.entropy),
     }
   }
 

@@ -1,12 +1,15 @@
 /** The controller role of a node: the active controller, and the listener through which other nodes reach it. */
 import { type Endpoint, type Env, NetError } from '@millrace/base'
 import type { DecidedApi } from '@millrace/controller'
+import { Logins, noLoginHandlers } from '@millrace/login'
 import {
   describeAcls,
   describeConfigs,
+  describeCredentials,
   describeFeatures,
   FEATURE_LEVEL_MAX,
   featureLevel,
+  usersSecret,
 } from '@millrace/metadata'
 import type { MetadataQuorum } from '@millrace/metadata-log'
 import type { RequestContext } from '@millrace/net'
@@ -17,6 +20,7 @@ import { listenFailure } from '../startup/startup-failure.ts'
 import { ActiveController } from './active-controller.ts'
 import { type ControllerListenerHandlers, ControllerServer } from './controller-server.ts'
 import { describeControllers } from './describe-controllers.ts'
+import { firstUserWriter } from './first-user.ts'
 import { LevelKeeper } from './level-keeper.ts'
 
 export interface ControllerRoleOptions {
@@ -32,7 +36,10 @@ export class ControllerRole {
   readonly active: ActiveController
   readonly #options: ControllerRoleOptions
   readonly #levels: LevelKeeper
-  #unsubscribe: readonly (() => void)[] = []
+  readonly #logins: Logins
+  /** Whether a commit of the current leader has arrived since the start. Before that, the image may have deleted users. */
+  #isImageCurrent = false
+  readonly #unsubscribe: (() => void)[] = []
   readonly #server: ControllerServer | null
 
   constructor(options: ControllerRoleOptions) {
@@ -48,6 +55,7 @@ export class ControllerRole {
       leaderBalance: config.leaderBalance,
     })
     this.#levels = new LevelKeeper({ nodeId: config.nodeId, log: env.log, quorum })
+    this.#logins = new Logins(env, { image: () => quorum.image, isCurrent: () => this.#isImageCurrent })
     this.#server =
       config.controllerListener === null
         ? null
@@ -55,6 +63,7 @@ export class ControllerRole {
             env,
             limits: config.limits,
             handlers: this.#handlers(),
+            logins: this.#logins,
             features: () => describeFeatures(quorum.image),
             onBrokerDisconnected: (broker) => this.active.onBrokerDisconnected(broker),
           })
@@ -65,7 +74,9 @@ export class ControllerRole {
     const { controllerListener } = this.#options.config
     this.active.start()
     this.#watchLevel()
+    this.#watchUsers()
     if (this.#server === null || controllerListener === null) return null
+    this.#logins.prepare(controllerListener.name, controllerListener.security)
     try {
       return await this.#server.listen(controllerListener)
     } catch (error) {
@@ -79,6 +90,7 @@ export class ControllerRole {
     for (const end of this.#unsubscribe) end()
     await this.#options.quorum.resign()
     this.active.stop()
+    this.#logins.close()
     await this.#server?.close(DRAIN_MS)
   }
 
@@ -91,8 +103,24 @@ export class ControllerRole {
       if (quorum.isActive && featureLevel(quorum.image) < FEATURE_LEVEL_MAX)
         this.#options.env.timers.endOfTurn(check)
     }
-    this.#unsubscribe = [quorum.subscribe(checkSoon), quorum.onLeaderChange(checkSoon)]
+    this.#unsubscribe.push(quorum.subscribe(checkSoon), quorum.onLeaderChange(checkSoon))
     checkSoon()
+  }
+
+  #watchUsers(): void {
+    const { env, quorum, config } = this.#options
+    this.#unsubscribe.push(
+      quorum.subscribe(({ image, delta }) => {
+        this.#isImageCurrent ||= image.position.epoch === quorum.leader.epoch
+        if (delta.security.credentials.size > 0) this.#logins.onUsersChanged()
+      }),
+    )
+    if (!config.firstUser || usersSecret(quorum.image) !== null) return
+    const write = firstUserWriter(config.firstUser, env, quorum)
+    const writeSoon = (): void => {
+      if (quorum.isActive && usersSecret(quorum.image) === null) env.timers.endOfTurn(() => void write())
+    }
+    this.#unsubscribe.push(quorum.subscribe(writeSoon), quorum.onLeaderChange(writeSoon))
   }
 
   #handlers(): ControllerListenerHandlers {
@@ -126,6 +154,8 @@ export class ControllerRole {
           staticEntries: decisions.staticEntries,
         }),
       DescribeAcls: (filter) => describeAcls(filter, quorum.image, config.permissions.hasAuthorizer),
+      ...noLoginHandlers,
+      DescribeUserScramCredentials: (request) => describeCredentials(request, quorum.image),
       DescribeCluster: (request) => describeControllers(request, { clusterId, quorum }),
     }
   }

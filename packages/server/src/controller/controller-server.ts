@@ -21,6 +21,7 @@ import type { describeFeatures } from '@millrace/metadata'
 import {
   dispatchOn,
   type ListenerOptions,
+  type LoginSource,
   type RequestContext,
   Server,
   type ServerLimits,
@@ -40,6 +41,8 @@ export interface ControllerServerOptions {
   readonly handlers: ControllerListenerHandlers
   /** The features that ApiVersions announces. Default: none. */
   readonly features?: () => ReturnType<typeof describeFeatures>
+  /** Needed if the listener has SASL. */
+  readonly logins?: LoginSource
   readonly limits: Partial<ServerLimits>
   /** Called when a broker closes its heartbeat connection. */
   readonly onBrokerDisconnected: (broker: NodeId) => void
@@ -72,7 +75,7 @@ export class ControllerServer {
         return handlers.BrokerHeartbeat(request, context)
       },
     })
-    this.#server = new Server({ env, limits, dispatch })
+    this.#server = new Server({ env, limits, logins: options.logins, dispatch })
   }
 
   /** @returns where it listens. @throws NetError */

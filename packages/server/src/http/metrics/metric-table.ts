@@ -104,6 +104,42 @@ export const requestMetrics = {
   ),
 } as const
 
+const LISTENER = ['listener']
+const SOCKET_SERVER = 'kafka_server_socketservermetrics'
+
+export const loginMetrics = {
+  logins: counter(
+    `${SOCKET_SERVER}_successful_authentication_total`,
+    'SASL logins that succeeded.',
+    LISTENER,
+  ),
+  loginsWithoutRenewal: counter(
+    `${SOCKET_SERVER}_successful_authentication_no_reauth_total`,
+    'Logins that did not use SaslAuthenticate v1 or later, so their clients are never told to renew them.',
+    LISTENER,
+  ),
+  failedLogins: counter(
+    `${SOCKET_SERVER}_failed_authentication_total`,
+    'Connections that were closed because their login failed or did not finish.',
+    LISTENER,
+  ),
+  renewals: counter(
+    `${SOCKET_SERVER}_successful_reauthentication_total`,
+    'Logins that were renewed on their connection.',
+    LISTENER,
+  ),
+  failedRenewals: counter(
+    `${SOCKET_SERVER}_failed_reauthentication_total`,
+    'Renewals that failed.',
+    LISTENER,
+  ),
+  expiredSessions: counter(
+    `${SOCKET_SERVER}_expired_connections_killed_total`,
+    'Connections that were closed because they sent a request after their session had expired.',
+    LISTENER,
+  ),
+} as const
+
 export const replicationMetrics = {
   partitions: gauge('kafka_server_replicamanager_partitioncount', 'Replicas that this broker has.'),
   leaders: gauge('kafka_server_replicamanager_leadercount', 'Partitions that this broker leads.'),
@@ -245,6 +281,7 @@ export const processMetrics = {
 export const metricSections: readonly MetricSection[] = [
   { title: 'Traffic', metrics: trafficMetrics },
   { title: 'Requests', metrics: requestMetrics },
+  { title: 'Logins', metrics: loginMetrics },
   { title: 'Replication', metrics: replicationMetrics },
   { title: 'Logs', metrics: logMetrics },
   { title: 'Consumer groups', metrics: groupMetrics },

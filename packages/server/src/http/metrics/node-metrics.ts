@@ -17,6 +17,7 @@ import { MetadataEvents } from './metadata-events.ts'
 import {
   controllerMetrics,
   groupMetrics,
+  loginMetrics,
   logMetrics,
   processMetrics,
   quorumMetrics,
@@ -70,6 +71,7 @@ export class NodeMetrics {
     if (isBroker) {
       await this.#traffic(out, shards)
       this.#requests(out, shards)
+      this.#logins(out, shards)
       this.#replication(out, counts)
       await this.#logs(out, shards)
       await this.#groups(out, shards)
@@ -132,6 +134,18 @@ export class NodeMetrics {
     out.begin(requestMetrics.connections)
     for (const [shard, { connections }] of shards)
       out.add(requestMetrics.connections, connections, labelText({ shard }))
+  }
+
+  #logins(out: Exposition, shards: Shards): void {
+    const all = [...shards.values()].flatMap(({ logins = [] }) => logins)
+    const byListener = Map.groupBy(all, ([listener]) => listener)
+    for (const key of Object.keys(loginMetrics) as (keyof typeof loginMetrics)[]) {
+      out.begin(loginMetrics[key])
+      for (const [listener, ofShards] of byListener) {
+        const total = ofShards.reduce((sum, [, counts]) => sum + counts[key], 0)
+        out.add(loginMetrics[key], total, labelText({ listener }))
+      }
+    }
   }
 
   #replication(out: Exposition, { replicas, leaders, underReplicated, underMinIsr }: PartitionCounts): void {

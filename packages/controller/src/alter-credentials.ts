@@ -1,0 +1,116 @@
+/**
+ * AlterUserScramCredentials (KIP-554), and the cluster's first user. As in Kafka, a request may change each user once.
+ * The salted password is never stored, because it would be enough to log in.
+ */
+import {
+  credentialKey,
+  type MetadataImage,
+  mayWrite,
+  usersSecret,
+  usersSecretRecord,
+} from '@millrace/metadata'
+import {
+  ErrorCode,
+  metadataRecord,
+  type MetadataRecord,
+  type RequestOf,
+  type ResponseInputOf,
+} from '@millrace/protocol'
+import { type Decision, type DecisionContext, refusal, type Refusal } from './decision.ts'
+
+type Request = RequestOf<'AlterUserScramCredentials'>
+type Deletion = Request['deletions'][number]
+export type Upsertion = Request['upsertions'][number]
+type Context = Pick<DecisionContext, 'image' | 'secrets'>
+
+const ITERATIONS_MIN = 4096
+const ITERATIONS_MAX = 16_384
+/** The length of a salted password, by mechanism. */
+const KEY_BYTES = new Map([
+  [1, 32],
+  [2, 64],
+])
+/** With these limits, every message of a login is small. */
+const NAME_LENGTH_MAX = 1000
+const SALT_BYTES_MAX = 1024
+const CHANGES_MAX = 10_000
+
+export function handleAlterUserScramCredentials(
+  { deletions, upsertions }: Request,
+  context: Context,
+): Decision<ResponseInputOf<'AlterUserScramCredentials'>> {
+  const { image } = context
+  const all = [...deletions, ...upsertions]
+  const ofAll = requestProblem(all.length, image)
+  const records: MetadataRecord[] = []
+  const results = [...Map.groupBy(all, ({ name }) => name)].map(([user, changes]) => {
+    const problem = ofAll ?? userProblem(changes, image)
+    if (problem === null) records.push(recordOf(changes[0]!, context))
+    return { user, ...problem }
+  })
+  if (records.length > 0 && usersSecret(image) === null)
+    records.push(usersSecretRecord(context.secrets.draw()))
+  return { records, response: { results } }
+}
+
+/** The records that store the first user. There are none if the cluster has ever had a user, or can't store one yet. */
+export function firstUserRecords(
+  upsertions: readonly Upsertion[],
+  context: Context,
+): readonly MetadataRecord[] {
+  const { image, secrets } = context
+  if (usersSecret(image) !== null || !mayWrite(image, 'UserScramCredentialRecord')) return []
+  return [...upsertions.map((upsertion) => recordOf(upsertion, context)), usersSecretRecord(secrets.draw())]
+}
+
+function requestProblem(changes: number, image: MetadataImage): Refusal | null {
+  if (!mayWrite(image, 'UserScramCredentialRecord'))
+    return refusal(ErrorCode.UNSUPPORTED_VERSION, 'The cluster stores users only once all nodes are updated.')
+  return changes <= CHANGES_MAX
+    ? null
+    : refusal(ErrorCode.POLICY_VIOLATION, `A request may change at most ${CHANGES_MAX} credentials.`)
+}
+
+function userProblem(
+  [change, ...more]: readonly (Deletion | Upsertion)[],
+  image: MetadataImage,
+): Refusal | null {
+  const twice = refusal(
+    ErrorCode.DUPLICATE_RESOURCE,
+    'A user credential cannot be altered twice in the same request',
+  )
+  return changeProblem(change!, image) ?? (more.length > 0 ? twice : null)
+}
+
+/** Where Kafka has the same check, the message is Kafka's. */
+function changeProblem(change: Deletion | Upsertion, { security }: MetadataImage): Refusal | null {
+  const unacceptable = (message: string): Refusal => refusal(ErrorCode.UNACCEPTABLE_CREDENTIAL, message)
+  const keyBytes = KEY_BYTES.get(change.mechanism)
+  if (change.name === '') return unacceptable('Username must not be empty')
+  if (keyBytes === undefined) return refusal(ErrorCode.UNSUPPORTED_SASL_MECHANISM, 'Unknown SCRAM mechanism')
+  if (!('salt' in change)) {
+    return security.credentials.has(credentialKey(change))
+      ? null
+      : refusal(ErrorCode.RESOURCE_NOT_FOUND, 'Attempt to delete a user credential that does not exist')
+  }
+  const { name, iterations, salt, saltedPassword } = change
+  if (iterations < ITERATIONS_MIN) return unacceptable('Too few iterations')
+  if (iterations > ITERATIONS_MAX) return unacceptable('Too many iterations')
+  if (name.length > NAME_LENGTH_MAX || name.includes('\0'))
+    return unacceptable(`Username must have at most ${NAME_LENGTH_MAX} characters, and no NUL`)
+  if (salt.length === 0 || salt.length > SALT_BYTES_MAX)
+    return unacceptable(`The salt must have 1 to ${SALT_BYTES_MAX} bytes`)
+  return saltedPassword.length === keyBytes
+    ? null
+    : unacceptable(`The salted password must have ${keyBytes} bytes`)
+}
+
+function recordOf(change: Deletion | Upsertion, { secrets }: Context): MetadataRecord {
+  const { name, mechanism } = change
+  if (!('salt' in change)) return metadataRecord('RemoveUserScramCredentialRecord', { name, mechanism })
+  const { iterations, saltedPassword } = change
+  const keys = secrets.scramKeys(mechanism, saltedPassword)
+  // The salt is copied, because the request's memory is reused before the record is written.
+  const salt = new Uint8Array(change.salt)
+  return metadataRecord('UserScramCredentialRecord', { name, mechanism, iterations, salt, ...keys })
+}

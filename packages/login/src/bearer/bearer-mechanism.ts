@@ -1,0 +1,107 @@
+/**
+ * OAUTHBEARER (RFC 7628) with signed JSON Web Tokens (RFC 7519). A refused token gets a challenge with a status, and the login
+ * fails at the client's next message. The client's extensions (KIP-342) are allowed, and have no effect.
+ */
+import type { Clock } from '@millrace/base'
+import type { BearerSettings } from '@millrace/net'
+import type { JWTPayload } from 'jose'
+import type { Asker, CheckQueue } from '../check-queue.ts'
+import {
+  type Mechanism,
+  postponement,
+  refusal,
+  type Refusal,
+  saslName,
+  type Step,
+  textOf,
+} from '../mechanism.ts'
+import type { KeySet } from './key-set.ts'
+
+interface BearerOptions {
+  readonly settings: BearerSettings
+  readonly keySet: Pick<KeySet, 'keys' | 'reload'>
+  readonly clock: Clock
+  readonly queue: CheckQueue
+  readonly asker: Asker
+}
+
+/** Only signatures by a private key. With `none` or HMAC, anyone who has the key set could make tokens. */
+const ALGORITHMS = ['RS', 'PS', 'ES'].flatMap((family) => [256, 384, 512].map((bits) => `${family}${bits}`))
+ALGORITHMS.push('EdDSA', 'Ed25519')
+
+const FIELD_END = '\x01'
+const INVALID_TOKEN = '{"status":"invalid_token"}'
+const UNKNOWN_KEY = refusal("the key set has no key for the token's kid and alg")
+const NO_KEYS = postponement('the key set for tokens could not be loaded')
+/** A client needs this much time to use a session. */
+const LIFETIME_MS_MIN = 1000
+
+export function bearerMechanism(options: BearerOptions): Mechanism {
+  let refused: Refusal | null = null
+  return (message) => {
+    if (refused !== null) return refused
+    const parsed = parseMessage(textOf(message) ?? '')
+    if (parsed === null) return refusal('the OAUTHBEARER message is malformed')
+    return checkToken(parsed.token, options).then((step) => {
+      if (step.kind === 'grant' && (parsed.actsAs ?? step.user) !== step.user)
+        return refusal('the client wants to act as another user', step.user)
+      if (step.kind !== 'refusal') return step
+      refused = { ...step, message: INVALID_TOKEN }
+      return { kind: 'challenge', reply: INVALID_TOKEN, refusal: refused }
+    })
+  }
+}
+
+function parseMessage(text: string): { token: string; actsAs: string | undefined } | null {
+  if (!text.endsWith(FIELD_END + FIELD_END)) return null
+  const [first = '', ...fields] = text.slice(0, -2).split(FIELD_END)
+  const header = /^[ny],(?:a=([^,]+))?,$/.exec(first)
+  const actsAs = header?.[1] === undefined ? undefined : saslName(header[1])
+  if (header === null || actsAs === null) return null
+  if (!fields.every((field) => /^[A-Za-z]+=[ -~\t\r\n]*$/.test(field))) return null
+  const [auth = '', ...more] = fields.filter((field) => field.startsWith('auth='))
+  const token = /^auth=Bearer +([\w.~+/-]+=*)$/i.exec(auth)?.[1]
+  return token === undefined || more.length > 0 ? null : { token, actsAs }
+}
+
+async function checkToken(token: string, options: BearerOptions): Promise<Step> {
+  const { keySet, queue, asker } = options
+  const check = (): Step | Promise<Step> => queue.run(asker, () => verify(token, options))
+  const step = keySet.keys === null ? UNKNOWN_KEY : await check()
+  if (step !== UNKNOWN_KEY) return step
+  return (await keySet.reload()) ? check() : NO_KEYS
+}
+
+async function verify(token: string, { settings, keySet, clock }: BearerOptions): Promise<Step> {
+  const { errors, jwtVerify } = await import('jose')
+  let claims: JWTPayload
+  try {
+    const verified = await jwtVerify(token, keySet.keys!, {
+      algorithms: ALGORITHMS,
+      issuer: settings.issuer,
+      audience: [...settings.audiences],
+      requiredClaims: ['exp'],
+      clockTolerance: settings.skewMs / 1000,
+      currentDate: new Date(clock.wallMs()),
+    })
+    claims = verified.payload
+  } catch (error) {
+    // Any token can make this fail. Only codes and the names of claims are logged, because messages may quote the token.
+    if (error instanceof errors.JWKSNoMatchingKey) return UNKNOWN_KEY
+    if (error instanceof errors.JWTExpired) return refusal('the token has expired')
+    if (error instanceof errors.JWTClaimValidationFailed)
+      return refusal(`the token's claim ${error.claim} is missing or not acceptable`)
+    if (error instanceof errors.JOSEAlgNotAllowed)
+      return refusal('the token is not signed with a private key')
+    return refusal(
+      `the token is not valid (${error instanceof errors.JOSEError ? error.code : 'unusable key'})`,
+    )
+  }
+  const user = claims[settings.userClaim]
+  if (typeof user !== 'string' || user.trim() === '')
+    return refusal(`the token's claim ${settings.userClaim} names no user`)
+  const leftMs = claims.exp! * 1000 - clock.wallMs()
+  // A token that passed only thanks to the allowed skew lasts until the end of the skew.
+  const lifetimeMs = leftMs >= LIFETIME_MS_MIN ? leftMs : leftMs + settings.skewMs
+  return { kind: 'grant', reply: '', user, lifetimeMs: Math.max(1, lifetimeMs) }
+}

@@ -1,0 +1,68 @@
+/**
+ * Runs the expensive checks of logins one at a time, so that they can't take all job threads. Addresses take turns, so a
+ * flood from one address delays a client at another by one check.
+ *
+ * Owns: the waiting checks. Must not know: what is checked.
+ * Invariant: at most `WAITING_MAX` checks wait, and none for a closed connection.
+ */
+import type { Timers } from '@millrace/base'
+import { postponement, type Step } from './mechanism.ts'
+
+/** The connection that a check is for. */
+export interface Asker {
+  readonly address: string
+  /** Set while a check waits. The connection calls it when it closes. */
+  cancel: (() => void) | null
+}
+
+const WAITING_MAX = 2048
+
+export class CheckQueue {
+  readonly #timers: Timers
+  /** The address whose turn is next comes first. */
+  readonly #waiting = new Map<string, Set<() => Promise<void>>>()
+  #size = 0
+  #isRunning = false
+
+  constructor(timers: Timers) {
+    this.#timers = timers
+  }
+
+  run(asker: Asker, check: () => Promise<Step>): Step | Promise<Step> {
+    if (this.#size >= WAITING_MAX) return postponement('too many logins wait to be checked')
+    const { promise, resolve, reject } = Promise.withResolvers<Step>()
+    const { address } = asker
+    const checks = this.#waiting.get(address) ?? new Set()
+    const leave = (): void => {
+      asker.cancel = null
+      this.#size -= 1
+      checks.delete(start)
+      if (checks.size === 0) this.#waiting.delete(address)
+    }
+    const start = (): Promise<void> => {
+      leave()
+      return check().then(resolve, reject)
+    }
+    asker.cancel = () => {
+      leave()
+      resolve(postponement('the connection closed'))
+    }
+    this.#waiting.set(address, checks.add(start))
+    this.#size += 1
+    if (!this.#isRunning) void this.#runNext()
+    return promise
+  }
+
+  async #runNext(): Promise<void> {
+    const [next] = this.#waiting
+    this.#isRunning = next !== undefined
+    if (next === undefined) return
+    const [address, checks] = next
+    const [start] = checks
+    await start!()
+    if (this.#waiting.get(address) === checks && this.#waiting.delete(address))
+      this.#waiting.set(address, checks)
+    // Without job threads a check runs on this thread. Let requests through before the next one.
+    this.#timers.endOfTurn(() => void this.#runNext())
+  }
+}

@@ -1,0 +1,314 @@
+/**
+ * The login of one connection, and its renewals (KIP-43, KIP-152, KIP-368). It sees each request before any other step.
+ *
+ *     new ──SaslHandshake──▶ exchanging ──grant──▶ in-session ──SaslHandshake──▶ exchanging …
+ *
+ * Owns: the state, and the session. Must not know: what a mechanism's messages mean.
+ * Invariants: outside a session only a new connection's ApiVersions passes. While a step is being decided, the connection
+ * takes no frame. A renewal keeps the mechanism and the user. The first failure ends the connection.
+ */
+import { type Env, messageOf, type TimerId } from '@millrace/base'
+import type { ScramCredentialImage } from '@millrace/metadata'
+import { hasTls } from '@millrace/net'
+import type {
+  Answer,
+  ConnectedContext,
+  Dispatch,
+  Login,
+  LoginPeer,
+  SaslMechanism,
+  SaslSettings,
+} from '@millrace/net'
+import { type DecodedRequest, ErrorCode, NO_RESPONSE, type RequestOf } from '@millrace/protocol'
+import type { Asker } from './check-queue.ts'
+import type { FailureLog } from './failure-log.ts'
+import { type Grant, type Mechanism, postponement, refusal, type Refusal, type Step } from './mechanism.ts'
+import type { Users } from './users.ts'
+
+/** What has happened on one listener. */
+export interface LoginCounts {
+  logins: number
+  /** Logins of clients that are too old to renew them. */
+  loginsWithoutRenewal: number
+  failedLogins: number
+  renewals: number
+  failedRenewals: number
+  /** Connections that were closed because they sent a request after their session had expired. */
+  expiredSessions: number
+}
+
+/** What the connections of one listener share. */
+export interface LoginHost {
+  readonly env: Pick<Env, 'clock' | 'timers' | 'log'>
+  readonly settings: SaslSettings
+  readonly users: Pick<Users, 'fateOf'>
+  readonly counts: LoginCounts
+  readonly failures: FailureLog
+  begin(mechanism: SaslMechanism, asker: Asker): Mechanism
+}
+
+interface Session {
+  readonly user: string
+  readonly credential: ScramCredentialImage | undefined
+  /** On the monotonic clock; Infinity if the session never expires. */
+  readonly endMs: number
+  /** When the connection is closed because its password has changed. */
+  graceEndMs: number
+}
+
+/** `transitional`: `security.transition` let the connection in without a login. */
+type State = 'new' | 'exchanging' | 'deciding' | 'in-session' | 'transitional' | 'ended'
+type Reply = Answer | Promise<Answer>
+
+/** A client needs 2 ApiVersions, a handshake and 2 messages. More would only fill memory with unread answers. */
+const FRAMES_BEFORE_LOGIN_MAX = 10
+/** As in Kafka. */
+const RENEWAL_INTERVAL_MS_MIN = 1000
+const NO_BYTES = new Uint8Array(0)
+
+export class ConnectionLogin implements Login, Asker {
+  cancel: (() => void) | null = null
+  readonly #peer: LoginPeer
+  readonly #host: LoginHost
+  /** Whether `security.transition` lets the peer skip the login. */
+  readonly #isOptional: boolean
+  #state: State = 'new'
+  readonly #deadlineMs: number
+  #frames = 0
+  #name: SaslMechanism | null = null
+  #mechanism: Mechanism | null = null
+  /** After SaslHandshake v0, messages travel in frames without a header. */
+  #isBare = false
+  #canRenew = false
+  #session: Session | null = null
+  #renewedAtMs = -Infinity
+  #isReported = false
+  #delay: TimerId | null = null
+
+  constructor(peer: LoginPeer, host: LoginHost) {
+    this.#peer = peer
+    this.#host = host
+    this.#isOptional = peer.isTransitional
+    this.#deadlineMs = this.#isOptional ? Infinity : host.env.clock.monoMs() + host.settings.timeoutMs
+  }
+
+  get address(): string {
+    return this.#peer.remote.host
+  }
+
+  get isBusy(): boolean {
+    return this.#state === 'deciding' || this.#state === 'ended'
+  }
+
+  takeFrame(frame: Buffer): boolean {
+    if (this.#session !== null || this.#state === 'transitional') return false
+    this.#frames += 1
+    if (this.#frames > FRAMES_BEFORE_LOGIN_MAX && !this.#isOptional)
+      this.abort('too many requests before a login')
+    else if (this.#isBare) void this.#onMessage(frame)
+    else return false
+    return true
+  }
+
+  dispatch(request: DecodedRequest, context: ConnectedContext, next: Dispatch): ReturnType<Dispatch> {
+    const { api } = request
+    if (this.#isOptional && this.#state === 'new' && api !== 'ApiVersions' && api !== 'SaslHandshake')
+      this.#state = 'transitional'
+    const state = this.#state
+    if (state === 'in-session') {
+      if (api === 'SaslHandshake' && this.#mayRenew(request.version)) return this.#onHandshake(request)
+      return this.#hasExpired() ? this.#expire() : next(request, context)
+    }
+    if (state === 'transitional' || (state === 'new' && api === 'ApiVersions')) return next(request, context)
+    if (state === 'new' && api === 'SaslHandshake') return this.#onHandshake(request)
+    if (state === 'exchanging' && api === 'SaslAuthenticate') {
+      this.#canRenew = request.version >= 1
+      return this.#onMessage((request.body as RequestOf<'SaslAuthenticate'>).authBytes)
+    }
+    const refused = refusal(`the client sent ${api} ${state === 'new' ? 'without' : 'during'} a login`)
+    const errorCode = ErrorCode.ILLEGAL_SASL_STATE
+    if (api === 'SaslHandshake') return this.#fail(refused, { errorCode, mechanisms: [] })
+    if (api === 'SaslAuthenticate') return this.#fail(refused, { errorCode, authBytes: NO_BYTES })
+    return this.#fail(refused, NO_RESPONSE)
+  }
+
+  onTick(nowMs: number): void {
+    if (this.#session === null) {
+      if (nowMs > this.#deadlineMs) this.abort(`no login within ${this.#host.settings.timeoutMs} ms`)
+    } else if (nowMs >= this.#session.graceEndMs) this.#revoke("the user's password has changed")
+  }
+
+  onUsersChanged(): void {
+    const session = this.#session
+    if (session?.credential === undefined) return
+    const { users, env, settings } = this.#host
+    const fate = users.fateOf(session.credential)
+    if (fate === 'deleted') return this.#revoke('the user was deleted')
+    const nowMs = env.clock.monoMs()
+    session.graceEndMs = fate === 'same' ? Infinity : Math.min(session.graceEndMs, nowMs + settings.graceMs)
+    this.onTick(nowMs)
+  }
+
+  abort(reason: string): void {
+    this.#report(refusal(reason))
+    this.#end()
+  }
+
+  onClosed(): void {
+    this.#state = 'ended'
+    this.cancel?.()
+    if (this.#delay !== null) this.#host.env.timers.cancel(this.#delay)
+  }
+
+  #mayRenew(version: number): boolean {
+    const isDue = this.#host.env.clock.monoMs() >= this.#renewedAtMs + RENEWAL_INTERVAL_MS_MIN
+    return version >= 1 && this.#session!.endMs !== Infinity && isDue
+  }
+
+  #hasExpired(): boolean {
+    const { endMs } = this.#session!
+    return endMs !== Infinity && this.#host.env.clock.monoMs() > endMs
+  }
+
+  #expire(): Answer {
+    this.#host.counts.expiredSessions += 1
+    this.#revoke('the session has expired, and the client did not renew it')
+    return NO_RESPONSE
+  }
+
+  #onHandshake({ body, version }: DecodedRequest): Reply {
+    const { env, settings } = this.#host
+    const wanted = (body as RequestOf<'SaslHandshake'>).mechanism
+    const { nodeLogin } = this.#peer.security
+    const mechanisms = [...new Set([...settings.mechanisms, ...(nodeLogin ? [nodeLogin.mechanism] : [])])]
+    const name = mechanisms.find((offered) => offered === wanted)
+    if (name === undefined) {
+      const errorCode = ErrorCode.UNSUPPORTED_SASL_MECHANISM
+      return this.#fail(refusal('the listener does not offer the mechanism'), { errorCode, mechanisms })
+    }
+    const isSwitch = this.#name !== null && this.#name !== name
+    // As in Kafka, the client learns of this in the answer to its first message.
+    this.#mechanism = isSwitch
+      ? () => openRefusal('a renewal must keep the mechanism')
+      : this.#host.begin(name, this)
+    this.#name ??= name
+    this.#isBare = version === 0 && this.#peer.wire === 'kafka'
+    this.#state = 'exchanging'
+    if (this.#session !== null) this.#renewedAtMs = env.clock.monoMs()
+    return { errorCode: ErrorCode.NONE, mechanisms }
+  }
+
+  #onMessage(message: Buffer): Reply {
+    const step = this.#mechanism!(message)
+    if (!(step instanceof Promise)) return this.#onStep(step)
+    this.#state = 'deciding'
+    return (
+      step
+        // A job thread may fail to start, or may be stopped.
+        .catch((error: unknown) => postponement(`the check failed: ${messageOf(error)}`))
+        .then((later) => (this.#state === 'ended' ? NO_RESPONSE : this.#onStep(later)))
+    )
+  }
+
+  #onStep(step: Step): Reply {
+    switch (step.kind) {
+      case 'challenge':
+        if (step.refusal !== undefined) this.#report(step.refusal)
+        this.#state = 'exchanging'
+        return this.#reply(step.reply, 0)
+      case 'grant':
+        return this.#onGrant(step)
+      case 'postponement':
+        this.abort(step.reason)
+        return NO_RESPONSE
+      case 'refusal': {
+        const errorMessage = step.message ?? usualMessage(this.#name!, this.#session !== null)
+        const answer = { errorCode: ErrorCode.SASL_AUTHENTICATION_FAILED, errorMessage, authBytes: NO_BYTES }
+        return this.#fail(step, this.#isBare ? NO_RESPONSE : answer)
+      }
+    }
+  }
+
+  #onGrant({ user, credential, reply, lifetimeMs = Infinity }: Grant): Reply {
+    const { env, settings, users, counts } = this.#host
+    if (this.#session !== null && this.#session.user !== user)
+      return this.#onStep(openRefusal('a renewal must keep the user'))
+    if (credential !== undefined && users.fateOf(credential) !== 'same')
+      return this.#onStep(refusal('the password was changed or deleted during the login', user))
+    const { nodeLogin, protocol } = this.#peer.security
+    const isNode = nodeLogin?.username === user && nodeLogin.mechanism === this.#name
+    if (!isNode && !settings.mechanisms.includes(this.#name!))
+      return this.#onStep(refusal('only nodes may use the mechanism on this listener', user))
+    // A node's user comes from the configuration, so a renewal could not find anything new.
+    const limitMs = isNode ? Infinity : (settings.sessionMsMax.get(this.#name!) ?? Infinity)
+    const sessionMs = Math.ceil(Math.min(lifetimeMs, limitMs))
+    if (this.#session !== null) counts.renewals += 1
+    else {
+      counts.logins += 1
+      if (!this.#canRenew) counts.loginsWithoutRenewal += 1
+    }
+    this.#session = { user, credential, endMs: env.clock.monoMs() + sessionMs, graceEndMs: Infinity }
+    this.#mechanism = null
+    this.#state = 'in-session'
+    this.#peer.principal = `User:${user}`
+    this.#peer.isTransitional &&= hasTls(protocol) && !this.#peer.isEncrypted
+    this.#peer.authenticated = true
+    return this.#reply(reply, sessionMs === Infinity ? 0 : Math.min(sessionMs, Number.MAX_SAFE_INTEGER))
+  }
+
+  #reply(text: string, sessionLifetimeMs: number): Answer {
+    const authBytes = Buffer.from(text)
+    if (!this.#isBare) return { errorCode: ErrorCode.NONE, authBytes, sessionLifetimeMs }
+    this.#peer.sendBare(authBytes)
+    return NO_RESPONSE
+  }
+
+  /** Answers after a delay that slows down guessing (KIP-306), then closes. */
+  #fail(refused: Refusal, answer: Answer): Promise<Answer> {
+    const { env, settings } = this.#host
+    this.#report(refused)
+    this.#state = 'ended'
+    return new Promise((resolve) => {
+      this.#delay = env.timers.after(settings.failureDelayMs, () => {
+        this.#delay = null
+        this.#peer.drain()
+        resolve(answer)
+      })
+    })
+  }
+
+  #report({ reason, user = this.#session?.user }: Refusal): void {
+    if (this.#isReported) return
+    this.#isReported = true
+    const { counts, failures } = this.#host
+    const { listener, remote } = this.#peer
+    if (this.#session === null) counts.failedLogins += 1
+    else counts.failedRenewals += 1
+    failures.warn({ listener, remote, mechanism: this.#name ?? undefined, user, reason }, 'a login failed')
+  }
+
+  #revoke(reason: string): void {
+    const { listener, remote } = this.#peer
+    const { user } = this.#session!
+    if (this.#state !== 'ended')
+      this.#host.failures.warn({ listener, remote, user, reason }, 'a session ended')
+    this.#end()
+  }
+
+  #end(): void {
+    this.#state = 'ended'
+    this.#peer.destroy()
+  }
+}
+
+/** A refusal whose reason the client may know. */
+function openRefusal(reason: string): Refusal {
+  return { ...refusal(reason), message: `Authentication failed: ${reason}` }
+}
+
+/** Kafka's messages, which people search for. They don't tell a wrong password from an unknown user. */
+function usualMessage(mechanism: SaslMechanism, isRenewal: boolean): string {
+  if (mechanism === 'PLAIN') return 'Authentication failed: Invalid username or password'
+  const during = isRenewal ? 're-authentication' : 'authentication'
+  return `Authentication failed during ${during} due to invalid credentials with SASL mechanism ${mechanism}`
+}

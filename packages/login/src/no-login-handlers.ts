@@ -1,0 +1,17 @@
+/**
+ * The answers to SASL requests that no login takes: on a listener without SASL, or in a session that can't be renewed now. They
+ * are Kafka's. Closing the connection instead would make the Java client assume a network failure, and retry until it times out.
+ */
+import type { RequestContext } from '@millrace/net'
+import { ErrorCode, type HandlersOf } from '@millrace/protocol'
+
+const errorCode = ErrorCode.ILLEGAL_SASL_STATE
+
+export const noLoginHandlers: HandlersOf<'SaslHandshake' | 'SaslAuthenticate', RequestContext> = {
+  SaslHandshake: () => ({ errorCode, mechanisms: [] }),
+  SaslAuthenticate: () => ({
+    errorCode,
+    errorMessage: 'SaslAuthenticate request received after successful authentication',
+    authBytes: new Uint8Array(0),
+  }),
+}

@@ -1,0 +1,64 @@
+/**
+ * Invents credentials for unknown users, so that a stranger can't tell them from real ones. A decoy has the iterations and
+ * the form of salt that most real credentials have. Its salt comes from the cluster's secret, so it is the same on every
+ * shard and node, and after a restart.
+ */
+import { createHash } from 'node:crypto'
+import { credentialKey, type MetadataImage, type SecurityImage, usersSecret } from '@millrace/metadata'
+import {
+  DEFAULT_ITERATIONS,
+  DEFAULT_SALT_BYTES,
+  type Hashing,
+  SCRAM_TYPES,
+  type ScramType,
+} from './scram-keys.ts'
+
+interface Form {
+  readonly mechanism: ScramType
+  readonly iterations: number
+  readonly saltBytes: number
+  /** Kafka's tools make salts of digits and lower-case letters. */
+  readonly isText: boolean
+}
+
+const TEXT = '0123456789abcdefghijklmnopqrstuvwxyz'
+const SHA_512 = SCRAM_TYPES['SCRAM-SHA-512']
+const usualForms = new WeakMap<SecurityImage['credentials'], Map<ScramType | null, Form>>()
+
+/** @param type null for PLAIN, which uses a user's SHA-512 credential if there is one */
+export function decoyHashing(image: MetadataImage, name: string, type: ScramType | null): Hashing {
+  const { credentials } = image.security
+  const forms = usualForms.get(credentials) ?? new Map<ScramType | null, Form>()
+  const form = forms.get(type) ?? usualForm(credentials, type)
+  usualForms.set(credentials, forms.set(type, form))
+  const { mechanism, iterations, saltBytes, isText } = form
+  // Without a secret the cluster has never had a stored user, so there is none to hide.
+  const bytes = createHash('shake256', { outputLength: saltBytes })
+    .update(`${usersSecret(image) ?? ''}:${mechanism}:${name}`)
+    .digest()
+  const salt = isText ? bytes.map((byte) => TEXT.charCodeAt(byte % TEXT.length)) : bytes
+  return { mechanism, iterations, salt }
+}
+
+function usualForm(credentials: SecurityImage['credentials'], type: ScramType | null): Form {
+  const forms: Form[] = []
+  for (const [, { name, mechanism, iterations, salt }] of credentials.entries()) {
+    const used = type ?? (credentials.has(credentialKey({ name, mechanism: SHA_512 })) ? SHA_512 : mechanism)
+    if (mechanism !== used) continue
+    const isText = salt.every((byte) => TEXT.includes(String.fromCharCode(byte)))
+    forms.push({ mechanism, iterations, saltBytes: salt.length, isText })
+  }
+  // Ties are broken by the form itself, so that all nodes agree.
+  const [usual] = [...Map.groupBy(forms, (form) => JSON.stringify(form))].toSorted(
+    ([oneKey, one], [otherKey, other]) => other.length - one.length || (oneKey < otherKey ? -1 : 1),
+  )
+  const mechanism = type ?? SHA_512
+  return (
+    usual?.[1][0] ?? {
+      mechanism,
+      iterations: DEFAULT_ITERATIONS,
+      saltBytes: DEFAULT_SALT_BYTES,
+      isText: false,
+    }
+  )
+}

@@ -1,0 +1,55 @@
+/** The keys that a server stores instead of a password (RFC 5802, 3). */
+import { createHash, createHmac, pbkdf2Sync, timingSafeEqual } from 'node:crypto'
+
+/** As in Kafka's protocol: 1 SCRAM-SHA-256, 2 SCRAM-SHA-512. */
+export type ScramType = number
+
+export const SCRAM_TYPES = { 'SCRAM-SHA-256': 1, 'SCRAM-SHA-512': 2 } as const
+/** The admin client has the same defaults. */
+export const DEFAULT_ITERATIONS = 8192
+export const DEFAULT_SALT_BYTES = 32
+
+export interface ScramKeys {
+  readonly storedKey: Uint8Array
+  readonly serverKey: Uint8Array
+}
+
+/** How a password is hashed. */
+export interface Hashing {
+  readonly mechanism: ScramType
+  readonly salt: Uint8Array
+  readonly iterations: number
+}
+
+function hashOf(type: ScramType): 'sha256' | 'sha512' {
+  return type === SCRAM_TYPES['SCRAM-SHA-256'] ? 'sha256' : 'sha512'
+}
+
+export function keyBytes(type: ScramType): number {
+  return hashOf(type) === 'sha256' ? 32 : 64
+}
+
+export function hmac(type: ScramType, key: Uint8Array | string, text: string): Buffer {
+  return createHmac(hashOf(type), key).update(text).digest()
+}
+
+export function digest(type: ScramType, content: Uint8Array): Buffer {
+  return createHash(hashOf(type)).update(content).digest()
+}
+
+export function scramKeys(type: ScramType, salted: Uint8Array): ScramKeys {
+  return {
+    storedKey: digest(type, hmac(type, salted, 'Client Key')),
+    serverKey: hmac(type, salted, 'Server Key'),
+  }
+}
+
+/** Takes milliseconds. A thread that serves requests runs it as the job `passwordHash`. */
+export function saltedPassword(password: string, { mechanism, salt, iterations }: Hashing): Buffer {
+  return pbkdf2Sync(password, salt, iterations, keyBytes(mechanism), hashOf(mechanism))
+}
+
+/** Compares in a time that depends only on the lengths. */
+export function isSameKey(one: Uint8Array, other: Uint8Array): boolean {
+  return one.length === other.length && timingSafeEqual(one, other)
+}

@@ -1,0 +1,101 @@
+/**
+ * The users that have a password, as one server sees them: those in the metadata log, and the node's own.
+ *
+ * Owns: the keys derived from the node's password. Must not know: messages, connections.
+ * Invariant: looking up an unknown user takes the same work as looking up a stored one.
+ */
+import type { JobRunner } from '@millrace/base'
+import { credentialKey, type MetadataImage, type ScramCredentialImage, usersSecret } from '@millrace/metadata'
+import type { NodeLogin, SaslSettings } from '@millrace/net'
+import { postponement, type Postponement } from './mechanism.ts'
+import { decoyHashing } from './scram/decoys.ts'
+import { passwordHash } from './scram/password-hash.job.ts'
+import {
+  type Hashing,
+  isSameKey,
+  keyBytes,
+  SCRAM_TYPES,
+  type ScramKeys,
+  scramKeys,
+  type ScramType,
+} from './scram/scram-keys.ts'
+
+/** What a password or a proof is checked against. */
+export interface Verifier extends Hashing, ScramKeys {
+  /** False for a decoy, which nothing matches. */
+  readonly isReal: boolean
+  readonly stored?: ScramCredentialImage | undefined
+}
+
+export interface UserSource {
+  image(): MetadataImage
+  /** False while the image may be from before the node's start. Default: true. */
+  isCurrent?(): boolean
+}
+
+export class Users {
+  readonly #jobs: JobRunner
+  readonly #source: UserSource
+  readonly #nodeVerifiers = new WeakMap<NodeLogin, { decoy: Hashing; verifier: Promise<Verifier> }>()
+
+  constructor(jobs: JobRunner, source: UserSource) {
+    this.#jobs = jobs
+    this.#source = source
+  }
+
+  get hasStored(): boolean {
+    return this.#source.image().security.credentials.size > 0
+  }
+
+  /** @returns null if the image can tell whether this user exists */
+  unready(name: string, settings: SaslSettings): Postponement | null {
+    if (this.#source.isCurrent?.() === false) return postponement('the node is still loading the users')
+    if (name !== settings.firstUser || usersSecret(this.#source.image()) !== null) return null
+    return postponement('the first user is not stored yet: the controllers need initial.user.name too')
+  }
+
+  /** @param type null for PLAIN, which takes either credential. @returns a decoy if the user is unknown */
+  verifier(name: string, type: ScramType | null): Verifier {
+    const decoy = decoyHashing(this.#source.image(), name, type)
+    const types = type === null ? [SCRAM_TYPES['SCRAM-SHA-512'], SCRAM_TYPES['SCRAM-SHA-256']] : [type]
+    const stored = types.map((mechanism) => this.#stored({ name, mechanism })).find(Boolean)
+    const noKey = new Uint8Array(keyBytes(decoy.mechanism))
+    const { mechanism, salt, iterations, storedKey, serverKey } = stored ?? {
+      ...decoy,
+      storedKey: noKey,
+      serverKey: noKey,
+    }
+    return { mechanism, salt, iterations, storedKey, serverKey, isReal: stored !== undefined, stored }
+  }
+
+  /** The node's own user gets a decoy's salt, so that it looks like any other name. */
+  nodeVerifier(login: NodeLogin, type: ScramType): Promise<Verifier> {
+    const { username: name, password } = login
+    const decoy = decoyHashing(this.#source.image(), name, type)
+    const known = this.#nodeVerifiers.get(login)
+    if (known?.decoy.iterations === decoy.iterations && isSameKey(known.decoy.salt, decoy.salt))
+      return known.verifier
+    const verifier = this.hash(password, decoy).then((keys) => ({ ...decoy, ...keys, isReal: true }))
+    this.#nodeVerifiers.set(login, { decoy, verifier })
+    // The caller gets the error. The next login tries again.
+    verifier.catch(() => this.#nodeVerifiers.delete(login))
+    return verifier
+  }
+
+  async hash(password: string, { mechanism, salt, iterations }: Hashing): Promise<ScramKeys> {
+    // The salt is copied, because posting a view would clone the whole buffer behind it.
+    const input = { password, mechanism, salt: new Uint8Array(salt), iterations }
+    return scramKeys(mechanism, await this.#jobs.run(passwordHash, input))
+  }
+
+  /** What has become of a credential that a client logged in with. */
+  fateOf(credential: ScramCredentialImage): 'same' | 'changed' | 'deleted' {
+    const now = this.#stored(credential)
+    if (now === undefined) return 'deleted'
+    return now === credential || isSameKey(now.storedKey, credential.storedKey) ? 'same' : 'changed'
+  }
+
+  #stored(key: Pick<ScramCredentialImage, 'name' | 'mechanism'>): ScramCredentialImage | undefined {
+    return this.#source.image().security.credentials.get(credentialKey(key))
+  }
+}

@@ -1,0 +1,35 @@
+/** What a server needs from the logins of its SASL listeners. The package `login` implements it. */
+import type { Endpoint } from '@millrace/base'
+import type { DecodedRequest } from '@millrace/protocol'
+import type { ConnectedContext, Connection, Dispatch } from './request-context.ts'
+import type { WireName } from './wire.ts'
+
+export interface LoginSource {
+  open(peer: LoginPeer): Login
+}
+
+/** A connection, as its login sees it. */
+export interface LoginPeer extends Connection {
+  readonly listener: string
+  readonly remote: Endpoint
+  readonly wire: WireName
+  /** Sends a frame without a header. */
+  sendBare(bytes: Uint8Array): void
+  /** Closes once the requests in flight are answered. */
+  drain(): void
+  destroy(): void
+}
+
+/** One connection's login. */
+export interface Login {
+  /** While this is true, the connection must take no frame. It becomes false only together with an answer. */
+  readonly isBusy: boolean
+  /** Sees each frame before it is decoded. @returns whether the login has dealt with it */
+  takeFrame(frame: Buffer): boolean
+  /** Answers the request, or passes it to `next` if the peer may make it. */
+  dispatch(request: DecodedRequest, context: ConnectedContext, next: Dispatch): ReturnType<Dispatch>
+  /** Checks the login's deadlines. Call it about once a second. */
+  onTick(nowMs: number): void
+  /** Closes a connection that has not logged in, and logs the reason at a bounded rate. */
+  abort(reason: string): void
+}

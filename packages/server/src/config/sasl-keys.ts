@@ -1,0 +1,97 @@
+/** The keys for logins. `sasl.jaas.config` and the nodes' own login are in `security-keys.ts`. */
+import {
+  INT_MAX,
+  intKey,
+  listKey,
+  longKey,
+  optionalStringKey,
+  passwordKey,
+  perListener,
+  perMechanism,
+} from '@millrace/base'
+import { SASL_MECHANISMS } from '@millrace/net'
+
+const duration = (milliseconds: number, min: number, text: string): ReturnType<typeof longKey> =>
+  longKey({ default: milliseconds, min, max: INT_MAX, unit: 'ms', text })
+
+export const loginKeys = {
+  ...perListener({
+    'sasl.enabled.mechanisms': listKey({
+      default: ['SCRAM-SHA-256', 'SCRAM-SHA-512'],
+      values: SASL_MECHANISMS,
+      text: 'The mechanisms with which clients may log in. PLAIN takes the users of `sasl.jaas.config`, and all users that have a SCRAM password.',
+    }),
+    'connection.failed.authentication.delay.ms': duration(
+      100,
+      0,
+      'A failed login is answered after this time, and its connection is then closed.',
+    ),
+    'connection.login.timeout.ms': duration(
+      30_000,
+      1,
+      'A connection that has not logged in within this time is closed. (ours)',
+    ),
+    'connection.password.change.grace.ms': duration(
+      600_000,
+      0,
+      "After a user's password has changed, connections that logged in with the old one are closed after this time. Those of a deleted user are closed at once. (ours)",
+    ),
+  }),
+  ...perMechanism({
+    'connections.max.reauth.ms': longKey({
+      default: 0,
+      min: 0,
+      unit: 'ms',
+      text: 'A client must log in again on its connection within this time, or its next request closes the connection. 0 means never. The session of a token also ends when the token expires.',
+    }),
+    'sasl.server.callback.handler.class': optionalStringKey({
+      text: "Accepted for compatibility if it names Kafka's `OAuthBearerValidatorCallbackHandler`. Other classes can't be run.",
+    }),
+  }),
+  'initial.user.name': optionalStringKey({
+    text: 'The first user of the cluster, for SCRAM and PLAIN. The active controller stores it only if the cluster has never had a user, so it stays deleted once it is deleted. Set it on all nodes. (ours)',
+  }),
+  'initial.user.password': passwordKey({
+    text: 'The password of `initial.user.name`. Only controllers need it. Write `${file:PATH}` or `${env:NAME}` to keep it out of the configuration. (ours)',
+  }),
+}
+
+export const bearerKeys = perMechanism({
+  'sasl.oauthbearer.jwks.endpoint.url': optionalStringKey({
+    text: "The issuer's public keys (a JSON Web Key Set), as an `https:` or `file:` URL. `http:` is allowed only on loopback. Redirects are not followed. `NODE_EXTRA_CA_CERTS` adds a private authority.",
+  }),
+  'sasl.oauthbearer.expected.issuer': optionalStringKey({
+    text: "A token's claim `iss` must be this text. OAUTHBEARER needs this key.",
+  }),
+  'sasl.oauthbearer.expected.audience': listKey({
+    default: [],
+    text: "A token's claim `aud` must name one of these. OAUTHBEARER needs this key.",
+  }),
+  'sasl.oauthbearer.sub.claim.name': optionalStringKey({
+    text: "The claim with the user's name. If it is not set, `sub` applies.",
+  }),
+  'sasl.oauthbearer.scope.claim.name': optionalStringKey({
+    text: 'Accepted for compatibility. Permissions come from ACLs, not from scopes.',
+  }),
+  'sasl.oauthbearer.clock.skew.seconds': intKey({
+    default: 30,
+    min: 0,
+    max: 30,
+    text: "How far the issuer's clock may differ from this node's, for the claims `exp` and `nbf`.",
+  }),
+  'sasl.oauthbearer.jwks.endpoint.refresh.ms': duration(
+    3_600_000,
+    1000,
+    'How often the key set is loaded again. A token with an unknown key also causes a load, at most every 5 seconds.',
+  ),
+  'sasl.oauthbearer.jwks.endpoint.retry.backoff.ms': duration(
+    100,
+    1,
+    'The first wait after the key set could not be loaded. It doubles with each failure. The old keys stay in use meanwhile.',
+  ),
+  'sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms': duration(
+    10_000,
+    1,
+    'The longest wait after the key set could not be loaded.',
+  ),
+})

@@ -1,0 +1,107 @@
+/** Builds the settings of a listener's logins, and the first user, from their keys. It reads no files. */
+import { JAAS_FORM, parseJaas } from '@millrace/base'
+import type { BearerSettings, SaslMechanism, SaslSettings } from '@millrace/net'
+import { type ListenerValues, listenerValues } from './listener-values.ts'
+import { invalidValue, type LoadedConfig } from './load-config.ts'
+
+export interface FirstUser {
+  readonly name: string
+  readonly password: string
+}
+
+const USER_PREFIX = 'user_'
+const KEY_SET_URL = 'sasl.oauthbearer.jwks.endpoint.url'
+const HANDLER = 'sasl.server.callback.handler.class'
+const KAFKAS_VALIDATOR = /^org\.apache\.kafka\.[\w.]+\.OAuthBearerValidatorCallbackHandler$/
+const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/
+const NAME_LENGTH_MAX = 1000
+
+/** @throws StartupError CONFIG_INVALID */
+export function saslSettings(loaded: LoadedConfig, listener: string): SaslSettings {
+  const own = listenerValues(loaded, listener)
+  const mechanisms = [...new Set(own.values['sasl.enabled.mechanisms'])]
+  if (mechanisms.length === 0)
+    throw invalidValue('sasl.enabled.mechanisms', own, `listener ${listener} needs at least one mechanism`)
+  const byMechanism = new Map(mechanisms.map((name) => [name, listenerValues(loaded, listener, name)]))
+  const sessionMsMax = new Map<SaslMechanism, number>()
+  for (const [name, scoped] of byMechanism) {
+    const { [HANDLER]: handler, 'connections.max.reauth.ms': sessionMs } = scoped.values
+    if (handler !== null && !KAFKAS_VALIDATOR.test(handler))
+      throw invalidValue(
+        HANDLER,
+        scoped,
+        "Java classes can't be run: remove the key, and use SCRAM users or signed tokens",
+      )
+    if (sessionMs > 0) sessionMsMax.set(name, sessionMs)
+  }
+  const [plain, bearer] = [byMechanism.get('PLAIN'), byMechanism.get('OAUTHBEARER')]
+  return {
+    mechanisms,
+    plainUsers: plain === undefined ? new Map() : plainUsers(plain),
+    firstUser: loaded.values['initial.user.name'],
+    sessionMsMax,
+    failureDelayMs: own.values['connection.failed.authentication.delay.ms'],
+    timeoutMs: own.values['connection.login.timeout.ms'],
+    graceMs: own.values['connection.password.change.grace.ms'],
+    bearer: bearer === undefined ? null : bearerSettings(bearer),
+  }
+}
+
+/** For a controller. @throws StartupError CONFIG_INVALID */
+export function firstUser(loaded: LoadedConfig): FirstUser | null {
+  const { 'initial.user.name': name, 'initial.user.password': password } = loaded.values
+  if (name === null && password === null) return null
+  if (name === null) throw invalidValue('initial.user.password', loaded, 'it needs initial.user.name')
+  if (password === null) throw invalidValue('initial.user.name', loaded, 'it needs initial.user.password')
+  if (name.length > NAME_LENGTH_MAX || name.includes('\0'))
+    throw invalidValue('initial.user.name', loaded, `use at most ${NAME_LENGTH_MAX} characters, and no NUL`)
+  return { name, password }
+}
+
+function plainUsers(own: ListenerValues): Map<string, string> {
+  const text = own.values['sasl.jaas.config']
+  if (text === null) return new Map()
+  const jaas = parseJaas(text)
+  if (jaas === null) throw invalidValue('sasl.jaas.config', own, `it can't be read. ${JAAS_FORM}`)
+  const users = [...jaas.options].filter(([name]) => name.startsWith(USER_PREFIX))
+  const [empty] = users.find(([, password]) => password === '') ?? []
+  if (empty !== undefined) throw invalidValue('sasl.jaas.config', own, `give ${empty} a password`)
+  return new Map(users.map(([name, password]) => [name.slice(USER_PREFIX.length), password]))
+}
+
+function bearerSettings(own: ListenerValues): BearerSettings {
+  const { values } = own
+  const missing = (key: string, what: string): Error =>
+    invalidValue('sasl.enabled.mechanisms', own, `OAUTHBEARER needs ${key}, ${what}`)
+  const url = values[KEY_SET_URL]
+  const issuer = values['sasl.oauthbearer.expected.issuer']
+  const audiences = values['sasl.oauthbearer.expected.audience'].filter(Boolean)
+  if (url === null) throw missing(KEY_SET_URL, "the issuer's public keys. Unsecured tokens are not supported")
+  if (issuer === null)
+    throw missing('sasl.oauthbearer.expected.issuer', "the claim iss of the issuer's tokens")
+  if (audiences.length === 0)
+    throw missing('sasl.oauthbearer.expected.audience', 'or tokens for other services would be valid here')
+  return {
+    keySetUrl: keySetUrl(url, own),
+    refreshMs: values['sasl.oauthbearer.jwks.endpoint.refresh.ms'],
+    retryMs: values['sasl.oauthbearer.jwks.endpoint.retry.backoff.ms'],
+    retryMsMax: values['sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms'],
+    issuer,
+    audiences,
+    skewMs: values['sasl.oauthbearer.clock.skew.seconds'] * 1000,
+    userClaim: values['sasl.oauthbearer.sub.claim.name'] ?? 'sub',
+  }
+}
+
+function keySetUrl(text: string, own: ListenerValues): string {
+  const url = URL.parse(text)
+  const isSafe =
+    url?.protocol === 'https:' ||
+    (url?.protocol === 'http:' && LOOPBACK.test(url.hostname)) ||
+    (url?.protocol === 'file:' && url.host === '')
+  if (url === null || !isSafe)
+    throw invalidValue(KEY_SET_URL, own, 'use https://…, file:///…, or http:// with a loopback address')
+  if (url.username !== '' || url.password !== '')
+    throw invalidValue(KEY_SET_URL, own, 'leave out the user and the password: public keys need none')
+  return url.href
+}
