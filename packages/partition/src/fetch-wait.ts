@@ -12,6 +12,8 @@ interface Watched {
 }
 
 export class FetchWait {
+  /** Whether the fetch reads only up to the last stable offset. */
+  readonly isCommittedOnly: boolean
   #missingBytes: number
   readonly #partitions: Iterable<Watched>
   readonly #deadlines: Deadlines
@@ -25,7 +27,9 @@ export class FetchWait {
     partitions: Iterable<Watched>,
     deadlines: Deadlines,
     onComplete: () => void,
+    isCommittedOnly = false,
   ) {
+    this.isCommittedOnly = isCommittedOnly
     this.#missingBytes = missingBytes
     this.#partitions = partitions
     this.#deadlines = deadlines

@@ -15,7 +15,7 @@ import { ErrorCode } from '@millrace/protocol'
 import type { PartitionImage } from '@millrace/metadata'
 import type { AckError, AckWait, ReplicaRole } from '@millrace/replication'
 import type { BatchError } from '@millrace/record'
-import type { Log, ProducerVerdict } from '@millrace/storage'
+import type { AbortedTransaction, Log, ProducerVerdict } from '@millrace/storage'
 import { ReplicaDriver } from './replica/replica-driver.ts'
 import { errorCodeOf } from './replica/replica-error.ts'
 import type { ReplicaCheckpoint, ReplicaEvents, ReplicaDependencies } from './replica/replica-dependencies.ts'
@@ -33,6 +33,7 @@ import { refuse } from './batch-refusal.ts'
 import { EarlyAppends } from './early-appends.ts'
 import type { BatchValidator } from './batch-validator.ts'
 import type { FetchWait } from './fetch-wait.ts'
+import { StableReads } from './stable-reads.ts'
 import type { StagedWrites } from './staged-writes.ts'
 import { ValidationQueue } from './validation-queue.ts'
 import type { Verdict } from './validation-queue.ts'
@@ -101,6 +102,7 @@ export class Partition implements ReplicaEvents {
   #stagedBytes = 0
   /** Bytes written above the high watermark. They are reported to waiting fetches when the high watermark passes them. */
   readonly #unread = new WrittenBytes()
+  readonly #stableReads = new StableReads(this.fetchWaits)
   readonly #admitProducer = (): boolean => this.#dependencies.admitProducer(this)
   #hasWarnedOfSeconds = false
   readonly #observers: PartitionObserver[] = []
@@ -170,9 +172,9 @@ export class Partition implements ReplicaEvents {
     return this.replica.highWatermark
   }
 
-  /** End of what consumers with isolation level read_committed may read; no transaction is ever open yet. */
+  /** End of what consumers with isolation level read_committed may read. `log.oldestOpenTransaction` tells why it lags. */
   get lastStableOffset(): Offset {
-    return this.replica.highWatermark
+    return this.log.lastStableOffset(this.replica.highWatermark)
   }
 
   /** False while a new leader's high watermark may be below one that its predecessor reported (KIP-207). */
@@ -256,6 +258,17 @@ export class Partition implements ReplicaEvents {
     return { kind: 'failed', errorCode: ErrorCode.KAFKA_STORAGE_ERROR }
   }
 
+  /** The aborted transactions that overlap `[from, endOffset)`; null if their index can't be read. */
+  abortedTransactions(from: Offset, endOffset: Offset): readonly AbortedTransaction[] | null {
+    try {
+      return this.log.abortedTransactions(from, endOffset)
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      this.#dependencies.logger.error({ topic: this.topic, partition: this.index, error }, 'read failed')
+      return null
+    }
+  }
+
   /** Writes all staged batches in one call. If that fails, all of their appends fail. */
   writeStaged(): void {
     if (this.#closed || this.#staged.length === 0) return
@@ -319,7 +332,9 @@ export class Partition implements ReplicaEvents {
       if (!(error instanceof DiskError)) throw error
       this.#dependencies.logger.error({ topic: this.topic, partition: this.index, error }, 'retention failed')
     }
-    if (this.log.logStartOffset !== logStartOffset) this.replica.logStartAdvanced()
+    if (this.log.logStartOffset === logStartOffset) return
+    this.replica.logStartAdvanced()
+    this.#stableReads.onMoved(this.highWatermark, this.lastStableOffset, 0)
   }
 
   /**
@@ -338,6 +353,7 @@ export class Partition implements ReplicaEvents {
       const wait: Waiter = { endOffset: before, succeed: () => settle(ErrorCode.NONE), fail: settle }
       this.replica.logStartAdvanced([wait])
     })
+    this.#stableReads.onMoved(this.highWatermark, this.lastStableOffset, 0)
     return (await stored) === null ? await followed : ErrorCode.KAFKA_STORAGE_ERROR
   }
 
@@ -378,8 +394,7 @@ export class Partition implements ReplicaEvents {
   }
 
   onHighWatermark(offset: Offset): void {
-    const bytes = this.#unread.takeBelow(offset)
-    for (const wait of this.fetchWaits) wait.onReadable(bytes)
+    this.#stableReads.onMoved(offset, this.log.lastStableOffset(offset), this.#unread.takeBelow(offset))
     this.#acknowledged.onHighWatermark(offset)
     for (const observer of this.#observers) observer.onHighWatermark?.(offset)
   }

@@ -24,7 +24,7 @@ export interface Cleaning {
   readonly maxDecompressedBytes: number
   isKept(record: RecordCursor): boolean
   /**
-   * The time until which the batch's tombstones must stay readable (KIP-534). It is ignored if an earlier cleaning has
+   * The time until which the batch's tombstones, or its marker, must stay readable (KIP-534). It is ignored if an earlier cleaning has
    * already given the batch a delete horizon.
    */
   readonly deleteHorizonMs: TimestampMs
@@ -62,7 +62,7 @@ export function cleanBatch(batch: RecordBatchView, cleaning: Cleaning): CleanedB
   }
   if (cursor.error !== null) return cursor.error
   if (recordCount === 0) return 'emptied'
-  const needsHorizon = hasTombstone && !batch.hasDeleteHorizon
+  const needsHorizon = (hasTombstone || batch.isControl) && !batch.hasDeleteHorizon
   if (recordCount === batch.recordCount && !needsHorizon) return 'kept'
   if (end > runStart) runs.push(cursor.bytes.subarray(runStart, end))
   const records = runs.length === 1 ? runs[0]! : join(runs)

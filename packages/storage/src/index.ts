@@ -40,6 +40,8 @@ export {
   requireClaimedRecords,
   TopicIdMismatchError,
 } from './files/partition-metadata.ts'
+export type { OpenTransaction } from './transaction/transaction-table.ts'
+export type { AbortedTransaction } from './transaction/txn-index.ts'
 export { recoverSegments } from './recovery/recover-segments.job.ts'
 export { recoverLog, type RecoveryInput, type RecoveryReport } from './recovery/recovery.ts'
 export { type OffsetAndTimestamp } from './log/timestamp-search.ts'

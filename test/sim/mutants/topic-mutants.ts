@@ -187,8 +187,8 @@ export const topicMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/storage/src/producer/producer-recovery.ts',
-        find: 'segments: isDamaged ? [] : segments',
-        replace: 'segments: isDamaged || (input.cleanShutdown && found.length === 0) ? [] : segments',
+        find: '    segments,\n    snapshots: usable',
+        replace: 'segments: input.cleanShutdown && found.length === 0 ? [] : segments,\n snapshots: usable',
       },
     ],
   },

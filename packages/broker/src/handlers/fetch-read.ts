@@ -9,6 +9,7 @@ import { ErrorCode } from '@millrace/protocol'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { Partition } from '@millrace/partition'
 import type { PartitionRead, TopicTraffic } from '@millrace/partition'
+import type { AbortedTransaction } from '@millrace/storage'
 import { ledPartition } from '../view/topic-table.ts'
 import type { BrokerAddress, ClusterView } from '../view/cluster-view.ts'
 import type { TopicEntry, TopicTable } from '../view/topic-table.ts'
@@ -30,6 +31,7 @@ export interface FetchReadDependencies {
 }
 
 const NO_RECORDS = Buffer.alloc(0)
+const NONE_ABORTED: readonly AbortedTransaction[] = []
 const READ_COMMITTED = 1
 /** The replica id of tools such as `kafka-replica-verification`. They read this replica even if it is not the leader. */
 const DEBUGGING_CONSUMER = -2
@@ -53,11 +55,11 @@ export class FetchRead {
    * records than fit.
    */
   mustAnswer: boolean
+  readonly isCommittedOnly: boolean
 
   readonly #dependencies: FetchReadDependencies
   readonly #listener: string
   readonly #apiVersion: number
-  readonly #committedOnly: boolean
   readonly #isReplica: boolean
   readonly #isDebugging: boolean
   readonly #namesLeaders: boolean
@@ -83,7 +85,7 @@ export class FetchRead {
     this.#dependencies = dependencies
     this.#listener = listener
     this.#apiVersion = apiVersion
-    this.#committedOnly = request.isolationLevel === READ_COMMITTED
+    this.isCommittedOnly = request.isolationLevel === READ_COMMITTED
     this.#isReplica = request.replicaId >= 0 || request.replicaState.replicaId >= 0
     const readerId = Math.min(request.replicaId, request.replicaState.replicaId)
     this.#isDebugging = readerId === DEBUGGING_CONSUMER && apiVersion >= FOLLOWERS_SINCE_VERSION
@@ -195,7 +197,7 @@ export class FetchRead {
   }
 
   #readLog(partition: Partition, request: PartitionRequest): PartitionResponse {
-    const endOffset = this.#committedOnly ? partition.lastStableOffset : partition.highWatermark
+    const endOffset = this.isCommittedOnly ? partition.lastStableOffset : partition.highWatermark
     const atLeastOneBatch = this.bytes === 0
     const maxBytes = Math.max(0, Math.min(this.#bytesLeft, request.partitionMaxBytes))
     if (this.partitions.has(partition)) return this.#answered(partition, request, NO_RECORDS)
@@ -222,13 +224,19 @@ export class FetchRead {
       if (!fits) this.#isCutShort = true
       records = fits ? across : NO_RECORDS
     }
+    const isListed = this.isCommittedOnly && records.length > 0
+    const aborted = isListed ? partition.abortedTransactions(request.fetchOffset, nextOffset) : NONE_ABORTED
+    if (aborted === null) {
+      read.release()
+      return this.#failed(request, ErrorCode.KAFKA_STORAGE_ERROR)
+    }
     if (atLeastOneBatch && records.length === 0) this.#lacksRoom = true
     if (nextOffset < endOffset) this.#isCutShort = true
     if (records.length > 0) this.#reads.push({ read, traffic: partition.traffic, bytes: records.length })
     else read.release()
     this.bytes += records.length
     this.#bytesLeft -= records.length
-    return this.#answered(partition, request, records)
+    return this.#answered(partition, request, records, aborted)
   }
 
   /** The first batch of the response may exceed `maxBytes`, if memory allows. */
@@ -245,14 +253,21 @@ export class FetchRead {
     return partition.read(offset, maxBytes, endOffset, isFirst, pool)
   }
 
-  #answered(partition: Partition, request: PartitionRequest, records: Buffer): PartitionResponse {
+  #answered(
+    partition: Partition,
+    request: PartitionRequest,
+    records: Buffer,
+    aborted = NONE_ABORTED,
+  ): PartitionResponse {
     return {
       partitionIndex: request.partition,
       errorCode: ErrorCode.NONE,
       highWatermark: partition.highWatermark,
       lastStableOffset: partition.lastStableOffset,
       logStartOffset: partition.log.logStartOffset,
-      abortedTransactions: this.#committedOnly ? [] : null,
+      abortedTransactions: this.isCommittedOnly
+        ? aborted.map(({ producerId, firstOffset }) => ({ producerId, firstOffset }))
+        : null,
       records,
     }
   }

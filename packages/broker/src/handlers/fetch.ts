@@ -1,6 +1,8 @@
 /**
  * Fetch v4–18: record batches as they lie in the log, up to the high watermark; whole batches only.
  *
+ * - With `read_committed`, only up to the last stable offset. The response lists the aborted transactions among its
+ *   batches, and the client drops them.
  * - Waits until `minBytes` (1 MiB at most) can be read, `maxWaitMs` has passed, or a partition has an error. It does not
  *   wait if a partition has more records than fit, because no append would make the response larger.
  * - If records were acknowledged before the request arrived and only need a flush, the response waits for them. Only an
@@ -74,7 +76,7 @@ export function fetchHandler(
       if (!mayPark || !mustPark) return sent(read, context, dependencies)
 
       parkedPartitions += partitionCount
-      const { bytes, partitions, isHeldUp } = read
+      const { bytes, partitions, isHeldUp, isCommittedOnly } = read
       read.release()
       const late = new LateAnswer<FetchResponse | NoResponse>()
       const { deadlines, unsentRecords } = dependencies
@@ -91,8 +93,13 @@ export function fetchHandler(
       }
       wait = isHeldUp
         ? unsentRecords.whenRoom(() => finish(false))
-        : new FetchWait(minBytes - bytes, request.maxWaitMs, partitions, deadlines, () =>
-            finish(!dependencies.isDraining()),
+        : new FetchWait(
+            minBytes - bytes,
+            request.maxWaitMs,
+            partitions,
+            deadlines,
+            () => finish(!dependencies.isDraining()),
+            isCommittedOnly,
           )
       context.onClosed(() => {
         parkedPartitions -= partitionCount

@@ -3,8 +3,8 @@
  *
  * - A lookup by time returns the exact offset of the first record at or after that time, not the offset of its batch. If
  *   there is none, offset and timestamp are −1, without an error.
- * - Consumers see nothing beyond the high watermark. The response waits until the high watermark covers all
- *   acknowledged records.
+ * - Consumers see nothing beyond the high watermark, or with `read_committed` beyond the last stable offset. The
+ *   response waits until the high watermark covers all acknowledged records.
  * - A partition that is named twice gets one error, as in Kafka. Otherwise one request could hold millions of lookups by
  *   time, each of which reads the log.
  */

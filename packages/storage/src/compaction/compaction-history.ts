@@ -1,6 +1,6 @@
 /**
  * A log's compaction state, kept in a file beside its segments: when the last compaction ended, when the next tombstone
- * may be dropped, and up to which offset tombstones were dropped.
+ * may be dropped, and up to which offset tombstones were dropped. Transaction markers count as tombstones here.
  *
  * Must not know: when the file is written (`Flusher`), how a log is compacted or replicated.
  * Invariants: every dropped tombstone lies below `droppedTombstonesEnd`, and the log has no value that a tombstone

@@ -4,18 +4,22 @@
  * Must not know: the open log, when the files are swapped in.
  * Invariants: the new segment covers the same offsets as the old ones, without gaps. Removed batches are replaced by an
  * empty batch, one for each leader epoch. So a cleaned log is read, recovered and replicated like any other.
+ *
+ * Aborted records are removed. A marker stays while any batch of its transaction does, and then expires like a tombstone.
+ * A replica that missed it would keep the transaction open for ever, so the same guards apply.
  */
 import { BufferPool } from '@millrace/base'
-import type { Disk, LeaderEpoch, Offset, TimestampMs } from '@millrace/base'
+import type { Disk, LeaderEpoch, Offset, ProducerId, TimestampMs } from '@millrace/base'
 import { cleanBatch, emptiedBatch, emptyBatch, isBatchError, RecordBatchView } from '@millrace/record'
 import { FileSuffix } from '../files/file-name.ts'
 import { writeFully } from '../files/transfer.ts'
 import { Segment, type SegmentState } from '../segment/segment.ts'
+import type { AbortedTransaction } from '../transaction/txn-index.ts'
+import { AbortedBatches } from './aborted-batches.ts'
 import { DamagedSourceError } from './cleaning-error.ts'
 import { KeyMap } from './key-map.ts'
 import { DECOMPRESSED_BYTES_MAX, type MappedKeys } from './map-keys.ts'
 import { eachBatch, type SourceSegment } from './segment-source.ts'
-import { TransactionOutcomes } from './transaction-ends.ts'
 
 export interface CopyRecordsTask {
   readonly kind: 'copy-records'
@@ -25,8 +29,10 @@ export interface CopyRecordsTask {
   /** Memory of the filled `KeyMap`. */
   readonly memory: SharedArrayBuffer
   readonly mapped: MappedKeys
-  /** Records below this offset were cleaned before, so none of them is aborted. */
-  readonly cleanedEndOffset: Offset
+  /** The aborted transactions with records or a marker in `segments`. All others there are committed. */
+  readonly aborted: readonly AbortedTransaction[]
+  /** `CopiedRecords.awaitingMarker` of the segments before these. */
+  readonly awaitingMarker: ReadonlySet<ProducerId>
   /**
    * Last offset of each known producer's last batch. Compaction keeps the header of that batch, because it is needed to
    * validate the producer's next batch.
@@ -58,8 +64,10 @@ export interface CopiedRecords {
    * tombstone is kept even past this time until a later record is committed.
    */
   readonly lastRecordHorizonMs: number | null
-  /** All dropped tombstones lie below this offset; 0 if none was dropped. */
+  /** All dropped tombstones and markers lie below this offset; 0 if none was dropped. */
   readonly droppedTombstonesEnd: Offset
+  /** The producers with a remaining transactional batch, here or earlier, that has its marker after these segments. */
+  readonly awaitingMarker: ReadonlySet<ProducerId>
 }
 
 const POOLED_BYTES_MAX = 8 * 2 ** 20
@@ -88,7 +96,8 @@ class RecordCopy {
   readonly #task: CopyRecordsTask
   readonly #disk: Disk
   readonly #map: KeyMap
-  readonly #outcomes: TransactionOutcomes
+  readonly #aborted: AbortedBatches
+  readonly #awaitingMarker: Set<ProducerId>
   readonly #segment: Segment
   readonly #buffer = Buffer.allocUnsafe(BUFFER_BYTES)
   #buffered = 0
@@ -106,7 +115,8 @@ class RecordCopy {
     this.#disk = disk
     this.#task = task
     this.#map = new KeyMap(task.memory)
-    this.#outcomes = new TransactionOutcomes(task.mapped.transactions ?? [])
+    this.#aborted = new AbortedBatches(task.aborted)
+    this.#awaitingMarker = new Set(task.awaitingMarker)
     this.#segment = Segment.create(disk, task.directory, task.segments[0]!.baseOffset, FileSuffix.cleaned)
     this.#isChanged = task.segments.length > 1
   }
@@ -114,6 +124,7 @@ class RecordCopy {
   add(batch: RecordBatchView): void {
     const cleaned = this.#clean(batch)
     if (cleaned === 'emptied' && !this.#task.lastOffsets.has(batch.lastOffset)) return this.#drop(batch)
+    if (batch.isTransactional && !batch.isControl) this.#awaitingMarker.add(batch.producerId)
     this.#fillTo(batch.baseOffset, batch.partitionLeaderEpoch)
     this.#epoch = batch.partitionLeaderEpoch
     if (cleaned === 'kept' || batch.recordCount === 0)
@@ -136,6 +147,7 @@ class RecordCopy {
       nextHorizonMs: this.#nextHorizonMs,
       lastRecordHorizonMs: this.#lastRecordHorizonMs,
       droppedTombstonesEnd: this.#droppedTombstonesEnd,
+      awaitingMarker: this.#awaitingMarker,
     }
   }
 
@@ -144,15 +156,18 @@ class RecordCopy {
   }
 
   #clean(batch: RecordBatchView): Buffer | 'kept' | 'emptied' {
-    const { mapped, cleanedEndOffset, nowWallMs, deleteRetentionMs, tombstonesEndOffset } = this.#task
-    const { baseOffset } = batch
-    if (batch.isControl || baseOffset >= mapped.endOffset) return 'kept'
+    const { mapped, nowWallMs, deleteRetentionMs, tombstonesEndOffset } = this.#task
+    const { baseOffset, isControl } = batch
+    if (baseOffset >= mapped.endOffset) return 'kept'
+    if (isControl && (!batch.isTransactional || this.#awaitingMarker.delete(batch.producerId))) return 'kept'
     if (batch.recordCount === 0) return 'emptied'
-    const isDecided = !batch.isTransactional || baseOffset < cleanedEndOffset
-    const outcome = isDecided ? 'committed' : this.#outcomes.of(batch)
-    if (outcome !== 'committed') return outcome === 'aborted' ? 'emptied' : 'kept'
+    const isAborted = this.#aborted.has(batch)
+    if (isAborted && !isControl) return 'emptied'
+    // This run removes an abort marker's entry from the `.txnindex`. The marker may go only in a later run, so that no
+    // crash can leave the entry without it.
+    if (isAborted) this.#isChanged = true
     const map = this.#map
-    const isPastHorizon = batch.hasDeleteHorizon && batch.baseTimestamp < nowWallMs
+    const isPastHorizon = !isAborted && batch.hasDeleteHorizon && batch.baseTimestamp < nowWallMs
     const deleteHorizonMs = Math.min(nowWallMs + deleteRetentionMs, HORIZON_MS_MAX) as TimestampMs
     const horizonMs = batch.hasDeleteHorizon ? batch.baseTimestamp : deleteHorizonMs
     let hasTombstone = false
@@ -162,13 +177,15 @@ class RecordCopy {
       isKept: (record) => {
         const offset = baseOffset + record.offsetDelta
         if (offset === this.#task.lastCommittedOffset) {
-          if (record.valueLength < 0) this.#lastRecordHorizonMs = horizonMs
+          if (isControl || record.valueLength < 0) this.#lastRecordHorizonMs = horizonMs
           return true
         }
-        // Records without a key date from before the topic was compacted. Kafka drops them, too.
-        if (record.keyLength < 0) return false
-        if (map.isReplaced(record.bytes, record.keyStart, record.keyLength, offset)) return false
-        if (record.valueLength >= 0) return true
+        if (!isControl) {
+          // Records without a key date from before the topic was compacted. Kafka drops them, too.
+          if (record.keyLength < 0) return false
+          if (map.isReplaced(record.bytes, record.keyStart, record.keyLength, offset)) return false
+          if (record.valueLength >= 0) return true
+        }
         // Drop a tombstone only if the key map covers its offset. Otherwise the older records of its key are still in
         // the log.
         if (isPastHorizon && offset < tombstonesEndOffset && offset < mapped.endOffset) {

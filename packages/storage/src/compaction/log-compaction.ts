@@ -7,7 +7,7 @@
  * it deletes. During a swap, nothing else removes segments from the log.
  */
 import { DiskError, NO_TIMESTAMP, timestampMs } from '@millrace/base'
-import type { Offset, TimestampMs } from '@millrace/base'
+import type { Offset, ProducerId, TimestampMs } from '@millrace/base'
 import { settled } from '../files/disk-step.ts'
 import type { LogConfig } from '../log/log-config.ts'
 import type { LogParts } from '../log/log-parts.ts'
@@ -15,7 +15,7 @@ import { closeSegments, Segment } from '../segment/segment.ts'
 import { cleanableRange, type CleanableRange } from './cleanable-range.ts'
 import type { CleaningTask } from './clean-segments.job.ts'
 import { AbandonedCleaningError } from './cleaning-error.ts'
-import type { CopiedRecords } from './copy-records.ts'
+import type { CopiedRecords, CopyRecordsTask } from './copy-records.ts'
 import { KeyMap } from './key-map.ts'
 import type { MappedKeys } from './map-keys.ts'
 import { removeCleaned, swapSegments, syncCleaned } from './segment-swap.ts'
@@ -63,6 +63,8 @@ export class LogCompaction {
   #cleanedEndOffset: Offset
   /** End offset of the segments chosen by the current or the last run. */
   #chosenEndOffset = 0 as Offset
+  /** High watermark of the current or the last run. The run relies on the markers below it. */
+  #highWatermark = 0 as Offset
   #wasKeyMapFull = false
   /**
    * Set if the last run kept a tombstone because it is the last committed record. That tombstone can't be dropped until
@@ -135,6 +137,7 @@ export class LogCompaction {
 
   onTruncated(endOffset: Offset): void {
     if (endOffset < this.#cleanedEndOffset) this.#cleanedEndOffset = endOffset
+    if (endOffset < this.#highWatermark && this.#parts.producers.transactions.isUsed) this.abandon()
     if (endOffset >= this.#chosenEndOffset) return
     // Stop the current run. Its key map may hold truncated records, and the run would wrongly drop the older records
     // with the same keys.
@@ -149,12 +152,13 @@ export class LogCompaction {
 
   /** How much there is to compact, and whether it is due. @throws DiskError */
   range({ nowWallMs, highWatermark, replicatedEndOffset }: CleaningLimits): CleanableRange {
-    const { log, segments, config, compactions, isSound } = this.#parts
+    const { log, segments, producers, config, compactions, isSound } = this.#parts
     if (!isSound() || this.#map !== null) return { segments: 0, dirtyRatio: 0, isDue: false }
+    const lastStableOffset = producers.transactions.table.lastStableOffset(highWatermark)
     const range = cleanableRange(segments.all, {
       config: config(),
       nowWallMs,
-      stableEndOffset: Math.min(highWatermark, log.recoveryPoint, this.#firstOpenTransaction) as Offset,
+      stableEndOffset: Math.min(lastStableOffset, log.recoveryPoint) as Offset,
       cleanedEndOffset: this.#cleanedEndOffset,
     })
     const isUnfinished = this.wasKeyMapFull && range.dirtyRatio > 0
@@ -174,26 +178,31 @@ export class LogCompaction {
   async clean(run: CleaningRun): Promise<CleaningReport | null> {
     const range = this.range(run)
     if (range.segments === 0) return null
-    const { log, segments } = this.#parts
+    const { log, segments, producers } = this.#parts
     const bytesBefore = log.sizeBytes
     const chosen = segments.all.slice(0, range.segments)
     const from = this.#cleanedEndOffset
     const dirty = chosen.filter(({ endOffset }) => endOffset > from)
     this.#chosenEndOffset = chosen.at(-1)!.endOffset
+    this.#highWatermark = run.highWatermark
     const firstOffset = Math.max(from, chosen[0]!.baseOffset) as Offset
     const map = KeyMap.create(firstOffset, this.#chosenEndOffset, run.keyMapBytesMax, run.seed)
     this.#map = map
     try {
       this.#discardCopy()
       const mapped = await this.#mapKeys(run, map, dirty)
+      // A crash must not take a marker away after its transaction's records have replaced older ones.
+      if (producers.transactions.isUsed && log.recoveryPoint < log.logEndOffset) await this.#flush()
+      let awaitingMarker: ReadonlySet<ProducerId> = new Set()
       let otherHorizonMs = Infinity
       let tailHorizonMs: number | null = null
       const wanted = chosen.filter(({ baseOffset }) => baseOffset < mapped.endOffset)
       for (const group of groupsOf(wanted, this.#parts.config())) {
-        const copied = await this.#copy(run, map, mapped, group)
+        const copied = await this.#copy(run, map, { mapped, awaitingMarker }, group)
+        awaitingMarker = copied.awaitingMarker
         otherHorizonMs = Math.min(otherHorizonMs, copied.nextHorizonMs ?? Infinity)
         tailHorizonMs ??= copied.lastRecordHorizonMs
-        if (copied.isChanged) await this.#replace(group, copied)
+        if (copied.isChanged) await this.#replace(group, copied, mapped)
         else this.#discardCopy()
       }
       // A truncation that was waiting for the last swap to end may have run by now.
@@ -212,14 +221,13 @@ export class LogCompaction {
   }
 
   async #mapKeys(run: CleaningRun, map: KeyMap, dirty: readonly Segment[]): Promise<MappedKeys> {
-    if (dirty.length === 0) return { endOffset: this.#cleanedEndOffset, transactions: null }
-    const { segments, options } = this.#parts
-    const last = dirty.at(-1)!
+    if (dirty.length === 0) return { endOffset: this.#cleanedEndOffset }
+    const { options } = this.#parts
     return (await this.#pass(run, dirty, {
       kind: 'map-keys',
       directory: options.directory,
       segments: dirty.map(sourceOf),
-      later: segments.all.filter(({ baseOffset }) => baseOffset > last.baseOffset).map(sourceOf),
+      aborted: this.#abortedIn(dirty),
       from: this.#cleanedEndOffset,
       memory: map.memory,
     })) as MappedKeys
@@ -228,7 +236,7 @@ export class LogCompaction {
   async #copy(
     run: CleaningRun,
     map: KeyMap,
-    mapped: MappedKeys,
+    earlier: Pick<CopyRecordsTask, 'mapped' | 'awaitingMarker'>,
     group: readonly Segment[],
   ): Promise<CopiedRecords> {
     this.#requireSame(group)
@@ -241,8 +249,8 @@ export class LogCompaction {
       directory,
       segments: group.map(sourceOf),
       memory: map.memory,
-      mapped,
-      cleanedEndOffset: this.#cleanedEndOffset,
+      ...earlier,
+      aborted: this.#abortedIn(group),
       lastOffsets: new Set(lastOffsets),
       nowWallMs: run.nowWallMs,
       deleteRetentionMs,
@@ -273,10 +281,11 @@ export class LogCompaction {
     }
   }
 
-  async #replace(group: readonly Segment[], copied: CopiedRecords): Promise<void> {
-    const { options, segments, flusher, reader, compactions } = this.#parts
+  async #replace(group: readonly Segment[], copied: CopiedRecords, mapped: MappedKeys): Promise<void> {
+    const { options, segments, flusher, reader, compactions, producers } = this.#parts
     const { disk, directory } = options
-    const base = group[0]!.baseOffset
+    const replaced = group.map(({ baseOffset }) => baseOffset)
+    const base = replaced[0]!
     try {
       if (copied.droppedTombstonesEnd > compactions.droppedTombstonesEnd) {
         compactions.dropsTombstonesBelow(copied.droppedTombstonesEnd)
@@ -284,6 +293,7 @@ export class LogCompaction {
       }
       await syncCleaned(disk, directory, base)
       this.#requireSame(group)
+      producers.transactions.aborted.beforeSwap(replaced)
     } catch (error) {
       this.#discardCopy()
       throw error
@@ -295,12 +305,13 @@ export class LogCompaction {
       await swapSegments({
         disk,
         directory,
-        replaced: group.map(({ baseOffset }) => baseOffset),
+        replaced,
         onRemoved: (paths) => flusher.markRemoved(paths),
         onReplaced: () => {
           segments.replace(group, Segment.open(disk, directory, base, { state: copied.segment }))
           for (const segment of group) flusher.forgetSegment(segment)
           reader.forgetPositions()
+          producers.onSwapped(replaced, mapped.endOffset)
           closeSegments(group)
         },
         isAbandoned: this.#isAbandoned,
@@ -346,9 +357,11 @@ export class LogCompaction {
       throw new AbandonedCleaningError(`${options.directory} changed while it was cleaned`)
   }
 
-  get #firstOpenTransaction(): number {
-    const open = this.#parts.producers.table.entries.filter((entry) => entry.currentTxnFirstOffset >= 0)
-    return Math.min(Infinity, ...open.map((entry) => entry.currentTxnFirstOffset))
+  #abortedIn(segments: readonly Segment[]): CleaningTask['aborted'] {
+    return this.#parts.producers.transactions.aborted.between(
+      segments[0]!.baseOffset,
+      segments.at(-1)!.endOffset,
+    )
   }
 }
 

@@ -3,18 +3,19 @@
  */
 import { BufferPool, type Disk, type Offset } from '@millrace/base'
 import { openRecords } from '@millrace/record'
+import type { AbortedTransaction } from '../transaction/txn-index.ts'
+import { AbortedBatches } from './aborted-batches.ts'
 import { DamagedSourceError } from './cleaning-error.ts'
 import { KeyMap } from './key-map.ts'
 import { eachBatch, type SourceSegment } from './segment-source.ts'
-import { findTransactionEnds, type TransactionEnd, TransactionOutcomes } from './transaction-ends.ts'
 
 export interface MapKeysTask {
   readonly kind: 'map-keys'
   readonly directory: string
   /** The segments with uncleaned records, in order. */
   readonly segments: readonly SourceSegment[]
-  /** The remaining segments up to the log's end. They may hold markers for transactions in `segments`. */
-  readonly later: readonly SourceSegment[]
+  /** The aborted transactions with records in `segments`. All others there are committed. */
+  readonly aborted: readonly AbortedTransaction[]
   /** Records below this offset were cleaned by an earlier run. */
   readonly from: Offset
   /** Memory of an empty `KeyMap`. */
@@ -24,8 +25,6 @@ export interface MapKeysTask {
 export interface MappedKeys {
   /** Records from this offset on are not in the map, because it was full or the segments end here. */
   readonly endOffset: Offset
-  /** The transaction markers; null if there was no transaction. */
-  readonly transactions: readonly TransactionEnd[] | null
 }
 
 const POOLED_BYTES_MAX = 8 * 2 ** 20
@@ -37,46 +36,30 @@ export function* mapKeys(disk: Disk, task: MapKeysTask): Generator<number, Mappe
   const { directory, segments, from } = task
   const map = new KeyMap(task.memory)
   const pool = new BufferPool({ maxPooledBytes: POOLED_BYTES_MAX })
-  let transactions: readonly TransactionEnd[] | null = null
-  let outcomes: TransactionOutcomes | null = null
+  const aborted = new AbortedBatches(task.aborted)
   let fullAt: Offset | null = null
   for (const segment of segments) {
-    let needsOutcomes = false
-    let next = from
-    do {
-      if (needsOutcomes) {
-        transactions = yield* findTransactionEnds(disk, pool, directory, [...segments, ...task.later])
-        outcomes = new TransactionOutcomes(transactions)
-        needsOutcomes = false
-      }
-      const start = next
-      yield* eachBatch({ disk, pool, directory, segment }, (batch) => {
-        if (batch.lastOffset < start || batch.isControl || batch.recordCount === 0) return false
-        if (batch.isTransactional && outcomes === null) {
-          needsOutcomes = true
-          next = batch.baseOffset
-          return true
-        }
-        if (batch.isTransactional && outcomes!.of(batch) !== 'committed') return false
-        const records = openRecords(batch, DECOMPRESSED_BYTES_MAX)
-        if ('kind' in records) throw new DamagedSourceError(`offset ${batch.baseOffset}: ${records.message}`)
-        const { bytes } = records
-        const { baseOffset } = batch
-        while (records.next()) {
-          const offset = (baseOffset + records.offsetDelta) as Offset
-          if (records.keyLength < 0 || offset < from) continue
-          if (map.put(bytes, records.keyStart, records.keyLength, offset)) continue
-          // The map is full. The next run continues at this record, even in the middle of a batch, because one batch
-          // may have more keys than the map holds.
-          fullAt = offset
-          return true
-        }
-        if (records.error !== null)
-          throw new DamagedSourceError(`offset ${baseOffset}: ${records.error.message}`)
+    yield* eachBatch({ disk, pool, directory, segment }, (batch) => {
+      if (batch.lastOffset < from || batch.isControl || batch.recordCount === 0 || aborted.has(batch))
         return false
-      })
-    } while (needsOutcomes)
+      const records = openRecords(batch, DECOMPRESSED_BYTES_MAX)
+      if ('kind' in records) throw new DamagedSourceError(`offset ${batch.baseOffset}: ${records.message}`)
+      const { bytes } = records
+      const { baseOffset } = batch
+      while (records.next()) {
+        const offset = (baseOffset + records.offsetDelta) as Offset
+        if (records.keyLength < 0 || offset < from) continue
+        if (map.put(bytes, records.keyStart, records.keyLength, offset)) continue
+        // The map is full. The next run continues at this record, even in the middle of a batch, because one batch
+        // may have more keys than the map holds.
+        fullAt = offset
+        return true
+      }
+      if (records.error !== null)
+        throw new DamagedSourceError(`offset ${baseOffset}: ${records.error.message}`)
+      return false
+    })
     if (fullAt !== null) break
   }
-  return { endOffset: fullAt ?? segments.at(-1)!.endOffset, transactions }
+  return { endOffset: fullAt ?? segments.at(-1)!.endOffset }
 }

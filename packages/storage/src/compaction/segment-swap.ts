@@ -9,11 +9,13 @@
  * | the old files unlinked, and still open for readers; the folder synced | they are replaced at the next start |
  * | `.swap` loses its suffix, and readers switch to it; the folder synced | nothing is left to do |
  *
+ * The `.txnindex` files go with the old segments, and the new one is written afterwards. Recovery rebuilds it if need be.
+ *
  * Must not know: what is in the files. `LogCompaction` keeps other code from changing the log meanwhile.
  */
 import type { Disk, Offset } from '@millrace/base'
 import { settled } from '../files/disk-step.ts'
-import { FileSuffix, segmentFileName } from '../files/file-name.ts'
+import { FileSuffix, INDEX_SUFFIXES, segmentFileName } from '../files/file-name.ts'
 import { failedSyncs, syncDirectory } from '../flush/failed-sync.ts'
 import { AbandonedCleaningError } from './cleaning-error.ts'
 
@@ -30,7 +32,7 @@ export interface SegmentSwapOptions {
   isAbandoned(): boolean
 }
 
-const SUFFIXES = [FileSuffix.offsetIndex, FileSuffix.timeIndex, FileSuffix.log]
+const SUFFIXES = [...INDEX_SUFFIXES, FileSuffix.log]
 
 /** @throws DiskError, after which the next start repairs the folder; AbandonedCleaningError */
 export async function swapSegments(options: SegmentSwapOptions): Promise<void> {

@@ -5,6 +5,7 @@ export const FileSuffix = {
   log: '.log',
   offsetIndex: '.index',
   timeIndex: '.timeindex',
+  txnIndex: '.txnindex',
   producerSnapshot: '.snapshot',
   /** A dropped segment waiting to be unlinked. */
   deleted: '.deleted',
@@ -15,6 +16,13 @@ export const FileSuffix = {
   /** A temporary name. Renaming a file to it and back makes the kernel write the real name to disk again (`renewal.ts`). */
   renamed: '.renamed',
 } as const
+
+/** The files that are derived from a segment's batches, and go with the segment. */
+export const INDEX_SUFFIXES: readonly string[] = [
+  FileSuffix.offsetIndex,
+  FileSuffix.timeIndex,
+  FileSuffix.txnIndex,
+]
 
 export const LEADER_EPOCH_CHECKPOINT = 'leader-epoch-checkpoint'
 export const PARTITION_METADATA = 'partition.metadata'

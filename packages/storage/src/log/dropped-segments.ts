@@ -7,11 +7,11 @@
  */
 import type { Disk, Offset } from '@millrace/base'
 import { DelayedRemovals } from '../files/delayed-removals.ts'
-import { FileSuffix } from '../files/file-name.ts'
+import { FileSuffix, INDEX_SUFFIXES } from '../files/file-name.ts'
 import type { Flusher } from '../flush/flusher.ts'
 import { closeSegments, type Segment } from '../segment/segment.ts'
 
-const SUFFIXES = [FileSuffix.log, FileSuffix.offsetIndex, FileSuffix.timeIndex]
+const SUFFIXES = [FileSuffix.log, ...INDEX_SUFFIXES]
 
 interface DroppedSegmentsOptions {
   readonly disk: Disk

@@ -240,6 +240,8 @@ export class LogAppender {
       active.endOffset - active.baseOffset + this.#offsetSpan - 1 > INT32_MAX ||
       active.offsetIndex.isFull(settings.segmentIndexBytes) ||
       active.timeIndex.isFull(settings.segmentIndexBytes) ||
+      this.#options.producers.transactions.aborted.bytesOfActive(active.baseOffset) >
+        settings.segmentIndexBytes ||
       this.#spannedMs(active) > settings.segmentMs
     if (isFull) this.roll()
   }
@@ -267,7 +269,7 @@ export class LogAppender {
     const { active } = this.#segments
     this.#staged.clear()
     active.rollBack()
-    this.#options.producers.table.rollBack()
+    this.#options.producers.rollBack()
     this.#options.recentBatches.clear()
     // Keep an epoch that starts exactly at the log's end.
     this.#options.epochs.truncateFromEnd((active.endOffset + 1) as Offset)

@@ -103,8 +103,11 @@ export class LogStart {
 
   /** Discards the epochs and segment files below the start, which is now durable. */
   #onDurable(startOffset: Offset, removed: readonly Segment[]): void {
-    const { options, epochs, dropped, config } = this.#parts
+    const { options, epochs, dropped, producers, config } = this.#parts
     epochs.truncateFromStart(startOffset)
+    // Until now a crash could have brought these segments back, so the snapshots had to list their aborted transactions.
+    const leaving = removed.filter((segment) => dropped.waiting.includes(segment))
+    producers.transactions.aborted.forget(leaving.map(({ baseOffset }) => baseOffset))
     dropped.rename(removed, options.clock.monoMs() + config().fileDeleteDelayMs)
   }
 }

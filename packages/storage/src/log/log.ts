@@ -27,6 +27,8 @@ import { recoverLog, type RecoveryReport, reportRecovery } from '../recovery/rec
 import { LogProducers } from '../producer/log-producers.ts'
 import type { ProducerEntry } from '../producer/producer-entry.ts'
 import type { FirstSequence, ProducerVerdict } from '../producer/producer-table.ts'
+import type { OpenTransaction } from '../transaction/transaction-table.ts'
+import type { AbortedTransaction } from '../transaction/txn-index.ts'
 import { LogStart } from './log-start.ts'
 import { LogTruncation } from './log-truncation.ts'
 import type { LogParts } from './log-parts.ts'
@@ -101,6 +103,7 @@ export class Log {
         flusher: this.#flusher,
         expirationMs: options.producerIdExpirationMs,
         isTracking: options.tracksProducers ?? true,
+        droppedTombstonesEnd: () => this.#compactions.droppedTombstonesEnd,
       },
       recovery.producers,
     )
@@ -157,6 +160,7 @@ export class Log {
       })
     const log = new Log(options, recovery)
     reportRecovery(options.log, directory, recovery)
+    if (log.#isSound) log.#flusher.orFail(() => log.#producers.transactions.aborted.write())
     return log
   }
 
@@ -239,6 +243,27 @@ export class Log {
 
   get producerCount(): number {
     return this.#producers.table.size
+  }
+
+  /** The open transaction with the lowest first offset; null if none is open. */
+  get oldestOpenTransaction(): OpenTransaction | null {
+    return this.#producers.transactions.table.oldest
+  }
+
+  /**
+   * Every transaction below the returned offset has a marker below `highWatermark`. A transaction that began before the
+   * log's start holds it at that start. Call this whenever the high watermark moves, so that the log can forget such markers.
+   */
+  lastStableOffset(highWatermark: Offset): Offset {
+    const stable = this.#producers.transactions.table.lastStableOffset(highWatermark)
+    return stable === highWatermark
+      ? stable
+      : (Math.min(highWatermark, Math.max(stable, this.#start.offset)) as Offset)
+  }
+
+  /** The aborted transactions that overlap `[from, endOffset)`, in the order of their markers. @throws DiskError */
+  abortedTransactions(from: Offset, endOffset: Offset): AbortedTransaction[] {
+    return this.#producers.transactions.aborted.between(from, endOffset)
   }
 
   /* ------------------------------------------------------------ appending and flushing */

@@ -1,14 +1,16 @@
 /**
- * The producers of an open log, with their snapshots on disk.
+ * The producers of an open log and their transactions, with their snapshots on disk.
  *
  * Owns: the table, the `.snapshot` files of the folder. Must not know: leadership, when segments roll.
  * Invariants: every listed snapshot matches the current log up to its offset. Snapshots are only an optimization, so a
  * full disk just makes recovery slower.
  */
-import { BufferPool } from '@millrace/base'
+import { BufferPool, DiskError } from '@millrace/base'
 import type { Clock, Disk, Offset } from '@millrace/base'
 import type { RecordBatchView } from '@millrace/record'
 import type { Flusher } from '../flush/flusher.ts'
+import { LogTransactions } from '../transaction/log-transactions.ts'
+import { NO_TRANSACTIONS } from '../transaction/transaction-table.ts'
 import type { RecoveredProducers } from './producer-recovery.ts'
 import { replayProducers } from './producer-replay.ts'
 import type { ReplayedSegment } from './producer-replay.ts'
@@ -24,6 +26,8 @@ export interface LogProducersOptions {
   readonly expirationMs?: number | undefined
   /** False for logs without producers. Batches are then not inspected. */
   readonly isTracking: boolean
+  /** Compaction may have dropped markers below this offset. */
+  readonly droppedTombstonesEnd: () => Offset
 }
 
 /**
@@ -47,6 +51,7 @@ const SCAN_POOL_BYTES = 2 * 2 ** 20
 
 export class LogProducers {
   readonly table: ProducerTable
+  readonly transactions: LogTransactions
   readonly #options: LogProducersOptions
   /** An offset at or past the end of the last batch with a producer id. */
   #endOffset: Offset
@@ -54,6 +59,8 @@ export class LogProducers {
   #snapshots: readonly Offset[]
   /** Bytes appended since the latest snapshot. */
   #untoldBytes = 0
+  /** The `.txnindex` files have changed under the snapshots. Until there is a new one, a recovery has to rebuild them. */
+  #areSnapshotsOutdated: boolean
 
   constructor(options: LogProducersOptions, recovered: RecoveredProducers) {
     this.#options = options
@@ -65,6 +72,8 @@ export class LogProducers {
       expirationMs: options.expirationMs ?? PRODUCER_ID_EXPIRATION_MS,
     })
     this.table.expire(nowMs)
+    this.transactions = new LogTransactions(options, recovered.transactions, recovered.txnIndexes)
+    this.#areSnapshotsOutdated = recovered.hasRebuiltTxnIndexes
     this.#endOffset = recovered.endOffset
     this.#snapshots = recovered.snapshots
   }
@@ -73,7 +82,14 @@ export class LogProducers {
   onStaged(batch: RecordBatchView): void {
     if (batch.producerId < 0 || !this.#options.isTracking) return
     this.table.stage(batch, this.#options.clock.monoMs())
+    this.transactions.onStaged(batch)
     this.#endOffset = (batch.lastOffset + 1) as Offset
+  }
+
+  /** The staged batches will not be written. */
+  rollBack(): void {
+    this.table.rollBack()
+    this.transactions.rollBack()
   }
 
   /**
@@ -83,10 +99,12 @@ export class LogProducers {
    */
   onWritten(bytes: number, segmentBytes: number, segments: readonly ReplayedSegment[]): void {
     this.table.onWritten()
+    this.transactions.onWritten(segments.at(-1)!.baseOffset)
     this.#untoldBytes += bytes
     const { size } = this.table
     const isDue = this.#untoldBytes >= Math.max(segmentBytes / SNAPSHOTS_PER_SEGMENT, size * PRODUCER_BYTES)
-    if (size > 0 && isDue) this.takeSnapshot(segments.at(-1)!.endOffset, segments)
+    if ((size > 0 && isDue) || this.#areSnapshotsOutdated)
+      this.takeSnapshot(segments.at(-1)!.endOffset, segments)
   }
 
   /**
@@ -99,7 +117,9 @@ export class LogProducers {
     this.#untoldBytes = 0
     this.expire()
     const isBlank = endOffset === segments[0]?.baseOffset && this.table.entries.length === 0
-    if (!isBlank && !this.#snapshots.includes(endOffset)) this.#writeSnapshot(endOffset)
+    const isThere = this.#snapshots.includes(endOffset) && !this.#areSnapshotsOutdated
+    this.#areSnapshotsOutdated = false
+    if (!isBlank && !isThere) this.#writeSnapshot(endOffset)
     const bases = new Set(segments.map(({ baseOffset }) => baseOffset))
     const latest = this.#snapshots.slice(-LATEST_KEPT)
     this.#keepSnapshots((offset) => latest.includes(offset) || bases.has(offset))
@@ -110,7 +130,7 @@ export class LogProducers {
     this.#keepSnapshots((offset) => offset <= endOffset)
     // If none of the truncated batches had a producer id, no replay is needed.
     if (this.#endOffset <= endOffset) return
-    const { disk, directory, clock } = this.#options
+    const { disk, directory, clock, droppedTombstonesEnd } = this.#options
     const pool = new BufferPool({ maxPooledBytes: SCAN_POOL_BYTES })
     const nowMs = clock.monoMs()
     const replayed = replayProducers({
@@ -120,16 +140,29 @@ export class LogProducers {
       segments,
       snapshots: this.#snapshots,
       nowMs,
+      droppedTombstonesEnd: droppedTombstonesEnd(),
     })
     this.table.replaceAll(replayed.entries)
     this.#endOffset = replayed.endOffset
     this.expire()
+    this.transactions.onTruncated(endOffset, replayed.transactions)
+    // The transactions after the damage are unknown, so the log must stop. The next start reports the damage and repairs it.
+    const { corruption } = replayed
+    if (corruption !== null) throw new DiskError('EIO', corruption.path, `replay (${corruption.reason})`)
+  }
+
+  /** See `AbortedTransactions.onSwapped`. @throws DiskError */
+  onSwapped(bases: readonly Offset[], cleanedEndOffset: Offset): void {
+    if (!this.transactions.aborted.onSwapped(bases, cleanedEndOffset)) return
+    this.#areSnapshotsOutdated = true
+    this.transactions.aborted.write()
   }
 
   /** The log is empty. @throws DiskError */
   onRestarted(offset: Offset): void {
     this.table.replaceAll([])
     this.#endOffset = offset
+    this.transactions.onTruncated(0 as Offset, NO_TRANSACTIONS)
     this.#keepSnapshots(() => false)
   }
 
@@ -146,7 +179,16 @@ export class LogProducers {
 
   #writeSnapshot(offset: Offset): void {
     const { disk, directory, flusher } = this.#options
-    if (!writeSnapshot(disk, directory, offset, this.table.entries)) return
+    const { table, aborted } = this.transactions
+    const snapshot = {
+      entries: this.table.entries,
+      transactions: table.state,
+      txnIndexes: aborted.digestsForSnapshot(),
+    }
+    // An outdated snapshot at this offset is overwritten, and is gone if the write fails.
+    this.#snapshots = this.#snapshots.filter((other) => other !== offset)
+    flusher.forgetFile(snapshotPath(directory, offset))
+    if (!writeSnapshot(disk, directory, offset, snapshot)) return
     this.#snapshots = [...this.#snapshots, offset].toSorted((a, b) => a - b)
     flusher.markFile(snapshotPath(directory, offset))
     flusher.markDirectory(directory)

@@ -1,13 +1,17 @@
 /**
- * Recovers a log's producers after a stop. It deletes the snapshots that don't match the log, and replays the batches
+ * Recovers a log's producers and transactions after a stop. It deletes the snapshots that don't match the log, and replays the batches
  * after the latest remaining snapshot. It also rewrites missing snapshots at segment starts. Once the earlier segments
  * are deleted, such a snapshot is the only record of their producers.
  */
 import type { BufferPool, Disk, Offset } from '@millrace/base'
+import type { Corruption } from '../files/corruption.ts'
 import { FileSuffix, parseSegmentFileName } from '../files/file-name.ts'
+import { NO_TRANSACTIONS, type TransactionState } from '../transaction/transaction-table.ts'
+import { type RecoveredTxnIndex, TxnIndexRecovery } from '../transaction/txn-index-recovery.ts'
 import type { ProducerEntry } from './producer-entry.ts'
 import { replayProducers } from './producer-replay.ts'
 import type { ReplayedSegment } from './producer-replay.ts'
+import type { ProducerSnapshot } from './producer-snapshot.ts'
 import { snapshotPath, writeSnapshot } from './snapshot-file.ts'
 
 export interface ProducerRecoveryInput {
@@ -20,13 +24,23 @@ export interface ProducerRecoveryInput {
   readonly logEndOffset: Offset
   readonly cleanShutdown: boolean
   readonly recoveryPoint: Offset
-  /** The producers of a damaged log are recovered later, when the damage is cut off. */
-  readonly isDamaged: boolean
+  readonly droppedTombstonesEnd: Offset
+  /**
+   * The producers of a damaged log are recovered later, when the damage is cut off. Its transactions are recovered up to
+   * the damage, because that part can still be read.
+   */
+  readonly corruption: Corruption | null
 }
 
 /** Plain data, so that a recovery in another thread can hand it over. */
 export interface RecoveredProducers {
   readonly entries: readonly ProducerEntry[]
+  readonly transactions: TransactionState
+  readonly txnIndexes: readonly RecoveredTxnIndex[]
+  /** Whether a `.txnindex` file was lost, damaged or outdated by a compaction. */
+  readonly hasRebuiltTxnIndexes: boolean
+  /** Damage that was known, or that the replay has found. */
+  readonly corruption: Corruption | null
   /** No producer appended at or after this offset, as far as known. */
   readonly endOffset: Offset
   /** Offsets of the snapshots that are left, rising. */
@@ -40,6 +54,10 @@ export interface RecoveredProducers {
 
 export const NO_PRODUCERS: RecoveredProducers = {
   entries: [],
+  transactions: NO_TRANSACTIONS,
+  txnIndexes: [],
+  hasRebuiltTxnIndexes: false,
+  corruption: null,
   endOffset: 0 as Offset,
   snapshots: [],
   removedSnapshots: [],
@@ -52,27 +70,43 @@ const NOT_KNOWN = Number.MAX_SAFE_INTEGER as Offset
 
 /** @throws DiskError */
 export function recoverProducers(input: ProducerRecoveryInput): RecoveredProducers {
-  const { disk, directory, names, segments, isDamaged } = input
+  const { disk, directory, names } = input
+  const soundEnd = input.corruption?.offset ?? Infinity
+  const segments = input.segments.filter(({ baseOffset }) => baseOffset <= soundEnd)
   const found = snapshotsIn(names)
   const usable = found.filter((offset) => isUsable(offset, input))
-  const missing: { readonly offset: Offset; readonly entries: readonly ProducerEntry[] }[] = []
+  const missing: { readonly offset: Offset; readonly snapshot: ProducerSnapshot }[] = []
+  const txnIndexes = new TxnIndexRecovery({ disk, directory, names, segments })
   const replayed = replayProducers({
     ...input,
-    segments: isDamaged ? [] : segments,
-    snapshots: isDamaged ? [] : usable,
+    segments,
+    snapshots: usable.filter((offset) => offset <= soundEnd),
     nowMs: -1,
-    onSegment: (offset, entries) => {
-      if (entries.length > 0) missing.push({ offset, entries })
+    txnIndexes,
+    onSegment: (offset, snapshot) => {
+      if (snapshot.entries.length > 0 || snapshot.txnIndexes.length > 0) missing.push({ offset, snapshot })
     },
   })
-  const { entries, endOffset, damagedSnapshots, scannedBytes } = replayed
-  const kept = usable.filter((offset) => !damagedSnapshots.includes(offset))
+  const { entries, transactions, endOffset, damagedSnapshots, scannedBytes } = replayed
+  const corruption =
+    replayed.corruption !== null && replayed.corruption.offset < soundEnd
+      ? replayed.corruption
+      : input.corruption
+  const isDamaged = corruption !== null
+  const kept = isDamaged ? usable : usable.filter((offset) => !damagedSnapshots.includes(offset))
   const removedSnapshots = found.filter((offset) => !kept.includes(offset))
   for (const offset of removedSnapshots) disk.unlink(snapshotPath(directory, offset))
-  const written = missing.filter(({ offset, entries }) => writeSnapshot(disk, directory, offset, entries))
+  if (!isDamaged) for (const path of txnIndexes.needlessFiles()) disk.unlink(path)
+  const written = isDamaged
+    ? []
+    : missing.filter(({ offset, snapshot }) => writeSnapshot(disk, directory, offset, snapshot))
   const writtenSnapshots = written.map(({ offset }) => offset)
   return {
-    entries,
+    entries: isDamaged ? entries.filter(({ currentTxnFirstOffset }) => currentTxnFirstOffset >= 0) : entries,
+    transactions,
+    txnIndexes: txnIndexes.indexes(),
+    hasRebuiltTxnIndexes: txnIndexes.isRebuilding,
+    corruption,
     endOffset: isDamaged ? NOT_KNOWN : endOffset,
     snapshots: [...kept, ...writtenSnapshots].toSorted((a, b) => a - b),
     removedSnapshots,

@@ -1,16 +1,27 @@
 /**
- * Rebuilds a log's producers from the latest usable snapshot and the headers of the batches after it. It only reads.
+ * Rebuilds a log's producers and transactions from the latest usable snapshot, and the headers and markers after it. It
+ * only reads.
  *
  * Must not know: open logs, which snapshots can be trusted (the caller passes those).
  */
-import type { BufferPool, Disk, Offset } from '@millrace/base'
-import { type BatchVisitor, scanBatches } from '../segment/batch-scan.ts'
+import { type BufferPool, type Disk, NO_TIMESTAMP, type Offset } from '@millrace/base'
+import type { RecordBatchView } from '@millrace/record'
+import type { Corruption } from '../files/corruption.ts'
+import { type BatchScan, scanBatches } from '../segment/batch-scan.ts'
 import { FileSuffix, segmentFileName } from '../files/file-name.ts'
 import { OffsetIndex } from '../segment/offset-index.ts'
 import type { OffsetPosition } from '../segment/offset-index.ts'
+import {
+  NO_TRANSACTIONS,
+  transactionChangeOf,
+  type TransactionState,
+  TransactionTable,
+} from '../transaction/transaction-table.ts'
+import type { TxnIndexRecovery } from '../transaction/txn-index-recovery.ts'
 import { entryAfter } from './producer-entry.ts'
 import type { ProducerEntry } from './producer-entry.ts'
 import { limitProducers } from './producer-limit.ts'
+import type { ProducerSnapshot } from './producer-snapshot.ts'
 import { readSnapshot } from './snapshot-file.ts'
 
 export interface ProducerReplayOptions {
@@ -26,8 +37,12 @@ export interface ProducerReplayOptions {
    * These are producers known only from batches, or from a snapshot that an earlier process wrote with another clock.
    */
   readonly nowMs: number
-  /** Called with the producer state at the start of each segment after the snapshot that was used. */
-  readonly onSegment?: (baseOffset: Offset, entries: readonly ProducerEntry[]) => void
+  /** Compaction may have dropped markers below this offset. */
+  readonly droppedTombstonesEnd: Offset
+  /** Gets the aborted transactions, and may reject a snapshot. Left out if the log's indexes are known. */
+  readonly txnIndexes?: TxnIndexRecovery
+  /** Called with the state at the start of each segment after the snapshot that was used. */
+  readonly onSegment?: (baseOffset: Offset, snapshot: ProducerSnapshot) => void
 }
 
 /** Only the batches in `[0, sizeBytes)` of the segment's file are replayed. */
@@ -41,6 +56,12 @@ export interface ReplayedSegment {
 
 export interface ReplayedProducers {
   readonly entries: readonly ProducerEntry[]
+  readonly transactions: TransactionState
+  /**
+   * A bad batch in a log with transactions. Markers may be lost with it, so nothing after it can be judged. Other logs
+   * lose little by skipping the rest of the segment.
+   */
+  readonly corruption: Corruption | null
   /** No producer appended at or after this offset, as far as known. */
   readonly endOffset: Offset
   readonly damagedSnapshots: readonly Offset[]
@@ -49,26 +70,45 @@ export interface ReplayedProducers {
 
 /** @throws DiskError */
 export function replayProducers(options: ProducerReplayOptions): ReplayedProducers {
-  const { segments, nowMs, onSegment } = options
+  const { segments, nowMs, txnIndexes, onSegment } = options
   const { start, loaded, damagedSnapshots } = loadSnapshot(options)
   const entries = new Map(
-    loaded.map((entry) => [entry.producerId, { ...entry, lastSeenMs: seenMs(entry, nowMs) }]),
+    loaded.entries.map((entry) => [entry.producerId, { ...entry, lastSeenMs: seenMs(entry, nowMs) }]),
   )
+  const transactions = new TransactionTable(loaded.transactions)
+  const state = () => ({ entries: [...entries.values()], transactions: transactions.state })
+  let hasTransactions = transactions.oldest !== null
+  let corruption: Corruption | null = null
   let endOffset = start
   let scannedBytes = 0
   for (const segment of segments) {
-    if (segment.baseOffset > start) onSegment?.(segment.baseOffset, [...entries.values()])
+    if (segment.baseOffset > start)
+      onSegment?.(segment.baseOffset, { ...state(), txnIndexes: txnIndexes?.digests() ?? [] })
     if (segment.endOffset <= start) continue
-    scannedBytes += scanSegment(options, segment, start, (batch) => {
+    const scan = scanSegment(options, segment, start, (batch) => {
       const { baseOffset, producerId } = batch
-      if (producerId < 0 || baseOffset < start) return null
-      entries.set(producerId, entryAfter(entries.get(producerId), batch, nowMs))
-      limitProducers(entries)
+      if (producerId < 0 || baseOffset < start) return
+      const entry = entries.get(producerId)
+      entries.set(producerId, entryAfter(entry, batch, nowMs))
+      if (entry === undefined) limitProducers(entries)
       endOffset = (batch.lastOffset + 1) as Offset
-      return null
+      const change = transactionChangeOf(batch)
+      if (change === null) return
+      hasTransactions = true
+      const aborted = transactions.apply(change, NO_TIMESTAMP)
+      if (aborted !== null) txnIndexes?.add(segment.baseOffset, aborted)
     })
+    scannedBytes += scan.scannedBytes
+    corruption ??= scan.corruption
+    if (hasTransactions && corruption !== null) break
   }
-  return { entries: [...entries.values()], endOffset, damagedSnapshots, scannedBytes }
+  return {
+    ...state(),
+    corruption: hasTransactions ? corruption : null,
+    endOffset,
+    damagedSnapshots,
+    scannedBytes,
+  }
 }
 
 /** A snapshot written by a recovery has no last-seen times. */
@@ -79,49 +119,74 @@ function seenMs({ lastSeenMs }: ProducerEntry, nowMs: number): number {
 interface LoadedSnapshot {
   /** The snapshot's offset, or the log's first offset if there is no snapshot. */
   readonly start: Offset
-  readonly loaded: readonly ProducerEntry[]
+  readonly loaded: ProducerSnapshot
   readonly damagedSnapshots: readonly Offset[]
 }
 
-function loadSnapshot({ disk, directory, segments, snapshots }: ProducerReplayOptions): LoadedSnapshot {
+const EMPTY: ProducerSnapshot = { entries: [], transactions: NO_TRANSACTIONS, txnIndexes: [] }
+
+function loadSnapshot(options: ProducerReplayOptions): LoadedSnapshot {
+  const { disk, directory, segments, snapshots } = options
   const first = segments[0]?.baseOffset ?? (0 as Offset)
   const damagedSnapshots: Offset[] = []
   for (const offset of snapshots.filter((each) => each >= first).toSorted((a, b) => b - a)) {
     const loaded = readSnapshot(disk, directory, offset)
-    if (loaded !== null) return { start: offset, loaded, damagedSnapshots }
+    if (loaded !== null && stillFits(loaded, offset, options))
+      return { start: offset, loaded, damagedSnapshots }
     damagedSnapshots.push(offset)
   }
-  return { start: first, loaded: [], damagedSnapshots }
+  return { start: first, loaded: EMPTY, damagedSnapshots }
+}
+
+function stillFits(snapshot: ProducerSnapshot, offset: Offset, options: ProducerReplayOptions): boolean {
+  // If compaction has dropped the marker of a transaction that is open in the snapshot, the replay would never end it.
+  if (snapshot.transactions.open.length > 0 && offset < options.droppedTombstonesEnd) return false
+  return options.txnIndexes?.startAt(offset, snapshot.txnIndexes) ?? true
 }
 
 const LYING_INDEX = 'index entry without a batch'
 
-/**
- * @param start batches before this offset may be skipped
- * @returns the number of bytes scanned
- */
+interface SegmentScan {
+  readonly scannedBytes: number
+  /** The bad batch at which the scan ended. */
+  readonly corruption: Corruption | null
+}
+
+/** @param start batches before this offset may be skipped */
 function scanSegment(
   { disk, directory, pool }: ProducerReplayOptions,
   segment: ReplayedSegment,
   start: Offset,
-  visit: BatchVisitor,
-): number {
+  visit: (batch: RecordBatchView) => void,
+): SegmentScan {
   const { baseOffset, sizeBytes } = segment
   const entry = baseOffset < start ? indexEntry(disk, directory, segment, start) : null
-  const file = disk.open(`${directory}/${segmentFileName(baseOffset, FileSuffix.log)}`, 'read')
-  const scan = (from: number, visitor: BatchVisitor): string | null =>
-    scanBatches({ disk, pool, file, from, to: sizeBytes, verifyFrom: Infinity }, visitor).problem
+  const path = `${directory}/${segmentFileName(baseOffset, FileSuffix.log)}`
+  const file = disk.open(path, 'read')
+  let nextOffset = baseOffset
+  let isConfirmed = entry === null
+  const scanFrom = (from: number): BatchScan =>
+    scanBatches(
+      { disk, pool, file, from, to: sizeBytes, verifyFrom: Infinity, readsControl: true },
+      (batch) => {
+        isConfirmed ||= batch.lastOffset === entry!.offset
+        if (!isConfirmed) return LYING_INDEX
+        visit(batch)
+        nextOffset = (batch.lastOffset + 1) as Offset
+        return null
+      },
+    )
   try {
-    if (entry !== null) {
-      let isConfirmed = false
-      scan(entry.position, (batch, position) => {
-        isConfirmed ||= batch.lastOffset === entry.offset
-        return isConfirmed ? visit(batch, position) : LYING_INDEX
-      })
-      if (isConfirmed) return sizeBytes - entry.position
+    let from = entry?.position ?? 0
+    let scan = scanFrom(from)
+    if (!isConfirmed) {
+      isConfirmed = true
+      from = 0
+      scan = scanFrom(from)
     }
-    scan(0, visit)
-    return sizeBytes
+    const { end: position, problem: reason } = scan
+    const corruption = reason === null ? null : { path, position, offset: nextOffset, reason }
+    return { scannedBytes: sizeBytes - from, corruption }
   } finally {
     disk.close(file)
   }

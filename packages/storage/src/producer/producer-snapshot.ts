@@ -5,11 +5,26 @@
  *
  * Kafka keeps only the last batch of each producer. We append the four earlier batches and the last-seen time after the
  * entries, where Kafka's reader does not look. Files without that extension can be read too.
+ *
+ * Only if the log has transactions, three lists follow, each an int32 count and rows of three int64: the open transactions
+ * (producer id, first offset, time), the ended ones that may not be committed (first offset, marker's offset, 0), and the
+ * digests of the `.txnindex` files (base offset, entries, CRC-32C).
  */
 import { crc32c, type ProducerEpoch, type ProducerId, readInt64, writeInt64 } from '@millrace/base'
-import type { Offset, TimestampMs } from '@millrace/base'
+import { NO_TIMESTAMP, type Offset, type TimestampMs } from '@millrace/base'
 import { NO_SEQUENCE } from '@millrace/record'
+import type { TransactionState } from '../transaction/transaction-table.ts'
+import type { TxnIndexDigest } from '../transaction/txn-index.ts'
 import type { ProducerBatchMetadata, ProducerEntry } from './producer-entry.ts'
+
+export interface ProducerSnapshot {
+  readonly entries: readonly ProducerEntry[]
+  readonly transactions: TransactionState
+  /** By rising base offset. */
+  readonly txnIndexes: readonly TxnIndexDigest[]
+}
+
+type Row = readonly [number, number, number]
 
 const VERSION = 1
 const CRC_START = 6
@@ -18,11 +33,16 @@ const ENTRY_BYTES = 46
 /** Size of our extension for each producer: its last-seen time and the number of batches that follow. */
 const ADDED_ENTRY_BYTES = 12
 const ADDED_BATCH_BYTES = 24
+const ROW_BYTES = 24
 
-export function formatProducerSnapshot(entries: readonly ProducerEntry[]): Buffer {
+export function formatProducerSnapshot(snapshot: ProducerSnapshot): Buffer {
+  const { entries } = snapshot
+  const lists = formatTransactions(snapshot)
   const older = entries.reduce((sum, { batches }) => sum + Math.max(0, batches.length - 1), 0)
   const addedStart = ENTRIES_START + entries.length * ENTRY_BYTES
-  const bytes = Buffer.alloc(addedStart + entries.length * ADDED_ENTRY_BYTES + older * ADDED_BATCH_BYTES)
+  const bytes = Buffer.alloc(
+    addedStart + entries.length * ADDED_ENTRY_BYTES + older * ADDED_BATCH_BYTES + lists.length,
+  )
   bytes.writeInt16BE(VERSION, 0)
   bytes.writeInt32BE(entries.length, CRC_START)
   let position = ENTRIES_START
@@ -34,12 +54,13 @@ export function formatProducerSnapshot(entries: readonly ProducerEntry[]): Buffe
     position += ADDED_ENTRY_BYTES
     for (const batch of before) position = writeBatch(bytes, position, batch)
   }
+  lists.copy(bytes, position)
   bytes.writeUInt32BE(crc32c(bytes, CRC_START, bytes.length), 2)
   return bytes
 }
 
 /** @returns null when it is damaged, cut off, or of another version */
-export function parseProducerSnapshot(bytes: Buffer): ProducerEntry[] | null {
+export function parseProducerSnapshot(bytes: Buffer): ProducerSnapshot | null {
   if (bytes.length < ENTRIES_START || bytes.readInt16BE(0) !== VERSION) return null
   if (bytes.readUInt32BE(2) !== crc32c(bytes, CRC_START, bytes.length)) return null
   const count = bytes.readInt32BE(CRC_START)
@@ -48,7 +69,65 @@ export function parseProducerSnapshot(bytes: Buffer): ProducerEntry[] | null {
   const entries = Array.from({ length: count }, (_, index) =>
     readEntry(bytes, ENTRIES_START + index * ENTRY_BYTES),
   )
-  return addedStart === bytes.length ? entries : withAdded(entries, bytes, addedStart)
+  return addedStart === bytes.length ? withoutLists(entries) : withAdded(entries, bytes, addedStart)
+}
+
+function formatTransactions({ transactions: { open, ended }, txnIndexes }: ProducerSnapshot): Buffer {
+  const rows = open.length + ended.length + txnIndexes.length
+  if (rows === 0) return Buffer.alloc(0)
+  const lists: Row[][] = [
+    open.map(({ producerId, firstOffset, sinceMs }) => [producerId, firstOffset, sinceMs]),
+    ended.map(({ firstOffset, markerOffset }) => [firstOffset, markerOffset, 0]),
+    txnIndexes.map(({ baseOffset, count, crc }) => [baseOffset, count, crc]),
+  ]
+  const bytes = Buffer.alloc(4 * lists.length + rows * ROW_BYTES)
+  let position = 0
+  for (const list of lists) {
+    position = bytes.writeInt32BE(list.length, position)
+    for (const value of list.flat()) {
+      writeInt64(bytes, value, position)
+      position += 8
+    }
+  }
+  return bytes
+}
+
+function withTransactions(entries: readonly ProducerEntry[], bytes: Buffer): ProducerSnapshot | null {
+  const lists: Row[][] = []
+  for (let position = 0; position < bytes.length;) {
+    const start = position + 4
+    const count = start > bytes.length ? -1 : bytes.readInt32BE(position)
+    position = start + count * ROW_BYTES
+    if (count < 0 || position > bytes.length) return null
+    const cell = (row: number, column: number): number =>
+      readInt64(bytes, start + row * ROW_BYTES + column * 8)
+    lists.push(Array.from({ length: count }, (_, row) => [cell(row, 0), cell(row, 1), cell(row, 2)]))
+  }
+  if (lists.length !== 3) return null
+  const [open, ended, txnIndexes] = lists as [Row[], Row[], Row[]]
+  return {
+    entries,
+    transactions: {
+      open: open.map(([id, first, since]) => ({
+        producerId: id as ProducerId,
+        firstOffset: first as Offset,
+        sinceMs: since as TimestampMs,
+      })),
+      ended: ended.map(([first, marker]) => ({
+        firstOffset: first as Offset,
+        markerOffset: marker as Offset,
+      })),
+    },
+    txnIndexes: txnIndexes.map(([base, count, crc]) => ({ baseOffset: base as Offset, count, crc })),
+  }
+}
+
+/** Kafka's snapshots name their open transactions only in the entries. */
+function withoutLists(entries: readonly ProducerEntry[]): ProducerSnapshot {
+  const open = entries.flatMap(({ producerId, currentTxnFirstOffset: firstOffset }) =>
+    firstOffset < 0 ? [] : [{ producerId, firstOffset, sinceMs: NO_TIMESTAMP }],
+  )
+  return { entries, transactions: { open, ended: [] }, txnIndexes: [] }
 }
 
 function writeEntry(bytes: Buffer, at: number, entry: ProducerEntry): number {
@@ -80,7 +159,7 @@ function readEntry(bytes: Buffer, at: number): ProducerEntry {
   }
 }
 
-function withAdded(entries: readonly ProducerEntry[], bytes: Buffer, start: number): ProducerEntry[] | null {
+function withAdded(entries: readonly ProducerEntry[], bytes: Buffer, start: number): ProducerSnapshot | null {
   const complete: ProducerEntry[] = []
   let position = start
   for (const entry of entries) {
@@ -95,7 +174,9 @@ function withAdded(entries: readonly ProducerEntry[], bytes: Buffer, start: numb
     position += count * ADDED_BATCH_BYTES
     complete.push({ ...entry, batches: [...before, ...entry.batches], lastSeenMs })
   }
-  return position === bytes.length ? complete : null
+  return position === bytes.length
+    ? withoutLists(complete)
+    : withTransactions(complete, bytes.subarray(position))
 }
 
 function writeBatch(bytes: Buffer, at: number, batch: ProducerBatchMetadata): number {

@@ -4,15 +4,14 @@ import { diskErrorOf } from '../files/disk-step.ts'
 import { FileSuffix, segmentFileName } from '../files/file-name.ts'
 import { isOutOfSpace } from '../files/out-of-space.ts'
 import { readFile, writeFile } from '../files/transfer.ts'
-import type { ProducerEntry } from './producer-entry.ts'
-import { formatProducerSnapshot, parseProducerSnapshot } from './producer-snapshot.ts'
+import { formatProducerSnapshot, parseProducerSnapshot, type ProducerSnapshot } from './producer-snapshot.ts'
 
 export function snapshotPath(directory: string, offset: Offset): string {
   return `${directory}/${segmentFileName(offset, FileSuffix.producerSnapshot)}`
 }
 
 /** @returns null when there is none, or it is damaged. @throws DiskError */
-export function readSnapshot(disk: Disk, directory: string, offset: Offset): ProducerEntry[] | null {
+export function readSnapshot(disk: Disk, directory: string, offset: Offset): ProducerSnapshot | null {
   const bytes = readFile(disk, snapshotPath(directory, offset))
   return bytes === null ? null : parseProducerSnapshot(bytes)
 }
@@ -22,10 +21,10 @@ export function writeSnapshot(
   disk: Disk,
   directory: string,
   offset: Offset,
-  entries: readonly ProducerEntry[],
+  snapshot: ProducerSnapshot,
 ): boolean {
   const path = snapshotPath(directory, offset)
-  const error = diskErrorOf(() => writeFile(disk, path, formatProducerSnapshot(entries)))
+  const error = diskErrorOf(() => writeFile(disk, path, formatProducerSnapshot(snapshot)))
   if (error === null) return true
   // Remove the partial file. Readers would detect it by its checksum, but it is of no use.
   if (disk.exists(path)) disk.unlink(path)

@@ -4,7 +4,13 @@
  */
 import type { BufferPool, Disk, Offset } from '@millrace/base'
 import { scanBatches } from '../segment/batch-scan.ts'
-import { FileSuffix, parseSegmentFileName, segmentFileName, SYNC_FAILED_MARK } from '../files/file-name.ts'
+import {
+  FileSuffix,
+  INDEX_SUFFIXES,
+  parseSegmentFileName,
+  segmentFileName,
+  SYNC_FAILED_MARK,
+} from '../files/file-name.ts'
 import type { SegmentFileName } from '../files/file-name.ts'
 import { takeNamesBack } from './renewal.ts'
 import { TEMPORARY_SUFFIX } from '../flush/replace-file.ts'
@@ -51,8 +57,7 @@ export function clearLeftovers(disk: Disk, directory: string, pool: BufferPool):
     }
   }
   for (const { name, stage, suffix, baseOffset } of files) {
-    const isIndex = suffix === FileSuffix.offsetIndex || suffix === FileSuffix.timeIndex
-    if (stage === '' && isIndex && !segments.has(baseOffset)) unlink(name)
+    if (stage === '' && INDEX_SUFFIXES.includes(suffix) && !segments.has(baseOffset)) unlink(name)
   }
   const isInDoubt = names.has(SYNC_FAILED_MARK)
   return { segments: [...segments].toSorted((a, b) => a - b), cleared, names, isInDoubt }
@@ -102,7 +107,7 @@ function finishSwap(
   }
   // The old segment's indexes would be wrong for the new one. The other replaced segments' indexes are removed later as
   // orphans.
-  for (const suffix of [FileSuffix.offsetIndex, FileSuffix.timeIndex]) {
+  for (const suffix of INDEX_SUFFIXES) {
     if (names.has(segmentFileName(baseOffset, suffix))) unlink(segmentFileName(baseOffset, suffix))
   }
   disk.rename(path, `${directory}/${name}`)

@@ -18,6 +18,7 @@ import type { Corruption } from '../files/corruption.ts'
 import {
   COMPACTION_CHECKPOINT,
   FileSuffix,
+  INDEX_SUFFIXES,
   LEADER_EPOCH_CHECKPOINT,
   segmentFileName,
 } from '../files/file-name.ts'
@@ -62,7 +63,7 @@ export interface RecoveryReport {
    * A sync had failed, so all names and everything above the recovery point were rewritten. They are not synced yet.
    */
   readonly wasInDoubt: boolean
-  /** Empty for a damaged log. */
+  /** A damaged log has only the producers with an open transaction. */
   readonly producers: RecoveredProducers
   readonly compactions: CompactionRecord
   readonly corruption: Corruption | null
@@ -101,6 +102,8 @@ export function reportRecovery(logger: Logger, directory: string, recovery: Reco
   if (corruption !== null) logger.error({ ...corruption }, DAMAGED)
   if (cutReason !== null) logger.warn({ directory, cutBytes, cutReason, logEndOffset }, 'a torn tail was cut')
   if (rebuiltIndexes.length > 0) logger.info({ directory, rebuiltIndexes }, 'indexes were rebuilt')
+  if (recovery.producers.hasRebuiltTxnIndexes)
+    logger.info({ directory }, 'the indexes of aborted transactions were rebuilt')
   if (clearedFiles.length > 0) logger.info({ directory, clearedFiles }, 'leftover files were cleared')
   if (scannedBytes > 0) logger.debug({ directory, scannedBytes, logEndOffset }, 'log recovered')
 }
@@ -202,7 +205,8 @@ class Recovery {
     const atEnd = this.#savedEpochs?.find(({ startOffset }) => startOffset === logEndOffset)
     if (atEnd !== undefined) this.#epochs.assign(atEnd.epoch, logEndOffset)
     this.#epochs.truncateFromStart(logStartOffset)
-    const producers = this.#recoverProducers(logEndOffset)
+    const compactions = this.#readCompactions()
+    const producers = this.#recoverProducers(logEndOffset, compactions.droppedTombstonesEnd)
     return {
       segments: this.#segments,
       logStartOffset,
@@ -211,8 +215,8 @@ class Recovery {
       epochsSaved: isSame(this.#epochs.entries, this.#savedEpochs) && this.#areEpochsFlushed(logEndOffset),
       wasInDoubt: this.#wasInDoubt,
       producers,
-      compactions: this.#readCompactions(),
-      corruption: this.#corruption,
+      compactions,
+      corruption: producers.corruption ?? this.#corruption,
       scannedBytes: this.#scannedBytes + producers.scannedBytes,
       cutBytes: this.#cutBytes,
       cutReason: this.#cutReason,
@@ -242,7 +246,7 @@ class Recovery {
     return !this.#wasInDoubt && (cleanShutdown || this.#epochs.entries.every(isFlushed))
   }
 
-  #recoverProducers(logEndOffset: Offset): RecoveredProducers {
+  #recoverProducers(logEndOffset: Offset, droppedTombstonesEnd: Offset): RecoveredProducers {
     const { directory, cleanShutdown, recoveryPoint, tracksProducers = true } = this.#input
     if (!tracksProducers) return NO_PRODUCERS
     return recoverProducers({
@@ -254,7 +258,8 @@ class Recovery {
       logEndOffset,
       cleanShutdown,
       recoveryPoint,
-      isDamaged: this.#corruption !== null,
+      droppedTombstonesEnd,
+      corruption: this.#corruption,
     })
   }
 
@@ -343,7 +348,8 @@ class Recovery {
 
   #gapProblem(expected: Offset, baseOffset: Offset): string | null {
     if (baseOffset < expected) return `the next segment goes back to offset ${baseOffset}`
-    if (baseOffset === expected || this.#input.gapsAllowed) return null
+    // Compaction stays below the recovery point. A gap above it means that a power cut took records, and maybe markers.
+    if (baseOffset === expected || (this.#input.gapsAllowed && !this.#isTorn(expected))) return null
     return `offsets ${expected} to ${baseOffset - 1} are missing before the next segment: this segment's end or the file ${logName(expected)} is lost`
   }
 
@@ -365,7 +371,7 @@ class Recovery {
       const segment = Segment.open(this.#disk, this.#input.directory, baseOffset)
       removedBytes += this.#disk.size(segment.file)
       segment.close()
-      for (const suffix of [FileSuffix.log, FileSuffix.offsetIndex, FileSuffix.timeIndex]) {
+      for (const suffix of [FileSuffix.log, ...INDEX_SUFFIXES]) {
         const path = segment.path + suffix
         if (!this.#disk.exists(path)) continue
         this.#removedFiles.push(path)

@@ -23,6 +23,8 @@ export interface BatchScanOptions {
   readonly to: number
   /** Batches that end at or above this offset are read whole and their checksums compared. */
   readonly verifyFrom: number
+  /** Control batches are read whole and verified at any offset. Default false. */
+  readonly readsControl?: boolean
 }
 
 /** Returns why the batch is not acceptable, or null to continue. The view is valid only during the call. */
@@ -50,7 +52,7 @@ export function scanBatches(options: BatchScanOptions, visit: BatchVisitor): Bat
       const size = view.sizeInBytes
       if (position + size > options.to)
         return { end: position, problem: `cut off in a batch of ${size} bytes` }
-      if (view.lastOffset >= options.verifyFrom) {
+      if (view.lastOffset >= options.verifyFrom || (options.readsControl === true && view.isControl)) {
         if (!window.ensure(position, size))
           return { end: position, problem: 'the file ended while it was read' }
         view.at(window.bytes, position - window.start)

@@ -113,12 +113,9 @@ class Run {
     this.#undecided = []
   }
 
-  /** The log's records without its markers, which must all be there. */
+  /** The log's records without its markers. */
   #read(): FoundRecord[] {
-    const all = readRecordsOf(this.#log)
-    const records = all.filter(({ offset }) => !this.#markers.has(offset))
-    expect(all.length - records.length).toBe(this.#markers.size)
-    return records
+    return readRecordsOf(this.#log).filter(({ offset }) => !this.#markers.has(offset))
   }
 
   #committedStatesOf(records: readonly FoundRecord[]): Map<string, string> {

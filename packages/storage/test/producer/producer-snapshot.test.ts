@@ -39,6 +39,16 @@ const ENTRIES: ProducerEntry[] = [
   },
 ]
 
+const EMPTY = { entries: [], transactions: { open: [], ended: [] }, txnIndexes: [] }
+const SNAPSHOT = {
+  entries: ENTRIES,
+  transactions: {
+    open: [{ producerId: 5, firstOffset: offset(77), sinceMs: time(1_700_000_000_050) }],
+    ended: [{ firstOffset: offset(60), markerOffset: offset(2 ** 40 - 9) }],
+  },
+  txnIndexes: [{ baseOffset: offset(50), count: 3, crc: 2 ** 32 - 1 }],
+}
+
 /** A snapshot written by Apache Kafka 4.2.0 after two million records of one producer. */
 const KAFKA_SNAPSHOT = Buffer.from(
   '00018c2653ee0000000100000000000000000000001e847f00000000001e847f00000be5000001a2119e4352ffffffffffffffffffffffff',
@@ -46,8 +56,13 @@ const KAFKA_SNAPSHOT = Buffer.from(
 )
 
 test('all is read as it was written', () => {
-  expect(parseProducerSnapshot(formatProducerSnapshot(ENTRIES))).toEqual(ENTRIES)
-  expect(parseProducerSnapshot(formatProducerSnapshot([]))).toEqual([])
+  expect(parseProducerSnapshot(formatProducerSnapshot(SNAPSHOT))).toEqual(SNAPSHOT)
+  expect(parseProducerSnapshot(formatProducerSnapshot(EMPTY))).toEqual(EMPTY)
+})
+
+test('a file without the lists of transactions has its open ones in its entries', () => {
+  const { transactions } = parseProducerSnapshot(formatProducerSnapshot({ ...EMPTY, entries: ENTRIES }))!
+  expect(transactions).toEqual({ open: [{ producerId: 5, firstOffset: 77, sinceMs: -1 }], ended: [] })
 })
 
 test("Kafka's files are read: the last batch of each producer", () => {
@@ -61,16 +76,16 @@ test("Kafka's files are read: the last batch of each producer", () => {
     currentTxnFirstOffset: offset(-1),
     lastSeenMs: -1,
   }
-  expect(parseProducerSnapshot(KAFKA_SNAPSHOT)).toEqual([entry])
+  expect(parseProducerSnapshot(KAFKA_SNAPSHOT)).toEqual({ ...EMPTY, entries: [entry] })
   // What is added lies behind what Kafka reads: its DumpLogSegments takes such a file.
-  const ours = formatProducerSnapshot([entry])
+  const ours = formatProducerSnapshot({ ...EMPTY, entries: [entry] })
   const entries = KAFKA_SNAPSHOT.subarray(6)
   expect(ours.subarray(6, 6 + entries.length).toString('hex')).toBe(entries.toString('hex'))
   expect(ours.readUInt32BE(2)).toBe(crc32c(ours, 6, ours.length))
 })
 
 test('one flipped bit, a missing end or another version give nothing', () => {
-  const bytes = formatProducerSnapshot(ENTRIES)
+  const bytes = formatProducerSnapshot(SNAPSHOT)
   for (let bit = 0; bit < bytes.length * 8; bit++) {
     const flipped = Buffer.from(bytes)
     flipped[bit >> 3]! ^= 1 << (bit & 7)

@@ -1,0 +1,28 @@
+/** Tells a compaction which batches were aborted. An aborted record must never replace a committed one (KAFKA-14055). */
+import type { ProducerId } from '@millrace/base'
+import type { RecordBatchView } from '@millrace/record'
+import type { AbortedTransaction } from '../transaction/txn-index.ts'
+
+export class AbortedBatches {
+  readonly #byProducer: ReadonlyMap<ProducerId, readonly AbortedTransaction[]>
+
+  /** @param aborted in the order of their markers */
+  constructor(aborted: readonly AbortedTransaction[]) {
+    this.#byProducer = Map.groupBy(aborted, ({ producerId }) => producerId)
+  }
+
+  /** Whether the batch is part of a listed transaction, as records or as its marker. */
+  has(batch: RecordBatchView): boolean {
+    if (!batch.isTransactional) return false
+    const { producerId, baseOffset } = batch
+    const transactions = this.#byProducer.get(producerId) ?? []
+    let low = 0
+    let high = transactions.length
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (transactions[middle]!.lastOffset < baseOffset) low = middle + 1
+      else high = middle
+    }
+    return low < transactions.length && transactions[low]!.firstOffset <= baseOffset
+  }
+}

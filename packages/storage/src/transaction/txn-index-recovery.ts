@@ -1,0 +1,133 @@
+/**
+ * Recovers the `.txnindex` files of a log. A lost or damaged file would make aborted records count as committed, and the
+ * file can't show that by itself. So each snapshot has a digest of the indexes up to its offset, and is used only if the
+ * files agree. The entries after the snapshot always come from the replay of the batches.
+ *
+ * Must not know: how batches are replayed. It only reads.
+ */
+import type { Disk, Offset } from '@millrace/base'
+import { FileSuffix, segmentFileName } from '../files/file-name.ts'
+import { readFile } from '../files/transfer.ts'
+import { type AbortedTransaction, TxnIndex, type TxnIndexDigest, type TxnIndexSummary } from './txn-index.ts'
+
+/** Plain data, so that a recovery in another thread can hand it over. */
+export interface RecoveredTxnIndex {
+  readonly summary: TxnIndexSummary
+  /** What the file must be rewritten with; null if it has exactly this content. */
+  readonly unwritten: Uint8Array | null
+}
+
+export interface TxnIndexRecoveryOptions {
+  readonly disk: Disk
+  readonly directory: string
+  /** Names of the files in `directory`. */
+  readonly names: ReadonlySet<string>
+  /** In order. */
+  readonly segments: readonly { readonly baseOffset: Offset; readonly endOffset: Offset }[]
+}
+
+export function txnIndexPath(directory: string, baseOffset: Offset): string {
+  return `${directory}/${segmentFileName(baseOffset, FileSuffix.txnIndex)}`
+}
+
+export class TxnIndexRecovery {
+  readonly #options: TxnIndexRecoveryOptions
+  /** By base offset, in order. Files that were checked in full are not kept in memory. */
+  #indexes = new Map<Offset, TxnIndex | TxnIndexSummary>()
+  /** Base offset of the first segment with an index that disagreed. The replay has to start there or earlier. */
+  #doubtedFrom = Infinity
+
+  constructor(options: TxnIndexRecoveryOptions) {
+    this.#options = options
+  }
+
+  /** Whether an index disagreed with a snapshot. */
+  get isRebuilding(): boolean {
+    return this.#doubtedFrom < Infinity
+  }
+
+  /** @returns whether the files agree with the snapshot at `offset`; if so, the replay must start there. @throws DiskError */
+  startAt(offset: Offset, digests: readonly TxnIndexDigest[]): boolean {
+    if (offset > this.#doubtedFrom) return false
+    const indexes = new Map<Offset, TxnIndex | TxnIndexSummary>()
+    let next = 0
+    for (const { baseOffset, endOffset } of this.#options.segments) {
+      if (baseOffset >= offset) break
+      // Digests below the first segment belong to segments that retention has removed.
+      while (next < digests.length && digests[next]!.baseOffset < baseOffset) next++
+      const first = next
+      while (next < digests.length && digests[next]!.baseOffset < endOffset) next++
+      const index = this.#checked(baseOffset, digests.slice(first, next), offset)
+      if (index === null) {
+        this.#doubtedFrom = baseOffset
+        return false
+      }
+      if (index.entries.count === 0) continue
+      const isDone = index.isWholeFile && endOffset <= offset
+      indexes.set(baseOffset, isDone ? index.entries.summarize(baseOffset) : index.entries)
+    }
+    this.#indexes = indexes
+    return true
+  }
+
+  /** The replay has found an abort marker in this segment. */
+  add(baseOffset: Offset, aborted: AbortedTransaction): void {
+    const index = (this.#indexes.get(baseOffset) as TxnIndex | undefined) ?? new TxnIndex()
+    index.add(aborted)
+    this.#indexes.set(baseOffset, index)
+  }
+
+  /** The digests of the indexes as far as the replay has come. */
+  digests(): TxnIndexSummary[] {
+    return [...this.#indexes].map(([baseOffset, index]) =>
+      index instanceof TxnIndex ? index.summarize(baseOffset) : index,
+    )
+  }
+
+  /** @throws DiskError */
+  indexes(): RecoveredTxnIndex[] {
+    return [...this.#indexes].map(([baseOffset, index]) => {
+      if (!(index instanceof TxnIndex)) return { summary: index, unwritten: null }
+      const isWritten = this.#read(baseOffset)?.equals(index.bytes) === true
+      return { summary: index.summarize(baseOffset), unwritten: isWritten ? null : index.bytes }
+    })
+  }
+
+  /** Paths of the files of segments that have no aborted transaction. */
+  needlessFiles(): string[] {
+    const { directory, segments } = this.#options
+    return segments
+      .filter(({ baseOffset }) => !this.#indexes.has(baseOffset) && this.#hasFile(baseOffset))
+      .map(({ baseOffset }) => txnIndexPath(directory, baseOffset))
+  }
+
+  /**
+   * @param digests those within the segment. Any but its own show that compaction has merged segments since
+   * @returns the entries below `offset`; null if they are not those of the digest
+   */
+  #checked(
+    baseOffset: Offset,
+    digests: readonly TxnIndexDigest[],
+    offset: Offset,
+  ): { readonly entries: TxnIndex; readonly isWholeFile: boolean } | null {
+    if (digests.some((digest) => digest.baseOffset !== baseOffset)) return null
+    const [digest] = digests
+    const count = digest?.count ?? 0
+    const bytes = this.#read(baseOffset) ?? undefined
+    const entries = new TxnIndex(bytes)
+    // Kafka's snapshots have no digests, and neither have ours for a segment that they took for deleted.
+    if (entries.count > count && entries.at(count).lastOffset < offset) return null
+    entries.keep(count)
+    if (digest !== undefined && !entries.matches(digest)) return null
+    return { entries, isWholeFile: entries.bytes.length === bytes?.length }
+  }
+
+  #hasFile(baseOffset: Offset): boolean {
+    return this.#options.names.has(segmentFileName(baseOffset, FileSuffix.txnIndex))
+  }
+
+  #read(baseOffset: Offset): Buffer | null {
+    const { disk, directory } = this.#options
+    return this.#hasFile(baseOffset) ? readFile(disk, txnIndexPath(directory, baseOffset)) : null
+  }
+}

@@ -1,0 +1,124 @@
+/**
+ * The aborted transactions whose markers lie in one segment, in the format of Kafka's `.txnindex`: 34 bytes for each, with
+ * version int16, producer id, first offset, last offset and last stable offset.
+ *
+ * Must not know: files. Invariant: the entries are in the order of their markers.
+ */
+import { asBuffer, crc32c, readInt64, writeInt64 } from '@millrace/base'
+import type { Offset, ProducerId } from '@millrace/base'
+
+export interface AbortedTransaction {
+  readonly producerId: ProducerId
+  readonly firstOffset: Offset
+  /** Offset of the abort marker. */
+  readonly lastOffset: Offset
+  /** Every transaction that ends later begins at or after this offset. */
+  readonly lastStableOffset: Offset
+}
+
+/** Identifies the content of a segment's index. The file has no checksum of its own, so snapshots keep this. */
+export interface TxnIndexDigest {
+  readonly baseOffset: Offset
+  readonly count: number
+  readonly crc: number
+}
+
+/** What is known about an index while its entries are not in memory. */
+export interface TxnIndexSummary extends TxnIndexDigest {
+  /** The transactions lie between these offsets. */
+  readonly firstOffset: Offset
+  readonly lastOffset: Offset
+}
+
+export const TXN_ENTRY_BYTES = 34
+const Field = { producerId: 2, firstOffset: 10, lastOffset: 18, lastStableOffset: 26 } as const
+
+export class TxnIndex {
+  #buffer: Buffer
+  #count: number
+
+  /** Takes over `bytes`. A partial entry at the end is ignored. */
+  constructor(bytes: Uint8Array = new Uint8Array(0)) {
+    this.#buffer = asBuffer(bytes)
+    this.#count = Math.floor(bytes.length / TXN_ENTRY_BYTES)
+  }
+
+  get count(): number {
+    return this.#count
+  }
+
+  /** The file's content; valid until the next change. */
+  get bytes(): Buffer {
+    return this.#buffer.subarray(0, this.#count * TXN_ENTRY_BYTES)
+  }
+
+  at(entry: number): AbortedTransaction {
+    return {
+      producerId: this.#field(entry, Field.producerId) as ProducerId,
+      firstOffset: this.#field(entry, Field.firstOffset) as Offset,
+      lastOffset: this.#field(entry, Field.lastOffset) as Offset,
+      lastStableOffset: this.#field(entry, Field.lastStableOffset) as Offset,
+    }
+  }
+
+  add(aborted: AbortedTransaction): void {
+    const at = this.#count * TXN_ENTRY_BYTES
+    if (at + TXN_ENTRY_BYTES > this.#buffer.length) {
+      const grown = Buffer.alloc(2 * at + TXN_ENTRY_BYTES)
+      this.#buffer.copy(grown, 0, 0, at)
+      this.#buffer = grown
+    }
+    this.#buffer.writeInt16BE(0, at)
+    writeInt64(this.#buffer, aborted.producerId, at + Field.producerId)
+    writeInt64(this.#buffer, aborted.firstOffset, at + Field.firstOffset)
+    writeInt64(this.#buffer, aborted.lastOffset, at + Field.lastOffset)
+    writeInt64(this.#buffer, aborted.lastStableOffset, at + Field.lastStableOffset)
+    this.#count++
+  }
+
+  /** Keeps at most the first `count` entries. */
+  keep(count: number): void {
+    this.#count = Math.min(this.#count, count)
+  }
+
+  /** The number of entries with a marker below `offset`. */
+  countBelow(offset: Offset): number {
+    let low = 0
+    let high = this.#count
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (this.#field(middle, Field.lastOffset) < offset) low = middle + 1
+      else high = middle
+    }
+    return low
+  }
+
+  /**
+   * Adds the transactions that overlap `[from, endOffset)` to `found`.
+   * @returns true if no later segment can have one
+   */
+  collect(from: Offset, endOffset: Offset, found: AbortedTransaction[]): boolean {
+    for (let entry = this.countBelow(from); entry < this.#count; entry++) {
+      if (this.#field(entry, Field.firstOffset) < endOffset) found.push(this.at(entry))
+      if (this.#field(entry, Field.lastStableOffset) >= endOffset) return true
+    }
+    return false
+  }
+
+  /** Reads all entries, of which there must be at least one. */
+  summarize(baseOffset: Offset): TxnIndexSummary {
+    const count = this.#count
+    let first = Infinity
+    for (let entry = 0; entry < count; entry++) first = Math.min(first, this.#field(entry, Field.firstOffset))
+    const { lastOffset } = this.at(count - 1)
+    return { baseOffset, count, crc: crc32c(this.bytes), firstOffset: first as Offset, lastOffset }
+  }
+
+  matches({ count, crc }: TxnIndexDigest): boolean {
+    return this.#count === count && crc32c(this.bytes) === crc
+  }
+
+  #field(entry: number, position: number): number {
+    return readInt64(this.#buffer, entry * TXN_ENTRY_BYTES + position)
+  }
+}
