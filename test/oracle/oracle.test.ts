@@ -20,6 +20,7 @@ import { consumerGroups, GROUP_SETTINGS } from './scenarios/groups.ts'
 import { newestVersions } from './scenarios/newest-versions.ts'
 import { offsets } from './scenarios/offsets.ts'
 import { producing } from './scenarios/produce.ts'
+import { quotas } from './scenarios/quotas.ts'
 import { topics } from './scenarios/topics.ts'
 
 const groups: Readonly<Record<string, readonly Scenario[]>> = {
@@ -32,6 +33,7 @@ const groups: Readonly<Record<string, readonly Scenario[]>> = {
   compaction,
   groups: consumerGroups,
   versions: newestVersions,
+  quotas,
 }
 const keys = Object.entries(groups).flatMap(([group, scenarios]) =>
   scenarios.map(({ name }) => `${group}: ${name}`),

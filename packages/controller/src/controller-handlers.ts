@@ -2,6 +2,7 @@
 import type { ApiNameOn, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { handleAllocateProducerIds } from './allocate-producer-ids.ts'
 import { handleCreateAcls, handleDeleteAcls } from './alter-acls.ts'
+import { handleAlterClientQuotas } from './alter-client-quotas.ts'
 import { handleIncrementalAlterConfigs } from './alter-configs.ts'
 import { handleAlterUserScramCredentials } from './alter-credentials.ts'
 import { handleAlterPartition } from './alter-partition.ts'
@@ -36,6 +37,7 @@ export const controllerHandlers: ControllerHandlers = {
   CreateAcls: handleCreateAcls,
   DeleteAcls: handleDeleteAcls,
   AlterUserScramCredentials: handleAlterUserScramCredentials,
+  AlterClientQuotas: handleAlterClientQuotas,
   BrokerRegistration: handleBrokerRegistration,
   BrokerHeartbeat: handleBrokerHeartbeat,
   AlterPartition: handleAlterPartition,

@@ -86,6 +86,10 @@ export interface Connection {
   readonly isEncrypted: boolean
   /** Whether only `security.transition` lets the peer in. Such a connection is `authenticated` until it begins a login. */
   isTransitional: boolean
+  /** If set, it is told the time that this thread spends on decoding, handling and answering the connection's requests. */
+  onBusy: ((busyMs: number) => void) | null
+  /** A muted connection is not read, and does not count as idle (KIP-219). Its answers are still sent. */
+  setMuted(isMuted: boolean): void
   /** Runs `callback` when the connection is closed, by either side. */
   whenClosed(callback: () => void): void
   /** Drops the connection, as Kafka does after an error of a request that gets no response (acks 0). */

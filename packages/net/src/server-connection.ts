@@ -92,6 +92,9 @@ export class ServerConnection implements LoginPeer, ConnEvents {
   #parkedBytes = 0
   #processing = false
   #paused = false
+  #isMuted = false
+  onBusy: Connection['onBusy'] = null
+  #busySinceMs = 0
   #draining = false
   /** `close` was called, or the connection is gone. */
   #closing = false
@@ -178,6 +181,12 @@ export class ServerConnection implements LoginPeer, ConnEvents {
     return this.#output.pendingBytes
   }
 
+  setMuted(isMuted: boolean): void {
+    this.#isMuted = isMuted
+    this.#lastActivityMs = this.#host.clock.monoMs()
+    if (!this.#processing) this.#processAtTurnEnd()
+  }
+
   whenClosed(callback: () => void): void {
     this.#closeCallbacks.push(callback)
   }
@@ -226,7 +235,7 @@ export class ServerConnection implements LoginPeer, ConnEvents {
     this.#lastPendingBytes = pendingBytes
     // A connection with a parked request is not idle, because that request has its own deadline. The exception is a
     // peer that has stopped reading.
-    const idle = this.#inFlight.size === 0 || pendingBytes > 0
+    const idle = !this.#isMuted && (this.#inFlight.size === 0 || pendingBytes > 0)
     return idle && nowMs - this.#lastActivityMs > idleTimeoutMs ? `idle for ${idleTimeoutMs} ms` : null
   }
 
@@ -300,6 +309,7 @@ export class ServerConnection implements LoginPeer, ConnEvents {
     this.#processing = true
     const nowMs = this.#host.clock.monoMs()
     let frames = 0
+    this.#busySinceMs = nowMs
     do {
       while (this.#mayDispatch()) {
         const frame = this.#reader.next()
@@ -307,17 +317,26 @@ export class ServerConnection implements LoginPeer, ConnEvents {
         frames += 1
         this.#handle(frame, nowMs)
         if (this.#output.bytes >= FLUSH_BYTES) this.#output.flush()
+        this.#reportBusy()
       }
     } while (this.#reader.badLength !== null && this.#onBadLength(this.#reader.badLength))
     const wasFull = !this.#mayDispatch()
     if (frames > 0) this.#host.beforeReuse()
     this.#reader.settle()
     this.#output.flush()
+    this.#reportBusy()
     this.#processing = false
     if (!this.#closing) this.#steer(nowMs, frames > 0)
     // Sending this round's responses made room for more requests. Schedule the remaining frames now, because no other
     // event would process them.
     if (wasFull && this.#mayDispatch()) this.#processAtTurnEnd()
+  }
+
+  #reportBusy(): void {
+    if (this.onBusy === null) return
+    const nowMs = this.#host.clock.monoMs()
+    this.onBusy(nowMs - this.#busySinceMs)
+    this.#busySinceMs = nowMs
   }
 
   /** @returns whether more frames may follow */
@@ -365,6 +384,7 @@ export class ServerConnection implements LoginPeer, ConnEvents {
       !this.#closing &&
       !this.#draining &&
       this.#login?.isBusy !== true &&
+      !this.#isMuted &&
       this.#inFlight.size < inFlightRequestsMax &&
       this.#produceWindow.isOpen &&
       this.#output.pendingBytes + this.#parkedBytes <= outputBytesMax

@@ -92,6 +92,8 @@ export interface ShardPeersOptions {
   readonly handlers: HandlersOf<SlicedApi, RequestContext>
   readonly unsentRecords: UnsentRecords
   readonly coordinators: ShardCoordinators
+  /** Runs another shard's slice, and counts the time against the sender's quota. */
+  readonly timed: <Result>(requester: RequestContext['requester'], work: () => Result) => Result
   /**
    * Called after each slice is handled. A slice may stage appends, and no connection's read is running that would write
    * them.
@@ -212,10 +214,9 @@ export class ShardPeers implements CoordinatorPeers {
     underWay.set(id, context)
     try {
       const handler = this.#options.handlers[api] as unknown as Handler<N, RequestContext>
-      const answered = handler(
-        api === 'Produce' ? (receivedProduce(request as RequestOf<'Produce'>) as RequestOf<N>) : request,
-        context,
-      )
+      const body =
+        api === 'Produce' ? (receivedProduce(request as RequestOf<'Produce'>) as RequestOf<N>) : request
+      const answered = this.#options.timed(origin.requester, () => handler(body, context))
       this.#options.onStaged()
       return await promised(answered)
     } finally {

@@ -4,7 +4,7 @@
  */
 import { type GroupApiName, withShortFilters } from '@millrace/coordinator'
 import { noLoginHandlers } from '@millrace/login'
-import { describeAcls, describeCredentials } from '@millrace/metadata'
+import { describeAcls, describeClientQuotas, describeCredentials } from '@millrace/metadata'
 import type { RequestContext } from '@millrace/net'
 import type { Deadlines } from '@millrace/partition'
 import { type ApiNameOn, type Handler, type Handlers, type HandlersOf, mapApisOn } from '@millrace/protocol'
@@ -66,6 +66,7 @@ export function localHandlers(dependencies: HandlerDependencies): LocalHandlers 
     DescribeConfigs: describeConfigsHandler(dependencies),
     DescribeAcls: (filter) =>
       describeAcls(filter, dependencies.cluster.image, dependencies.config.permissions.hasAuthorizer),
+    DescribeClientQuotas: (request) => describeClientQuotas(request, dependencies.cluster.image.security),
     ListConfigResources: listConfigResourcesHandler(dependencies),
     DeleteRecords: deleteRecordsHandler(dependencies),
     InitProducerId: initProducerIdHandler(dependencies),

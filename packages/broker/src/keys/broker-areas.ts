@@ -6,6 +6,7 @@ import { replicationArea } from '@millrace/replication'
 import { housekeepingArea } from './housekeeping-keys.ts'
 import { membershipArea } from './membership-keys.ts'
 import { offsetsTopicArea } from './offsets-topic-keys.ts'
+import { quotaArea } from './quota-keys.ts'
 import { requestArea } from './request-keys.ts'
 import { resourceArea } from './resource-keys.ts'
 import { topicCreationArea } from './topic-creation-keys.ts'
@@ -14,7 +15,7 @@ import { transactionTopicArea } from './transaction-topic-keys.ts'
 /** The keys by section of the manual. */
 export const brokerKeys = {
   membership: membershipArea.keys,
-  network: { ...serverLimitsArea.keys, ...requestArea.keys },
+  network: { ...serverLimitsArea.keys, ...requestArea.keys, ...quotaArea.keys },
   permissions: permissionArea.keys,
   topicCreation: topicCreationArea.keys,
   groups: { ...groupCoordinatorArea.keys, ...offsetsTopicArea.keys },
@@ -48,6 +49,7 @@ export const brokerArea = configArea(
       /** Limits on connections, per shard. */
       limits,
       permissions: permissionArea.read(values),
+      quotas: quotaArea.read(values),
       groups: { ...offsetsTopicArea.read(values), coordinator: groupCoordinatorArea.read(values) },
       transactions: {
         ...transactionTopicArea.read(values),

@@ -64,6 +64,8 @@ export interface ShardStart {
   readonly isRestart: boolean
   /** Memory of the replication quotas, which all shards of the broker share. */
   readonly quotaMemory: SharedArrayBuffer
+  /** The use of client quotas, shared by all shards of the broker. */
+  readonly budgetMemory: SharedArrayBuffer
 }
 
 export interface ShardListen {

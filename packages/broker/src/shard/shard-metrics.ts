@@ -7,6 +7,7 @@ import type { StoredGroup } from '@millrace/coordinator'
 import type { ListenerLogins } from '@millrace/login'
 import type { ApiMetrics } from '@millrace/net'
 import type { Partition, TopicTraffic } from '@millrace/partition'
+import type { QuotaMetrics } from '../quotas/client-quotas.ts'
 
 /** One shard's metrics. They must be cloneable, because they are sent to the supervisor's thread. */
 export interface ShardMetrics {
@@ -14,6 +15,7 @@ export interface ShardMetrics {
   readonly connections: number
   readonly logins?: ListenerLogins
   readonly requests: readonly ApiSample[]
+  readonly quotas?: QuotaMetrics
   readonly flushTimes: DurationCounts
   /** How late timers run on the shard's thread. */
   readonly loopDelays: DurationCounts

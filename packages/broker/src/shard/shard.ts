@@ -36,6 +36,8 @@ import { ProducerIds } from '../handlers/producer-ids.ts'
 import { appendMarker } from '../handlers/write-txn-markers.ts'
 import { BrokerRequests } from '../transactions/broker-requests.ts'
 import { TransactionVerifier } from '../transactions/transaction-verifier.ts'
+import { ClientQuotas } from '../quotas/client-quotas.ts'
+import { isNodeRequester } from '../quotas/node-requester.ts'
 import type { Port } from '../thread/port.ts'
 import { TopicTable } from '../view/topic-table.ts'
 import { ClusterView } from '../view/cluster-view.ts'
@@ -78,6 +80,7 @@ export class Shard implements ShardControl {
   readonly #cleaner: LogCleaner
   readonly #replicaClock: ReplicaClock
   readonly #quotas: ReplicationQuotas
+  readonly #clientQuotas: ClientQuotas
   readonly #fetcher: ReplicaFetcher
   readonly #lostLeaders: LostLeaders
   readonly #metadataWaits: MetadataWaits
@@ -116,6 +119,7 @@ export class Shard implements ShardControl {
     this.#replicaClock = new ReplicaClock(env.timers)
     this.#quotas = new ReplicationQuotas(env.clock, start.quotaMemory)
     const { leader: leaderQuota, follower: quota } = this.#quotas
+    this.#clientQuotas = this.#newClientQuotas()
     this.#metadataWaits = new MetadataWaits(this.#deadlines)
     const onLostChanged = (leaderId: NodeId, isLost: boolean): void => {
       this.#metadataWaits.onChange()
@@ -160,6 +164,7 @@ export class Shard implements ShardControl {
       handlers: local,
       unsentRecords: this.#unsentRecords,
       coordinators: this.#coordinators,
+      timed: (requester, work) => this.#clientQuotas.timed(requester, work),
       onStaged: () => this.#stagedWrites.writeSoon(),
       onPressure: () => this.#server.closeStalled(STALLED_MS),
     })
@@ -169,7 +174,7 @@ export class Shard implements ShardControl {
       deadlines,
       controller: controllerThrough(supervisor),
     })
-    this.dispatch = dispatchOn('broker', handlers)
+    this.dispatch = dispatchOn('broker', handlers, [this.#clientQuotas.step])
     this.#logins = new Logins(env, { image: () => this.#cluster.image })
     this.#server = new Server({
       logins: this.#logins,
@@ -191,6 +196,7 @@ export class Shard implements ShardControl {
     this.#lostLeaders.onImage(this.#cluster.image)
     this.#fetcher.onImage(this.#cluster.image)
     this.#configureQuotas()
+    this.#clientQuotas.onQuotas(this.#cluster.image.security.quotas)
     await this.#partitions.openAll(this.#cluster.image, placements, this.#start.isRestart)
   }
 
@@ -236,6 +242,7 @@ export class Shard implements ShardControl {
     this.#fetcher.onImage(image)
     if (delta.security.credentials.size > 0) this.#logins.onUsersChanged()
     if (delta.configs.changedBrokers.size > 0) this.#configureQuotas()
+    this.#clientQuotas.onQuotas(image.security.quotas)
     const applied = this.#partitions.apply(delta, image, placements)
     if (!delta.topics.isEmpty) this.#coordinators.onTopicsChanged()
     // Do this after the replicas have their new throttle settings. The new settings may release fetches that were held
@@ -256,6 +263,7 @@ export class Shard implements ShardControl {
       connections: this.#server.connectionCount,
       logins: this.#logins.counts,
       requests: this.#requestMetrics?.values() ?? [],
+      quotas: this.#clientQuotas.metrics(),
       flushTimes: this.#flushTimes,
       loopDelays: this.#loop.delays(),
       traffic: this.#topics.traffic(),
@@ -290,6 +298,7 @@ export class Shard implements ShardControl {
     this.#logins.close()
     const closed = this.#server.close(this.#config.drainTimeoutMs)
     this.#replicaServing.drain()
+    this.#clientQuotas.drain()
     this.#coordinators.close()
     this.#metadataWaits.hurry()
     this.#unsentRecords.hurry()
@@ -369,6 +378,16 @@ export class Shard implements ShardControl {
     const allocate = () =>
       supervisor.allocateProducerIds({ brokerId: this.#config.nodeId, brokerEpoch: this.#brokerEpoch })
     return new ProducerIds({ clock, log, allocate })
+  }
+
+  #newClientQuotas(): ClientQuotas {
+    return new ClientQuotas({
+      env: this.#env,
+      config: this.#config.quotas,
+      deadlines: this.#deadlines,
+      memory: this.#start.budgetMemory,
+      isNode: (requester) => isNodeRequester(requester, this.#config.security),
+    })
   }
 
   #newProducerBudget(): ProducerBudget {

@@ -26,6 +26,7 @@ import { BrokerLifecycle } from '../lifecycle/broker-lifecycle.ts'
 import type { LifecycleState, RegisteredListener } from '../lifecycle/broker-lifecycle.ts'
 import type { MetadataUpdate } from '../metadata-publisher.ts'
 import { newQuotaMemory } from '@millrace/partition'
+import { newBudgetMemory } from '../quotas/shared-budgets.ts'
 import type {
   ControllerCall,
   LeaderLoss,
@@ -64,6 +65,7 @@ export class Supervisor {
   readonly #lifecycle: BrokerLifecycle
   readonly #controller: ControllerLink
   readonly #quotaMemory = newQuotaMemory()
+  readonly #budgetMemory = newBudgetMemory()
   #image: MetadataImage
   #unsubscribe: () => void = () => {}
   #endpoint: Endpoint
@@ -271,8 +273,8 @@ export class Supervisor {
     const records = [...imageRecords(this.#image)]
     const metadata = { records, position, controllerId, placements }
     const { index: shard } = slot
-    const quotaMemory = this.#quotaMemory
-    const start: ShardStart = { config, shard, metadata, startingPoints, isRestart, quotaMemory }
+    const memory = { quotaMemory: this.#quotaMemory, budgetMemory: this.#budgetMemory }
+    const start: ShardStart = { config, shard, metadata, startingPoints, isRestart, ...memory }
     slot.startedAtMs = env.clock.monoMs()
     const launched = launcher.launch(start, this.#calls, (reason) => {
       if (slot.shard === launched) this.#onDeath(slot, reason)

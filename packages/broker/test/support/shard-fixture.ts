@@ -26,6 +26,7 @@ import { RecordBatchBuilder } from '@millrace/record'
 import type { BuildOptions } from '@millrace/record'
 import type { BrokerConfig } from '../../src/config.ts'
 import { newQuotaMemory } from '../../../partition/src/replica/replication-quotas.ts'
+import { newBudgetMemory } from '../../src/quotas/shared-budgets.ts'
 import type { Placement, StartingPoint, SupervisorCalls } from '../../src/shard/shard-control.ts'
 import { Shard } from '../../src/shard/shard.ts'
 import { testConfig } from './config.ts'
@@ -155,6 +156,7 @@ export class ShardFixture implements AsyncDisposable {
       startingPoints: this.broker.startingPoints,
       isRestart: false,
       quotaMemory: newQuotaMemory(),
+      budgetMemory: newBudgetMemory(),
     }
     this.shard = new Shard(env, start, this.#supervisor())
     this.#unsubscribe = metadata.subscribe(({ records: committed, image }) => {

@@ -6,7 +6,7 @@ import { onCluster } from '../schema/resource.ts'
 export const alterClientQuotas = defineApi({
   key: 49,
   name: 'AlterClientQuotas',
-  servedBy: {},
+  servedBy: { broker: 'active-controller', controller: 'active-controller' },
   versions: '0-1',
   flexible: '1+',
   served: '0-1',

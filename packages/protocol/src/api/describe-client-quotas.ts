@@ -6,7 +6,7 @@ import { onCluster } from '../schema/resource.ts'
 export const describeClientQuotas = defineApi({
   key: 48,
   name: 'DescribeClientQuotas',
-  servedBy: {},
+  servedBy: { broker: 'any-shard' },
   versions: '0-1',
   flexible: '1+',
   served: '0-1',

@@ -140,6 +140,22 @@ export const loginMetrics = {
   ),
 } as const
 
+const QUOTA = ['quota', 'user', 'client_id']
+
+export const quotaMetrics = {
+  throttledRequests: counter(
+    'millrace_quota_throttled_requests_total',
+    'Requests that were throttled. The labels name the quota as it was set: `<default>` for a default, empty for a part that it does not have. The sample without labels is the sum.',
+    QUOTA,
+  ),
+  throttledSeconds: counter(
+    'millrace_quota_throttled_seconds_total',
+    'Time for which those requests muted their connections.',
+    QUOTA,
+  ),
+  mutedConnections: gauge('millrace_quota_muted_connections', 'Connections that a quota has muted now.'),
+} as const
+
 export const replicationMetrics = {
   partitions: gauge('kafka_server_replicamanager_partitioncount', 'Replicas that this broker has.'),
   leaders: gauge('kafka_server_replicamanager_leadercount', 'Partitions that this broker leads.'),
@@ -282,6 +298,7 @@ export const metricSections: readonly MetricSection[] = [
   { title: 'Traffic', metrics: trafficMetrics },
   { title: 'Requests', metrics: requestMetrics },
   { title: 'Logins', metrics: loginMetrics },
+  { title: 'Quotas', metrics: quotaMetrics },
   { title: 'Replication', metrics: replicationMetrics },
   { title: 'Logs', metrics: logMetrics },
   { title: 'Consumer groups', metrics: groupMetrics },

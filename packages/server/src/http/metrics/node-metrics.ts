@@ -25,6 +25,7 @@ import {
   requestMetrics,
   trafficMetrics,
 } from './metric-table.ts'
+import { writeQuotaMetrics } from './quota-metrics.ts'
 import { RecentDurations } from './recent-durations.ts'
 
 const PHASES = ['total', 'local', 'remote', 'responseQueue'] as const
@@ -72,6 +73,7 @@ export class NodeMetrics {
       await this.#traffic(out, shards)
       this.#requests(out, shards)
       this.#logins(out, shards)
+      writeQuotaMetrics(out, shards.values())
       this.#replication(out, counts)
       await this.#logs(out, shards)
       await this.#groups(out, shards)

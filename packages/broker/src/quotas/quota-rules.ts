@@ -1,0 +1,66 @@
+/** Finds the quota that applies to a user and a client id, in Kafka's order of precedence (KIP-55). */
+import type { ClientQuotaImage, QuotaName, SecurityImage } from '@millrace/metadata'
+
+/** One configured quota, with counters for the metrics. */
+export interface QuotaRule {
+  readonly quota: QuotaName
+  /** Null stands for the default, and undefined for a part that the entity does not have. */
+  readonly user: string | null | undefined
+  readonly clientId: string | null | undefined
+  readonly value: number
+  throttledRequests: number
+  throttledMs: number
+}
+
+export class QuotaRules {
+  readonly #byKey = new Map<string, QuotaRule>()
+
+  /** @param former the rules that these replace; their counters carry over */
+  constructor(quotas: SecurityImage['quotas'], former: QuotaRules | null) {
+    for (const record of quotas.values()) {
+      const quota = record.key as QuotaName
+      const user = nameIn(record, 'user')
+      const clientId = nameIn(record, 'client-id')
+      const key = keyOf(quota, user, clientId)
+      const { throttledRequests = 0, throttledMs = 0 } = (former && former.#byKey.get(key)) ?? {}
+      this.#byKey.set(key, { quota, user, clientId, value: record.value, throttledRequests, throttledMs })
+    }
+  }
+
+  /** The user decides first, then the client id. For each, a name comes before the default, and no part comes last. */
+  find(quota: QuotaName, user: string, clientId: string): QuotaRule | null {
+    for (const userPart of [user, null, undefined]) {
+      for (const clientPart of [clientId, null, undefined]) {
+        const rule = this.#byKey.get(keyOf(quota, userPart, clientPart))
+        if (rule !== undefined) return rule
+      }
+    }
+    return null
+  }
+
+  /** The rules that have throttled a request. */
+  throttling(): QuotaRule[] {
+    return [...this.#byKey.values()].filter(({ throttledRequests }) => throttledRequests > 0)
+  }
+}
+
+/** Clients share a budget if they agree in the parts that the rule's entity has. */
+export function budgetName(rule: QuotaRule, user: string, clientId: string): string {
+  return keyOf(
+    rule.quota,
+    rule.user === undefined ? undefined : user,
+    rule.clientId === undefined ? undefined : clientId,
+  )
+}
+
+function nameIn({ entity }: ClientQuotaImage, type: string): string | null | undefined {
+  return entity.find(({ entityType }) => entityType === type)?.entityName
+}
+
+function keyOf(quota: QuotaName, user: QuotaRule['user'], clientId: QuotaRule['clientId']): string {
+  return `${quota} ${partText(user)} ${partText(clientId)}`
+}
+
+function partText(name: string | null | undefined): string {
+  return typeof name === 'string' ? `${name.length}:${name}` : String(name)
+}

@@ -1,0 +1,124 @@
+/**
+ * The use of all client quotas of a broker, in memory that its shards share. A budget's state is one number: the time
+ * at which its past use is paid off, on the clock that all threads share.
+ *
+ * The table has a fixed size, however many client ids appear. A new budget replaces the least used one in its bucket,
+ * so a flood of new ids does not free a throttled client. There are no locks, because a shard can die at any moment.
+ *
+ * Owns: the table. Must not know: requests, connections, which quota applies.
+ */
+import type { Env } from '@millrace/base'
+
+const BUCKETS = 4096
+const SLOTS_PER_BUCKET = 8
+const SLOTS = BUCKETS * SLOTS_PER_BUCKET
+const US_PER_MS = 1000
+
+/** The memory of one broker: for each slot a time (8 bytes), a fingerprint (4) and a rate (4); then the salt (8). */
+export function newBudgetMemory(): SharedArrayBuffer {
+  return new SharedArrayBuffer(SLOTS * 16 + 8)
+}
+
+export interface Budget {
+  readonly firstSlot: number
+  /** Tells the budgets of a bucket apart. Never 0, which marks an empty slot. */
+  readonly fingerprint: number
+  /** Units per millisecond, rounded to 32 bits as in the table. */
+  readonly rate: number
+  /** The longest wait that use can cause. Use beyond that is forgiven. */
+  readonly debtMsMax: number
+}
+
+export class SharedBudgets {
+  readonly #env: Pick<Env, 'clock' | 'entropy'>
+  readonly #savedUsMax: number
+  readonly #paidAtUs: BigInt64Array
+  readonly #fingerprints: Int32Array
+  /** The rate at which each slot's time was computed. */
+  readonly #rates: Float32Array
+  readonly #salt: BigInt64Array
+
+  /** @param savedMsMax for how long a budget can save up unused quota */
+  constructor(env: Pick<Env, 'clock' | 'entropy'>, memory: SharedArrayBuffer, savedMsMax: number) {
+    this.#env = env
+    this.#savedUsMax = savedMsMax * US_PER_MS
+    this.#paidAtUs = new BigInt64Array(memory, 0, SLOTS)
+    this.#fingerprints = new Int32Array(memory, SLOTS * 8, SLOTS)
+    this.#rates = new Float32Array(memory, SLOTS * 12, SLOTS)
+    this.#salt = new BigInt64Array(memory, SLOTS * 16, 1)
+  }
+
+  /** The same name gives the same budget on every shard. */
+  budget(name: string, unitsPerSecond: number, debtMsMax: number): Budget {
+    // The hash is salted, so that a client can't choose an id that lands on another user's budget.
+    const { hash } = process.getBuiltinModule('node:crypto')
+    const digest = hash('sha256', `${this.#sharedSalt()} ${name}`, 'buffer')
+    return {
+      firstSlot: (digest.readUInt32LE(0) % BUCKETS) * SLOTS_PER_BUCKET,
+      fingerprint: digest.readInt32LE(4) || 1,
+      rate: Math.fround(unitsPerSecond / 1000),
+      debtMsMax,
+    }
+  }
+
+  /** How long until the budget's past use is paid off; 0 if it is within its quota. */
+  debtMs(budget: Budget): number {
+    const slot = this.#find(budget)
+    return slot < 0 ? 0 : this.#charge(slot, budget, 0)
+  }
+
+  /** @returns the debt afterwards, as `debtMs` */
+  spend(budget: Budget, units: number): number {
+    const found = this.#find(budget)
+    return this.#charge(found < 0 ? this.#claim(budget) : found, budget, units)
+  }
+
+  #charge(slot: number, { rate, debtMsMax }: Budget, units: number): number {
+    const nowUs = this.#nowUs
+    const earliestUs = nowUs - this.#savedUsMax
+    // A higher quota pays off past use sooner. A lower quota does not make past use dearer, because it was allowed.
+    const scale = this.#rates[slot] === rate ? 1 : Math.min(1, this.#rates[slot]! / rate)
+    this.#rates[slot] = rate
+    const costUs = units === 0 ? 0 : Math.ceil((units / rate) * US_PER_MS)
+    for (;;) {
+      const before = Atomics.load(this.#paidAtUs, slot)
+      const usedUs = Math.floor(Math.max(0, Number(before) - earliestUs) * scale) + costUs
+      const paidAtUs = Math.min(earliestUs + usedUs, nowUs + debtMsMax * US_PER_MS)
+      const isUnchanged = costUs === 0 && scale === 1
+      if (isUnchanged || Atomics.compareExchange(this.#paidAtUs, slot, before, BigInt(paidAtUs)) === before)
+        return Math.max(0, Math.round((paidAtUs - nowUs) / US_PER_MS))
+    }
+  }
+
+  /** If two shards claimed different slots for one budget at the same moment, both find the first from then on. */
+  #find({ firstSlot, fingerprint }: Budget): number {
+    for (let slot = firstSlot; slot < firstSlot + SLOTS_PER_BUCKET; slot++)
+      if (Atomics.load(this.#fingerprints, slot) === fingerprint) return slot
+    return -1
+  }
+
+  #claim({ firstSlot, fingerprint, rate }: Budget): number {
+    const paidAtUs = (slot: number): number =>
+      Atomics.load(this.#fingerprints, slot) === 0 ? -Infinity : Number(Atomics.load(this.#paidAtUs, slot))
+    let least = firstSlot
+    for (let slot = firstSlot + 1; slot < firstSlot + SLOTS_PER_BUCKET; slot++)
+      if (paidAtUs(slot) < paidAtUs(least)) least = slot
+    Atomics.store(this.#paidAtUs, least, BigInt(this.#nowUs - this.#savedUsMax))
+    this.#rates[least] = rate
+    Atomics.store(this.#fingerprints, least, fingerprint)
+    return least
+  }
+
+  /** The first shard that needs the salt draws it. */
+  #sharedSalt(): bigint {
+    if (Atomics.load(this.#salt, 0) === 0n) {
+      const drawn = Buffer.from(this.#env.entropy.bytes(8)).readBigInt64LE() | 1n
+      Atomics.compareExchange(this.#salt, 0, 0n, drawn)
+    }
+    return Atomics.load(this.#salt, 0)
+  }
+
+  get #nowUs(): number {
+    return Math.floor(this.#env.clock.monoMs() * US_PER_MS)
+  }
+}

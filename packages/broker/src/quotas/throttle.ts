@@ -1,0 +1,66 @@
+/**
+ * Keeps one connection muted for a time, and holds back answers meanwhile.
+ *
+ * Owns: the end of the mute. Must not know: quotas.
+ * Invariant: every waiter runs exactly once, at the latest when the mute ends.
+ */
+import type { Clock } from '@millrace/base'
+import type { Connection } from '@millrace/net'
+import type { Deadlines } from '@millrace/partition'
+
+export class Throttle {
+  readonly #connection: Connection
+  readonly #clock: Clock
+  readonly #deadlines: Deadlines
+  #untilMs = -Infinity
+  #deadline: ReturnType<Deadlines['after']> | null = null
+  #waiters: (() => void)[] = []
+
+  constructor(connection: Connection, clock: Clock, deadlines: Deadlines) {
+    this.#connection = connection
+    this.#clock = clock
+    this.#deadlines = deadlines
+  }
+
+  get isMuted(): boolean {
+    return this.#deadline !== null
+  }
+
+  /** 0 if the connection is not muted. */
+  get leftMs(): number {
+    return this.isMuted ? Math.max(1, Math.ceil(this.#untilMs - this.#clock.monoMs())) : 0
+  }
+
+  muteAtLeast(durationMs: number): void {
+    if (durationMs > this.leftMs) this.#muteFor(durationMs)
+  }
+
+  muteAtMost(durationMs: number): void {
+    if (durationMs >= this.leftMs) return
+    if (durationMs > 0) this.#muteFor(durationMs)
+    else this.#end()
+  }
+
+  /** Runs `waiter` when the mute ends, or now if there is none. */
+  afterMute(waiter: () => void): void {
+    if (this.isMuted) this.#waiters.push(waiter)
+    else waiter()
+  }
+
+  #muteFor(durationMs: number): void {
+    if (this.#deadline !== null) this.#deadlines.cancel(this.#deadline)
+    this.#untilMs = this.#clock.monoMs() + durationMs
+    this.#deadline = this.#deadlines.after(durationMs, () => {
+      this.#deadline = null
+      this.#end()
+    })
+    this.#connection.setMuted(true)
+  }
+
+  #end(): void {
+    if (this.#deadline !== null) this.#deadlines.cancel(this.#deadline)
+    this.#deadline = null
+    this.#connection.setMuted(false)
+    for (const waiter of this.#waiters.splice(0)) waiter()
+  }
+}

@@ -1,0 +1,48 @@
+/** Changes or delays a handler's answer, whether the handler gives it at once or later. */
+import type { Answer, ConnectedContext, Dispatch, MaybeLater } from '@millrace/net'
+import { type DecodedRequest, LateAnswer, NO_RESPONSE } from '@millrace/protocol'
+import type { Throttle } from './throttle.ts'
+
+export function mapAnswer(answer: MaybeLater<Answer>, map: (given: Answer) => Answer): MaybeLater<Answer> {
+  if (answer instanceof Promise) return answer.then(map)
+  if (!(answer instanceof LateAnswer)) return map(answer)
+  const mapped = new LateAnswer<Answer>()
+  answer.whenGiven((given: Answer) => mapped.give(map(given)))
+  return mapped
+}
+
+export function withThrottleTime(answer: Answer, throttleTimeMs: number): Answer {
+  return answer === NO_RESPONSE || throttleTimeMs === 0 ? answer : ({ ...answer, throttleTimeMs } as Answer)
+}
+
+/** Handles the request now, and gives its answer when the mute ends. Clients from before KIP-219 expect that. */
+export async function delayedAnswer(
+  handle: Dispatch,
+  request: DecodedRequest,
+  context: ConnectedContext,
+  throttle: Throttle,
+): Promise<Answer> {
+  const { requester, connection, receivedAtMs } = context
+  const throttleTimeMs = throttle.leftMs
+  let isAnswered = false
+  const handled = handle(request, {
+    requester,
+    connection,
+    receivedAtMs,
+    afterWritten: (callback) => context.afterWritten(callback),
+    // A handler that has answered must not hear of a close during the delay: it would clean up a second time.
+    onClosed: (callback) =>
+      context.onClosed(() => {
+        if (!isAnswered) callback()
+      }),
+  })
+  const noted = mapAnswer(handled, (given) => {
+    isAnswered = true
+    return withThrottleTime(given, throttleTimeMs)
+  })
+  const answer = await (noted instanceof LateAnswer
+    ? new Promise<Answer>((resolve) => noted.whenGiven(resolve))
+    : noted)
+  await new Promise<void>((resolve) => throttle.afterMute(resolve))
+  return answer
+}

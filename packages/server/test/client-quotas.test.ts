@@ -1,0 +1,31 @@
+/** Quotas with real threads and sockets. */
+import { expect, test } from 'vitest'
+import { Admin } from '../../client/src/index.ts'
+import { Producer } from '../../producer-client/src/index.ts'
+import { startCluster } from '../src/cluster.ts'
+
+const RATE = 1000
+/** How long it takes to pay off one record. It is long, so that the test's own time hardly counts. */
+const RECORD_SECONDS = 70
+const PARTITIONS = [0, 1, 2, 3]
+
+test('the shards of a broker draw on one budget, and the metrics show the throttling', async () => {
+  const settings = { shards: '2', 'quota.window.num': '2', 'http.listeners': '127.0.0.1:0' }
+  await using cluster = await startCluster({ controllers: 1, brokers: 1, settings })
+  const { bootstrap, nodes } = cluster
+  await using admin = new Admin({ bootstrap })
+  await admin.createTopics([{ name: 'spread', partitions: PARTITIONS.length }])
+  await admin.alterClientQuotas([{ entity: { clientId: 'greedy' }, quotas: { producer_byte_rate: RATE } }])
+
+  // Each producer has its own connections, to the shard of its partition.
+  for (const partition of PARTITIONS) {
+    await using producer = new Producer({ bootstrap, clientId: 'greedy', compression: 'none' })
+    await producer.send('spread', { partition, value: Buffer.alloc(RECORD_SECONDS * RATE) })
+  }
+  const text = await (await fetch(`http://${nodes.at(-1)!.server!.httpListener}/metrics`)).text()
+  const sample = (name: string): number => Number(text.split(`\n${name} `)[1]?.split('\n')[0])
+  const labels = '{quota="producer_byte_rate",user="",client_id="greedy"}'
+  expect(sample(`millrace_quota_throttled_requests_total${labels}`)).toBe(4)
+  // With one budget the producers wait for 1 + 2 + 3 + 4 records. With a budget for each shard it would be 6 or 7.
+  expect(sample(`millrace_quota_throttled_seconds_total${labels}`) / RECORD_SECONDS).toBeGreaterThan(7.5)
+})
