@@ -188,6 +188,61 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
     ],
   },
   {
+    name: 'user',
+    summary: 'add, list and delete the users who log in with a password',
+    examples: ['millrace user add billing --generate', 'millrace user list'],
+    commands: [
+      { name: 'add', summary: 'add a user', load: () => import('../commands/user-add.ts') },
+      {
+        name: 'set-password',
+        summary: "change a user's password",
+        load: () => import('../commands/user-set-password.ts'),
+      },
+      { name: 'list', summary: 'list users', load: () => import('../commands/user-list.ts') },
+      { name: 'delete', summary: 'delete users', load: () => import('../commands/user-delete.ts') },
+    ],
+  },
+  {
+    name: 'acl',
+    summary: 'say what each user may do',
+    examples: [
+      'millrace acl add billing --consumer --topic orders --group billing',
+      'millrace acl check billing --operation read --topic orders',
+    ],
+    commands: [
+      { name: 'list', summary: 'list ACLs', load: () => import('../commands/acl-list.ts') },
+      {
+        name: 'add',
+        summary: 'allow or deny something to a user',
+        load: () => import('../commands/acl-add.ts'),
+      },
+      { name: 'delete', summary: "delete a user's ACLs", load: () => import('../commands/acl-delete.ts') },
+      {
+        name: 'check',
+        summary: 'say whether a user may do something, and which rule decides',
+        load: () => import('../commands/acl-check.ts'),
+      },
+    ],
+  },
+  {
+    name: 'quota',
+    summary: 'limit the bytes and the request time of users and client ids',
+    examples: ['millrace quota set --user billing --produce-rate 10MB', 'millrace quota list'],
+    commands: [
+      { name: 'list', summary: 'list quotas', load: () => import('../commands/quota-list.ts') },
+      {
+        name: 'set',
+        summary: 'set quotas of a user or client id',
+        load: () => import('../commands/quota-set.ts'),
+      },
+      {
+        name: 'delete',
+        summary: 'delete quotas of a user or client id',
+        load: () => import('../commands/quota-delete.ts'),
+      },
+    ],
+  },
+  {
     name: 'log',
     summary: 'look into the files of a data folder',
     examples: ['millrace log verify ./data'],

@@ -1,0 +1,55 @@
+import { type Acl, aclText } from '@millrace/client'
+import { withAdmin } from '../connection/client-session.ts'
+import { addConnectionOptions } from '../options/options.ts'
+import { defineCommand } from '../program/command.ts'
+import { type ChangeOptions, hostAddresses, permissionOf } from '../security/acl-change.ts'
+import { addResourceOptions, addRightOptions, principalOf, USER_HELP } from '../security/acl-options.ts'
+import { rightsOf } from '../security/acl-rights.ts'
+import { aclTable } from '../security/acl-table.ts'
+import { plural } from '../terminal/units.ts'
+
+interface Options extends ChangeOptions {
+  readonly dryRun?: true
+}
+
+export default defineCommand<Options>({
+  examples: [
+    'millrace acl add shop --producer --topic orders',
+    'millrace acl add shop --producer --topic orders --transactional-id-prefix shop-',
+    'millrace acl add billing --consumer --topic orders --group billing',
+    'millrace acl add audit --operation read,describe-configs --topic-prefix shop. --host 10.0.0.7',
+    'millrace acl add audit --deny --operation all --topic shop.cards',
+  ],
+
+  configure(command) {
+    command
+      .argument('<user>', USER_HELP)
+      .option('--deny', 'forbid the operations, whatever other ACLs allow')
+      .option('--host <address>', 'only from this IP address; may be repeated (default: any)', hostAddresses)
+      .option('--dry-run', 'only show the ACLs that would be added')
+    addRightOptions(command)
+    addResourceOptions(command)
+    addConnectionOptions(command)
+  },
+
+  async run({ args: [user = ''], options, output }) {
+    const subject = { principal: principalOf(user), permission: permissionOf(options) }
+    const { rights, warnings } = rightsOf(options)
+    const hosts = [...new Set(options.host ?? ['*'])]
+    const acls = hosts.flatMap((host) => rights.map((right): Acl => ({ ...subject, ...right, host })))
+    const executed = options.dryRun === undefined
+    const added = await withAdmin(options, async (admin) => {
+      const existing = new Set((await admin.describeAcls(subject)).map(aclText))
+      // All are sent, because the broker that listed them may not know of a recent deletion yet.
+      if (executed) await admin.createAcls(acls)
+      return acls.filter((acl) => !existing.has(aclText(acl)))
+    })
+    if (added.length > 0 || output.format === 'json')
+      output.result({ added, warnings, executed }, () => aclTable(added))
+    for (const warning of warnings) output.note(`note: ${warning}`)
+    const known = added.length < acls.length ? `; ${acls.length - added.length} existed already` : ''
+    output.note(
+      `${executed ? 'added' : 'nothing was changed: this would add'} ${plural(added.length, 'ACL')}${known}`,
+    )
+  },
+})

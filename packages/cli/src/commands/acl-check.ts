@@ -1,0 +1,99 @@
+import { type Acl, aclText, decodeAcl, encodeAcl } from '@millrace/client'
+import { type AccessDecision, AclIndex, decideAccess } from '@millrace/protocol'
+import { withAdmin } from '../connection/client-session.ts'
+import { addConnectionOptions } from '../options/options.ts'
+import { CliError, usageError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
+import { accessPolicy } from '../security/access-policy.ts'
+import { hostAddress } from '../security/acl-change.ts'
+import {
+  addResourceOptions,
+  addRightOptions,
+  principalOf,
+  type RightOptions,
+} from '../security/acl-options.ts'
+import { type Right, rightsOf } from '../security/acl-rights.ts'
+import { table } from '../terminal/table.ts'
+
+interface Options extends RightOptions {
+  readonly host?: string
+}
+
+interface Check extends Omit<Right, 'patternType'>, Pick<AccessDecision, 'isAllowed' | 'reason'> {
+  /** The ACL that decides, if one does. */
+  readonly acl: Acl | null
+}
+
+const DEFAULT_POLICY = { superUsers: [], allowsEveryoneWithoutAcl: false }
+
+export default defineCommand<Options>({
+  examples: [
+    'millrace acl check billing --operation read --topic orders',
+    'millrace acl check billing --consumer --topic orders --group billing --host 10.0.0.7',
+  ],
+
+  configure(command) {
+    command
+      .argument('<user>', "a user's name, or a principal such as User:CN=billing")
+      .option('--host <address>', "the client's IP address (default: one that no ACL names)", hostAddress)
+    addRightOptions(command)
+    addResourceOptions(command, { hasPrefixes: false })
+    addConnectionOptions(command)
+  },
+
+  async run({ args: [user = ''], options, output }) {
+    if (options.operation?.includes('all') === true)
+      throw usageError('no request needs the operation all', 'List the operations to check.')
+    const subject = { principal: principalOf(user), host: options.host ?? '*' }
+    const { rights } = rightsOf(options)
+    const [acls, policy] = await withAdmin(options, (admin) =>
+      Promise.all([admin.describeAcls(), accessPolicy(admin)]),
+    )
+    const index = new AclIndex(acls.filter(isKnown).map(encodeAcl))
+    const checks = rights.map((right): Check => {
+      const question = encodeAcl({ ...subject, ...right, permission: 'allow' })
+      const { isAllowed, reason, acl } = decideAccess(index, question, policy ?? DEFAULT_POLICY)
+      const { operation, resourceType, resourceName } = right
+      return { operation, resourceType, resourceName, isAllowed, reason, acl: acl && decodeAcl(acl) }
+    })
+    const denied = checks.filter(({ isAllowed }) => !isAllowed).length
+    output.result({ ...subject, isAllowed: denied === 0, checks, isConfigKnown: policy !== null }, () =>
+      text(checks),
+    )
+    if (policy === null)
+      output.note(
+        'note: the broker does not show super.users and allow.everyone.if.no.acl.found, so this assumes that neither is set',
+      )
+    const { principal, host } = subject
+    if (host === '*' && acls.some((acl) => acl.host !== '*' && [principal, 'User:*'].includes(acl.principal)))
+      output.note('note: some ACLs for this user name a host; add --host to include them')
+    if (denied === 0) return
+    const hint = 'Allow it with `millrace acl add`. An ACL that denies must be deleted first.'
+    throw new CliError('DENIED', `${principal} is denied ${denied} of ${checks.length} rights`, hint)
+  },
+})
+
+/** An ACL with a newer broker's operation or resource type says nothing about the rights that are checked here. */
+function isKnown({ operation, resourceType }: Acl): boolean {
+  return ![operation, resourceType].includes('unknown' as never)
+}
+
+function text(checks: readonly Check[]): string {
+  return table(
+    ['RESULT', 'OPERATION', 'TYPE', 'NAME', 'DECIDED BY'].map((title) => ({ title })),
+    checks.map((check) => [
+      check.isAllowed ? { style: 'green', text: 'allowed' } : { style: 'red', text: 'denied' },
+      check.operation,
+      check.resourceType,
+      check.resourceName,
+      ruleText(check),
+    ]),
+  )
+}
+
+function ruleText({ reason, acl, isAllowed }: Check): string {
+  if (acl !== null) return aclText(acl)
+  if (reason === 'super-user') return 'super.users'
+  if (reason === 'no-match') return 'no ACL on this resource allows it'
+  return isAllowed ? 'allow.everyone.if.no.acl.found' : 'this resource has no ACLs'
+}

@@ -1,0 +1,67 @@
+import type { Acl } from '@millrace/client'
+import { canonicalHost } from '@millrace/protocol'
+import { withAdmin } from '../connection/client-session.ts'
+import { addConnectionOptions, collect } from '../options/options.ts'
+import { defineCommand } from '../program/command.ts'
+import { type ChangeOptions, permissionOf } from '../security/acl-change.ts'
+import { addResourceOptions, addRightOptions, isSameResource } from '../security/acl-options.ts'
+import { principalOf, resourcesOf, USER_HELP } from '../security/acl-options.ts'
+import { rightsOf } from '../security/acl-rights.ts'
+import { aclTable } from '../security/acl-table.ts'
+import { plural } from '../terminal/units.ts'
+
+interface Options extends ChangeOptions {
+  readonly execute?: true
+}
+
+export default defineCommand<Options>({
+  examples: [
+    'millrace acl delete billing',
+    'millrace acl delete billing --consumer --topic orders --group billing --execute',
+    'millrace acl delete audit --deny --topic shop.cards --execute',
+  ],
+
+  configure(command) {
+    command
+      .argument(
+        '<user>',
+        `${USER_HELP}; without rights and resources, all ACLs that allow this user something`,
+      )
+      .option('--deny', 'delete ACLs that deny, instead of those that allow')
+      .option('--host <address>', 'only the ACLs for this host; may be repeated', collect)
+      .option('--execute', 'delete the ACLs; without this option, only show the plan')
+    addRightOptions(command)
+    addResourceOptions(command)
+    addConnectionOptions(command)
+  },
+
+  async run({ args: [user = ''], options, output }) {
+    const subject = { principal: principalOf(user), permission: permissionOf(options) }
+    const isChosen = chooser(options)
+    const hosts = options.host?.map(canonicalHost)
+    const executed = options.execute === true
+    const deleted = await withAdmin(options, async (admin) => {
+      const all = await admin.describeAcls(subject)
+      const plan = all.filter((acl) => isChosen(acl) && (hosts?.includes(canonicalHost(acl.host)) ?? true))
+      if (executed) await admin.deleteAcls(plan)
+      return plan
+    })
+    if (deleted.length > 0 || output.format === 'json')
+      output.result({ deleted, executed }, () => aclTable(deleted))
+    const count = plural(deleted.length, 'ACL')
+    if (deleted.length === 0) output.note('no ACL matches; `millrace acl list` shows which there are')
+    else output.note(executed ? `deleted ${count}` : `nothing was changed: add --execute to delete ${count}`)
+  },
+})
+
+/** Resources and operations that the options leave out match any. */
+function chooser(options: Options): (acl: Acl) => boolean {
+  if (options.producer === true || options.consumer === true) {
+    const { rights } = rightsOf(options)
+    return (acl) => rights.some((right) => isSameResource(right, acl) && right.operation === acl.operation)
+  }
+  const resources = resourcesOf(options)
+  return (acl) =>
+    (resources.length === 0 || resources.some((resource) => isSameResource(resource, acl))) &&
+    (options.operation?.includes(acl.operation) ?? true)
+}

@@ -1,0 +1,41 @@
+import type { Acl } from '@millrace/client'
+import { withAdmin } from '../connection/client-session.ts'
+import { addConnectionOptions } from '../options/options.ts'
+import { defineCommand } from '../program/command.ts'
+import { type AclResource, addResourceOptions, principalOf } from '../security/acl-options.ts'
+import { type ResourceOptions, resourcesOf } from '../security/acl-options.ts'
+import { aclTable } from '../security/acl-table.ts'
+
+export default defineCommand<ResourceOptions>({
+  examples: ['millrace acl list', 'millrace acl list billing', 'millrace acl list --topic orders'],
+
+  configure(command) {
+    command.argument('[user]', 'only the ACLs that apply to this user, including those for everyone')
+    addResourceOptions(command)
+    addConnectionOptions(command)
+  },
+
+  async run({ args: [user], options, output }) {
+    const principals = user === undefined ? null : [principalOf(user), 'User:*']
+    const resources = resourcesOf(options)
+    const all = await withAdmin(options, (admin) => admin.describeAcls())
+    const acls = all.filter(
+      (acl) =>
+        (principals?.includes(acl.principal) ?? true) &&
+        (resources.length === 0 || resources.some((resource) => overlap(resource, acl))),
+    )
+    if (acls.length === 0)
+      output.note(all.length === 0 ? 'no ACLs yet; `millrace acl add` makes some' : 'no ACL matches')
+    if (acls.length > 0 || output.format === 'json') output.result({ acls }, () => aclTable(acls))
+  },
+})
+
+/** Whether some resource is covered by both. */
+function overlap(resource: AclResource, acl: Acl): boolean {
+  return resource.resourceType === acl.resourceType && (covers(resource, acl) || covers(acl, resource))
+}
+
+function covers({ resourceName, patternType }: AclResource, other: AclResource): boolean {
+  if (patternType === 'prefixed') return other.resourceName.startsWith(resourceName)
+  return resourceName === '*' || resourceName === other.resourceName
+}

@@ -1,0 +1,31 @@
+/** The options of `acl add` and `acl delete` that go beyond the rights: permission and host. */
+import { isIP } from 'node:net'
+import { InvalidArgumentError } from 'commander'
+import { usageError } from '../program/cli-error.ts'
+import type { RightOptions } from './acl-options.ts'
+
+export interface ChangeOptions extends RightOptions {
+  readonly deny?: true
+  readonly host?: readonly string[]
+}
+
+/** Brokers compare the client's address as it is, so an ACL with a name or a range would never match. */
+export function hostAddress(text: string): string {
+  if (text !== '*' && isIP(text) === 0)
+    throw new InvalidArgumentError("Give one IP address, or '*'. Names and ranges never match.")
+  return text
+}
+
+export function hostAddresses(text: string, before: readonly string[] = []): string[] {
+  return [...before, hostAddress(text)]
+}
+
+/** @throws CliError */
+export function permissionOf({ deny, producer, consumer }: ChangeOptions): 'allow' | 'deny' {
+  if (deny === undefined) return 'allow'
+  if (producer === undefined && consumer === undefined) return 'deny'
+  throw usageError(
+    '--deny does not go with --producer or --consumer, because it would also hide the topics',
+    'Name what to deny, such as --operation write.',
+  )
+}

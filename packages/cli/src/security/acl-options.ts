@@ -1,0 +1,122 @@
+/** The options that the `acl` commands share: who may do what, and to which resources. */
+import type { Acl, AclOperation } from '@millrace/client'
+import { type Command, InvalidArgumentError } from 'commander'
+import { collect, type ConnectionOptions } from '../options/options.ts'
+import { usageError } from '../program/cli-error.ts'
+
+export type AclResource = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>
+
+export interface ResourceOptions extends ConnectionOptions {
+  readonly topic?: readonly string[]
+  readonly topicPrefix?: readonly string[]
+  readonly group?: readonly string[]
+  readonly groupPrefix?: readonly string[]
+  readonly transactionalId?: readonly string[]
+  readonly transactionalIdPrefix?: readonly string[]
+  readonly cluster?: true
+}
+
+export interface RightOptions extends ResourceOptions {
+  readonly operation?: readonly AclOperation[]
+  readonly producer?: true
+  readonly consumer?: true
+  /** False with `--no-retries`. */
+  readonly retries?: boolean
+}
+
+/** The operations that mean something for each type of resource, besides `all`. */
+export const OPERATIONS: Readonly<Partial<Record<Acl['resourceType'], readonly AclOperation[]>>> = {
+  topic: ['read', 'write', 'create', 'delete', 'alter', 'describe', 'describe-configs', 'alter-configs'],
+  group: ['read', 'delete', 'describe', 'describe-configs', 'alter-configs'],
+  'transactional-id': ['write', 'describe'],
+  cluster: [
+    'create',
+    'alter',
+    'describe',
+    'describe-configs',
+    'alter-configs',
+    'idempotent-write',
+    'cluster-action',
+  ],
+}
+const ALL_OPERATIONS = [...new Set<AclOperation>([...Object.values(OPERATIONS).flat(), 'all'])]
+
+export const USER_HELP = "a user's name, a principal such as User:CN=billing, or '*' for everyone"
+
+export function addResourceOptions(command: Command, { hasPrefixes = true } = {}): void {
+  command.optionsGroup('Resources (each may be repeated):')
+  for (const [flag, noun] of [
+    ['topic', 'topic'],
+    ['group', 'consumer group'],
+    ['transactional-id', 'transactional id'],
+  ]) {
+    command.option(`--${flag} <name>`, `this ${noun}, or '*' for all`, collect)
+    if (hasPrefixes) command.option(`--${flag}-prefix <text>`, `every ${noun} that starts with this`, collect)
+  }
+  command.option('--cluster', 'the cluster itself')
+}
+
+export function addRightOptions(command: Command): void {
+  command
+    .optionsGroup('Rights:')
+    .option(
+      '--producer',
+      'what a producer needs: write to the topics, create them, and use the transactional ids',
+    )
+    .option(
+      '--consumer',
+      "what a consumer needs: read the topics in the groups, and use the groups' retry and dead-letter topics",
+    )
+    .option('--no-retries', 'with --consumer: leave out the retry and dead-letter topics')
+    .option('--operation <list>', ALL_OPERATIONS.join(', '), operationList)
+}
+
+/** Also takes the spellings of Kafka's tools, such as `DescribeConfigs` and `DESCRIBE_CONFIGS`. */
+function operationList(text: string, before: readonly AclOperation[] = []): AclOperation[] {
+  const letters = (word: string): string => word.toLowerCase().replace(/[-_ ]/g, '')
+  const listed = text.split(',').map((word) => {
+    const operation = ALL_OPERATIONS.find((known) => letters(known) === letters(word))
+    if (operation === undefined) throw new InvalidArgumentError(`Give some of ${ALL_OPERATIONS.join(', ')}.`)
+    return operation
+  })
+  return [...before, ...listed]
+}
+
+/** A name without a type, such as `User:`, is a user's. @throws CliError */
+export function principalOf(user: string): string {
+  if (user === '') throw usageError('the name of the user is empty')
+  return /^[A-Z][A-Za-z]*:./.test(user) ? user : `User:${user}`
+}
+
+/** @throws CliError */
+export function resourcesOf(options: ResourceOptions): AclResource[] {
+  const of = (
+    resourceType: Acl['resourceType'],
+    names: readonly string[] = [],
+    prefixes: readonly string[] = [],
+  ): AclResource[] => {
+    if (names.includes('') || prefixes.includes(''))
+      throw usageError(
+        `the name of a ${resourceType} is empty`,
+        `For all of them, give --${resourceType} '*'.`,
+      )
+    return [
+      ...names.map((resourceName) => ({ resourceType, resourceName, patternType: 'literal' as const })),
+      ...prefixes.map((resourceName) => ({ resourceType, resourceName, patternType: 'prefixed' as const })),
+    ]
+  }
+  return [
+    ...of('topic', options.topic, options.topicPrefix),
+    ...of('group', options.group, options.groupPrefix),
+    ...of('transactional-id', options.transactionalId, options.transactionalIdPrefix),
+    ...of('cluster', options.cluster === true ? ['kafka-cluster'] : []),
+  ]
+}
+
+export function isSameResource(one: AclResource, other: AclResource): boolean {
+  return (
+    one.resourceType === other.resourceType &&
+    one.resourceName === other.resourceName &&
+    one.patternType === other.patternType
+  )
+}

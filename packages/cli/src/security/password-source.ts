@@ -1,0 +1,102 @@
+/**
+ * Where a new password comes from. No option takes the password itself, because every user of a machine can read the
+ * arguments of its processes. Errors don't quote the options' values either, in case a password was given by mistake.
+ */
+import { randomBytes } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import { Writable } from 'node:stream'
+import { text as readAll } from 'node:stream/consumers'
+import { type Command, Option } from 'commander'
+import { type ConnectionOptions, integer } from '../options/options.ts'
+import { CliError, usageError } from '../program/cli-error.ts'
+import { isInteractive } from '../terminal/confirm.ts'
+
+export interface PasswordOptions extends ConnectionOptions {
+  readonly generate?: true
+  readonly passwordStdin?: true
+  readonly passwordFile?: string
+  readonly passwordEnv?: string
+  readonly iterations?: number
+}
+
+const SOURCES = ['generate', 'passwordStdin', 'passwordFile', 'passwordEnv']
+const GENERATED_BYTES = 20
+
+export function addPasswordOptions(command: Command): void {
+  command.optionsGroup('Password (asked for in a terminal, if none of these is given):')
+  for (const option of [
+    new Option('--generate', 'make a random password, and print it once'),
+    new Option('--password-stdin', 'read it from standard input'),
+    new Option('--password-file <file>', 'read it from this file'),
+    new Option('--password-env <variable>', 'take it from this environment variable'),
+  ])
+    command.addOption(option.conflicts(SOURCES.filter((name) => name !== option.attributeName())))
+  command
+    .optionsGroup('Hashing:')
+    .option('--iterations <count>', 'rounds of hashing (default: 8192)', integer(4096, 16_384))
+}
+
+/** A final line break is not part of the password. @throws CliError */
+export async function newPassword(options: PasswordOptions): Promise<string> {
+  const password = (await givenPassword(options)).replace(/\r?\n$/, '')
+  if (password === '') throw usageError('the password is empty')
+  if (/[\r\n]/.test(password))
+    throw usageError('the password has several lines', 'Give the password alone, on one line.')
+  return password
+}
+
+async function givenPassword({
+  generate,
+  passwordStdin,
+  passwordFile,
+  passwordEnv,
+}: PasswordOptions): Promise<string> {
+  // Hexadecimal needs no quoting in a shell, a URL or a JAAS line.
+  if (generate === true) return randomBytes(GENERATED_BYTES).toString('hex')
+  if (passwordFile !== undefined) {
+    return await readFile(passwordFile, 'utf8').catch(({ code }: NodeJS.ErrnoException) => {
+      throw new CliError(
+        'PASSWORD_FILE',
+        `the file of --password-file can't be read (${code})`,
+        'Check its path and its permissions.',
+      )
+    })
+  }
+  if (passwordEnv !== undefined) {
+    if (Object.hasOwn(process.env, passwordEnv)) return process.env[passwordEnv]!
+    throw usageError(
+      'the variable that --password-env names is not set',
+      'Give its name without $, and export it.',
+    )
+  }
+  if (isInteractive()) return await askTwice()
+  if (passwordStdin === true) return await readAll(process.stdin)
+  throw usageError(
+    'the password is missing',
+    'Give --generate, --password-stdin, --password-file or --password-env.',
+  )
+}
+
+async function askTwice(): Promise<string> {
+  const { createInterface } = await import('node:readline')
+  // The dialog turns off the terminal's echo, and writes its own echo to this stream.
+  const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() })
+  const dialog = createInterface({ input: process.stdin, output: nowhere, terminal: true, historySize: 0 })
+  dialog.once('SIGINT', () => dialog.close())
+  const lines = dialog[Symbol.asyncIterator]()
+  const ask = async (question: string): Promise<string> => {
+    process.stderr.write(question)
+    const line = await lines.next()
+    process.stderr.write('\n')
+    if (line.done === true) throw usageError('nothing was changed')
+    return line.value
+  }
+  try {
+    const password = await ask('New password: ')
+    if (password !== (await ask('Once more: ')))
+      throw usageError('the passwords differ, so nothing was changed')
+    return password
+  } finally {
+    dialog.close()
+  }
+}

@@ -1,0 +1,78 @@
+/** The options that name whose quota a `quota` command means, and the table of quotas. */
+import type { ClientQuotas, QuotaEntity, QuotaKey } from '@millrace/client'
+import { type Command, Option } from 'commander'
+import type { ConnectionOptions } from '../options/options.ts'
+import { usageError } from '../program/cli-error.ts'
+import { table } from '../terminal/table.ts'
+import { formatBytes } from '../terminal/units.ts'
+
+export interface EntityOptions extends ConnectionOptions {
+  readonly user?: string
+  readonly defaultUser?: true
+  readonly clientId?: string
+  readonly defaultClientId?: true
+}
+
+/** Kafka's name of the quota that each option stands for. */
+export const QUOTA_OF_OPTION = {
+  produceRate: 'producer_byte_rate',
+  consumeRate: 'consumer_byte_rate',
+  requestPercentage: 'request_percentage',
+} as const satisfies Record<string, QuotaKey>
+
+export type QuotaOption = keyof typeof QUOTA_OF_OPTION
+export const QUOTA_OPTIONS = Object.keys(QUOTA_OF_OPTION) as QuotaOption[]
+
+export function addEntityOptions(command: Command): void {
+  command
+    .optionsGroup('Clients (a user, a client id, or both):')
+    .option('--user <name>', 'this user')
+    .addOption(new Option('--default-user', 'each user without a quota of their own').conflicts('user'))
+    .option('--client-id <id>', 'this client id')
+    .addOption(
+      new Option('--default-client-id', 'each client id without a quota of its own').conflicts('clientId'),
+    )
+}
+
+/** A quota names a user without `User:`. With it, the quota would never apply. */
+export function entityFilter({ user, defaultUser, clientId, defaultClientId }: EntityOptions): QuotaEntity {
+  return {
+    user: defaultUser === true ? null : user?.replace(/^User:/, ''),
+    clientId: defaultClientId === true ? null : clientId,
+  }
+}
+
+/** @throws CliError */
+export function entityOf(options: EntityOptions): QuotaEntity {
+  const entity = entityFilter(options)
+  if (entity.user === '*' || entity.clientId === '*')
+    throw usageError('quotas have no wildcard', 'Give --default-user or --default-client-id.')
+  if (entity.user !== undefined || entity.clientId !== undefined) return entity
+  throw usageError(
+    'the user or client id is missing',
+    'Give --user, --default-user, --client-id or --default-client-id.',
+  )
+}
+
+export function quotaTable(entries: readonly ClientQuotas[]): string {
+  const name = (part: string | null | undefined): string => (part === null ? '(default)' : (part ?? '-'))
+  const rate = (bytes: number | undefined): string => (bytes === undefined ? '-' : `${formatBytes(bytes)}/s`)
+  const rows = entries.map(({ entity, quotas }) => {
+    const {
+      producer_byte_rate: produce,
+      consumer_byte_rate: consume,
+      request_percentage: time,
+      ...rest
+    } = quotas
+    const other = Object.entries({ ...(entity.ip !== undefined && { ip: name(entity.ip) }), ...rest })
+    return [
+      ...[name(entity.user), name(entity.clientId), rate(produce), rate(consume)],
+      time === undefined ? '-' : `${time} %`,
+      other.map((pair) => pair.join('=')).join(' '),
+    ]
+  })
+  // Only Apache Kafka has other quotas.
+  const otherTitle = rows.some((row) => row.at(-1) !== '') ? 'OTHER' : ''
+  const figures = ['PRODUCE', 'CONSUME', 'REQUEST TIME'].map((title) => ({ title, align: 'right' as const }))
+  return table([{ title: 'USER' }, { title: 'CLIENT ID' }, ...figures, { title: otherTitle }], rows)
+}

@@ -1,0 +1,34 @@
+/** What `user add` and `user set-password` share. */
+import { type Admin, BrokerError, type ScramMechanism, type ScramUser } from '@millrace/client'
+import type { Output } from '../terminal/output.ts'
+import { plainText } from '../terminal/plain-text.ts'
+import { newPassword, type PasswordOptions } from './password-source.ts'
+
+export async function findUser(admin: Admin, name: string): Promise<ScramUser | null> {
+  try {
+    return (await admin.describeScramUsers([name]))[0]!
+  } catch (error) {
+    if (error instanceof BrokerError && error.code === 'RESOURCE_NOT_FOUND') return null
+    throw error
+  }
+}
+
+/** Gets the password, stores its hashes and prints the result. @param done such as `added user` */
+export async function storePassword(
+  admin: Admin,
+  user: { readonly name: string; readonly mechanisms: readonly ScramMechanism[] },
+  {
+    options,
+    output,
+    done,
+  }: { readonly options: PasswordOptions; readonly output: Output; readonly done: string },
+): Promise<void> {
+  const password = await newPassword(options)
+  await admin.setScramUsers([{ ...user, password, iterations: options.iterations }])
+  const result = { user: user.name, mechanisms: user.mechanisms }
+  const text = `${done} ${plainText(user.name)}`
+  if (options.generate === undefined) return output.result(result, () => text)
+  // The password stands alone on standard output, so that a script can capture it.
+  output.note(`${text}; this password is shown only once:`)
+  output.result({ ...result, password }, () => password)
+}

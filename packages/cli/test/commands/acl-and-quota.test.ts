@@ -1,0 +1,142 @@
+/** `acl` and `quota` against a broker with an authorizer, on which the anonymous caller is a super user. */
+import { startEmbeddedServer } from '@millrace/server'
+import { afterAll, describe, expect, test } from 'vitest'
+import { callCli, jsonLines } from '../run-cli.ts'
+
+const server = await startEmbeddedServer({
+  settings: { 'authorizer.class.name': 'StandardAuthorizer', 'super.users': 'User:root; User:ANONYMOUS' },
+})
+afterAll(() => server.close())
+
+const cli = (line: string) => callCli([...line.split(' '), '--bootstrap', server.bootstrap])
+
+async function json(line: string): Promise<Record<string, unknown>> {
+  const { code, stdout, stderr } = await cli(`${line} --output json`)
+  expect({ code, stderr }).toEqual({ code: 0, stderr: '' })
+  return jsonLines(stdout)[0]!
+}
+
+const isAllowed = async (question: string) => (await cli(`acl check ${question}`)).code === 0
+
+describe('acl', () => {
+  test('--producer gives what kafka-acls gives, once', async () => {
+    const add = 'acl add shop --producer --topic orders --transactional-id-prefix shop-'
+    expect((await json(`${add} --dry-run`)).added).toHaveLength(5)
+    expect((await json(add)).added).toHaveLength(5)
+    expect((await json(add)).added).toEqual([])
+    expect((await cli('acl list shop')).stdout.split('\n')).toEqual([
+      'PRINCIPAL  PERMISSION  TYPE              NAME    PATTERN   HOST  OPERATIONS',
+      'User:shop  allow       topic             orders  literal   *     create,describe,write',
+      'User:shop  allow       transactional-id  shop-   prefixed  *     describe,write',
+      '',
+    ])
+    expect((await json('acl list --transactional-id shop-7')).acls).toHaveLength(2)
+  })
+
+  test("--consumer covers the group's retry and dead-letter topics, and not those of its namesakes", async () => {
+    await json('acl add ann --consumer --topic orders --group a')
+    for (const topic of ['retry.a.0', 'retry.a.1000', 'retry.a.90', 'retry.a.redriven', 'dlq.a'])
+      expect(await isAllowed(`ann --operation read,write,create,describe --topic ${topic}`), topic).toBe(true)
+    for (const topic of ['retry.a.b.1000', 'retry.a.b.redriven', 'retry.ab.0', 'dlq.a.b', 'dlq.ab'])
+      expect(await isAllowed(`ann --operation describe --topic ${topic}`), topic).toBe(false)
+    expect(await isAllowed('ann --consumer --topic orders --group a')).toBe(true)
+    expect(await isAllowed('ann --producer --topic orders')).toBe(false)
+  })
+
+  test.each([
+    ['--group-prefix team-', 'retry.team-x.500', []],
+    ['--group-prefix team.', 'dlq.team.x', [expect.stringContaining('retry topics of the group team')]],
+    ['--group *', 'dlq.other', []],
+  ])('--consumer %s covers %s', async (groups, topic, warnings) => {
+    expect(await json(`acl add bob --consumer --topic orders ${groups}`)).toMatchObject({ warnings })
+    expect(await isAllowed(`bob --operation write --topic ${topic}`)).toBe(true)
+  })
+
+  test('check names the rule that decides, and fails if something is denied', async () => {
+    await json('acl add audit --operation read --topic-prefix shop.')
+    await json('acl add audit --deny --operation all --topic shop.cards --host 10.0.0.7')
+    const check = 'acl check audit --operation read --topic shop.cards'
+    expect(await cli(check)).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('allow read on topic with the prefix "shop." for User:audit'),
+      stderr: expect.stringContaining('add --host'),
+    })
+    expect(await cli(`${check} --host 10.0.0.7`)).toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining('deny all on topic "shop.cards" for User:audit from 10.0.0.7'),
+    })
+    expect(await json('acl check root --operation alter --cluster')).toMatchObject({
+      isConfigKnown: true,
+      checks: [{ isAllowed: true, reason: 'super-user' }],
+    })
+  })
+
+  test('delete shows a plan first, and leaves ACLs that deny unless they are asked for', async () => {
+    await json('acl add eve --consumer --producer --topic orders --group e')
+    await json('acl add eve --deny --operation read --topic secrets')
+    const count = async () => ((await json('acl list eve')).acls as unknown[]).length
+    const before = await count()
+    expect(await cli('acl delete eve')).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining('--execute'),
+    })
+    expect(await count()).toBe(before)
+    await json('acl delete eve --consumer --topic orders --group e --execute')
+    expect(await isAllowed('eve --producer --topic orders')).toBe(true)
+    expect(await count()).toBe(3)
+    await json('acl delete eve --execute')
+    expect((await json('acl list eve')).acls).toMatchObject([{ permission: 'deny' }])
+    await json('acl delete eve --deny --execute')
+    expect(await count()).toBe(0)
+  })
+
+  test.each([
+    ['--topic t', 'the rights are missing'],
+    ['--operation read', 'the resource is missing'],
+    ['--consumer --topic t', 'needs a topic and a group'],
+    ['--producer --topic t --group g', 'none of the rights applies to a group'],
+    ['--operation read,write --group g', 'write applies to none'],
+    ['--operation reed --topic t', 'Give some of read'],
+    ['--producer --deny --topic t', '--deny does not go with'],
+    ['--producer --topic t --host 10.0.0.0/8', 'ranges never match'],
+    ['--producer --topic-prefix=', 'is empty'],
+  ])('add %s is refused', async (options, text) => {
+    expect(await cli(`acl add nobody ${options}`)).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining(text),
+    })
+  })
+})
+
+describe('quota', () => {
+  test('set changes the named quotas, list shows them, and delete removes some or all', async () => {
+    await json('quota set --user User:etl --produce-rate 10MB --request-percentage 12.5')
+    expect(await json('quota set --user etl --consume-rate 1KiB')).toEqual({
+      entity: { user: 'etl' },
+      quotas: { producer_byte_rate: 10_000_000, consumer_byte_rate: 1024, request_percentage: 12.5 },
+    })
+    await json('quota set --user etl --default-client-id --produce-rate 500')
+    expect((await cli('quota list')).stdout.split('\n')).toEqual([
+      'USER  CLIENT ID    PRODUCE   CONSUME  REQUEST TIME',
+      'etl   -          10.0 MB/s  1.0 kB/s        12.5 %',
+      'etl   (default)    500 B/s         -             -',
+      '',
+    ])
+    expect((await json('quota delete --user etl --produce-rate')).deleted).toEqual(['producer_byte_rate'])
+    expect((await json('quota delete --user etl')).deleted).toEqual([
+      'consumer_byte_rate',
+      'request_percentage',
+    ])
+    expect((await json('quota list')).entries).toMatchObject([{ entity: { user: 'etl', clientId: null } }])
+    expect(await cli('quota delete --user etl')).toMatchObject({ code: 1 })
+  })
+
+  test.each([
+    '--produce-rate 1MB',
+    '--user a',
+    '--user * --produce-rate 1MB',
+    '--user a --request-percentage 0',
+  ])('set %s is refused', async (options) =>
+    expect(await cli(`quota set ${options}`)).toMatchObject({ code: 2 }),
+  )
+})
