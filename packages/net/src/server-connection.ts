@@ -93,7 +93,7 @@ export class ServerConnection implements LoginPeer, ConnEvents {
   #processing = false
   #paused = false
   #isMuted = false
-  onBusy: Connection['onBusy'] = null
+  onBusy: ((busyMs: number) => void) | null = null
   #busySinceMs = 0
   #draining = false
   /** `close` was called, or the connection is gone. */
