@@ -47,3 +47,12 @@ test('it is left alone while it grows, when it has enough, and when there is nob
   enough.config = cluster.config
   expect(growInternalTopics(enough.context()).records).toEqual([])
 })
+
+test('the topic of transactions grows to its own replication factor', () => {
+  const cluster = started(1, [2, 3])
+  cluster.config = { ...cluster.config, transactionsReplicationFactor: 2 }
+  cluster.run(handleCreateTopics, createTopics([topic('__transaction_state', { replicationFactor: 1 })]))
+  cluster.carryOut(growInternalTopics(cluster.context()))
+  expect(cluster.image.partition('__transaction_state', 0)!.replicas).toHaveLength(2)
+  expect(cluster.image.partition(GROUPS, 0)!.replicas).toHaveLength(3)
+})

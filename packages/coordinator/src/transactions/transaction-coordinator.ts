@@ -81,9 +81,10 @@ export class TransactionCoordinator {
     const isAnswer = event.kind === 'appended' || event.kind === 'append-failed'
     assert(isAnswer === (this.#appending !== null), 'an append and its result must follow each other')
     this.#handle(turn, event)
-    this.#setTimer(turn)
     this.#appending = turn.records.length > 0 ? turn : null
-    if (this.#appending !== null) turn.effects.push({ kind: 'append', records: turn.records })
+    // An append changes the deadlines, so the timer is set when its result comes.
+    if (this.#appending === null) this.#setTimer(turn)
+    else turn.effects.push({ kind: 'append', records: turn.records })
     return turn.effects
   }
 
