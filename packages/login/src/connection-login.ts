@@ -41,7 +41,7 @@ export interface LoginCounts {
 export interface LoginHost {
   readonly env: Pick<Env, 'clock' | 'timers' | 'log'>
   readonly settings: SaslSettings
-  readonly users: Pick<Users, 'fateOf'>
+  readonly users: Pick<Users, 'fateOf' | 'isReserved'>
   readonly counts: LoginCounts
   readonly failures: FailureLog
   begin(mechanism: SaslMechanism, asker: Asker): Mechanism
@@ -235,6 +235,8 @@ export class ConnectionLogin implements Login, Asker {
       return this.#onStep(openRefusal('a renewal must keep the user'))
     if (credential !== undefined && users.fateOf(credential) !== 'same')
       return this.#onStep(refusal('the password was changed or deleted during the login', user))
+    if ((credential !== undefined || this.#name === 'OAUTHBEARER') && users.isReserved(user))
+      return this.#onStep(refusal("a stored user or a token can't have the name of the nodes", user))
     const { nodeLogin, protocol } = this.#peer.security
     const isNode = nodeLogin?.username === user && nodeLogin.mechanism === this.#name
     if (!isNode && !settings.mechanisms.includes(this.#name!))

@@ -88,14 +88,12 @@ export class Logins implements LoginSource {
   }
 
   #begin(name: SaslMechanism, security: ListenerSecurity, keySet: KeySet | null, asker: Asker): Mechanism {
-    const { nodeLogin } = security
-    const settings = security.sasl!
     const { clock, entropy } = this.#env
     const queue = this.#queue
     if (name === 'OAUTHBEARER')
-      return bearerMechanism({ settings: settings.bearer!, keySet: keySet!, clock, queue, asker })
+      return bearerMechanism({ settings: security.sasl!.bearer!, keySet: keySet!, clock, queue, asker })
     const drawNonce = (): string => asBuffer(entropy.bytes(SCRAM_NONCE_BYTES)).toString('hex')
-    if (name !== 'PLAIN') return scramMechanism({ name, settings, nodeLogin, users: this.#users, drawNonce })
+    if (name !== 'PLAIN') return scramMechanism({ name, security, users: this.#users, drawNonce })
     const plain = (this.#plain ??= new PlainPasswords(this.#users, queue, entropy))
     return (message) => plain.check(message, security, asker)
   }

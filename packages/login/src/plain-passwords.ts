@@ -29,22 +29,21 @@ export class PlainPasswords {
     this.#key = entropy.bytes(DIGEST_BYTES)
   }
 
-  check(message: Buffer, { sasl, nodeLogin }: ListenerSecurity, asker: Asker): Step | Promise<Step> {
+  check(message: Buffer, security: ListenerSecurity, asker: Asker): Step | Promise<Step> {
     const fields = message.length > MESSAGE_BYTES_MAX ? [] : (textOf(message)?.split('\0') ?? [])
     const [actsAs, user, password] = fields
     if (fields.length !== 3 || !user || !password) return refusal('the PLAIN message is malformed')
     if (actsAs !== '' && actsAs !== user) return refusal('the client wants to act as another user')
     const given = this.#digest(password)
-    const settings = sasl!
-    const isNode = nodeLogin?.mechanism === 'PLAIN' && nodeLogin.username === user
-    const configured = isNode ? nodeLogin.password : settings.plainUsers.get(user)
+    const settings = security.sasl!
+    const configured = [this.#users.nodeLogin(user, security)?.password, settings.plainUsers.get(user)]
     // The password is not empty, so it never matches the stand-in.
-    if (isSameKey(given, this.#digest(configured ?? ''))) return grant(user)
+    if (configured.some((known = '') => isSameKey(given, this.#digest(known)))) return grant(user)
     const unready = this.#users.unready(user, settings)
     if (unready !== null) return unready
     const verifier = this.#users.verifier(user, null)
     const refused =
-      configured !== undefined || verifier.isReal ? refusal('wrong password', user) : refusal('unknown user')
+      configured.some(Boolean) || verifier.isReal ? refusal('wrong password', user) : refusal('unknown user')
     if (!this.#users.hasStored) return refused
     if (this.#hasMatched(verifier, given)) return grant(user, verifier.stored)
     return this.#queue.run(asker, async () => {

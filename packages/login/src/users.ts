@@ -6,7 +6,7 @@
  */
 import type { JobRunner } from '@millrace/base'
 import { credentialKey, type MetadataImage, type ScramCredentialImage, usersSecret } from '@millrace/metadata'
-import type { NodeLogin, SaslSettings } from '@millrace/net'
+import type { ListenerSecurity, NodeLogin, NodeSecurity, SaslSettings } from '@millrace/net'
 import { postponement, type Postponement } from './mechanism.ts'
 import { decoyHashing } from './scram/decoys.ts'
 import { passwordHash } from './scram/password-hash.job.ts'
@@ -31,12 +31,14 @@ export interface UserSource {
   image(): MetadataImage
   /** False while the image may be from before the node's start. Default: true. */
   isCurrent?(): boolean
+  /** Default: the cluster is not secured. */
+  readonly node?: NodeSecurity | undefined
 }
 
 export class Users {
   readonly #jobs: JobRunner
   readonly #source: UserSource
-  readonly #nodeVerifiers = new WeakMap<NodeLogin, { decoy: Hashing; verifier: Promise<Verifier> }>()
+  readonly #nodeVerifiers = new Map<string, { decoy: Hashing; verifier: Promise<Verifier> }>()
 
   constructor(jobs: JobRunner, source: UserSource) {
     this.#jobs = jobs
@@ -45,6 +47,17 @@ export class Users {
 
   get hasStored(): boolean {
     return this.#source.image().security.credentials.size > 0
+  }
+
+  /** Whether this name has a node's rights. Only the configuration may vouch for it, so that no client can create it. */
+  isReserved(name: string): boolean {
+    return this.#source.node?.ownPrincipals.includes(`User:${name}`) ?? false
+  }
+
+  /** @returns the nodes' login, if this is its name. Its password is valid on every listener. */
+  nodeLogin(name: string, { nodeLogin }: ListenerSecurity): NodeLogin | undefined {
+    const logins = [nodeLogin, this.#source.node?.brokers?.login ?? undefined]
+    return logins.find((login) => login?.username === name)
   }
 
   /** @returns null if the image can tell whether this user exists */
@@ -72,13 +85,14 @@ export class Users {
   nodeVerifier(login: NodeLogin, type: ScramType): Promise<Verifier> {
     const { username: name, password } = login
     const decoy = decoyHashing(this.#source.image(), name, type)
-    const known = this.#nodeVerifiers.get(login)
+    const key = JSON.stringify([type, name, password])
+    const known = this.#nodeVerifiers.get(key)
     if (known?.decoy.iterations === decoy.iterations && isSameKey(known.decoy.salt, decoy.salt))
       return known.verifier
     const verifier = this.hash(password, decoy).then((keys) => ({ ...decoy, ...keys, isReal: true }))
-    this.#nodeVerifiers.set(login, { decoy, verifier })
+    this.#nodeVerifiers.set(key, { decoy, verifier })
     // The caller gets the error. The next login tries again.
-    verifier.catch(() => this.#nodeVerifiers.delete(login))
+    verifier.catch(() => this.#nodeVerifiers.delete(key))
     return verifier
   }
 

@@ -251,6 +251,20 @@ describe("the nodes' user", () => {
     expect(rig.hashed).toHaveLength(1)
   })
 
+  it("is the only one with the nodes' principals: a stored user of such a name is refused", async () => {
+    const node = { brokers: { login: nodeLogin }, ownPrincipals: ['User:node', 'User:CN=node'] }
+    const rig = new LoginRig({ node: node as never })
+    rig.publish(credential('node', PASSWORD), credential('CN=node', PASSWORD))
+    const answers = [
+      await (await rig.client()).scram('node'),
+      await (await rig.client()).plain('node'),
+      await (await rig.client()).scram('CN=3Dnode'),
+      await (await rig.client()).plain('node', 'of-nodes'),
+      await (await rig.client()).scram('node', 'of-nodes', 2),
+    ]
+    expect(answers.map((answer) => answer?.errorCode === NONE)).toEqual([false, false, false, true, true])
+  })
+
   it('may use a mechanism that is closed to others, and never has to renew', async () => {
     const sessionMsMax = new Map([['SCRAM-SHA-256', 1000]] as const)
     const rig = new LoginRig({ security: { nodeLogin }, sasl: { mechanisms: ['PLAIN'], sessionMsMax } })

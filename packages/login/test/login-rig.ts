@@ -6,6 +6,7 @@ import { MetadataDelta, MetadataImage, usersSecretRecord } from '@millrace/metad
 import {
   type Dispatch,
   type ListenerSecurity,
+  type NodeSecurity,
   type Requester,
   type SaslSettings,
   Server,
@@ -41,7 +42,7 @@ export interface RigOptions {
   readonly sasl?: Partial<SaslSettings>
   readonly security?: Partial<ListenerSecurity>
   readonly secret?: string
-  readonly entropy?: Entropy
+  readonly node?: NodeSecurity
   readonly download?: Download
 }
 
@@ -79,8 +80,10 @@ export class LoginRig {
   isCurrent = true
   /** How long a job takes. */
   jobMs = 0
+  /** Waits for work of the server that takes real time. */
+  whenIdle = async (): Promise<void> => {}
 
-  constructor({ sasl, security, secret = 'secret', entropy = counting(), download }: RigOptions = {}) {
+  constructor({ sasl, security, secret = 'secret', node, download }: RigOptions = {}) {
     const { clock, timers, log } = this.world
     const jobs: JobRunner = {
       run: async (job, input) => {
@@ -89,8 +92,17 @@ export class LoginRig {
         return job.run(input)
       },
     }
-    const env = { clock, timers, log, jobs, entropy, download, disk: nodeDisk(), net: this.net.net }
-    this.logins = new Logins(env, { image: () => this.image, isCurrent: () => this.isCurrent })
+    const env = {
+      clock,
+      timers,
+      log,
+      jobs,
+      entropy: counting(),
+      download,
+      disk: nodeDisk(),
+      net: this.net.net,
+    }
+    this.logins = new Logins(env, { image: () => this.image, isCurrent: () => this.isCurrent, node })
     const dispatch: Dispatch = ({ api, body }, context) => {
       if (api === 'SaslHandshake' || api === 'SaslAuthenticate')
         return noLoginHandlers[api](body as never, context)
@@ -164,14 +176,11 @@ export class Client {
     this.peer.send(bytes)
     await world.settle()
     while (this.peer.frames.length === before && !this.isClosed) {
+      await this.#rig.whenIdle()
       await world.advance(50)
-      await this.pause()
     }
     return this.peer.frames[before] ?? null
   }
-
-  /** Waits for real work that the server has begun. */
-  pause = async (): Promise<void> => {}
 
   async ask<N extends ApiName>(
     api: N,

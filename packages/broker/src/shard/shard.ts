@@ -175,7 +175,7 @@ export class Shard implements ShardControl {
       controller: controllerThrough(supervisor),
     })
     this.dispatch = dispatchOn('broker', handlers, [this.#clientQuotas.step])
-    this.#logins = new Logins(env, { image: () => this.#cluster.image })
+    this.#logins = new Logins(env, { image: () => this.#cluster.image, node: config.security })
     this.#server = new Server({
       logins: this.#logins,
       env,

@@ -4,7 +4,7 @@
  * Invariant: an unknown user gets a challenge like any other, and is refused only after the same check of the proof.
  */
 import { asBuffer } from '@millrace/base'
-import type { NodeLogin, SaslSettings } from '@millrace/net'
+import type { ListenerSecurity } from '@millrace/net'
 import { type Mechanism, refusal, type Refusal, saslName, type Step, textOf } from '../mechanism.ts'
 import type { Users, Verifier } from '../users.ts'
 import { digest, hmac, isSameKey, SCRAM_TYPES } from './scram-keys.ts'
@@ -27,8 +27,7 @@ interface Challenged {
 
 interface ScramOptions {
   readonly name: keyof typeof SCRAM_TYPES
-  readonly settings: SaslSettings
-  readonly nodeLogin: NodeLogin | undefined
+  readonly security: ListenerSecurity
   readonly users: Users
   /** Returns an unpredictable text without commas. */
   readonly drawNonce: () => string
@@ -39,7 +38,7 @@ const MESSAGE_BYTES_MAX = 4096
 const CLIENT_FIRST = /^(([^,]*),(?:a=([^,]+))?,)(n=([^,]+),r=([!-+\--~]+)((?:,[A-Za-z]+=[^,\0]+)*))$/
 const CLIENT_FINAL = /^(c=([^,]+),r=([^,]+)(?:,(?![mp]=)[A-Za-z]+=[^,\0]+)*),p=([^,]+)$/
 
-export function scramMechanism({ name, settings, nodeLogin, users, drawNonce }: ScramOptions): Mechanism {
+export function scramMechanism({ name, security, users, drawNonce }: ScramOptions): Mechanism {
   const type = SCRAM_TYPES[name]
   let challenged: Challenged | null = null
   const challengeWith = (first: ClientFirst, verifier: Verifier): Step => {
@@ -54,9 +53,10 @@ export function scramMechanism({ name, settings, nodeLogin, users, drawNonce }: 
     if (challenged !== null) return verdict(challenged, text)
     const first = parseFirst(text)
     if ('kind' in first) return first
-    if (nodeLogin?.mechanism === name && nodeLogin.username === first.user)
+    const nodeLogin = users.nodeLogin(first.user, security)
+    if (nodeLogin !== undefined)
       return users.nodeVerifier(nodeLogin, type).then((verifier) => challengeWith(first, verifier))
-    return users.unready(first.user, settings) ?? challengeWith(first, users.verifier(first.user, type))
+    return users.unready(first.user, security.sasl!) ?? challengeWith(first, users.verifier(first.user, type))
   }
 }
 

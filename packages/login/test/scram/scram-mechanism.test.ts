@@ -14,8 +14,7 @@ it("gives the messages of RFC 7677's example", () => {
   const drawNonce = (): string => '%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0'
   const step = scramMechanism({
     name: 'SCRAM-SHA-256',
-    settings: SETTINGS,
-    nodeLogin: undefined,
+    security: { protocol: 'SASL_SSL', sasl: SETTINGS },
     users,
     drawNonce,
   })

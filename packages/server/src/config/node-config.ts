@@ -65,7 +65,7 @@ export function nodeConfig(loaded: LoadedConfig): NodeConfig {
     controllerListener: listeners.controller,
     broker: listeners.broker === null ? null : { ...brokerConfig(loaded, '', listeners.broker), security },
     security,
-    firstUser: roles.isController ? firstUser(loaded) : null,
+    firstUser: roles.isController ? firstUser(loaded, security) : null,
     limits: serverLimitsArea.read(values),
     permissions,
     decisions: {

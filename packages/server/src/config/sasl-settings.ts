@@ -1,6 +1,6 @@
 /** Builds the settings of a listener's logins, and the first user, from their keys. It reads no files. */
 import { JAAS_FORM, parseJaas } from '@millrace/base'
-import type { BearerSettings, SaslMechanism, SaslSettings } from '@millrace/net'
+import type { BearerSettings, NodeSecurity, SaslMechanism, SaslSettings } from '@millrace/net'
 import { type ListenerValues, listenerValues } from './listener-values.ts'
 import { invalidValue, type LoadedConfig } from './load-config.ts'
 
@@ -48,13 +48,23 @@ export function saslSettings(loaded: LoadedConfig, listener: string): SaslSettin
 }
 
 /** For a controller. @throws StartupError CONFIG_INVALID */
-export function firstUser(loaded: LoadedConfig): FirstUser | null {
+export function firstUser(loaded: LoadedConfig, { brokers, controllers }: NodeSecurity): FirstUser | null {
   const { 'initial.user.name': name, 'initial.user.password': password } = loaded.values
   if (name === null && password === null) return null
   if (name === null) throw invalidValue('initial.user.password', loaded, 'it needs initial.user.name')
   if (password === null) throw invalidValue('initial.user.name', loaded, 'it needs initial.user.password')
   if (name.length > NAME_LENGTH_MAX || name.includes('\0'))
     throw invalidValue('initial.user.name', loaded, `use at most ${NAME_LENGTH_MAX} characters, and no NUL`)
+  if (
+    [brokers?.login, controllers?.login].some(
+      (login) => login?.username === name && login.password !== password,
+    )
+  )
+    throw invalidValue(
+      'initial.user.name',
+      loaded,
+      'nodes log in under this name, with another password: choose another name',
+    )
   return { name, password }
 }
 

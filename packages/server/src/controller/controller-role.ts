@@ -55,7 +55,11 @@ export class ControllerRole {
       leaderBalance: config.leaderBalance,
     })
     this.#levels = new LevelKeeper({ nodeId: config.nodeId, log: env.log, quorum })
-    this.#logins = new Logins(env, { image: () => quorum.image, isCurrent: () => this.#isImageCurrent })
+    this.#logins = new Logins(env, {
+      image: () => quorum.image,
+      isCurrent: () => this.#isImageCurrent,
+      node: config.security,
+    })
     this.#server =
       config.controllerListener === null
         ? null
