@@ -3,7 +3,7 @@
  *
  * A rule for all APIs is one step. It needs no list of APIs, because their declarations say what it must know:
  * - On a SASL listener, the connection's `Login` comes before all steps.
- * - A permission step checks `resourcesOf` the request against `requester.principal`, and answers with `refuse`.
+ * - The permission step checks `resourcesOf` the request against the ACLs (`permission/permission-step.ts`).
  * - A quota step comes last and wraps the answer. `clientThrottlesFrom` says whether to delay it.
  *
  * Steps run once, where the request arrives. Slices that go to other shards skip them.

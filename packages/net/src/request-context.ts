@@ -33,6 +33,10 @@ export interface Requester {
   readonly clientSoftwareName?: string
   /** Set if only `security.transition` let the connection in. It has all rights. */
   readonly isTransitional?: true
+  /** Set if this process makes the request for itself. It has all rights. */
+  readonly isOwn?: true
+  /** Set if a broker passes the request on for a client. The controller then checks that client's permissions. */
+  readonly isForwarded?: true
 }
 
 /** The principal of a requester that has neither a login nor a certificate. */
@@ -43,7 +47,7 @@ const HERE: Endpoint = { host: 'localhost', port: 0 }
 /** The requester of a call from within this process. */
 export function localRequester(clientId: string | null, apiVersion: number): Requester {
   const place = { listener: 'LOCAL', wire: 'native', local: HERE, remote: HERE } as const
-  return { clientId, apiVersion, ...place, principal: ANONYMOUS }
+  return { clientId, apiVersion, ...place, principal: ANONYMOUS, isOwn: true }
 }
 
 export interface RequestContext {

@@ -34,6 +34,7 @@ import { describeUserScramCredentials } from './api/describe-user-scram-credenti
 import { electLeaders } from './api/elect-leaders.ts'
 import { endQuorumEpoch } from './api/end-quorum-epoch.ts'
 import { endTxn } from './api/end-txn.ts'
+import { envelope } from './api/envelope.ts'
 import { fetchSnapshot } from './api/fetch-snapshot.ts'
 import { fetch } from './api/fetch.ts'
 import { findCoordinator } from './api/find-coordinator.ts'
@@ -98,6 +99,7 @@ export type * from './api/describe-user-scram-credentials.ts'
 export type * from './api/elect-leaders.ts'
 export type * from './api/end-quorum-epoch.ts'
 export type * from './api/end-txn.ts'
+export type * from './api/envelope.ts'
 export type * from './api/fetch-snapshot.ts'
 export type * from './api/fetch.ts'
 export type * from './api/find-coordinator.ts'
@@ -175,6 +177,7 @@ export const apis = {
   EndQuorumEpoch: endQuorumEpoch,
   DescribeQuorum: describeQuorum,
   AlterPartition: alterPartition,
+  Envelope: envelope,
   FetchSnapshot: fetchSnapshot,
   DescribeCluster: describeCluster,
   DescribeProducers: describeProducers,

@@ -9,6 +9,7 @@ import type {
   ResponseBody,
   ResponseInput,
 } from './schema/define-api.ts'
+import type { PermissionRules } from './schema/permission-rules.ts'
 import type { ResourceUse } from './schema/resource.ts'
 import type { ListenerType, Route, ServedBy } from './schema/route.ts'
 
@@ -72,6 +73,12 @@ export function mapApisOn<Listener extends ListenerType, By extends ServerOn<Lis
 
 export function routeOf<N extends ApiName>(name: N): Route<RequestOf<N>, ResponseInputOf<N>> {
   return apiOf(name).route
+}
+
+export function permissionRulesOf<N extends ApiName>(
+  name: N,
+): PermissionRules<RequestOf<N>, ResponseInputOf<N>, string, string> {
+  return apiOf(name).permissions
 }
 
 /** The resources that the request touches, and its operation on each. */

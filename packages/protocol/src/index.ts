@@ -23,7 +23,7 @@ export {
   nativeCorrelationId,
 } from './native/frame.ts'
 export type { Api } from './schema/define-api.ts'
-export type { ResourceUse } from './schema/resource.ts'
+export { clusterUse, type Operation, type Permit, type ResourceUse, topicUse } from './schema/resource.ts'
 export type { ListenerType, PartitionFields, ServedBy } from './schema/route.ts'
 export type { VersionRange } from './schema/version-range.ts'
 export { subscribedTopics } from './consumer-protocol/subscription.ts'

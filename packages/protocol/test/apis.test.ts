@@ -191,6 +191,7 @@ describe('a listener', () => {
       'EndQuorumEpoch',
       'DescribeQuorum',
       'AlterPartition',
+      'Envelope',
       'FetchSnapshot',
       'DescribeCluster',
       'BrokerRegistration',

@@ -1,6 +1,13 @@
 import { type Uuid } from '@millrace/base'
 import { describe, expect, it } from 'vitest'
-import { type ApiName, apiNames, apiOf, type RequestInputOf, resourcesOf } from '../src/apis.ts'
+import {
+  type ApiName,
+  apiNames,
+  apiOf,
+  permissionRulesOf,
+  type RequestInputOf,
+  resourcesOf,
+} from '../src/apis.ts'
 import { decodeNativeRequest, encodeNativeRequest } from '../src/native/frame.ts'
 import type { ListenerType } from '../src/schema/route.ts'
 import fc from 'fast-check'
@@ -39,6 +46,7 @@ describe('the resources of a request', () => {
     expect(uses('Fetch', 17, fetch)).toEqual([`Read topic ${TOPIC_ID}`])
     expect(uses('Fetch', 17, { ...fetch, replicaState: { replicaId: 0 as never } })).toEqual(ofReplica)
     expect(uses('Fetch', 13, { ...fetch, replicaId: 0 as never })).toEqual(ofReplica)
+    expect(uses('Fetch', 17, { ...fetch, replicaState: { replicaId: -2 as never } })).toEqual(ofReplica)
     expect(uses('Fetch', 17, fetch, 'controller')).toEqual(ofReplica)
   })
 
@@ -57,7 +65,7 @@ describe('the resources of a request', () => {
   it('come from the fields that the version uses, although the native wire carries all', () => {
     const both = { groupId: 'old', topics: null, groups: [{ groupId: 'new', topics: [] }] }
     expect(uses('OffsetFetch', 7, both)).toEqual(['Describe group old', 'Describe topic *'])
-    expect(uses('OffsetFetch', 8, both)).toEqual(['Describe group new'])
+    expect(uses('OffsetFetch', 8, both)).toEqual(['Describe group new', 'Describe topic *'])
   })
 
   it("are the cluster for a broker's configuration", () => {
@@ -66,6 +74,17 @@ describe('the resources of a request', () => {
       'AlterConfigs topic 1',
       'AlterConfigs cluster kafka-cluster',
     ])
+  })
+
+  it.for(apiNames)('of %s are a listing only if something filters the answer', (name) => {
+    const { request, served } = apiOf(name)
+    const { visible, isCheckedByHandler } = permissionRulesOf(name)
+    const isListing = (body: unknown): boolean =>
+      resourcesOf(name, body as never, { version: served.max, listener: 'broker' }).some(
+        (use) => use.name === null,
+      )
+    const isFiltered = visible !== undefined || isCheckedByHandler === true
+    expect(isFiltered || !fc.sample(arbitraryBody(request, served.max), 10).some(isListing)).toBe(true)
   })
 
   it.for(

@@ -7,8 +7,16 @@
  */
 import { messageOf, NO_NODE } from '@millrace/base'
 import type { Endpoint, Env, NodeId } from '@millrace/base'
-import { ConnectionError, NodeLink, RequestTimeoutError } from '@millrace/net'
+import {
+  ConnectionError,
+  NodeLink,
+  packRequest,
+  refusedAsNode,
+  RequestTimeoutError,
+  unpackResponse,
+} from '@millrace/net'
 import type { ClientConnection, DialNode, Requester } from '@millrace/net'
+import { ErrorCode, errorInfo } from '@millrace/protocol'
 import type { RequestInputOf, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { ControllerApi, ControllerChannel } from '../controller-channel.ts'
 import type { QuorumView } from '../quorum-view.ts'
@@ -25,7 +33,7 @@ export interface ControllerRouteOptions {
 }
 
 export interface AskOptions {
-  /** The request is sent in an API version no newer than the requester's. */
+  /** The request is sent in an API version no newer than the requester's, and in an Envelope if it `isForwarded`. */
   readonly requester: Requester
   /** How long to wait for the response, counted from the call. */
   readonly timeoutMs: number
@@ -66,7 +74,7 @@ export class ControllerRoute {
     const served = connection.versionOf(api)
     if (served === null) return notSent(`controller ${id} does not serve ${api}`)
     const version = Math.min(served, options.requester.apiVersion)
-    return this.#askRemote(connection, api, body, version, deadlineMs)
+    return this.#askRemote(connection, api, body, { ...options.requester, apiVersion: version }, deadlineMs)
   }
 
   /** Aborts all requests in flight. */
@@ -98,15 +106,23 @@ export class ControllerRoute {
     connection: ClientConnection,
     api: N,
     body: RequestOf<N>,
-    version: number,
+    requester: Requester,
     deadlineMs: number,
   ): Promise<Outcome<N>> {
     const timeoutMs = Math.max(1, deadlineMs - this.#options.env.clock.monoMs())
     try {
       // A decoded request is also a valid input, but the compiler can't see that through the generics.
       const input = body as RequestInputOf<N>
-      const response = await connection.request(api, input, { timeoutMs, version })
-      return { kind: 'answered', response: response as ResponseInputOf<N> }
+      const { apiVersion: version } = requester
+      // A controller that is too old for an Envelope has no permissions either.
+      if (requester.isForwarded !== true || connection.versionOf('Envelope') === null) {
+        const response = await connection.request(api, input, { timeoutMs, version })
+        return { kind: 'answered', response: response as ResponseInputOf<N> }
+      }
+      const envelope = packRequest(api, version, input, requester)
+      const { errorCode, responseData } = await connection.request('Envelope', envelope, { timeoutMs })
+      if (responseData === null) return notSent(envelopeProblem(errorCode))
+      return { kind: 'answered', response: unpackResponse(api, version, responseData) as ResponseInputOf<N> }
     } catch (error) {
       if (error instanceof RequestTimeoutError) connection.close()
       // An unexpected error: log it. The caller still gets an outcome.
@@ -172,6 +188,11 @@ export class ControllerRoute {
       promise.then(resolve, reject).finally(() => timers.cancel(timer))
     })
   }
+}
+
+function envelopeProblem(errorCode: number): string {
+  if (errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED) return refusedAsNode('the controller')
+  return `the controller answers a forwarded request with ${errorInfo(errorCode).name}`
 }
 
 function notSent<N extends ControllerApi>(reason: string): Outcome<N> {

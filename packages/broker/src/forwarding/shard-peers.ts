@@ -8,6 +8,7 @@ import type { Timers } from '@millrace/base'
 import type { RequestContext } from '@millrace/net'
 import { LateAnswer } from '@millrace/protocol'
 import type {
+  ApiName,
   ApiNameOn,
   Handler,
   HandlersOf,
@@ -226,7 +227,7 @@ export class ShardPeers implements CoordinatorPeers {
 }
 
 /** Turns a handler's answer into a promise. A slice always has a response, because splitting turns acks=0 into acks=1. */
-export function promised<N extends SlicedApi>(
+export function promised<N extends ApiName>(
   answer: ReturnType<Handler<N, RequestContext>>,
 ): Promise<ResponseInputOf<N>> {
   type Answer = ResponseInputOf<N> | NoResponse

@@ -1,17 +1,44 @@
-/**
- * The authorized operations that responses report. There are no access rules, so everything is allowed. Bit n stands for
- * Kafka's operation number n.
- */
-const CREATE = 1 << 5
-const ALTER = 1 << 7
-const DESCRIBE = 1 << 8
-const DESCRIBE_CONFIGS = 1 << 10
-const ALTER_CONFIGS = 1 << 11
+/** The operations that a caller may perform on a resource (KIP-430). Bit n stands for Kafka's operation number n. */
+import type { Permissions, RequestContext } from '@millrace/net'
+import { AclOperationCode, CLUSTER_NAME, clusterUse, ErrorCode } from '@millrace/protocol'
+import type { Handler, Operation, Permit } from '@millrace/protocol'
+import { promised } from '../forwarding/shard-peers.ts'
 
-/** Read, write, delete, and the common operations above. */
-export const ALL_TOPIC_OPERATIONS =
-  (1 << 3) | (1 << 4) | (1 << 6) | CREATE | ALTER | DESCRIBE | DESCRIBE_CONFIGS | ALTER_CONFIGS
+const OF_CONFIGS = ['DescribeConfigs', 'AlterConfigs'] as const
+const OPERATIONS: Readonly<Record<'topic' | 'group' | 'cluster', readonly Operation[]>> = {
+  topic: ['Read', 'Write', 'Create', 'Delete', 'Alter', 'Describe', ...OF_CONFIGS],
+  group: ['Read', 'Delete', 'Describe', ...OF_CONFIGS],
+  cluster: ['Create', 'Alter', 'Describe', 'ClusterAction', 'IdempotentWrite', ...OF_CONFIGS],
+}
 
-/** Cluster actions, idempotent writes, and the common operations above. */
-export const ALL_CLUSTER_OPERATIONS =
-  (1 << 9) | (1 << 12) | CREATE | ALTER | DESCRIBE | DESCRIBE_CONFIGS | ALTER_CONFIGS
+export function authorizedOperations(permit: Permit, type: keyof typeof OPERATIONS, name: string): number {
+  let bits = 0
+  for (const operation of OPERATIONS[type])
+    if (permit.allows({ operation, type, name })) bits |= 1 << AclOperationCode[operation]
+  return bits
+}
+
+/** A caller who may not describe the cluster learns nothing, as in Kafka. */
+export function clusterOperations(permit: Permit): number {
+  return permit.allows(clusterUse('Describe')) ? authorizedOperations(permit, 'cluster', CLUSTER_NAME) : 0
+}
+
+/** Adds the operations to the coordinators' answer, because coordinators know nothing of ACLs. */
+export function withGroupOperations(
+  describe: Handler<'DescribeGroups', RequestContext>,
+  permissions: Permissions,
+): Handler<'DescribeGroups', RequestContext> {
+  return (request, context) => {
+    const answer = describe(request, context)
+    if (!request.includeAuthorizedOperations) return answer
+    return promised<'DescribeGroups'>(answer).then((response) => {
+      const permit = permissions.of(context.requester)
+      const groups = response.groups.map((group) =>
+        group.errorCode === ErrorCode.NONE
+          ? { ...group, authorizedOperations: authorizedOperations(permit, 'group', group.groupId) }
+          : group,
+      )
+      return { ...response, groups }
+    })
+  }
+}

@@ -2,19 +2,21 @@
  * DescribeCluster v0–2 (KIP-700, KIP-1073): the cluster id, the brokers, and one broker that stands in for the controller.
  * Fenced brokers are listed last, and only on request, because clients should not use them.
  */
-import type { RequestContext } from '@millrace/net'
+import type { Permissions, RequestContext } from '@millrace/net'
 import { EndpointType, ErrorCode } from '@millrace/protocol'
 import type { Handler } from '@millrace/protocol'
 import type { ShardConfig } from '../config.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
-import { ALL_CLUSTER_OPERATIONS } from './authorized-operations.ts'
+import { clusterOperations } from './authorized-operations.ts'
 
 export function describeClusterHandler({
   config,
   cluster,
+  permissions,
 }: {
   readonly config: Pick<ShardConfig, 'clusterId'>
   readonly cluster: ClusterView
+  readonly permissions: Permissions
 }): Handler<'DescribeCluster', RequestContext> {
   return (request, context) => {
     const { clusterId } = config
@@ -43,7 +45,7 @@ export function describeClusterHandler({
         return { brokerId, host, port, rack, isFenced, isDiskFull }
       }),
       ...(request.includeClusterAuthorizedOperations && {
-        clusterAuthorizedOperations: ALL_CLUSTER_OPERATIONS,
+        clusterAuthorizedOperations: clusterOperations(permissions.of(context.requester)),
       }),
     }
   }

@@ -1,15 +1,16 @@
 /**
  * DescribeTopicPartitions v0 (KIP-966): one page of partitions, sorted by topic name and index. `nextCursor` says where the
- * next page begins. A missing topic is an error only if it was requested by name.
+ * next page begins. A missing topic is an error only if it was requested by name. The same holds for a topic that the
+ * caller may not describe, and a cursor never names such a topic.
  */
 import { invalidTopicName, isInternalTopic } from '@millrace/metadata'
 import type { MetadataImage, PartitionImage, TopicImage } from '@millrace/metadata'
-import type { RequestContext } from '@millrace/net'
-import { ErrorCode } from '@millrace/protocol'
-import type { Handler, RequestOf, ResponseInputOf } from '@millrace/protocol'
+import type { Permissions, RequestContext } from '@millrace/net'
+import { ErrorCode, topicUse } from '@millrace/protocol'
+import type { Handler, Permit, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { ShardConfig } from '../config.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
-import { ALL_TOPIC_OPERATIONS } from './authorized-operations.ts'
+import { authorizedOperations } from './authorized-operations.ts'
 
 type Request = RequestOf<'DescribeTopicPartitions'>
 type Response = ResponseInputOf<'DescribeTopicPartitions'>
@@ -19,29 +20,38 @@ type PartitionResponse = TopicResponse['partitions'][number]
 export function describeTopicPartitionsHandler({
   config,
   cluster,
+  permissions,
 }: {
   readonly config: Pick<ShardConfig, 'pagePartitionsMax'>
   readonly cluster: ClusterView
+  readonly permissions: Permissions
 }): Handler<'DescribeTopicPartitions', RequestContext> {
-  return (request) => page(request, cluster, config.pagePartitionsMax)
+  return (request, { requester }) =>
+    page(request, cluster, permissions.of(requester), config.pagePartitionsMax)
 }
 
-function page(request: Request, cluster: ClusterView, partitionsMax: number): Response {
+function page(request: Request, cluster: ClusterView, permit: Permit, partitionsMax: number): Response {
   const { cursor } = request
   if (cursor !== null && !isCursor(cursor, request)) return everyTopic(request, ErrorCode.INVALID_REQUEST)
   let room = Math.max(1, Math.min(request.responsePartitionLimit, partitionsMax))
   const topics: TopicResponse[] = []
-  for (const name of wantedNames(request, cluster.image)) {
+  for (const name of wantedNames(request, cluster.image, permit)) {
     if (cursor !== null && name < cursor.topicName) continue
     const topic = cluster.image.topics.byName(name)
-    if (topic === undefined) {
-      topics.push({ errorCode: missingTopicError(name), name, partitions: [] })
+    const refusal = permit.errorFor(topicUse('Describe', { name }))
+    if (refusal !== ErrorCode.NONE || topic === undefined) {
+      topics.push({
+        errorCode: refusal === ErrorCode.NONE ? missingTopicError(name) : refusal,
+        name,
+        partitions: [],
+      })
       continue
     }
     const first = name === cursor?.topicName ? cursor.partitionIndex : 0
     if (room === 0) return { topics, nextCursor: { topicName: name, partitionIndex: first } }
     const end = Math.min(topic.partitions.length, first + room)
-    topics.push(describeTopic(topic, first, end, cluster))
+    const topicAuthorizedOperations = authorizedOperations(permit, 'topic', name)
+    topics.push({ ...describeTopic(topic, first, end, cluster), topicAuthorizedOperations })
     room -= Math.max(0, end - first)
     if (end < topic.partitions.length) return { topics, nextCursor: { topicName: name, partitionIndex: end } }
   }
@@ -64,11 +74,13 @@ function missingTopicError(name: string): number {
     : ErrorCode.INVALID_TOPIC_EXCEPTION
 }
 
-function wantedNames({ topics }: Request, image: MetadataImage): string[] {
+function wantedNames({ topics }: Request, image: MetadataImage, permit: Permit): string[] {
   const names =
     topics.length > 0
       ? new Set(topics.map(({ name }) => name))
-      : [...image.topics.values()].map(({ name }) => name)
+      : [...image.topics.values()]
+          .map(({ name }) => name)
+          .filter((name) => permit.allows(topicUse('Describe', { name })))
   // Sorted by UTF-16 code units, as in Kafka. The cursor relies on this order.
   return [...names].toSorted((a, b) => (a < b ? -1 : 1))
 }
@@ -86,7 +98,6 @@ function describeTopic(
     partitions: partitions
       .slice(first, end)
       .map((partition, index) => describePartition(partition, first + index, cluster)),
-    topicAuthorizedOperations: ALL_TOPIC_OPERATIONS,
   }
 }
 

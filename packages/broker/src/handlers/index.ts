@@ -5,7 +5,7 @@
 import { type GroupApiName, withShortFilters } from '@millrace/coordinator'
 import { noLoginHandlers } from '@millrace/login'
 import { describeAcls, describeClientQuotas, describeCredentials } from '@millrace/metadata'
-import type { RequestContext } from '@millrace/net'
+import type { Permissions, RequestContext } from '@millrace/net'
 import type { Deadlines } from '@millrace/partition'
 import { type ApiNameOn, type Handler, type Handlers, type HandlersOf, mapApisOn } from '@millrace/protocol'
 import type { ShardConfig } from '../config.ts'
@@ -14,6 +14,7 @@ import type { ShardCoordinators } from '../coordinator/shard-coordinators.ts'
 import { shardedHandlers, type Shards } from '../forwarding/sharded-handler.ts'
 import { alterReplicaLogDirsHandler } from './alter-replica-log-dirs.ts'
 import { apiVersionsHandler } from './api-versions.ts'
+import { withGroupOperations } from './authorized-operations.ts'
 import { deleteRecordsHandler } from './delete-records.ts'
 import { describeClusterHandler } from './describe-cluster.ts'
 import { describeConfigsHandler } from './describe-configs.ts'
@@ -86,12 +87,13 @@ interface Routes {
   readonly coordinators: ShardCoordinators
   readonly deadlines: Deadlines
   readonly controller: ControllerChannel<ForwardedApi>
+  readonly permissions: Permissions
 }
 
 /** The handlers for requests from clients, whether this shard, another shard or the controller answers them. */
 export function brokerHandlers(
   local: LocalHandlers,
-  { shards, coordinators, deadlines, controller }: Routes,
+  { shards, coordinators, deadlines, controller, permissions }: Routes,
 ): Handlers<RequestContext> {
   const forwarded =
     <N extends ForwardedApi>(api: N): Handler<N, RequestContext> =>
@@ -106,6 +108,7 @@ export function brokerHandlers(
     ...(shards !== null && shardedHandlers(local, shards)),
     ...routed,
     ...transactionHandlers(coordinators, deadlines),
+    DescribeGroups: withGroupOperations(routed.DescribeGroups, permissions),
     ListGroups: (request, context) => routed.ListGroups(withShortFilters(request), context),
   }
 }

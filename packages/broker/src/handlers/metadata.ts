@@ -7,19 +7,21 @@
  * - The reported controller is a broker that forwards to the real one: this broker, unless it is fenced.
  * - A leader that is most likely dead is left out, even before the controller has fenced it. On Kafka's wire the response
  *   waits briefly for the election: see `metadata-hold.ts`.
+ * - A topic that the caller may not describe is left out of the list of all topics. If it is requested by name, the
+ *   error is the same whether it exists or not. Creating a topic needs Create on the topic or on the cluster.
  * - A fenced broker answers, too, with what it last knew.
  */
 import { NO_NODE, ZERO_UUID } from '@millrace/base'
-import type { RequestContext, Requester } from '@millrace/net'
+import type { Permissions, RequestContext, Requester } from '@millrace/net'
 import { invalidTopicName, isInternalTopic } from '@millrace/metadata'
 import type { PartitionImage, TopicImage } from '@millrace/metadata'
-import { ErrorCode } from '@millrace/protocol'
-import type { Handler, RequestOf, ResponseInputOf } from '@millrace/protocol'
+import { clusterUse, ErrorCode, topicUse } from '@millrace/protocol'
+import type { Handler, Permit, RequestOf, ResourceUse, ResponseInputOf } from '@millrace/protocol'
 import type { ShardConfig } from '../config.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import type { MetadataWaits } from '../view/metadata-waits.ts'
 import type { TopicTable } from '../view/topic-table.ts'
-import { ALL_CLUSTER_OPERATIONS, ALL_TOPIC_OPERATIONS } from './authorized-operations.ts'
+import { authorizedOperations, clusterOperations } from './authorized-operations.ts'
 import { askedName, MetadataHold } from './metadata-hold.ts'
 import type { TopicCreation } from './topic-creation.ts'
 
@@ -35,27 +37,29 @@ interface MetadataDependencies {
   readonly topics: TopicTable
   readonly topicCreation: TopicCreation
   readonly metadataWaits: MetadataWaits
+  readonly permissions: Permissions
 }
 
 export function metadataHandler(dependencies: MetadataDependencies): Handler<'Metadata', RequestContext> {
-  const { config, cluster, topicCreation, metadataWaits } = dependencies
+  const { config, cluster, topicCreation, metadataWaits, permissions } = dependencies
   const hold = new MetadataHold(cluster, metadataWaits)
   return (request, context) => {
+    const mayCreate = config.autoCreateTopics && request.allowAutoTopicCreation
     const answer = (refused: ReadonlyMap<string, number>): MetadataResponse => {
       const { requester } = context
+      const permit = permissions.of(requester)
       const brokers = cluster.brokers(requester)
       return {
         brokers,
         clusterId: config.clusterId,
         controllerId: cluster.controllerId(brokers),
-        topics: new TopicAnswers(dependencies, request, { requester, refused }).all(),
+        topics: new TopicAnswers(dependencies, request, { requester, permit, mayCreate, refused }).all(),
         ...(request.includeClusterAuthorizedOperations && {
-          clusterAuthorizedOperations: ALL_CLUSTER_OPERATIONS,
+          clusterAuthorizedOperations: clusterOperations(permit),
         }),
       }
     }
-    const missing =
-      config.autoCreateTopics && request.allowAutoTopicCreation ? creatable(request, cluster) : []
+    const missing = mayCreate ? creatable(request, cluster, permissions.of(context.requester)) : []
     if (missing.length === 0) return hold.answer(request, context, () => answer(NOTHING_REFUSED))
     return topicCreation.create(missing, context).then(answer)
   }
@@ -63,19 +67,31 @@ export function metadataHandler(dependencies: MetadataDependencies): Handler<'Me
 
 const NOTHING_REFUSED: ReadonlyMap<string, number> = new Map()
 
-/** The requested names that are valid and don't exist yet. */
-function creatable(request: MetadataRequest, { image }: ClusterView): string[] {
+/** The requested names that are valid, don't exist yet, and that the caller may create. */
+function creatable(request: MetadataRequest, { image }: ClusterView, permit: Permit): string[] {
   const names = new Set<string>()
   for (const topic of request.topics ?? []) {
     const name = askedName(topic)
     if (name === null || image.topics.byName(name) !== undefined) continue
-    if (invalidTopicName(name) === null) names.add(name)
+    if (invalidTopicName(name) === null && permit.allows(describing(name)) && permit.allows(creating(name)))
+      names.add(name)
   }
   return [...names]
 }
 
+function describing(name: string): ResourceUse {
+  return topicUse('Describe', { name })
+}
+
+function creating(name: string): ResourceUse {
+  return { ...topicUse('Create', { name }), orElse: clusterUse('Create') }
+}
+
 interface AnswerContext {
   readonly requester: Requester
+  readonly permit: Permit
+  /** Whether both the broker and the request want missing topics to be created. */
+  readonly mayCreate: boolean
   /** Error codes of topics that could not be created. */
   readonly refused: ReadonlyMap<string, number>
 }
@@ -95,7 +111,10 @@ class TopicAnswers {
     const { topics } = this.#request
     const { image } = this.#dependencies.cluster
     if (topics === null || (this.#context.requester.apiVersion === 0 && topics.length === 0)) {
-      return [...image.topics.values()].map((topic) => this.#found(topic))
+      const { permit } = this.#context
+      return [...image.topics.values()]
+        .filter(({ name }) => permit.allows(describing(name)))
+        .map((topic) => this.#found(topic))
     }
     const distinct = new Map(topics.map((topic) => [askedName(topic) ?? topic.topicId, topic]))
     return [...distinct.values()].map((topic) => this.#answer(topic))
@@ -105,18 +124,23 @@ class TopicAnswers {
     const { topicId } = asked
     const name = askedName(asked)
     const { topics } = this.#dependencies.cluster.image
+    const { permit, mayCreate, refused } = this.#context
     if (name === null) {
       // Versions 10 and 11 have a field for the topic id, but a lookup by id is supported only from version 12 on.
       if (this.#context.requester.apiVersion < 12) return failed('', ErrorCode.INVALID_REQUEST)
       const topic = topics.byId(topicId)
-      return topic === undefined
-        ? { ...failed(null, ErrorCode.UNKNOWN_TOPIC_ID), topicId }
-        : this.#found(topic)
+      const errorCode =
+        topic === undefined ? ErrorCode.UNKNOWN_TOPIC_ID : permit.errorFor(describing(topic.name))
+      return errorCode === ErrorCode.NONE ? this.#found(topic!) : { ...failed(null, errorCode), topicId }
     }
+    const hidden = permit.errorFor(describing(name))
+    if (hidden !== ErrorCode.NONE) return failed(name, hidden)
     const topic = topics.byName(name)
     if (topic !== undefined) return this.#found(topic)
     if (invalidTopicName(name) !== null) return failed(name, ErrorCode.INVALID_TOPIC_EXCEPTION)
-    return failed(name, this.#context.refused.get(name) ?? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+    const forbidden = mayCreate ? permit.errorFor(creating(name)) : ErrorCode.NONE
+    if (forbidden !== ErrorCode.NONE) return failed(name, forbidden)
+    return failed(name, refused.get(name) ?? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
   }
 
   #found(topic: TopicImage): TopicResponse {
@@ -127,7 +151,7 @@ class TopicAnswers {
       isInternal: isInternalTopic(topic.name),
       partitions: topic.partitions.map((partition, index) => this.#partition(topic, partition, index)),
       ...(this.#request.includeTopicAuthorizedOperations && {
-        topicAuthorizedOperations: ALL_TOPIC_OPERATIONS,
+        topicAuthorizedOperations: authorizedOperations(this.#context.permit, 'topic', topic.name),
       }),
     }
   }

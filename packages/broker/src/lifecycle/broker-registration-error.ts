@@ -1,5 +1,6 @@
 /** Why a broker can't become part of its cluster. */
 import type { NodeId } from '@millrace/base'
+import { refusedAsNode } from '@millrace/net'
 import { errorInfo } from '@millrace/protocol'
 
 /** The controller refuses this broker, and retrying won't help: an operator must change something. */
@@ -42,6 +43,8 @@ export function registrationError(
         `this data folder belongs to cluster ${clusterId}, but the controllers belong to another cluster: ` +
           'correct controller.quorum.voters, or choose another data folder',
       )
+    case 'CLUSTER_AUTHORIZATION_FAILED':
+      return new BrokerRegistrationError(name, refusedAsNode('the controller'))
     case 'UNSUPPORTED_VERSION':
       return new BrokerRegistrationError(
         name,

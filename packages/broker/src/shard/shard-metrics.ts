@@ -16,6 +16,8 @@ export interface ShardMetrics {
   readonly logins?: ListenerLogins
   readonly requests: readonly ApiSample[]
   readonly quotas?: QuotaMetrics
+  /** Permissions that were asked for and refused. */
+  readonly refusals?: number
   readonly flushTimes: DurationCounts
   /** How late timers run on the shard's thread. */
   readonly loopDelays: DurationCounts

@@ -8,7 +8,7 @@
  */
 import { BufferPool, DurationHistogram } from '@millrace/base'
 import type { Endpoint, Env, NodeId } from '@millrace/base'
-import { dispatchOn, nodeDialler, RequestMetrics, Server } from '@millrace/net'
+import { dispatchOn, nodeDialler, Permissions, permissionStep, RequestMetrics, Server } from '@millrace/net'
 import type { DialNode, Dispatch } from '@millrace/net'
 import { Logins } from '@millrace/login'
 import { isAvailable, MetadataDelta } from '@millrace/metadata'
@@ -37,7 +37,6 @@ import { appendMarker } from '../handlers/write-txn-markers.ts'
 import { BrokerRequests } from '../transactions/broker-requests.ts'
 import { TransactionVerifier } from '../transactions/transaction-verifier.ts'
 import { ClientQuotas } from '../quotas/client-quotas.ts'
-import { isNodeRequester } from '../quotas/node-requester.ts'
 import type { Port } from '../thread/port.ts'
 import { TopicTable } from '../view/topic-table.ts'
 import { ClusterView } from '../view/cluster-view.ts'
@@ -74,6 +73,7 @@ export class Shard implements ShardControl {
   readonly #config: ShardConfig
   readonly #start: ShardStart
   readonly #cluster: ClusterView
+  readonly #permissions: Permissions
   readonly #deadlines: Deadlines
   readonly #stagedWrites: StagedWrites
   readonly #partitions: PartitionHost
@@ -114,6 +114,7 @@ export class Shard implements ShardControl {
     this.#config = config
     this.#start = start
     this.#cluster = new ClusterView(config)
+    this.#permissions = this.#newPermissions()
     this.#deadlines = new Deadlines(env.clock, env.timers)
     this.#stagedWrites = new StagedWrites(env.timers)
     this.#replicaClock = new ReplicaClock(env.timers)
@@ -172,10 +173,14 @@ export class Shard implements ShardControl {
       shards: this.#shardCount > 1 ? { topics, pool, peers: this.#peers } : null,
       coordinators: this.#coordinators,
       deadlines,
-      controller: controllerThrough(supervisor),
+      controller: this.#controllerThrough(supervisor),
+      permissions: this.#permissions,
     })
-    this.dispatch = dispatchOn('broker', handlers, [this.#clientQuotas.step])
     this.#logins = new Logins(env, { image: () => this.#cluster.image, node: config.security })
+    this.dispatch = dispatchOn('broker', handlers, [
+      permissionStep(this.#permissions),
+      this.#clientQuotas.step,
+    ])
     this.#server = new Server({
       logins: this.#logins,
       env,
@@ -264,6 +269,7 @@ export class Shard implements ShardControl {
       logins: this.#logins.counts,
       requests: this.#requestMetrics?.values() ?? [],
       quotas: this.#clientQuotas.metrics(),
+      refusals: this.#permissions.refusalCount,
       flushTimes: this.#flushTimes,
       loopDelays: this.#loop.delays(),
       traffic: this.#topics.traffic(),
@@ -326,12 +332,13 @@ export class Shard implements ShardControl {
 
   #localHandlers(topics: TopicTable, pool: BufferPool, supervisor: SupervisorCalls): LocalHandlers {
     const config = this.#config
-    const controller = controllerThrough(supervisor)
+    const controller = this.#controllerThrough(supervisor)
     return localHandlers({
       topics,
       pool,
       config,
       cluster: this.#cluster,
+      permissions: this.#permissions,
       deadlines: this.#deadlines,
       unsentRecords: this.#unsentRecords,
       compactionOf: (partition) => this.#cleaner.stateOf(partition),
@@ -386,8 +393,27 @@ export class Shard implements ShardControl {
       config: this.#config.quotas,
       deadlines: this.#deadlines,
       memory: this.#start.budgetMemory,
-      isNode: (requester) => isNodeRequester(requester, this.#config.security),
+      isNode: (requester) => this.#permissions.isNode(requester),
     })
+  }
+
+  /** The image has the current ACLs before the shard listens, because the supervisor registers first. */
+  #newPermissions(): Permissions {
+    const { permissions: config, security } = this.#config
+    return new Permissions({
+      env: this.#env,
+      listener: 'broker',
+      config,
+      security,
+      image: () => this.#cluster.image,
+    })
+  }
+
+  #controllerThrough(supervisor: SupervisorCalls): ControllerChannel<ForwardedApi> {
+    return {
+      request: (api, request, requester) =>
+        supervisor.controllerRequest({ api, request, requester: this.#permissions.forwarded(requester) }),
+    }
   }
 
   #newProducerBudget(): ProducerBudget {
@@ -408,7 +434,7 @@ export class Shard implements ShardControl {
       topics: this.#topics,
       deadlines: this.#deadlines,
       pool,
-      controller: controllerThrough(supervisor),
+      controller: this.#controllerThrough(supervisor),
       producerIds: this.#producerIds,
       sendMarkers: (broker, request, timeoutMs) =>
         this.#brokerRequests.send(broker, 'WriteTxnMarkers', request, timeoutMs),
@@ -508,8 +534,4 @@ export class Shard implements ShardControl {
       },
     })
   }
-}
-
-function controllerThrough(supervisor: SupervisorCalls): ControllerChannel<ForwardedApi> {
-  return { request: (api, request, requester) => supervisor.controllerRequest({ api, request, requester }) }
 }

@@ -12,6 +12,7 @@ import { testConfig } from '../support/config.ts'
 import { LocalMetadata, NODE, partitionRecord } from '../support/local-metadata.ts'
 import { TestConnection } from '../support/shard-fixture.ts'
 import { VirtualTime } from '../../../partition/test/support/virtual-time.ts'
+import { OPEN_PERMISSIONS } from '../support/open-permissions.ts'
 
 const SELF = nodeId(2)
 const NEXT = nodeId(3)
@@ -38,6 +39,7 @@ class HoldRig {
       this.waits.onChange()
     })
     this.#handle = metadataHandler({
+      permissions: OPEN_PERMISSIONS,
       config,
       cluster: this.cluster,
       topics: new TopicTable(0),

@@ -9,6 +9,7 @@ import { TopicTable } from '../../src/view/topic-table.ts'
 import { testConfig } from '../support/config.ts'
 import { LocalMetadata, NODE } from '../support/local-metadata.ts'
 import { TestConnection } from '../support/shard-fixture.ts'
+import { OPEN_PERMISSIONS } from '../support/open-permissions.ts'
 
 const SELF = nodeId(2)
 
@@ -22,6 +23,7 @@ function rig() {
   const cluster = new ClusterView(config)
   cluster.image = metadata.image
   const handle = metadataHandler({
+    permissions: OPEN_PERMISSIONS,
     config,
     cluster,
     topics: new TopicTable(0),

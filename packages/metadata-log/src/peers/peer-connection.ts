@@ -11,6 +11,7 @@ import {
   ConnectionError,
   type ConnectionErrorReason,
   type DialNode,
+  refusedAsNode,
   RequestTimeoutError,
 } from '@millrace/net'
 import { ErrorCode, errorInfo } from '@millrace/protocol'
@@ -271,6 +272,8 @@ export class PeerConnection {
         `this node belongs to cluster ${this.#options.clusterId}, but the peer belongs to another one: ` +
           'check controller.quorum.voters and cluster.id of both',
       )
-    } else this.#problems.onWrongAnswer(`error ${errorInfo(answer.errorCode).name}`)
+    } else if (answer.errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
+      this.#problems.onWrongAnswer(refusedAsNode('the peer'))
+    else this.#problems.onWrongAnswer(`error ${errorInfo(answer.errorCode).name}`)
   }
 }

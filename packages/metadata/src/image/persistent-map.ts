@@ -45,6 +45,14 @@ export class PersistentMap<V> {
     for (const bucket of this.#buckets) yield* bucket.values()
   }
 
+  /** The values that this map has and `other` lacks. It skips shared buckets, so it is fast if the maps are related. */
+  *valuesNotIn(other: PersistentMap<V>): IterableIterator<V> {
+    for (const [index, bucket] of this.#buckets.entries()) {
+      if (bucket === other.#buckets[index]) continue
+      for (const [key, value] of bucket) if (other.get(key) !== value) yield value
+    }
+  }
+
   /** A draft of a changed copy; this map stays as it is. */
   edit(): PersistentMapEditor<V> {
     return new PersistentMapEditor(this.#buckets, this.size, (buckets, size) =>

@@ -69,6 +69,9 @@ export const addPartitionsToTxn = defineApi({
           ...onTransactions('Write', [request.v3AndBelowTransactionalId]),
           ...onTopics('Write', request.v3AndBelowTopics),
         ],
+  permissions: {
+    parts: { lists: ['v3AndBelowTopics'], results: 'resultsByTopicV3AndBelow', isAtomic: true },
+  },
   refuse: ({ transactions, v3AndBelowTopics }, { errorCode }) => {
     const refused = ({ name, partitions }: { name: string; partitions: number[] }) => ({
       name,

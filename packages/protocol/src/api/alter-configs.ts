@@ -39,6 +39,7 @@ export const alterConfigs = defineApi({
     ),
   },
   resources: ({ resources }) => onConfigs('AlterConfigs', resources),
+  permissions: { parts: { lists: ['resources'], results: 'responses' } },
   refuse: ({ resources }, refusal) => ({
     responses: resources.map(({ resourceType, resourceName }) => ({
       resourceType,

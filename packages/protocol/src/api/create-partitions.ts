@@ -39,6 +39,7 @@ export const createPartitions = defineApi({
     ),
   },
   resources: ({ topics }) => onTopics('Alter', topics),
+  permissions: { parts: { lists: ['topics'], results: 'results' } },
   refuse: ({ topics }, refusal) => ({ results: topics.map(({ name }) => ({ name, ...refusal })) }),
 })
 

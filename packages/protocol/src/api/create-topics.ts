@@ -1,8 +1,9 @@
 /** CreateTopics. From version 5 on the response includes the resulting partitions, replicas and configs (KIP-525). */
 import { ZERO_UUID } from '@millrace/base'
+import { ErrorCode } from '../error-code.ts'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bool, int16, int32, int8, nodeId, string, struct, uuid } from '../schema/field.ts'
-import { onTopics } from '../schema/resource.ts'
+import { clusterUse, topicUse } from '../schema/resource.ts'
 
 export const createTopics = defineApi({
   key: 19,
@@ -55,7 +56,19 @@ export const createTopics = defineApi({
       }),
     ),
   },
-  resources: ({ topics }) => onTopics('Create', topics),
+  resources: ({ topics }) =>
+    topics.map((topic) => ({ ...topicUse('Create', topic), orElse: clusterUse('Create') })),
+  permissions: {
+    parts: { lists: ['topics'], results: 'topics' },
+    visible: (response, permit) => ({
+      ...response,
+      topics: response.topics.map((topic) => {
+        const { name, topicId, errorCode } = topic
+        if (errorCode !== ErrorCode.NONE || permit.allows(topicUse('DescribeConfigs', { name }))) return topic
+        return { name, topicId, errorCode, topicConfigErrorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }
+      }),
+    }),
+  },
   refuse: ({ topics }, refusal) => ({
     // Java's admin client can't read an answer without configurations.
     topics: topics.map(({ name }) => ({ name, ...refusal, configs: [] })),

@@ -22,6 +22,7 @@ export const deleteGroups = defineApi({
     merge: (answers) => ({ results: answers.flatMap(({ results }) => results) }),
   },
   resources: ({ groupsNames }) => onGroups('Delete', groupsNames),
+  permissions: { parts: { lists: ['groupsNames'], results: 'results' } },
   refuse: ({ groupsNames }, { errorCode }) => ({
     results: groupsNames.map((groupId) => ({ groupId, errorCode })),
   }),

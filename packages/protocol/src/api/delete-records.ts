@@ -51,6 +51,7 @@ export const deleteRecords = defineApi({
     },
   },
   resources: ({ topics }) => onTopics('Delete', topics),
+  permissions: { parts: { lists: ['topics'], results: 'topics' } },
   refuse: ({ topics }, { errorCode }) => ({
     topics: topics.map(({ name, partitions }) => ({
       name,

@@ -39,8 +39,12 @@ export const deleteTopics = defineApi({
       }),
     ),
   },
-  resources: ({ topics, topicNames }) =>
-    onTopics('Delete', [...topicNames.map((name) => ({ name })), ...topics]),
+  resources: ({ topics, topicNames }) => {
+    const all = [...topicNames.map((name) => ({ name })), ...topics]
+    // Delete implies Describe, unless an ACL denies Describe.
+    return [...onTopics('Delete', all), ...onTopics('Describe', all)]
+  },
+  permissions: { parts: { lists: ['topicNames', 'topics'], results: 'responses' } },
   refuse: ({ topics, topicNames }, refusal) => ({
     responses: [
       ...topicNames.map((name) => ({ name, ...refusal })),

@@ -57,6 +57,7 @@ export const describeConfigs = defineApi({
     ),
   },
   resources: ({ resources }) => onConfigs('DescribeConfigs', resources),
+  permissions: { parts: { lists: ['resources'], results: 'results' } },
   refuse: ({ resources }, refusal) => ({
     results: resources.map(({ resourceType, resourceName }) => ({
       resourceType,

@@ -51,6 +51,7 @@ export const describeGroups = defineApi({
     merge: (answers) => ({ groups: answers.flatMap(({ groups }) => groups) }),
   },
   resources: ({ groups }) => onGroups('Describe', groups),
+  permissions: { parts: { lists: ['groups'], results: 'groups' } },
   refuse: ({ groups }, { errorCode }) => ({
     groups: groups.map((groupId) => ({
       groupId,

@@ -4,7 +4,7 @@
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bool, int16, int32, int64, nodeId, string, struct, timestampMs } from '../schema/field.ts'
-import { onCluster } from '../schema/resource.ts'
+import { describable, onCluster } from '../schema/resource.ts'
 import { joinTopics } from '../schema/route.ts'
 
 export const describeLogDirs = defineApi({
@@ -86,6 +86,12 @@ export const describeLogDirs = defineApi({
     },
   },
   resources: () => onCluster('Describe'),
+  permissions: {
+    visible: (response, permit) => ({
+      ...response,
+      results: response.results.map((result) => ({ ...result, topics: describable(result.topics, permit) })),
+    }),
+  },
   refuse: (_request, { errorCode }) => ({ errorCode, results: [] }),
 })
 

@@ -49,6 +49,7 @@ export const describeProducers = defineApi({
     },
   },
   resources: ({ topics }) => onTopics('Read', topics),
+  permissions: { parts: { lists: ['topics'], results: 'topics' } },
   refuse: ({ topics }, refusal) => ({
     topics: topics.map(({ name, partitionIndexes }) => ({
       name,

@@ -54,6 +54,7 @@ export const describeTopicPartitions = defineApi({
     nextCursor: struct(cursor, { nullable: '0+', default: null }),
   },
   resources: ({ topics }) => onTopics('Describe', topics.length === 0 ? null : topics),
+  permissions: { isCheckedByHandler: true },
   refuse: ({ topics }, { errorCode }) => ({
     topics: topics.map(({ name }) => ({ name, errorCode, partitions: [] })),
   }),

@@ -10,7 +10,7 @@ import {
   string,
   struct,
 } from '../schema/field.ts'
-import { onTopics, onTransactions } from '../schema/resource.ts'
+import { describable, onTopics, onTransactions } from '../schema/resource.ts'
 import { splitList } from '../schema/route.ts'
 
 export const describeTransactions = defineApi({
@@ -48,6 +48,16 @@ export const describeTransactions = defineApi({
     ...onTransactions('Describe', transactionalIds),
     ...onTopics('Describe', null),
   ],
+  permissions: {
+    parts: { lists: ['transactionalIds'], results: 'transactionStates' },
+    visible: (response, permit) => ({
+      ...response,
+      transactionStates: response.transactionStates.map((state) => ({
+        ...state,
+        topics: describable(state.topics ?? [], permit),
+      })),
+    }),
+  },
   refuse: ({ transactionalIds }, { errorCode }) => ({
     transactionStates: transactionalIds.map((transactionalId) => ({ errorCode, transactionalId })),
   }),

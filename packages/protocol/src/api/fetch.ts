@@ -3,6 +3,7 @@
  * From version 13 on topics are named by id only (KIP-516); before, by name only.
  */
 import { NO_LEADER_EPOCH, NO_NODE, NO_OFFSET, ZERO_UUID, type Offset } from '@millrace/base'
+import { ErrorCode } from '../error-code.ts'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import {
   array,
@@ -19,8 +20,20 @@ import {
   struct,
   uuid,
 } from '../schema/field.ts'
-import { onCluster, onTopics } from '../schema/resource.ts'
+import { clusterUse, onCluster, onTopics, topicUse } from '../schema/resource.ts'
 import { joinEndpoints, joinTopics } from '../schema/route.ts'
+
+/** Kafka refuses a false follower with an error for each partition. */
+const AS_REPLICA = { ...clusterUse('ClusterAction'), errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }
+
+/** Any id but −1 counts. The debugging id −2, for example, reads from followers. */
+function namesReplica(request: { replicaId: number; replicaState: { replicaId: number } }): boolean {
+  return request.replicaId !== NO_NODE || request.replicaState.replicaId !== NO_NODE
+}
+
+function refused(partitionIndex: number, errorCode: number) {
+  return { partitionIndex, errorCode, highWatermark: NO_OFFSET, records: null }
+}
 
 export const fetch = defineApi({
   key: 1,
@@ -188,22 +201,34 @@ export const fetch = defineApi({
       nodeEndpoints: joinEndpoints(answers),
     }),
   },
-  resources: ({ replicaId, replicaState, topics }, { listener }) =>
-    listener === 'controller' || Math.max(replicaId, replicaState.replicaId) >= 0
-      ? onCluster('ClusterAction')
-      : onTopics('Read', topics),
-  refuse: ({ topics }, { errorCode }) => ({
-    responses: topics.map(({ topic, topicId, partitions }) => ({
-      topic,
-      topicId,
-      partitions: partitions.map(({ partition }) => ({
-        partitionIndex: partition,
-        errorCode,
-        highWatermark: NO_OFFSET,
-        records: null,
-      })),
-    })),
-  }),
+  resources: (request, { listener }) => {
+    if (listener === 'broker' && !namesReplica(request)) return onTopics('Read', request.topics)
+    // Only our nodes name their cluster, and they expect one error for the whole request.
+    return listener === 'controller' || request.clusterId !== null ? onCluster('ClusterAction') : [AS_REPLICA]
+  },
+  permissions: {
+    parts: { lists: ['topics'], results: 'responses' },
+    // A permission may have been revoked while the fetch waited.
+    visible: (response, permit, request) => ({
+      ...response,
+      responses: response.responses.map((topic) => {
+        const errorCode = permit.errorFor(namesReplica(request) ? AS_REPLICA : topicUse('Read', topic))
+        if (errorCode === ErrorCode.NONE) return topic
+        const partitions = topic.partitions.map(({ partitionIndex }) => refused(partitionIndex, errorCode))
+        return { ...topic, partitions }
+      }),
+    }),
+  },
+  refuse: ({ topics }, { errorCode }) =>
+    errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED
+      ? { errorCode, responses: [] }
+      : {
+          responses: topics.map(({ topic, topicId, partitions }) => ({
+            topic,
+            topicId,
+            partitions: partitions.map(({ partition }) => refused(partition, errorCode)),
+          })),
+        },
 })
 
 export type FetchRequest = RequestBody<typeof fetch>

@@ -40,10 +40,11 @@ export const findCoordinator = defineApi({
     ),
   },
   resources: ({ key, keyType, coordinatorKeys }, { version }) => {
-    const keys = version < 4 ? [key] : coordinatorKeys
+    const keys = version < 4 ? [key, ...coordinatorKeys] : coordinatorKeys
     if (keyType === 0) return onGroups('Describe', keys)
     return keyType === 1 ? onTransactions('Describe', keys) : onCluster('ClusterAction')
   },
+  permissions: { parts: { lists: ['coordinatorKeys'], results: 'coordinators' } },
   refuse: ({ coordinatorKeys }, refusal) => {
     const none = { ...refusal, nodeId: NO_NODE, host: '', port: -1 }
     return { ...none, coordinators: coordinatorKeys.map((key) => ({ key, ...none })) }

@@ -44,6 +44,7 @@ export const incrementalAlterConfigs = defineApi({
     ),
   },
   resources: ({ resources }) => onConfigs('AlterConfigs', resources),
+  permissions: { parts: { lists: ['resources'], results: 'responses' } },
   refuse: ({ resources }, refusal) => ({
     responses: resources.map(({ resourceType, resourceName }) => ({
       resourceType,

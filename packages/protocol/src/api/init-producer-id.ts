@@ -4,7 +4,7 @@
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { int16, int32, producerEpoch, producerId, string } from '../schema/field.ts'
-import { onCluster, onTransactions } from '../schema/resource.ts'
+import { clusterUse, onTransactions } from '../schema/resource.ts'
 
 export const initProducerId = defineApi({
   key: 22,
@@ -29,7 +29,9 @@ export const initProducerId = defineApi({
     producerEpoch: producerEpoch({ default: -1 }),
   },
   resources: ({ transactionalId }) =>
-    transactionalId === null ? onCluster('IdempotentWrite') : onTransactions('Write', [transactionalId]),
+    transactionalId === null
+      ? [{ ...clusterUse('IdempotentWrite'), orElse: { operation: 'Write', type: 'topic', name: null } }]
+      : onTransactions('Write', [transactionalId]),
   refuse: (_request, { errorCode }) => ({ errorCode }),
 })
 

@@ -4,7 +4,7 @@
  */
 import { defineApi } from '../schema/define-api.ts'
 import { array, int16, int32, int8, string, struct } from '../schema/field.ts'
-import { onCluster } from '../schema/resource.ts'
+import { onCluster, TOPIC_CONFIG, topicUse } from '../schema/resource.ts'
 
 export const listConfigResources = defineApi({
   key: 74,
@@ -28,5 +28,15 @@ export const listConfigResources = defineApi({
     ),
   },
   resources: () => onCluster('DescribeConfigs'),
+  permissions: {
+    visible: (response, permit) => ({
+      ...response,
+      configResources: response.configResources.filter(
+        ({ resourceType, resourceName: name }) =>
+          resourceType !== TOPIC_CONFIG ||
+          permit.allows({ ...topicUse('Describe', { name }), orElse: topicUse('DescribeConfigs', { name }) }),
+      ),
+    }),
+  },
   refuse: (_request, { errorCode }) => ({ errorCode, configResources: [] }),
 })

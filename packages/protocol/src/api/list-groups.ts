@@ -1,7 +1,7 @@
 /** ListGroups: the groups that the asked broker coordinates; filtered by state (KIP-518) and type (KIP-848). */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, int16, int32, string, struct } from '../schema/field.ts'
-import { onGroups } from '../schema/resource.ts'
+import { clusterUse, onGroups } from '../schema/resource.ts'
 
 export const listGroups = defineApi({
   key: 16,
@@ -36,6 +36,14 @@ export const listGroups = defineApi({
     }),
   },
   resources: () => onGroups('Describe', null),
+  permissions: {
+    visible: (response, permit) => ({
+      ...response,
+      groups: response.groups.filter(({ groupId: name }) =>
+        permit.allows({ operation: 'Describe', type: 'group', name, orElse: clusterUse('Describe') }),
+      ),
+    }),
+  },
   refuse: (_request, { errorCode }) => ({ errorCode, groups: [] }),
 })
 

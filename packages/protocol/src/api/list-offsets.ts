@@ -75,6 +75,7 @@ export const listOffsets = defineApi({
     },
   },
   resources: ({ topics }) => onTopics('Describe', topics),
+  permissions: { parts: { lists: ['topics'], results: 'topics' } },
   refuse: ({ topics }, { errorCode }) => ({
     topics: topics.map(({ name, partitions }) => ({
       name,

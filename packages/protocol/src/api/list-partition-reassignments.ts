@@ -3,7 +3,7 @@
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, int16, int32, nodeId, string, struct } from '../schema/field.ts'
-import { onCluster } from '../schema/resource.ts'
+import { describable, onCluster } from '../schema/resource.ts'
 
 export const listPartitionReassignments = defineApi({
   key: 46,
@@ -40,6 +40,9 @@ export const listPartitionReassignments = defineApi({
     ),
   },
   resources: () => onCluster('Describe'),
+  permissions: {
+    visible: (response, permit) => ({ ...response, topics: describable(response.topics, permit) }),
+  },
   refuse: (_request, refusal) => ({ ...refusal, topics: [] }),
 })
 

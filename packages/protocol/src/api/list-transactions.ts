@@ -38,6 +38,14 @@ export const listTransactions = defineApi({
     }),
   },
   resources: () => onTransactions('Describe', null),
+  permissions: {
+    visible: (response, permit) => ({
+      ...response,
+      transactionStates: response.transactionStates.filter(({ transactionalId: name }) =>
+        permit.allows({ operation: 'Describe', type: 'transactional-id', name }),
+      ),
+    }),
+  },
   refuse: (_request, { errorCode }) => ({ errorCode, transactionStates: [] }),
 })
 

@@ -80,6 +80,7 @@ export const metadata = defineApi({
   },
   resources: ({ topics }, { version }) =>
     onTopics('Describe', version === 0 && topics?.length === 0 ? null : topics),
+  permissions: { isCheckedByHandler: true },
   refuse: ({ topics }, { errorCode }) => ({
     errorCode,
     brokers: [],

@@ -65,6 +65,7 @@ export const offsetCommit = defineApi({
   },
   route: { key: ({ groupId }) => groupId },
   resources: ({ groupId, topics }) => [...onGroups('Read', [groupId]), ...onTopics('Read', topics)],
+  permissions: { parts: { lists: ['topics'], results: 'topics' } },
   refuse: ({ topics }, { errorCode }) => ({
     topics: topics.map(({ name, topicId, partitions }) => ({
       name,

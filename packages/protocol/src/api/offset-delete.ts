@@ -1,4 +1,5 @@
 /** OffsetDelete: removes committed offsets of partitions that the group doesn't subscribe to (KIP-496). */
+import { ErrorCode } from '../error-code.ts'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, int16, int32, string, struct } from '../schema/field.ts'
 import { onGroups, onTopics } from '../schema/resource.ts'
@@ -24,7 +25,17 @@ export const offsetDelete = defineApi({
   },
   route: { key: ({ groupId }) => groupId },
   resources: ({ groupId, topics }) => [...onGroups('Delete', [groupId]), ...onTopics('Read', topics)],
-  refuse: (_request, { errorCode }) => ({ errorCode, topics: [] }),
+  permissions: { parts: { lists: ['topics'], results: 'topics' } },
+  refuse: ({ topics }, { errorCode }) => ({
+    errorCode,
+    // Only a missing permission for a topic is reported for each partition.
+    topics: (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED ? topics : []).map(
+      ({ name, partitions }) => ({
+        name,
+        partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
+      }),
+    ),
+  }),
 })
 
 export type OffsetDeleteRequest = RequestBody<typeof offsetDelete>

@@ -2,11 +2,41 @@
  * OffsetFetch: the offsets that consumer groups have committed. One group up to version 7; a list of them from version 8 on
  * (KIP-709).
  */
-import { NO_LEADER_EPOCH, NO_OFFSET, ZERO_UUID } from '@millrace/base'
+import { NO_LEADER_EPOCH, NO_OFFSET, type Uuid, ZERO_UUID } from '@millrace/base'
+import { ErrorCode } from '../error-code.ts'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, bool, int16, int32, leaderEpoch, offset, string, struct, uuid } from '../schema/field.ts'
-import { onGroups, onTopics } from '../schema/resource.ts'
+import { describable, onGroups, onTopics, type Permit, topicUse } from '../schema/resource.ts'
 import { splitList } from '../schema/route.ts'
+
+interface AskedTopic {
+  readonly name: string
+  readonly topicId?: Uuid
+  readonly partitionIndexes: readonly number[]
+}
+
+function refusedTopic({ partitionIndexes, ...topic }: AskedTopic, errorCode: number) {
+  const refused = { committedOffset: NO_OFFSET, metadata: '', errorCode }
+  return { ...topic, partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, ...refused })) }
+}
+
+/** Leaves out the topics that the caller may not describe, and lists an error for each of them that it has named. */
+function visibleOffsets<Topic extends { readonly name?: string | undefined }>(
+  {
+    errorCode = ErrorCode.NONE,
+    topics = [],
+  }: { readonly errorCode?: number | undefined; readonly topics?: readonly Topic[] | undefined },
+  asked: readonly AskedTopic[],
+  permit: Permit,
+) {
+  // A group's error repeats only the names that were in the request.
+  if (errorCode !== ErrorCode.NONE) return topics
+  const refused = asked.flatMap((topic) => {
+    const error = permit.errorFor(topicUse('Describe', topic))
+    return error === ErrorCode.NONE ? [] : [refusedTopic(topic, error)]
+  })
+  return [...describable(topics, permit), ...refused]
+}
 
 export const offsetFetch = defineApi({
   key: 9,
@@ -99,22 +129,30 @@ export const offsetFetch = defineApi({
     split: (request, partitionOf) => splitList(request, 'groups', ({ groupId }) => partitionOf(groupId)),
     merge: (answers) => ({ groups: answers.flatMap(({ groups }) => groups ?? []) }),
   },
-  resources: (request, { version }) =>
-    (version < 8 ? [request] : request.groups).flatMap(({ groupId, topics }) => [
-      ...onGroups('Describe', [groupId]),
-      ...onTopics('Describe', topics),
-    ]),
+  resources: (request, { version }) => [
+    ...onGroups(
+      'Describe',
+      (version < 8 ? [request] : request.groups).map(({ groupId }) => groupId),
+    ),
+    ...onTopics('Describe', null),
+  ],
+  permissions: {
+    parts: { lists: ['groups'], results: 'groups' },
+    visible: (response, permit, request, version) => {
+      if (version < 8) return { ...response, topics: visibleOffsets(response, request.topics ?? [], permit) }
+      const asked = Map.groupBy(request.groups, ({ groupId }) => groupId)
+      const groups = (response.groups ?? []).map((group) => {
+        const topics = (asked.get(group.groupId) ?? []).flatMap((entry) => entry.topics ?? [])
+        // If the request repeats a group, only the group's first result lists the refused topics.
+        asked.delete(group.groupId)
+        return { ...group, topics: visibleOffsets(group, topics, permit) }
+      })
+      return { ...response, groups }
+    },
+  },
   refuse: ({ topics, groups }, { errorCode }) => ({
     errorCode,
-    topics: (topics ?? []).map(({ name, partitionIndexes }) => ({
-      name,
-      partitions: partitionIndexes.map((partitionIndex) => ({
-        partitionIndex,
-        committedOffset: NO_OFFSET,
-        metadata: '',
-        errorCode,
-      })),
-    })),
+    topics: (topics ?? []).map((topic) => refusedTopic(topic, errorCode)),
     groups: groups.map(({ groupId }) => ({ groupId, topics: [], errorCode })),
   }),
 })

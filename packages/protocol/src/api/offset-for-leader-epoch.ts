@@ -4,7 +4,7 @@
 import { NO_LEADER_EPOCH, NO_OFFSET, type NodeId } from '@millrace/base'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, int16, int32, leaderEpoch, nodeId, offset, string, struct } from '../schema/field.ts'
-import { onTopics } from '../schema/resource.ts'
+import { clusterUse, topicUse } from '../schema/resource.ts'
 import { joinTopics } from '../schema/route.ts'
 
 export const offsetForLeaderEpoch = defineApi({
@@ -56,7 +56,9 @@ export const offsetForLeaderEpoch = defineApi({
       return { topics: joinTopics(topics, 'partitions', ({ topic }) => topic) }
     },
   },
-  resources: ({ topics }) => onTopics('Describe', topics),
+  resources: ({ topics }) =>
+    topics.map((topic) => ({ ...topicUse('Describe', topic), orElse: clusterUse('ClusterAction') })),
+  permissions: { parts: { lists: ['topics'], results: 'topics' } },
   refuse: ({ topics }, { errorCode }) => ({
     topics: topics.map(({ topic, partitions }) => ({
       topic,

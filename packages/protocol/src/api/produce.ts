@@ -104,10 +104,12 @@ export const produce = defineApi({
       nodeEndpoints: joinEndpoints(answers),
     }),
   },
-  resources: ({ transactionalId, topicData }) => [
-    ...onTransactions('Write', transactionalId === null ? [] : [transactionalId]),
-    ...onTopics('Write', topicData),
-  ],
+  // The handler refuses a transactional batch in a request without a transactional id.
+  resources: ({ transactionalId, topicData }) => {
+    const topics = onTopics('Write', topicData)
+    return transactionalId === null ? topics : [...onTransactions('Write', [transactionalId]), ...topics]
+  },
+  permissions: { parts: { lists: ['topicData'], results: 'responses' } },
   refuse: ({ topicData }, { errorCode, errorMessage }) => ({
     responses: topicData.map(({ name, topicId, partitionData }) => ({
       name,

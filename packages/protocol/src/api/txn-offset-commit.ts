@@ -63,6 +63,7 @@ export const txnOffsetCommit = defineApi({
     ...onGroups('Read', [groupId]),
     ...onTopics('Read', topics),
   ],
+  permissions: { parts: { lists: ['topics'], results: 'topics' } },
   refuse: ({ topics }, { errorCode }) => ({
     topics: topics.map(({ name, partitions }) => ({
       name,

@@ -14,7 +14,7 @@ import {
   string,
   struct,
 } from '../schema/field.ts'
-import { onCluster } from '../schema/resource.ts'
+import { clusterUse } from '../schema/resource.ts'
 import { joinTopics, splitIndexes } from '../schema/route.ts'
 
 export const writeTxnMarkers = defineApi({
@@ -74,7 +74,8 @@ export const writeTxnMarkers = defineApi({
       }
     },
   },
-  resources: () => onCluster('ClusterAction'),
+  // An administrator may abort a hanging transaction (KIP-1037).
+  resources: () => [{ ...clusterUse('ClusterAction'), orElse: clusterUse('Alter') }],
   refuse: ({ markers }, { errorCode }) => ({
     markers: markers.map((marker) => ({
       producerId: marker.producerId,

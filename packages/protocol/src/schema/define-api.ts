@@ -11,6 +11,7 @@ import {
   type InputOf,
   type ValueOf,
 } from './field.ts'
+import type { PermissionRules } from './permission-rules.ts'
 import type { ResourceUse } from './resource.ts'
 import type { ListenerType, PartitionFieldsOf, Route, ServedBy } from './route.ts'
 import { parseVersions, type VersionRange, type VersionsText } from './version-range.ts'
@@ -63,6 +64,7 @@ interface ApiDeclaration<
   readonly route?: NoInfer<Route<ValueOf<Request>, InputOf<Response>, PartitionFieldsOf<ValueOf<Request>>>>
   /** The resources that the request touches and its operation on each, as Kafka authorizes them. */
   readonly resources: NoInfer<(request: ValueOf<Request>, arrival: Arrival) => ResourceUse[]>
+  readonly permissions?: NoInfer<PermissionRules<ValueOf<Request>, InputOf<Response>>>
   /**
    * The answer that refuses the whole request. It must set every error field, in whichever version that field exists.
    */
@@ -83,8 +85,9 @@ export interface Api<Name extends string = string, Bodies = unknown, By extends 
   readonly entries: EntryLimits
   readonly request: readonly FieldSpec[]
   readonly response: readonly FieldSpec[]
-  // `route`, `resources` and `refuse` are loosely typed here. `apis.ts` gives them the types of the API's messages.
+  // `route`, `permissions`, `resources` and `refuse` are loosely typed here. `apis.ts` gives them the types of the API's messages.
   readonly route: object
+  readonly permissions: object
   readonly resources: (request: never, arrival: Arrival) => ResourceUse[]
   readonly refuse: (request: never, refusal: Refusal) => unknown
   readonly [bodies]?: Bodies
@@ -137,6 +140,7 @@ export function defineApi<
     clientThrottlesFrom: declaration.clientThrottlesFrom ?? 0,
     entries: declaration.entries ?? {},
     route: declaration.route ?? {},
+    permissions: declaration.permissions ?? {},
     resources: declaration.resources,
     refuse: declaration.refuse,
     get request() {

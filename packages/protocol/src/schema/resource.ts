@@ -1,5 +1,6 @@
 /** The resources that a request touches and what it does to each, in the terms of Kafka's ACLs. */
 import { type Uuid, ZERO_UUID } from '@millrace/base'
+import { CLUSTER_NAME } from '../acl/acl-entry.ts'
 
 export type Operation =
   | 'Read'
@@ -16,29 +17,51 @@ export type Operation =
 export interface ResourceUse {
   readonly operation: Operation
   readonly type: 'cluster' | 'topic' | 'group' | 'transactional-id'
-  /** Null for a listing of all resources of the type. The permission then applies to each entry of the answer. */
+  /** Null for a listing of all resources of the type. The API's `visible` then filters the answer. */
   readonly name: string | null
   /** Set if the request gives a topic's id. The native wire can carry both a name and an id: check both. */
-  readonly topicId?: Uuid
+  readonly topicId?: Uuid | undefined
+  /** Another permission that is enough by itself. In it, a null name stands for any one resource of the type. */
+  readonly orElse?: ResourceUse
+  /** The error of a refusal, if Kafka doesn't use the usual one for the resource's type. */
+  readonly errorCode?: number
+}
+
+/** What the sender of a request may do, by the ACLs in force now. */
+export interface Permit {
+  /** For filtering a listing; a "no" is not logged. */
+  allows(use: ResourceUse): boolean
+  /** For a resource that the caller has named. Logs a refusal. @returns the error code; NONE if the use is allowed */
+  errorFor(use: ResourceUse): number
 }
 
 /** A topic as requests name it. Older APIs call the name `topic`. */
-type NamedTopic = ({ readonly name: string | null } | { readonly topic: string }) & {
-  readonly topicId?: Uuid
+type NamedTopic = ({ readonly name?: string | null | undefined } | { readonly topic: string | undefined }) & {
+  readonly topicId?: Uuid | undefined
+}
+
+export function clusterUse(operation: Operation): ResourceUse {
+  return { operation, type: 'cluster', name: CLUSTER_NAME }
+}
+
+export function topicUse(operation: Operation, topic: NamedTopic): ResourceUse {
+  const name = ('topic' in topic ? topic.topic : topic.name) ?? ''
+  return { operation, type: 'topic', name, topicId: topic.topicId === ZERO_UUID ? undefined : topic.topicId }
 }
 
 export function onCluster(operation: Operation): ResourceUse[] {
-  return [{ operation, type: 'cluster', name: 'kafka-cluster' }]
+  return [clusterUse(operation)]
 }
 
 /** @param topics null stands for all topics */
 export function onTopics(operation: Operation, topics: readonly NamedTopic[] | null): ResourceUse[] {
   if (topics === null) return [{ operation, type: 'topic', name: null }]
-  return topics.map((entry) => {
-    const { topicId = ZERO_UUID } = entry
-    const name = ('topic' in entry ? entry.topic : entry.name) ?? ''
-    return { operation, type: 'topic', name, ...(topicId !== ZERO_UUID && { topicId }) }
-  })
+  return topics.map((topic) => topicUse(operation, topic))
+}
+
+/** The topics of a listing that the caller may describe. */
+export function describable<Topic extends NamedTopic>(topics: readonly Topic[], permit: Permit): Topic[] {
+  return topics.filter((topic) => permit.allows(topicUse('Describe', topic)))
 }
 
 /** @param groupIds null stands for all groups */
@@ -54,7 +77,7 @@ export function onTransactions(
   return (transactionalIds ?? [null]).map((name) => ({ operation, type: 'transactional-id', name }))
 }
 
-const TOPIC_CONFIG = 2
+export const TOPIC_CONFIG = 2
 const GROUP_CONFIG = 32
 
 /** The configuration of anything but a topic or a group belongs to the cluster. */

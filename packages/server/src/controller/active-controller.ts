@@ -9,7 +9,7 @@
  * at a time, although the records of several may be flushed together. NOT_CONTROLLER means that nothing was appended;
  * if the outcome is unknown, the answer is REQUEST_TIMED_OUT.
  */
-import { assert, DiskError, type Env, type NodeId, type Offset, randomUuid, type Rng } from '@millrace/base'
+import { DiskError, type Env, type NodeId, type Offset, randomUuid, type Rng } from '@millrace/base'
 import type { ControllerApi, ControllerChannel } from '@millrace/broker'
 import {
   aclIdsNeeded,
@@ -28,23 +28,19 @@ import {
   topicIdsNeeded,
 } from '@millrace/controller'
 import { MetadataLogError, type MetadataQuorum, NotControllerError } from '@millrace/metadata-log'
-import type { RequestContext, Requester } from '@millrace/net'
+import type { Requester } from '@millrace/net'
 import {
-  type ApiName,
   type ApiNameOn,
   ErrorCode,
   errorCodesIn,
-  type Handler,
   isServedOn,
-  LateAnswer,
   mapApisOn,
-  NO_RESPONSE,
-  type NoResponse,
   refuse,
   type RequestOf,
   type ResponseInputOf,
   timeoutOf,
 } from '@millrace/protocol'
+import { answerOf } from './answer-of.ts'
 import { BrokerWatch } from './broker-watch.ts'
 import { secretsOf } from './first-user.ts'
 import { type LeaderBalanceConfig, LeaderBalancer } from './leader-balancer.ts'
@@ -440,16 +436,4 @@ function isForeseen(error: unknown): error is Error {
   return (
     error instanceof NotControllerError || error instanceof DiskError || error instanceof MetadataLogError
   )
-}
-
-/** Awaits the result of one of the quorum's own handlers. */
-async function answerOf<N extends ApiName>(
-  given: ReturnType<Handler<N, RequestContext>>,
-): Promise<ResponseInputOf<N>> {
-  const answer =
-    given instanceof LateAnswer
-      ? await new Promise<ResponseInputOf<N> | NoResponse>((resolve) => given.whenGiven(resolve))
-      : await given
-  assert(answer !== NO_RESPONSE, 'the quorum answers whatever it is asked')
-  return answer
 }

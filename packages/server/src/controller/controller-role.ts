@@ -18,6 +18,7 @@ import { configTable } from '../config/server-config.ts'
 import type { NodeConfig } from '../config/node-config.ts'
 import { listenFailure } from '../startup/startup-failure.ts'
 import { ActiveController } from './active-controller.ts'
+import { ControllerPermissions } from './controller-permissions.ts'
 import { type ControllerListenerHandlers, ControllerServer } from './controller-server.ts'
 import { describeControllers } from './describe-controllers.ts'
 import { firstUserWriter } from './first-user.ts'
@@ -34,10 +35,12 @@ const DRAIN_MS = 1000
 
 export class ControllerRole {
   readonly active: ActiveController
+  /** The way to `active` for a broker of this process. */
+  readonly guard: ControllerPermissions
   readonly #options: ControllerRoleOptions
   readonly #levels: LevelKeeper
   readonly #logins: Logins
-  /** Whether a commit of the current leader has arrived since the start. Before that, the image may have deleted users. */
+  /** Whether a commit of the current leader has arrived since the start. Before that, the image may have deleted users and ACLs. */
   #isImageCurrent = false
   readonly #unsubscribe: (() => void)[] = []
   readonly #server: ControllerServer | null
@@ -60,14 +63,24 @@ export class ControllerRole {
       isCurrent: () => this.#isImageCurrent,
       node: config.security,
     })
+    const handlers = this.#handlers()
+    this.guard = new ControllerPermissions({
+      env,
+      config,
+      quorum,
+      active: this.active,
+      handlers,
+      isImageCurrent: () => this.#isImageCurrent,
+    })
     this.#server =
       config.controllerListener === null
         ? null
         : new ControllerServer({
             env,
             limits: config.limits,
-            handlers: this.#handlers(),
             logins: this.#logins,
+            handlers,
+            permissions: this.guard.permissions,
             features: () => describeFeatures(quorum.image),
             onBrokerDisconnected: (broker) => this.active.onBrokerDisconnected(broker),
           })
@@ -157,6 +170,7 @@ export class ControllerRole {
           keys: configTable,
           staticEntries: decisions.staticEntries,
         }),
+      Envelope: (envelope, { requester }) => this.guard.onEnvelope(envelope, requester),
       DescribeAcls: (filter) => describeAcls(filter, quorum.image, config.permissions.hasAuthorizer),
       ...noLoginHandlers,
       DescribeUserScramCredentials: (request) => describeCredentials(request, quorum.image),

@@ -22,6 +22,8 @@ import {
   dispatchOn,
   type ListenerOptions,
   type LoginSource,
+  type Permissions,
+  permissionStep,
   type RequestContext,
   Server,
   type ServerLimits,
@@ -39,6 +41,8 @@ export type ControllerListenerHandlers = Omit<ControllerHandlers<RequestContext>
 export interface ControllerServerOptions {
   readonly env: Pick<Env, 'net' | 'clock' | 'timers' | 'log'>
   readonly handlers: ControllerListenerHandlers
+  /** Default: everyone may do everything. */
+  readonly permissions?: Permissions
   /** The features that ApiVersions announces. Default: none. */
   readonly features?: () => ReturnType<typeof describeFeatures>
   /** Needed if the listener has SASL. */
@@ -63,18 +67,22 @@ export class ControllerServer {
   constructor(options: ControllerServerOptions) {
     const { env, limits, handlers } = options
     this.#options = options
-    const dispatch = dispatchOn('controller', {
-      ...handlers,
-      ApiVersions: ({ clientSoftwareName }) => ({
-        apiKeys: API_KEYS,
-        ...options.features?.(),
-        nativeWire: clientSoftwareName === NATIVE_CLIENT_NAME ? NATIVE_WIRE_VERSION : 0,
-      }),
-      BrokerHeartbeat: (request, context) => {
-        this.#brokers.set(formatEndpoint(context.requester.remote), request.brokerId)
-        return handlers.BrokerHeartbeat(request, context)
+    const dispatch = dispatchOn(
+      'controller',
+      {
+        ...handlers,
+        ApiVersions: ({ clientSoftwareName }) => ({
+          apiKeys: API_KEYS,
+          ...options.features?.(),
+          nativeWire: clientSoftwareName === NATIVE_CLIENT_NAME ? NATIVE_WIRE_VERSION : 0,
+        }),
+        BrokerHeartbeat: (request, context) => {
+          this.#brokers.set(formatEndpoint(context.requester.remote), request.brokerId)
+          return handlers.BrokerHeartbeat(request, context)
+        },
       },
-    })
+      options.permissions === undefined ? [] : [permissionStep(options.permissions)],
+    )
     this.#server = new Server({ env, limits, logins: options.logins, dispatch })
   }
 

@@ -5,7 +5,7 @@
 import { type Endpoint, type Env, formatEndpoint, type NodeId } from '@millrace/base'
 import type { ListenerConfig, ShardMetrics } from '@millrace/broker'
 import { MetadataQuorum } from '@millrace/metadata-log'
-import { type DialNode, nodeDialler } from '@millrace/net'
+import { anonymousNodesWarning, type DialNode, nodeDialler } from '@millrace/net'
 import { BrokerRole } from './broker-role.ts'
 import type { LoadedConfig } from '../config/load-config.ts'
 import { type NodeConfig, nodeConfig } from '../config/node-config.ts'
@@ -68,6 +68,8 @@ export interface NodeView {
   shardMetrics(): Promise<ReadonlyMap<number, ShardMetrics>>
   /** Number of unclean elections that this node made as the active controller. */
   uncleanElections(): number
+  /** Number of permissions that this node refused as a controller. */
+  controllerRefusals(): number
 }
 
 /**
@@ -83,7 +85,7 @@ export async function startNode(
   const config = nodeConfig(loaded)
   const { env, space } = nodeSpace(world, config)
   const dialNode = nodeDialler(env)
-  for (const warning of roleWarnings(config.roles, config.quorum.autoJoin)) env.log.warn({}, warning)
+  for (const warning of configWarnings(config)) env.log.warn({}, warning)
   const opened = new AsyncDisposableStack()
   try {
     await refuseTwin(dialNode, config)
@@ -116,7 +118,7 @@ export async function startNode(
             folder,
             space,
             quorum,
-            localController: controller?.active ?? null,
+            localController: controller?.guard ?? null,
             registrationTimeoutMs: config.membership.registrationTimeoutMs,
             signal,
           })
@@ -131,6 +133,7 @@ export async function startNode(
       obstacle: () => space.obstacle ?? broker?.obstacle ?? null,
       shardMetrics: async () => (await broker?.metrics()) ?? new Map<number, ShardMetrics>(),
       uncleanElections: () => controller?.active.uncleanElections ?? 0,
+      controllerRefusals: () => controller?.guard.permissions.refusalCount ?? 0,
     })
     const refused = watchQuorum(env, { dialNode, nodeId: config.nodeId, clusterId, quorum, broker }, opened)
     isOpenedByBroker = broker !== null
@@ -146,6 +149,10 @@ export async function startNode(
     await closeAfterFailure(env, opened)
     throw asStartupError(error, config.dataDirectory, config.broker?.listener ?? config.controllerListener!)
   }
+}
+
+function configWarnings({ roles, quorum, permissions, security }: NodeConfig): string[] {
+  return roleWarnings(roles, quorum.autoJoin).concat(anonymousNodesWarning(permissions, security) ?? [])
 }
 
 interface WatchedNode {

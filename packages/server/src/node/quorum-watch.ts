@@ -63,7 +63,14 @@ export class QuorumWatch {
   }
 
   async #ask(voter: Voter): Promise<Finding> {
-    return { voter, clusterId: await askForCluster(this.#options.dialNode, voter.endpoint, 'quorum-watch') }
+    return {
+      voter,
+      clusterId: await askForCluster(
+        this.#options.dialNode,
+        voter.endpoint,
+        `quorum-${this.#options.nodeId}`,
+      ),
+    }
   }
 
   #report(findings: readonly Finding[]): void {

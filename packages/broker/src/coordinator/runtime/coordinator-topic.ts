@@ -6,7 +6,7 @@
  */
 import type { Logger } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
-import type { Requester } from '@millrace/net'
+import { localRequester, type Requester } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
 import type { ControllerChannel, ForwardedApi } from '../../controller-channel.ts'
 
@@ -77,7 +77,8 @@ export class CoordinatorTopic {
       ],
     }
     const request = { topics: [topic], timeoutMs: CREATION_TIMEOUT_MS, validateOnly: false }
-    const response = await controller.request('CreateTopics', request, { ...requester, apiVersion: 7 })
+    // The broker creates the topic for itself, so the client needs no permission for it.
+    const response = await controller.request('CreateTopics', request, localRequester(requester.clientId, 7))
     const { errorCode, errorMessage } = response.topics[0]!
     if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) return
     logger.warn({ topic: name, errorCode, errorMessage }, "the coordinators' topic could not be created")

@@ -14,7 +14,7 @@ import {
   type NodeId,
   type TimerId,
 } from '@millrace/base'
-import { ConnectionError, RequestTimeoutError } from '@millrace/net'
+import { ConnectionError, refusedAsNode, RequestTimeoutError } from '@millrace/net'
 import type { ClientConnection, DialNode } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
 import type { ResponseOf } from '@millrace/protocol'
@@ -286,7 +286,9 @@ export class LeaderLink {
   #onResponse(connection: ClientConnection, { errorCode, responses }: ResponseOf<'Fetch'>): void {
     this.#requestsInFlight -= 1
     if (errorCode !== ErrorCode.NONE) {
-      this.#options.env.log.error({ leader: this.leaderId, errorCode }, 'a leader refuses fetches')
+      const isStranger = errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED
+      const problem = isStranger ? refusedAsNode('a leader') : 'a leader refuses fetches'
+      this.#options.env.log.error({ leader: this.leaderId, errorCode }, problem)
       return connection.close()
     }
     this.#lastUsedMs = this.#options.env.clock.monoMs()

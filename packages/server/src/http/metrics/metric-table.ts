@@ -97,6 +97,10 @@ export const requestMetrics = {
     'Milliseconds spent waiting for the answers to earlier requests of the connection.',
     REQUEST,
   ),
+  refusals: counter(
+    'millrace_permission_refusals_total',
+    'Resources of requests that were refused for lack of a permission. The log names principal, operation and resource.',
+  ),
   connections: gauge(
     'kafka_server_socketservermetrics_connection_count',
     'Connections of clients and other nodes.',

@@ -79,6 +79,8 @@ export class NodeMetrics {
       await this.#groups(out, shards)
     }
     if (isController) this.#controller(out, counts)
+    const refusals = [...shards.values()].reduce((sum, shard) => sum + (shard.refusals ?? 0), 0)
+    out.single(requestMetrics.refusals, refusals + this.#node.controllerRefusals())
     out.single(quorumMetrics.leader, quorum.leader.id)
     out.single(quorumMetrics.epoch, quorum.leader.epoch)
     out.single(quorumMetrics.applied, quorum.image.position.lastOffset)

@@ -1,0 +1,127 @@
+/**
+ * What one principal may do from one host. It remembers its decisions, so a repeated request costs one lookup for each
+ * resource. `Permissions` replaces it when the ACLs change, so don't keep it across a wait.
+ */
+import type { Uuid } from '@millrace/base'
+import {
+  type AccessPolicy,
+  type AclIndex,
+  AclOperationCode,
+  AclResourceCode,
+  decideAccess,
+  ErrorCode,
+  mayAccessAny,
+  type Operation,
+  type Permit,
+  type ResourceUse,
+} from '@millrace/protocol'
+import type { RefusalLog } from './refusal-log.ts'
+
+/** The caller needs no check. */
+export const UNRESTRICTED: Permit = { allows: () => true, errorFor: () => ErrorCode.NONE }
+
+/** What the callers of one thread share. */
+export interface AccessRules {
+  /** Null without an authorizer: everything is then allowed, except to act as a node. */
+  readonly acls: AclIndex | null
+  readonly policy: AccessPolicy
+  readonly refusals: RefusalLog
+  topicName(id: Uuid): string | undefined
+  /** Accounts for one more remembered decision. @returns false if there is no room for it */
+  mayRemember(): boolean
+}
+
+const REFUSAL_CODES = {
+  topic: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+  group: ErrorCode.GROUP_AUTHORIZATION_FAILED,
+  cluster: ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+  'transactional-id': ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+} as const
+
+/** No topic has a longer name. Decisions for longer names are not remembered. */
+const NAME_LENGTH_MAX = 249
+const OPERATION_CODES = 16
+
+export class CallerAccess implements Permit {
+  readonly #principal: string
+  readonly #host: string
+  readonly #rules: AccessRules
+  /** By resource type and operation, then by name. */
+  readonly #decided = new Map<number, Map<string | null, boolean>>()
+
+  constructor(principal: string, host: string, rules: AccessRules) {
+    this.#principal = principal
+    this.#host = host
+    this.#rules = rules
+  }
+
+  allows(use: ResourceUse): boolean {
+    const { operation, type, name, topicId } = use
+    if (this.#rules.acls === null) return operation !== 'ClusterAction'
+    const isAllowed =
+      topicId === undefined ? this.#may(operation, type, name) : this.#mayUseId(operation, name, topicId)
+    return isAllowed || this.#allowsInstead(use)
+  }
+
+  errorFor(use: ResourceUse): number {
+    if (this.allows(use)) return ErrorCode.NONE
+    const { operation, type, name, topicId } = use
+    const nameOfId = topicId === undefined ? name : this.#rules.topicName(topicId)
+    const isNameRefused = topicId === undefined || (name !== '' && !this.#may(operation, type, name))
+    // An unknown id never reaches the handler, which may run on a thread that knows the topic already.
+    if (!isNameRefused && nameOfId === undefined)
+      return name === '' ? ErrorCode.UNKNOWN_TOPIC_ID : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+    this.#rules.refusals.add(this.#principal, this.#host, { ...use, name: isNameRefused ? name : nameOfId! })
+    return use.errorCode ?? REFUSAL_CODES[type]
+  }
+
+  /** The native wire can carry a name beside the id. Handlers differ in which they use, so both must be allowed. */
+  #mayUseId(operation: Operation, name: string | null, topicId: Uuid): boolean {
+    const nameOfId = this.#rules.topicName(topicId)
+    if (nameOfId === undefined || !this.#may(operation, 'topic', nameOfId)) return false
+    return name === '' || name === nameOfId || this.#may(operation, 'topic', name)
+  }
+
+  #allowsInstead({ operation, orElse }: ResourceUse): boolean {
+    if (orElse === undefined) return false
+    if (operation !== 'ClusterAction') return this.allows(orElse)
+    // Like ClusterAction itself, a permission in its place needs an ACL.
+    return this.#decide(orElse.operation, orElse.type, orElse.name, ONLY_ACLS)
+  }
+
+  #may(operation: Operation, type: ResourceUse['type'], name: string | null): boolean {
+    const key = AclResourceCode[type] * OPERATION_CODES + AclOperationCode[operation]
+    let byName = this.#decided.get(key)
+    const known = byName?.get(name)
+    if (known !== undefined) return known
+    const isAllowed = this.#decide(operation, type, name, this.#rules.policy)
+    if ((name?.length ?? 0) <= NAME_LENGTH_MAX && this.#rules.mayRemember()) {
+      if (byName === undefined) this.#decided.set(key, (byName = new Map()))
+      byName.set(name, isAllowed)
+    }
+    return isAllowed
+  }
+
+  /** @param name null stands for any one resource of the type */
+  #decide(
+    operation: Operation,
+    type: ResourceUse['type'],
+    name: string | null,
+    policy: AccessPolicy,
+  ): boolean {
+    const acls = this.#rules.acls!
+    const question = {
+      principal: this.#principal,
+      host: this.#host,
+      operation: AclOperationCode[operation],
+      resourceType: AclResourceCode[type],
+      resourceName: name ?? '',
+    }
+    return name === null
+      ? mayAccessAny(acls, question, policy)
+      : decideAccess(acls, question, policy).isAllowed
+  }
+}
+
+/** Allows only what an ACL allows. Super users never get a `CallerAccess`. */
+export const ONLY_ACLS: AccessPolicy = { superUsers: [], allowsEveryoneWithoutAcl: false }

@@ -1,0 +1,73 @@
+/** Packs a client's request into an Envelope for the controller, and unpacks it there. The same for its response. */
+import {
+  type ApiName,
+  type DecodedRequest,
+  apiOf,
+  decodeNativeRequest,
+  decodeNativeResponse,
+  encodeNativeRequest,
+  encodeNativeResponse,
+  type RequestInputOf,
+  type RequestOf,
+  type ResponseInputOf,
+  type ResponseOf,
+} from '@millrace/protocol'
+import type { Requester } from '../request-context.ts'
+
+const FRAME_LENGTH_BYTES = 4
+
+export function packRequest<N extends ApiName>(
+  api: N,
+  version: number,
+  body: RequestInputOf<N>,
+  { clientId, principal, remote }: Requester,
+): RequestInputOf<'Envelope'> {
+  return {
+    requestData: withoutLength(encodeNativeRequest(api, version, { correlationId: 0, clientId }, body)),
+    requestPrincipal: Buffer.from(principal),
+    clientHostAddress: Buffer.from(remote.host),
+  }
+}
+
+export interface ForwardedRequest {
+  readonly request: DecodedRequest
+  readonly caller: Requester
+}
+
+/**
+ * @param broker the sender of the envelope. The caller inherits none of its rights
+ * @returns null unless the envelope names a caller, and holds a request that brokers forward
+ */
+export function unpackRequest(
+  { requestData, requestPrincipal, clientHostAddress }: RequestOf<'Envelope'>,
+  { listener, wire, local }: Requester,
+): ForwardedRequest | null {
+  const request = decodeNativeRequest(requestData)
+  if (request.kind !== 'request' || requestPrincipal === null) return null
+  if (apiOf(request.api).servedBy.broker !== 'active-controller') return null
+  const { clientId, version: apiVersion } = request
+  const principal = requestPrincipal.toString()
+  const remote = { host: clientHostAddress.toString(), port: 0 }
+  return {
+    request,
+    caller: { clientId, apiVersion, listener, wire, local, remote, principal, isForwarded: true },
+  }
+}
+
+export function packResponse(
+  { api, version }: DecodedRequest,
+  response: ResponseInputOf<ApiName>,
+): ResponseInputOf<'Envelope'> {
+  return { responseData: withoutLength(encodeNativeResponse(api, version, 0, response)) }
+}
+
+/** @throws Error if the data is not a response to this request */
+export function unpackResponse<N extends ApiName>(api: N, version: number, data: Buffer): ResponseOf<N> {
+  const response = decodeNativeResponse(api, version, data)
+  if (response.kind !== 'response') throw new Error(`the response to ${api} is corrupt: ${response.reason}`)
+  return response.body
+}
+
+function withoutLength(chunks: readonly Uint8Array[]): Buffer {
+  return Buffer.concat(chunks).subarray(FRAME_LENGTH_BYTES)
+}

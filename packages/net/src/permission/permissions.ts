@@ -1,0 +1,165 @@
+/**
+ * Who may do what on one thread's listeners: which requesters are nodes or super users, and what the ACLs allow the rest.
+ *
+ * Owns: the thread's index of the ACLs, the remembered decisions, the log of refusals. Must not know: requests.
+ * Invariants: every answer follows the metadata image of that moment. The anonymous principal is a super user only if
+ * `super.users` lists it.
+ */
+import type { Env, Uuid } from '@millrace/base'
+import { type AclEntry, AclIndex, type ListenerType, type Permit } from '@millrace/protocol'
+import { isNodeClientId } from '../connection-quota.ts'
+import type { NodeSecurity } from '../listener-security.ts'
+import { ANONYMOUS, type Requester } from '../request-context.ts'
+import { type AccessRules, CallerAccess, ONLY_ACLS, UNRESTRICTED } from './caller-access.ts'
+import type { PermissionConfig } from './permission-keys.ts'
+import { RefusalLog } from './refusal-log.ts'
+
+/** An immutable set: a change makes a new object. */
+export interface AclSet {
+  values(): Iterable<AclEntry>
+  valuesNotIn(other: AclSet): Iterable<AclEntry>
+}
+
+/** The parts of a metadata image that permissions depend on. */
+export interface PermissionImage {
+  readonly security: { readonly acls: AclSet }
+  readonly topics: { byId(id: Uuid): { readonly name: string } | undefined }
+}
+
+export interface PermissionsOptions {
+  readonly env: Pick<Env, 'clock' | 'log'>
+  readonly listener: ListenerType
+  readonly config: PermissionConfig
+  /** Undefined: the nodes use PLAINTEXT, and this node is alone. */
+  readonly security: NodeSecurity | undefined
+  /** Null until the node has loaded the metadata. No ACL allows anything until then. */
+  image(): PermissionImage | null
+}
+
+/** Limit on remembered callers and decisions together. When it is reached, all are forgotten. */
+const REMEMBERED_MAX = 50_000
+
+export class Permissions {
+  readonly listener: ListenerType
+  readonly hasAuthorizer: boolean
+  /** False on an open cluster, where everyone may do everything. */
+  readonly isEnforcing: boolean
+  readonly #options: PermissionsOptions
+  readonly #superUsers: ReadonlySet<string>
+  /** The listener on which nodes have no principal; null if they have one. */
+  readonly #anonymousListener: string | null
+  readonly #rules: AccessRules
+  readonly #beforeLoading: AccessRules
+  /** By principal, then by host. */
+  readonly #callers = new Map<string, Map<string, CallerAccess>>()
+  #indexed: AclSet | null = null
+  #remembered = 0
+
+  constructor(options: PermissionsOptions) {
+    const { env, listener, config, security } = options
+    this.#options = options
+    this.listener = listener
+    this.hasAuthorizer = config.hasAuthorizer
+    this.isEnforcing = isEnforcing(config, security)
+    this.#superUsers = new Set([...config.superUsers, ...(security?.ownPrincipals ?? [])])
+    this.#anonymousListener = anonymousListener(listener, security)
+    this.#rules = {
+      acls: config.hasAuthorizer ? new AclIndex() : null,
+      policy: config,
+      refusals: new RefusalLog(env),
+      topicName: (id) => options.image()?.topics.byId(id)?.name,
+      mayRemember: () => ++this.#remembered <= REMEMBERED_MAX,
+    }
+    this.#beforeLoading = { ...this.#rules, acls: new AclIndex(), policy: ONLY_ACLS }
+  }
+
+  /** Permissions that were asked for and refused, since the start. */
+  get refusalCount(): number {
+    return this.#rules.refusals.count
+  }
+
+  /** What the requester may do now. Ask again after a wait. */
+  of(requester: Requester): Permit {
+    if (!this.isEnforcing || this.#hasAllRights(requester)) return UNRESTRICTED
+    const { principal, remote } = requester
+    if (this.hasAuthorizer) {
+      const image = this.#options.image()
+      if (image === null) return new CallerAccess(principal, remote.host, this.#beforeLoading)
+      if (image.security.acls !== this.#indexed) this.#index(image.security.acls)
+    }
+    if (this.#remembered >= REMEMBERED_MAX) this.#forget()
+    return this.#callers.get(principal)?.get(remote.host) ?? this.#newCaller(principal, remote.host)
+  }
+
+  /** Whether the requester says that it is a node, and may act as one. */
+  isNode(requester: Requester): boolean {
+    const asNode = { operation: 'ClusterAction', type: 'cluster', name: 'kafka-cluster' } as const
+    return claimsToBeNode(requester) && this.of(requester).allows(asNode)
+  }
+
+  /** The requester to pass to the controller. Without `isForwarded`, a request has the rights of this node there. */
+  forwarded(requester: Requester): Requester {
+    const isOpen = !this.isEnforcing && requester.principal === ANONYMOUS
+    return isOpen || this.#isTrustedWithoutName(requester) ? requester : { ...requester, isForwarded: true }
+  }
+
+  #hasAllRights(requester: Requester): boolean {
+    return this.#superUsers.has(requester.principal) || this.#isTrustedWithoutName(requester)
+  }
+
+  #isTrustedWithoutName(requester: Requester): boolean {
+    if (requester.isOwn === true || requester.isTransitional === true) return true
+    if (this.#anonymousListener === null || requester.isForwarded === true) return false
+    // On PLAINTEXT, a node has only its word. A controller has a single listener.
+    const isThere = this.listener === 'controller' || requester.listener === this.#anonymousListener
+    return isThere && claimsToBeNode(requester)
+  }
+
+  /** Touches only the ACLs that have changed. */
+  #index(acls: AclSet): void {
+    const index = this.#rules.acls!
+    const before = this.#indexed
+    for (const acl of before?.valuesNotIn(acls) ?? []) index.remove(acl)
+    for (const acl of before === null ? acls.values() : acls.valuesNotIn(before)) index.add(acl)
+    this.#indexed = acls
+    this.#forget()
+  }
+
+  #newCaller(principal: string, host: string): CallerAccess {
+    const caller = new CallerAccess(principal, host, this.#rules)
+    if (!this.#callers.has(principal)) this.#callers.set(principal, new Map())
+    this.#callers.get(principal)!.set(host, caller)
+    this.#remembered++
+    return caller
+  }
+
+  #forget(): void {
+    this.#callers.clear()
+    this.#remembered = 0
+  }
+}
+
+/** What an operator should know at the start if the nodes can't prove who they are; otherwise null. */
+export function anonymousNodesWarning(config: PermissionConfig, security: NodeSecurity): string | null {
+  const names = (['broker', 'controller'] as const).flatMap((type) => anonymousListener(type, security) ?? [])
+  if (!isEnforcing(config, security) || names.length === 0) return null
+  return (
+    `nodes use PLAINTEXT on listener ${names.join(' and ')}, so whoever reaches it can claim to be a node and has all rights: ` +
+    'keep clients off that network, or give the listener SSL or SASL in listener.security.protocol.map'
+  )
+}
+
+function isEnforcing({ hasAuthorizer }: PermissionConfig, security: NodeSecurity | undefined): boolean {
+  return hasAuthorizer || security?.isSecured === true
+}
+
+function anonymousListener(type: ListenerType, security: NodeSecurity | undefined): string | null {
+  // Without a listener for controllers, no other node can join.
+  if (security === undefined || security.controllers === null) return null
+  const route = type === 'broker' ? security.brokers : security.controllers
+  return route?.protocol === 'PLAINTEXT' ? route.listener : null
+}
+
+function claimsToBeNode({ wire, clientId }: Requester): boolean {
+  return wire === 'native' && isNodeClientId(clientId)
+}

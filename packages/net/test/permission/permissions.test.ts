@@ -1,0 +1,109 @@
+import { clusterUse, topicUse } from '@millrace/protocol'
+import { describe, expect, it } from 'vitest'
+import {
+  ANONYMOUS,
+  anonymousNodesWarning,
+  type NodeSecurity,
+  permissionArea,
+  permissionStep,
+} from '../../src/index.ts'
+import { allow, ANN, PermissionRig, route } from './permission-rig.ts'
+
+const AS_NODE = clusterUse('ClusterAction')
+const READ = topicUse('Read', { name: 'open' })
+const OPEN = permissionArea.defaults
+const WITH_ACLS = { ...OPEN, hasAuthorizer: true }
+const LENIENT = { ...WITH_ACLS, allowsEveryoneWithoutAcl: true }
+const SECURED: NodeSecurity = {
+  brokers: route('NODES', 'User:node'),
+  controllers: route('CONTROLLER', 'User:node'),
+  ownPrincipals: ['User:node'],
+  isSecured: true,
+}
+const PLAIN: NodeSecurity = {
+  brokers: route('NODES', null),
+  controllers: route('CONTROLLER', null),
+  ownPrincipals: [],
+  isSecured: false,
+}
+const CLAIM = { ...ANN, clientId: 'broker-2', listener: 'NODES' }
+
+it('an open cluster has no permission step', () => {
+  const next = () => ({}) as never
+  expect(permissionStep(new PermissionRig([], { config: OPEN, security: PLAIN }).permissions)(next)).toBe(
+    next,
+  )
+})
+
+describe.for([
+  ['without an authorizer', OPEN],
+  ['that allows everyone without an ACL', LENIENT],
+] as const)('on a secured cluster %s', ([, config]) => {
+  const rig = new PermissionRig([], { config: { ...config, superUsers: ['User:root'] }, security: SECURED })
+  const { permissions } = rig
+
+  it('a client may read, but neither act as a node nor write markers', () => {
+    expect([READ, AS_NODE].map((use) => permissions.of(CLAIM).allows(use))).toEqual([true, false])
+    rig.send('WriteTxnMarkers', 1, { markers: [] }, {}, CLAIM)
+    expect([rig.served, permissions.isNode(CLAIM)]).toEqual([[], false])
+  })
+
+  it.for([{ principal: 'User:node' }, { principal: 'User:root' }, { isTransitional: true }] as const)(
+    '%o is a node',
+    (who) => expect(permissions.isNode({ ...CLAIM, ...who })).toBe(true),
+  )
+})
+
+describe('with an authorizer and nodes on PLAINTEXT', () => {
+  const anonymous = { ...CLAIM, principal: ANONYMOUS }
+
+  it('only an anonymous caller who claims to be a node, on the listener for nodes, has rights', () => {
+    const { permissions } = new PermissionRig([], { security: PLAIN })
+    const changes = [
+      {},
+      { clientId: 'app' },
+      { listener: 'CLIENTS' },
+      { wire: 'kafka' },
+      { isForwarded: true },
+    ] as const
+    const mayRead = changes.map((change) => permissions.of({ ...anonymous, ...change }).allows(READ))
+    expect(mayRead).toEqual([true, false, false, false, false])
+    expect(anonymousNodesWarning(WITH_ACLS, PLAIN)).toContain('listener NODES and CONTROLLER')
+  })
+
+  it('a node that is alone believes no such claim', () => {
+    const security = { ...PLAIN, controllers: null }
+    expect(new PermissionRig([], { security }).permissions.isNode(anonymous)).toBe(false)
+    expect(anonymousNodesWarning(WITH_ACLS, security)).toBeNull()
+  })
+})
+
+it('a node that has not loaded the ACLs allows nothing by them, nor by their absence', () => {
+  const rig = new PermissionRig([], { config: LENIENT })
+  rig.isLoaded = false
+  expect(rig.permissions.of(ANN).allows(READ)).toBe(false)
+  rig.isLoaded = true
+  expect(rig.permissions.of(ANN).allows(READ)).toBe(true)
+})
+
+it('a remembered decision holds neither for another host nor after its ACL is gone', () => {
+  const rig = new PermissionRig([{ ...allow('Read', 'topic', 'open'), host: '10.0.0.1' }])
+  const mayRead = (host: string) => rig.permissions.of({ ...ANN, remote: { host, port: 1 } }).allows(READ)
+  expect(['::ffff:10.0.0.1', '10.0.0.2', '::ffff:10.0.0.1'].map(mayRead)).toEqual([true, false, true])
+  rig.setAcls([])
+  expect(mayRead('::ffff:10.0.0.1')).toBe(false)
+})
+
+it('every refusal is counted, and a bounded number is logged', () => {
+  const rig = new PermissionRig([])
+  const refuse = (name: string) => rig.permissions.of(ANN).errorFor(topicUse('Read', { name }))
+  for (let repeat = 0; repeat < 100; repeat++) refuse('open')
+  expect(rig.warnings).toMatchObject([
+    { principal: 'User:ann', operation: 'Read', resourceType: 'topic', resourceName: 'open' },
+  ])
+  for (let index = 0; index < 100; index++) refuse(`t${index}`)
+  expect([rig.warnings.length, rig.permissions.refusalCount]).toEqual([20, 200])
+  rig.nowMs += 10_000
+  refuse('open')
+  expect(rig.warnings.slice(20)).toMatchObject([{ unloggedBefore: 81 }])
+})

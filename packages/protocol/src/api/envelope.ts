@@ -1,0 +1,33 @@
+/**
+ * Envelope: a broker passes a client's request to the controller, and says who sent it (KIP-590). The fields are Kafka's,
+ * but their contents are ours, because only our nodes send this API (`net/src/permission/envelope.ts`).
+ */
+import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
+import { bytes, int16 } from '../schema/field.ts'
+import { onCluster } from '../schema/resource.ts'
+
+export const envelope = defineApi({
+  key: 58,
+  name: 'Envelope',
+  servedBy: { controller: 'any-controller' },
+  versions: '0',
+  flexible: '0+',
+  served: '0',
+  request: {
+    /** A frame of the native wire, without its length. */
+    requestData: bytes(),
+    /** Text in UTF-8, like `clientHostAddress`. */
+    requestPrincipal: bytes({ nullable: '0+' }),
+    clientHostAddress: bytes(),
+  },
+  response: {
+    /** Null if the envelope itself is refused. */
+    responseData: bytes({ nullable: '0+', default: null }),
+    errorCode: int16({ default: 0 }),
+  },
+  resources: () => onCluster('ClusterAction'),
+  refuse: (_request, { errorCode }) => ({ errorCode }),
+})
+
+export type EnvelopeRequest = RequestBody<typeof envelope>
+export type EnvelopeResponse = ResponseBody<typeof envelope>

@@ -1,0 +1,85 @@
+/**
+ * Permissions on a controller: which metadata they follow, and the requests that brokers forward for their clients.
+ *
+ * Must not know: what a request does.
+ * Invariant: a forwarded request is checked against the active controller's newest image, in the same turn in which it
+ * is decided. So no request slips in behind the deletion of its ACL.
+ */
+import type { Env } from '@millrace/base'
+import type { ControllerApi, ControllerChannel } from '@millrace/broker'
+import type { MetadataImage } from '@millrace/metadata'
+import type { MetadataQuorum } from '@millrace/metadata-log'
+import { packResponse, Permissions, permissionStep, unpackRequest } from '@millrace/net'
+import type { ForwardedRequest, RequestContext, Requester } from '@millrace/net'
+import { ErrorCode, refuse } from '@millrace/protocol'
+import type { ApiName, DecodedRequest, HandlersOf, RequestOf, ResponseInputOf } from '@millrace/protocol'
+import type { NodeConfig } from '../config/node-config.ts'
+import { answerOf } from './answer-of.ts'
+import { localContext } from './local-context.ts'
+
+export interface ControllerPermissionsOptions {
+  readonly env: Pick<Env, 'clock' | 'log'>
+  readonly config: Pick<NodeConfig, 'permissions' | 'security'>
+  readonly quorum: Pick<MetadataQuorum, 'image' | 'isActive' | 'latestImage'>
+  /** False while the image is still that of the snapshot, whose ACLs may be long out of date. */
+  readonly isImageCurrent: () => boolean
+  /** Serves the requests that a broker of this process makes for itself. */
+  readonly active: ControllerChannel
+  /** Serves the forwarded requests that are allowed. */
+  readonly handlers: HandlersOf<ControllerApi, RequestContext>
+}
+
+export class ControllerPermissions implements ControllerChannel {
+  readonly permissions: Permissions
+  readonly #options: ControllerPermissionsOptions
+
+  constructor(options: ControllerPermissionsOptions) {
+    const { env, config } = options
+    this.#options = options
+    this.permissions = new Permissions({
+      env,
+      listener: 'controller',
+      config: config.permissions,
+      security: config.security,
+      image: () => this.#image(),
+    })
+  }
+
+  /** Serves the broker of this process. */
+  request<N extends ControllerApi>(
+    api: N,
+    body: RequestOf<N>,
+    requester: Requester,
+  ): Promise<ResponseInputOf<N>> {
+    if (requester.isForwarded !== true) return this.#options.active.request(api, body, requester)
+    const { clientId, apiVersion: version } = requester
+    const request = { kind: 'request', api, version, correlationId: 0, clientId, body } as DecodedRequest
+    return this.#serve({ request, caller: requester }) as Promise<ResponseInputOf<N>>
+  }
+
+  /** Serves a broker of another process. The permission step has already checked that the sender is a node. */
+  async onEnvelope(envelope: RequestOf<'Envelope'>, broker: Requester): Promise<ResponseInputOf<'Envelope'>> {
+    const forwarded = unpackRequest(envelope, broker)
+    if (forwarded === null) return { errorCode: ErrorCode.INVALID_REQUEST }
+    return packResponse(forwarded.request, await this.#serve(forwarded))
+  }
+
+  async #serve({ request, caller }: ForwardedRequest): Promise<ResponseInputOf<ApiName>> {
+    const { env, quorum } = this.#options
+    // Another controller may have newer ACLs, so this one must not refuse by its own.
+    if (!quorum.isActive)
+      return refuse<ApiName>(request.api, request.body, { errorCode: ErrorCode.NOT_CONTROLLER })
+    // The compiler can't tell that a handler and a body belong to the same API.
+    const handlers = this.#options.handlers as HandlersOf<ApiName, RequestContext>
+    const serve = permissionStep(this.permissions)<RequestContext>(
+      ({ api, body }, context) => handlers[api](body as never, context) as never,
+    )
+    return await answerOf<ApiName>(serve(request, localContext(caller, env.clock)))
+  }
+
+  #image(): MetadataImage | null {
+    const { quorum, isImageCurrent } = this.#options
+    if (quorum.isActive) return quorum.latestImage
+    return isImageCurrent() ? quorum.image : null
+  }
+}
