@@ -8,6 +8,7 @@
  */
 import type { Brand } from './brand.ts'
 import { isOfKind, KIND } from './kind.ts'
+import type { Certificates, ListenTls, TlsSettings } from './tls-settings.ts'
 
 export interface Env {
   readonly clock: Clock
@@ -17,6 +18,8 @@ export interface Env {
   readonly net: Net
   readonly disk: Disk
   readonly jobs: JobRunner
+  /** Runs on another thread. Undefined if the environment has no other threads, as in the simulator. */
+  readonly saltPassword?: SaltPassword | undefined
   readonly host: Host
   readonly log: Logger
   /** Undefined in an environment without HTTP, such as the simulator. */
@@ -68,6 +71,9 @@ export interface ScramSecret {
   readonly name: string
   readonly password: string
 }
+
+/** Computes SCRAM's salted password with PBKDF2, which takes milliseconds. */
+export type SaltPassword = (secret: ScramSecret, salt: Buffer, iterations: number) => Promise<Buffer>
 
 export interface Clock {
   /**
@@ -139,6 +145,16 @@ export interface Net {
    * @throws TlsOptionsError when an option can't be used, such as a missing file
    */
   withTls?(options: TlsOptions): TlsDialler
+  /**
+   * Loads a node's key stores, and keeps following their files. Undefined for clients and in the simulator.
+   * @throws TlsOptionsError
+   */
+  withNodeTls?(settings: TlsSettings): NodeTls
+}
+
+export interface NodeTls extends Dialler {
+  /** Reads the files again, and describes the certificates that are in use. */
+  certificates(): Certificates
 }
 
 export type Dialler = Pick<Net, 'dial'>
@@ -218,6 +234,8 @@ export interface ListenOptions extends Endpoint {
    * there. Another process can still start listening later, unless the system chose the port (Linux).
    */
   readonly bindOnly?: boolean
+  /** Only a `Net` that has `withNodeTls` uses this. If the key stores can't be loaded, `onError` is called. */
+  readonly tls?: ListenTls | undefined
 }
 
 export interface ListenHandlers {

@@ -2,7 +2,7 @@
  * The client's side of SCRAM (RFC 5802, RFC 7677): both sides prove that they know the password, and neither sends it.
  * Passwords are not normalized with SASLprep, because Kafka hashes their UTF-8 bytes as they are.
  */
-import type { ScramSecret } from './env.ts'
+import type { SaltPassword, ScramSecret } from './env.ts'
 import { LoginRefusal } from './login-refusal.ts'
 
 /** Fewer rounds would make the password easier to guess from the proof. Kafka has the same minimum. */
@@ -17,30 +17,37 @@ export function scramName(username: string): string {
   return username.replaceAll('=', '=3D').replaceAll(',', '=2C')
 }
 
+export const saltInThreadPool: SaltPassword = ({ hash, password }, salt, iterations) =>
+  new Promise((resolve, reject) =>
+    process
+      .getBuiltinModule('node:crypto')
+      .pbkdf2(password, salt, iterations, KEY_BYTES[hash], hash, (error, key) =>
+        error ? reject(error) : resolve(key),
+      ),
+  )
+
+export const saltOnThisThread: SaltPassword = async ({ hash, password }, salt, iterations) =>
+  process.getBuiltinModule('node:crypto').pbkdf2Sync(password, salt, iterations, KEY_BYTES[hash], hash)
+
 /**
  * @param exchange sends a message to the broker and resolves with the answer
- * @param options `mayBlock` hashes the password on this thread instead of in Node's thread pool
  * @throws LoginRefusal when the broker's answers prove nothing
  */
 export async function scram(
-  { hash, name, password }: ScramSecret,
+  secret: ScramSecret,
   nonce: string,
   exchange: (message: string) => Promise<string>,
-  { mayBlock = false } = {},
+  saltPassword = saltInThreadPool,
 ): Promise<void> {
+  const { hash, name } = secret
   // Loaded here, so that clients without SCRAM start faster.
-  const { createHash, createHmac, pbkdf2, pbkdf2Sync } = process.getBuiltinModule('node:crypto')
+  const { createHash, createHmac } = process.getBuiltinModule('node:crypto')
   const hmac = (key: Buffer, text: string): Buffer => createHmac(hash, key).update(text).digest()
 
   const first = `n=${name},r=${nonce}`
   const challenge = await exchange(`n,,${first}`)
   const { nonces, salt, iterations } = parseChallenge(challenge, nonce)
-  const hashing = [password, salt, iterations, KEY_BYTES[hash], hash] as const
-  const salted = mayBlock
-    ? pbkdf2Sync(...hashing)
-    : await new Promise<Buffer>((resolve, reject) =>
-        pbkdf2(...hashing, (error, key) => (error ? reject(error) : resolve(key))),
-      )
+  const salted = await saltPassword(secret, salt, iterations)
   const final = `c=biws,r=${nonces}`
   const transcript = `${first},${challenge},${final}`
   const clientKey = hmac(salted, 'Client Key')

@@ -31,3 +31,34 @@ export interface TlsSettings {
   /** Whether a dialled node's certificate must name the host that was dialled. */
   readonly checksHostname: boolean
 }
+
+/** TLS for `Net.listen`. A connection is reported once its handshake is complete. */
+export interface ListenTls {
+  readonly settings: TlsSettings
+  /** Whether a peer may also speak without TLS. */
+  readonly isOptional: boolean
+  readonly handshakeTimeoutMs: number
+}
+
+/** The certificates that a node uses on one listener. */
+export interface Certificates {
+  /** The subject of the node's own certificate (RFC 2253). */
+  readonly subject: string
+  /** SHA-256 over everything that was loaded, except the private key. */
+  readonly fingerprint: string
+  /** Whether the node's certificate may also serve as a client certificate. */
+  readonly suitsClients: boolean
+  /** The node's certificate and its chain, the trusted authorities, and the revocation lists. */
+  readonly lifetimes: readonly Lifetime[]
+  /** Why the files on disk are not in use, so that these are the earlier certificates. Null if they are in use. */
+  readonly problem: string | null
+  isFor(host: string): boolean
+}
+
+export interface Lifetime {
+  readonly kind: 'certificate' | 'authority' | 'revocation list'
+  readonly name: string
+  /** Wall time. */
+  readonly fromMs: number
+  readonly untilMs: number
+}

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest'
-import { scram, scramName } from '../src/scram.ts'
+import { saltOnThisThread, scram, scramName } from '../src/scram.ts'
 
 // The example of RFC 7677, section 3.
 const SECRET = { hash: 'sha256', name: 'user', password: 'pencil' } as const
@@ -12,7 +12,7 @@ const server = (...answers: string[]) => vi.fn(async (_message: string) => answe
 
 test.each([false, true])('the messages are those of RFC 7677 (mayBlock: %s)', async (mayBlock) => {
   const exchange = server(CHALLENGE, VERDICT)
-  await scram(SECRET, NONCE, exchange, { mayBlock })
+  await scram(SECRET, NONCE, exchange, mayBlock ? saltOnThisThread : undefined)
   expect(exchange.mock.calls.flat()).toEqual([
     `n,,n=user,r=${NONCE}`,
     `c=biws,r=${NONCES},p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=`,

@@ -92,6 +92,8 @@ export class ClientConnection implements ConnEvents {
   #versions: ReadonlyMap<ApiName, number> = new Map()
   #nextCorrelationId = 1
   #receivedBytes = 0
+  /** Resolves when the work of `exclusively` is over; null if there is none. */
+  #exclusive: Promise<void> | null = null
   #failure: ConnectionError | null = null
   #closeListeners: ((error: ConnectionError) => void)[] = []
 
@@ -160,7 +162,7 @@ export class ClientConnection implements ConnEvents {
     body: RequestInputOf<N>,
     options: RequestOptions,
   ): Promise<ResponseOf<N>> {
-    const muted = this.#mute.over
+    const muted = this.#exclusive ?? this.#mute.over
     if (muted !== null)
       return this.#afterMute(muted, options.signal).then(() => this.request(api, body, options))
     return new Promise((resolve, reject) => {
@@ -174,7 +176,7 @@ export class ClientConnection implements ConnEvents {
     body: RequestInputOf<N>,
     options: RequestOptions,
   ): Promise<PooledResponse<ResponseOf<N>>> {
-    const muted = this.#mute.over
+    const muted = this.#exclusive ?? this.#mute.over
     if (muted !== null)
       return this.#afterMute(muted, options.signal).then(() => this.requestPooled(api, body, options))
     return new Promise((resolve, reject) => {
@@ -193,7 +195,7 @@ export class ClientConnection implements ConnEvents {
     body: RequestInputOf<N>,
     options: Pick<RequestOptions, 'version' | 'onWritten'> = {},
   ): Promise<void> {
-    const muted = this.#mute.over
+    const muted = this.#exclusive ?? this.#mute.over
     if (muted !== null) return muted.then(() => this.send(api, body, options))
     return new Promise((resolve, reject) => {
       const onWritten = (): void => {
@@ -203,6 +205,26 @@ export class ClientConnection implements ConnEvents {
       }
       this.#write(api, body, options.version, onWritten, reject)
     })
+  }
+
+  /** Holds back all other requests while `work` runs, as a login demands. Only one such call may run at a time. */
+  async exclusively<T>(
+    work: (link: Pick<ClientConnection, 'request' | 'versionOf'>) => Promise<T>,
+  ): Promise<T> {
+    const over = Promise.withResolvers<void>()
+    this.#exclusive = over.promise
+    try {
+      return await work({
+        versionOf: (api) => this.versionOf(api),
+        request: (api, body, options) =>
+          new Promise((resolve, reject) => {
+            this.#start(api, body, options, false, { resolve: resolve as Waiter['resolve'], reject })
+          }),
+      })
+    } finally {
+      this.#exclusive = null
+      over.resolve()
+    }
   }
 
   /** Closes at once; requests in flight are rejected. */

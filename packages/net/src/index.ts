@@ -6,8 +6,17 @@ export { isNodeClientId } from './connection-quota.ts'
 export { dispatchOn, type DispatchStep } from './dispatch.ts'
 export * from './listener-security.ts'
 export type * from './login.ts'
-export { type DialNode, nodeDialler } from './node-dialler.ts'
+export {
+  type Credential,
+  FIELD_END,
+  logIn,
+  type LoginAttempt,
+  offeredMechanisms,
+  passwordCredential,
+} from './log-in.ts'
+export { type DialNode, nodeDialler, routeDialler } from './node-dialler.ts'
 export { NodeLink } from './node-link.ts'
+export { parsePrincipalRules, principalOf } from './principal-rules.ts'
 export { requestChannel, type ServedRequest } from './request-channel.ts'
 export * from './request-context.ts'
 export { type ApiMetrics, RequestMetrics } from './request-metrics.ts'

@@ -1,17 +1,71 @@
 /**
  * How a node opens a connection to another node. Every part of a server gets a `DialNode` instead of calling `connect`, so
- * this is the one place that decides about the wire, and the place for TLS and a login between nodes.
+ * this is the one place that decides about the wire, TLS and the login.
  */
-import type { Endpoint } from '@millrace/base'
+import { assert, type Endpoint, type Env, formatEndpoint } from '@millrace/base'
 import type { ClientConnection } from './client-connection.ts'
 import { connect, type ConnectOptions } from './connect.ts'
+import { ConnectionError } from './connection-error.ts'
+import type { NodeRoute } from './listener-security.ts'
+import { NodeLogins } from './node-logins.ts'
 
 export type NodeDialOptions = Pick<ConnectOptions, 'clientId' | 'connectTimeoutMs' | 'signal' | 'pool'>
 
 /** Resolves with a connection that is ready for requests. @throws ConnectionError, or the signal's reason */
 export type DialNode = (endpoint: Endpoint, options: NodeDialOptions) => Promise<ClientConnection>
 
-/** Called once by a node's main thread and once by each shard, because a function can't be sent to another thread. */
+const WARNING_INTERVAL_MS = 30_000
+
+/** The explanations name a client's options. A node has these keys instead. */
+const NODE_KEYS: readonly (readonly [RegExp, string])[] = [
+  [/as tls\.ca/, 'in ssl.truststore.location'],
+  [/as tls\.cert.*/, 'in ssl.keystore.location'],
+  [
+    /dial that name.*/,
+    'use that name in advertised.listeners and controller.quorum.voters, or renew the certificate',
+  ],
+  [/tls\.minVersion and tls\.ciphers/, 'ssl.enabled.protocols and ssl.cipher.suites'],
+  [/sasl\.username and sasl\.password/, 'sasl.node.username and sasl.node.password'],
+  [/leave out the option sasl.*/, 'give all nodes the same listener.security.protocol.map'],
+  [/sasl\.mechanism to/, 'sasl.mechanism.inter.broker.protocol or sasl.mechanism.controller.protocol to'],
+]
+
+/** Dials without TLS and without a login. */
 export function nodeDialler(env: ConnectOptions['env']): DialNode {
   return (endpoint, options) => connect({ ...options, env, endpoint, wire: 'native' })
+}
+
+/**
+ * Dials as the route says. A node's main thread and each shard call this, because a function can't be sent to another
+ * thread.
+ * @throws TlsOptionsError
+ */
+export function routeDialler(env: Env, route: NodeRoute | null | undefined): DialNode {
+  const { tls = null, login = null } = route ?? {}
+  const net = tls === null ? env.net : env.net.withNodeTls?.(tls)
+  assert(net !== undefined, 'a node with TLS starts only on a network that has TLS')
+  const dial = nodeDialler({ clock: env.clock, timers: env.timers, net })
+  if (tls === null && login === null) return dial
+  const logins = login === null ? null : new NodeLogins(env, login)
+  let warnedAtMs = -Infinity
+  return async (endpoint, options) => {
+    try {
+      const connection = await dial(endpoint, options)
+      await logins?.logIn(connection, { timeoutMs: options.connectTimeoutMs, signal: options.signal })
+      return connection
+    } catch (error) {
+      if (!(error instanceof ConnectionError) || error.reason !== 'untrusted') throw error
+      const detail = error.message.slice(`${endpoint.host}:${endpoint.port}: `.length)
+      const reason = NODE_KEYS.reduce((text, [option, key]) => text.replace(option, key), detail)
+      // Callers retry quietly, as after any failed dial. This failure needs an operator, so it is logged here.
+      if (env.clock.monoMs() - warnedAtMs >= WARNING_INTERVAL_MS) {
+        warnedAtMs = env.clock.monoMs()
+        env.log.warn(
+          { address: formatEndpoint(endpoint), reason },
+          "can't open a secured connection to another node",
+        )
+      }
+      throw new ConnectionError('untrusted', endpoint, reason)
+    }
+  }
 }

@@ -66,6 +66,8 @@ export class Server {
   #sweepTimer: TimerId | null = null
   #nextId = 1
   #refused = 0
+  /** The newest reason among the refusals that are not logged yet. */
+  #refusalReason: string | undefined
   #closing = false
   #onLastClosed: (() => void) | null = null
 
@@ -106,7 +108,7 @@ export class Server {
    */
   listen(options: ListenerOptions): Promise<Endpoint> {
     const { promise, resolve, reject } = Promise.withResolvers<Endpoint>()
-    const closer = this.#env.net.listen(options, {
+    const closer = this.#env.net.listen(this.listenOptions(options), {
       onReady: resolve,
       onError: (error) => {
         this.#closers.delete(closer)
@@ -118,10 +120,19 @@ export class Server {
     return promise
   }
 
+  /** The options for `Net.listen`, including the listener's TLS. */
+  listenOptions({ security, ...options }: Omit<ListenerOptions, 'name'>): ListenOptions {
+    if (security?.tls === undefined) return options
+    const { handshakeTimeoutMs } = this.#host.limits
+    const isOptional = security.isInTransition === true
+    return { ...options, tls: { settings: security.tls, isOptional, handshakeTimeoutMs } }
+  }
+
   /** Serves a connection that was accepted elsewhere. @returns the handlers for its events */
   serve(conn: Conn, listener: string, security = NO_SECURITY): ConnEvents {
     const admission = admit(listener, security, conn.tls)
     if (this.#closing || typeof admission === 'string') {
+      if (typeof admission === 'string') this.#countRefusal(admission)
       conn.destroy()
       return REFUSED
     }
@@ -146,6 +157,7 @@ export class Server {
     const { clock, timers } = this.#env
     const portsFree = [...this.#closers].map((closer) => new Promise<void>((done) => closer.close(done)))
     this.#closers.clear()
+    if (this.#connections.size === 0 && this.#sweepTimer !== null) timers.cancel(this.#sweepTimer)
     const startedAtMs = clock.monoMs()
     for (const connection of this.#connections.keys()) connection.drain()
     const deadline = timers.after(deadlineMs, () => {
@@ -175,6 +187,12 @@ export class Server {
     chosen?.close(`the client read nothing for ${patienceMs} ms, and others need the memory of its responses`)
   }
 
+  #countRefusal(reason: string): void {
+    this.#refused += 1
+    this.#refusalReason = reason
+    if (!this.#closing) this.#sweepTimer ??= this.#env.timers.after(SWEEP_MS, () => this.#sweep())
+  }
+
   #atTurnEnd(connection: ServerConnection): void {
     if (this.#turnEnd.push(connection) > 1) return
     this.#env.timers.endOfTurn(() => {
@@ -192,9 +210,10 @@ export class Server {
     }
     if (this.#refused > 0) {
       this.#env.log.warn(
-        { refused: this.#refused, connections: this.#connections.size },
+        { refused: this.#refused, connections: this.#connections.size, reason: this.#refusalReason },
         'refused connections',
       )
+      this.#refusalReason = undefined
       this.#refused = 0
     }
     const watching = this.#connections.size > 0 || this.#refused > 0

@@ -89,7 +89,7 @@ async function closeNode(node: RunningNode): Promise<void> {
   }
 }
 
-function reportReady(node: RunningNode, { values, explicit }: LoadedConfig, log: Logger): void {
+function reportReady(node: RunningNode, { explicit }: LoadedConfig, log: Logger): void {
   const {
     nodeId,
     clusterId,
@@ -110,7 +110,6 @@ function reportReady(node: RunningNode, { values, explicit }: LoadedConfig, log:
     const controller = controllerListener === null ? {} : { controllerListener }
     log.info({ ...facts, ...controller, shards, flush, startedMs }, 'broker is ready')
   }
-  if (values['allow.insecure']) log.warn({ address }, 'connections are neither encrypted nor authenticated')
 }
 
 function nameOf({ bootstrap }: RunningNode): string {

@@ -29,7 +29,8 @@ const NO_ENDPOINT: Endpoint = { host: '', port: 0 }
 export class NodeConn implements Conn {
   /** Set right after construction, before the socket can call back. */
   events!: ConnEvents
-  readonly onRead: OnReadOpts
+  readonly onRead: OnReadOpts & { buffer(): Buffer }
+  readonly tls: Conn['tls']
   readonly #ownBuffer: Buffer
   #socket!: Socket
   #local: Endpoint | null = null
@@ -39,9 +40,11 @@ export class NodeConn implements Conn {
   #detail: string | undefined
   #open: boolean
   #paused = false
+  #isEncrypted = false
 
   /** @param dialled the remote endpoint, or null for an accepted connection */
-  constructor(receiveBuffer: Buffer, dialled: Endpoint | null) {
+  constructor(receiveBuffer: Buffer, dialled: Endpoint | null, tls?: Conn['tls']) {
+    this.tls = tls
     this.#ownBuffer = receiveBuffer
     this.#remote = dialled
     this.#open = dialled === null
@@ -55,6 +58,7 @@ export class NodeConn implements Conn {
   /** @param openEvent the socket event that signals that a dialled connection is ready */
   attach(socket: Socket, openEvent: 'connect' | 'secureConnect' = 'connect'): void {
     this.#socket = socket
+    this.#isEncrypted = 'encrypted' in socket
     socket.on(openEvent, () => {
       this.#open = true
       this.events.onOpen?.()
@@ -131,6 +135,8 @@ export class NodeConn implements Conn {
   }
 
   #writeAsOne(chunks: readonly Uint8Array[], bytes: number, onWritten?: () => void): boolean {
+    // A TLS write never completes at once, so it would take the shared buffer every time.
+    if (this.#isEncrypted) return this.#socket.write(joined(chunks, 0, chunks.length, bytes), onWritten)
     scratch ??= Buffer.allocUnsafeSlow(MERGE_BYTES_MAX)
     join(chunks, 0, chunks.length, scratch)
     const ready = this.#socket.write(scratch.subarray(0, bytes), onWritten)
@@ -142,7 +148,8 @@ export class NodeConn implements Conn {
 
   #nextBuffer(): Buffer {
     const events: ConnEvents | undefined = this.#reason === null ? this.events : undefined
-    if (events?.receivesAhead?.() === true)
+    // TLS delivers at most 16 KiB at a time, so reading ahead would only add a copy.
+    if (!this.#isEncrypted && events?.receivesAhead?.() === true)
       return (aheadBuffer ??= Buffer.allocUnsafeSlow(RECEIVE_AHEAD_BYTES))
     return events?.receiveBuffer?.() ?? this.#ownBuffer
   }

@@ -1,13 +1,14 @@
 /** The real `Env` for servers. */
 import type { Env, Logger } from '../env.ts'
+import { saltInThreadPool } from '../scram.ts'
 import { nodeClock } from './clock.ts'
 import { nodeDisk, type NodeDiskOptions } from './disk.ts'
 import { nodeDownload } from './download.ts'
 import { nodeHost } from './host.ts'
 import { inlineJobs } from './inline-jobs.ts'
 import { silentLog } from './log.ts'
-import { nodeNet } from './net.ts'
 import { nodeEntropy, nodeRng } from './random.ts'
+import { serverNet } from './server-net.ts'
 import { nodeTimers } from './timers.ts'
 
 export interface NodeEnvOptions extends NodeDiskOptions {
@@ -21,9 +22,10 @@ export function nodeEnv({ log = silentLog, ...disk }: NodeEnvOptions = {}): Env 
     timers: nodeTimers,
     rng: nodeRng(),
     entropy: nodeEntropy,
-    net: nodeNet({ log }),
+    net: serverNet(log),
     disk: nodeDisk(disk),
     jobs: inlineJobs,
+    saltPassword: saltInThreadPool,
     host: nodeHost(log),
     log,
     download: nodeDownload,

@@ -13,13 +13,13 @@ import { type AddressChoice, RacingConn } from './racing-conn.ts'
 import { tlsConnector } from './tls.ts'
 
 /** Large enough for a few dozen small requests per read, small enough to stay in the second-level cache. */
-const RECEIVE_BUFFER_BYTES = 64 * 1024
+export const RECEIVE_BUFFER_BYTES = 64 * 1024
 /**
  * Idle time before the kernel sends TCP keep-alive probes. Linux's default is two hours, but firewalls and load
  * balancers drop idle connections within minutes, and later packets then get no answer, not even a reset.
  */
 const KEEP_ALIVE_DELAY_MS = 30_000
-const SOCKET_OPTIONS = {
+export const SOCKET_OPTIONS = {
   noDelay: true,
   keepAlive: true,
   keepAliveInitialDelay: KEEP_ALIVE_DELAY_MS,
@@ -36,22 +36,6 @@ export function nodeNet({ log = silentLog }: { log?: Logger | undefined } = {}):
     conn.start()
   }
 
-  function dialWith(
-    openSocket: (options: TcpNetConnectOpts & Endpoint) => Socket,
-    openEvent: 'connect' | 'secureConnect',
-  ): Net['dial'] {
-    return (endpoint, events) => {
-      const open = (ownEvents: ConnEvents, choice: AddressChoice): { conn: Conn; socket: Socket } => {
-        const conn = new NodeConn(receiveBuffer, endpoint)
-        conn.events = ownEvents
-        const socket = openSocket({ ...endpoint, ...SOCKET_OPTIONS, ...choice, onread: conn.onRead })
-        conn.attach(socket, openEvent)
-        return { conn, socket }
-      }
-      return isIP(endpoint.host) === 0 ? new RacingConn(open, events) : open(events, {}).conn
-    }
-  }
-
   return {
     listen: (options, handlers) =>
       listen(options, handlers, {
@@ -59,10 +43,27 @@ export function nodeNet({ log = silentLog }: { log?: Logger | undefined } = {}):
         accept: (socket) => accept(socket, handlers),
         log,
       }),
-    dial: dialWith(connect, 'connect'),
+    dial: dialWith(receiveBuffer, 'connect', connect),
     withTls(options) {
       const tls = tlsConnector(options)
-      return { dial: dialWith(tls.connect, 'secureConnect'), options: tls.options }
+      return { dial: dialWith(receiveBuffer, 'secureConnect', tls.connect), options: tls.options }
     },
+  }
+}
+
+export function dialWith(
+  receiveBuffer: Buffer,
+  openEvent: 'connect' | 'secureConnect',
+  openSocket: (options: TcpNetConnectOpts & Endpoint) => Socket,
+): Net['dial'] {
+  return (endpoint, events) => {
+    const open = (ownEvents: ConnEvents, choice: AddressChoice): { conn: Conn; socket: Socket } => {
+      const conn = new NodeConn(receiveBuffer, endpoint)
+      conn.events = ownEvents
+      const socket = openSocket({ ...endpoint, ...SOCKET_OPTIONS, ...choice, onread: conn.onRead })
+      conn.attach(socket, openEvent)
+      return { conn, socket }
+    }
+    return isIP(endpoint.host) === 0 ? new RacingConn(open, events) : open(events, {}).conn
   }
 }

@@ -6,7 +6,7 @@
 import { Socket, type OnReadOpts } from 'node:net'
 
 interface Handle {
-  readonly fd?: number
+  useUserBuffer?(buffer: Uint8Array): void
 }
 
 /** @param accepted from a server with `pauseOnConnect`; @returns the socket to use, still paused */
@@ -25,4 +25,24 @@ export function acceptedSocket(accepted: Socket, onRead: OnReadOpts): Socket {
   // connection.
   accepted.destroy()
   return socket
+}
+
+/**
+ * Makes a socket that is already open, such as a server's TLS socket, read into our own memory. Node has no option for
+ * that, so this sets the fields that `onread` would have set. If a Node version renames them, the fallback uses `'data'`
+ * events. The socket must have no unread bytes.
+ */
+export function redirectReads(socket: Socket, onRead: OnReadOpts & { buffer(): Uint8Array }): void {
+  const symbols = Object.getOwnPropertySymbols(socket)
+  const [buffer, callback, next] = ['kBuffer', 'kBufferCb', 'kBufferGen'].map((name) =>
+    symbols.find(({ description }) => description === name),
+  )
+  const handle = (socket as unknown as { _handle?: Handle | null })._handle
+  if (!buffer || !callback || !next || handle?.useUserBuffer === undefined) {
+    socket.on('data', (chunk: Buffer) => onRead.callback(chunk.length, chunk))
+    return
+  }
+  const first = onRead.buffer()
+  Object.assign(socket, { [buffer]: first, [callback]: onRead.callback, [next]: onRead.buffer })
+  handle.useUserBuffer(first)
 }

@@ -5,8 +5,14 @@
  */
 import type { Socket } from 'node:net'
 
+interface Handle {
+  readonly writeQueueSize?: number
+  /** The TCP handle beneath a TLS handle. Only that one counts down while a write is leaving. */
+  readonly _parent?: Handle | null
+}
+
 interface Internals {
-  readonly _handle?: { readonly writeQueueSize?: number } | null
+  readonly _handle?: Handle | null
   readonly _writableState?: { readonly writelen?: number }
 }
 
@@ -14,7 +20,7 @@ export function unsentBytes(socket: Socket): number {
   const bytes = socket.writableLength
   if (bytes === 0) return 0
   const { _handle: handle, _writableState: state } = socket as unknown as Internals
-  const left = handle?.writeQueueSize
+  const left = handle?._parent?.writeQueueSize || handle?.writeQueueSize
   const beingWritten = state?.writelen
   if (left === undefined || beingWritten === undefined) return bytes
   return Math.max(1, bytes - beingWritten + left)

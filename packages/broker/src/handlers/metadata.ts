@@ -53,6 +53,7 @@ export function metadataHandler(dependencies: MetadataDependencies): Handler<'Me
         brokers,
         clusterId: config.clusterId,
         controllerId: cluster.controllerId(brokers),
+        ...(cluster.hasTls && { shardPortsHaveTls: true }),
         topics: new TopicAnswers(dependencies, request, { requester, permit, mayCreate, refused }).all(),
         ...(request.includeClusterAuthorizedOperations && {
           clusterAuthorizedOperations: clusterOperations(permit),

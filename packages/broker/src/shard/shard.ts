@@ -8,7 +8,7 @@
  */
 import { BufferPool, DurationHistogram } from '@millrace/base'
 import type { Endpoint, Env, NodeId } from '@millrace/base'
-import { dispatchOn, nodeDialler, Permissions, permissionStep, RequestMetrics, Server } from '@millrace/net'
+import { dispatchOn, routeDialler, Permissions, permissionStep, RequestMetrics, Server } from '@millrace/net'
 import type { DialNode, Dispatch } from '@millrace/net'
 import { Logins } from '@millrace/login'
 import { isAvailable, MetadataDelta } from '@millrace/metadata'
@@ -127,7 +127,7 @@ export class Shard implements ShardControl {
       if (config.shards > 1) void supervisor.leaderLost({ shard: start.shard, leaderId, isLost })
     }
     const { nodeId, clusterId } = config
-    const dialNode = nodeDialler(env)
+    const dialNode = routeDialler(env, config.security?.brokers)
     this.#fetcher = new ReplicaFetcher({ env, dialNode, nodeId, clusterId, pool, quota, onLostChanged })
     this.#lostLeaders = new LostLeaders(env.clock, this.#fetcher, this.#cluster.image)
     this.#cluster.lostForMs = (id) => this.#lostLeaders.lostForMs(id)

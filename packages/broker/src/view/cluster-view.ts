@@ -69,6 +69,11 @@ export class ClusterView {
     return listener === this.#config.listener.name ? (this.ports.shardPorts[shard] ?? 0) : 0
   }
 
+  /** Whether the listener that nodes use, and so each shard's own port, speaks TLS. */
+  get hasTls(): boolean {
+    return this.#config.listener.security?.tls !== undefined
+  }
+
   /**
    * The controller id that clients are given. The real controller does not talk to clients, so this is a broker that
    * forwards their requests: this one, unless it is fenced.

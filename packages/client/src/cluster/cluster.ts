@@ -10,7 +10,7 @@ import type { ApiName, RequestInputOf, ResponseOf } from '@millrace/protocol'
 import { parseBootstrap } from '../bootstrap.ts'
 import { resolveClientOptions } from '../client-options.ts'
 import type { ClientOptions, ResolvedClientOptions } from '../client-options.ts'
-import { BrokerError, ClosedError, ConfigError, ConnectionError } from '../errors.ts'
+import { AuthenticationError, BrokerError, ClosedError, ConfigError, ConnectionError } from '../errors.ts'
 import type { ClientIdentity } from '../observe/client-event.ts'
 import { ClientEvents } from '../observe/client-events.ts'
 import { isLogger, logOf } from '../observe/logger.ts'
@@ -206,9 +206,9 @@ export class Cluster {
     const broker = known === undefined ? undefined : this.metadata.broker(known.leader)
     if (known === undefined || broker === undefined) return undefined
     const direct = { host: broker.host, port: known.shardPort }
-    // With TLS, don't use the direct port. Our brokers have no TLS, so a proxy terminates it, and that proxy exposes
-    // only the advertised ports.
-    return known.shardPort === 0 || this.#security.hasTls || this.#isAvoided(direct) ? broker : direct
+    // A proxy that terminates TLS exposes only the advertised ports.
+    const isBehindProxy = this.#security.hasTls && !this.metadata.shardPortsHaveTls
+    return known.shardPort === 0 || isBehindProxy || this.#isAvoided(direct) ? broker : direct
   }
 
   /** Sends a request to one address, without retries. */
@@ -236,8 +236,12 @@ export class Cluster {
       if (isDirect) this.#avoided.delete(formatEndpoint(endpoint))
       return link
     } catch (error) {
-      if (isDirect && error instanceof ConnectionError) this.#avoid(endpoint)
-      throw error
+      // Behind a proxy with its own certificate, TLS fails only on a direct port. The retry uses the broker's port.
+      const isTlsRefusal =
+        error instanceof AuthenticationError && error.code === 'TLS' && this.metadata.isAt(endpoint)
+      if (!isDirect || !(isTlsRefusal || error instanceof ConnectionError)) throw error
+      this.#avoid(endpoint)
+      throw isTlsRefusal ? new ConnectionError(error.message, error, false) : error
     }
   }
 

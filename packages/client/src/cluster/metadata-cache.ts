@@ -54,11 +54,17 @@ export class MetadataCache {
   readonly #topics = new TopicMap<TopicMetadata>()
   readonly #errors = new Map<string, number>()
   #controllerId: NodeId = NO_NODE
+  #shardPortsHaveTls = false
   #clusterId: string | null = null
 
   /** `NO_NODE` before the first answer. */
   get controllerId(): NodeId {
     return this.#controllerId
+  }
+
+  /** Whether the direct ports speak TLS. If they don't but the client does, a proxy terminates TLS. */
+  get shardPortsHaveTls(): boolean {
+    return this.#shardPortsHaveTls
   }
 
   get clusterId(): string | null {
@@ -114,6 +120,7 @@ export class MetadataCache {
   update(response: MetadataResponse): void {
     this.#controllerId = response.controllerId
     this.#clusterId = response.clusterId
+    this.#shardPortsHaveTls = response.shardPortsHaveTls
     this.#brokers.clear()
     for (const { nodeId, host, port, rack } of response.brokers) {
       this.#brokers.set(nodeId, { nodeId, host, port, rack })

@@ -2,9 +2,8 @@
  * Tokens for OAUTHBEARER (RFC 7628): checks what the application's callback returns, and builds the message that
  * carries it.
  */
+import { FIELD_END } from '@millrace/net'
 import type { BearerToken } from './sasl-options.ts'
-
-export const FIELD_END = '\x01'
 
 /** Trims the token, which ends in a newline if read from a file. @throws TypeError that doesn't quote the token */
 export function checkedToken(given: string | BearerToken): BearerToken {

@@ -1,20 +1,12 @@
 /** The secrets of one client: its password, or the tokens that its callback gives. They stay in private fields, which don't print. */
-import { messageOf, scramName } from '@millrace/base'
-import type { ClientEnv, SaslSecret } from '@millrace/base'
+import { messageOf } from '@millrace/base'
+import type { ClientEnv } from '@millrace/base'
+import { type Credential, passwordCredential } from '@millrace/net'
 import { AuthenticationError } from '../errors.ts'
 import { abortable } from '../retry/call-scope.ts'
 import { bearerMessage, checkedToken, tokenAdvice } from './bearer-token.ts'
 import { checkedSaslOptions } from './sasl-options.ts'
-import type { BearerToken, PasswordLogin, SaslOptions, TokenLogin } from './sasl-options.ts'
-
-/** What one login needs. */
-export interface Credential {
-  readonly secret: SaslSecret
-  /** The password or token, which must be removed from the broker's error messages. */
-  readonly hidden: string
-  /** What to do when the broker refuses it. */
-  advice(): string
-}
+import type { BearerToken, SaslOptions, TokenLogin } from './sasl-options.ts'
 
 export class Credentials {
   readonly #env: Pick<ClientEnv, 'clock' | 'timers'>
@@ -32,7 +24,10 @@ export class Credentials {
 
   /** @throws AuthenticationError when the callback gives no token, or the signal's reason */
   async next(signal: AbortSignal | undefined): Promise<Credential> {
-    if (this.#options.mechanism !== 'oauthbearer') return passwordCredential(this.#options)
+    if (this.#options.mechanism !== 'oauthbearer') {
+      const { mechanism, username, password } = this.#options
+      return passwordCredential(mechanism.toUpperCase(), username, password)
+    }
     const bearer = await this.#token(this.#options, signal)
     return {
       secret: { mechanism: 'OAUTHBEARER', message: bearerMessage(bearer) },
@@ -58,18 +53,5 @@ export class Credentials {
       timers.cancel(timer)
       if (this.#asking === asking) this.#asking = null
     }
-  }
-}
-
-function passwordCredential({ mechanism, username, password }: PasswordLogin): Credential {
-  const hash = mechanism === 'scram-sha-256' ? 'sha256' : 'sha512'
-  const spaces = password === password.trim() ? '' : ', which begins or ends with a space or a line end'
-  return {
-    secret:
-      mechanism === 'plain'
-        ? { mechanism: 'PLAIN', message: `\0${username}\0${password}` }
-        : { mechanism: mechanism.toUpperCase(), hash, name: scramName(username), password },
-    hidden: password,
-    advice: () => `check sasl.username and sasl.password${spaces}`,
   }
 }

@@ -3,10 +3,9 @@
  * broker. A second connection tells the two cases apart.
  */
 import { type Endpoint, formatEndpoint } from '@millrace/base'
-import { ConnectionError as NetConnectionError } from '@millrace/net'
+import { ConnectionError as NetConnectionError, offeredMechanisms } from '@millrace/net'
 import type { Link } from '../cluster/link.ts'
 import { AuthenticationError, ConnectionError, MillraceError } from '../errors.ts'
-import { offeredMechanisms } from './log-in.ts'
 import { hungUp } from './wrong-port.ts'
 
 const PROBE_MS = 2000

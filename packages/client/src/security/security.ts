@@ -9,6 +9,7 @@ import type {
   TlsDialler,
   TlsOptions,
 } from '@millrace/base'
+import type { Credential } from '@millrace/net'
 import { bootstrapProtocol } from '../bootstrap.ts'
 import type { ClientOptions, ResolvedClientOptions } from '../client-options.ts'
 import type { Dial, DialOptions, Link, RequestOptions } from '../cluster/link.ts'
@@ -16,7 +17,7 @@ import { netDial } from '../cluster/net-dial.ts'
 import { AuthenticationError, ConfigError, ConnectionError } from '../errors.ts'
 import type { Warnings } from '../observe/warnings.ts'
 import { isRetriable } from '../retry/retry-policy.ts'
-import { type Credential, Credentials } from './credentials.ts'
+import { Credentials } from './credentials.ts'
 import { logIn } from './log-in.ts'
 import { SessionLink } from './session-link.ts'
 import { tlsOption } from './ssl-option.ts'

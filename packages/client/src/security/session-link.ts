@@ -6,13 +6,13 @@
  */
 import { messageOf } from '@millrace/base'
 import type { ClientEnv } from '@millrace/base'
+import type { Credential } from '@millrace/net'
 import type { ApiName, RequestInputOf, ResponseOf } from '@millrace/protocol'
 import { versionOf } from '../cluster/link.ts'
 import type { Link, RequestOptions, SendOptions, Wire } from '../cluster/link.ts'
 import { ConnectionError } from '../errors.ts'
 import { abortable, delay } from '../retry/call-scope.ts'
 import type { Warnings } from '../observe/warnings.ts'
-import type { Credential } from './credentials.ts'
 
 /**
  * A session is renewed at a random point within these percentages of its lifetime, so that many clients don't all ask

@@ -77,6 +77,8 @@ export const metadata = defineApi({
     ),
     clusterAuthorizedOperations: int32({ versions: '8-10', default: -0x80000000, ignorable: true }),
     errorCode: int16({ versions: '13+', default: 0, ignorable: true }),
+    /** Whether the shards' own ports speak TLS. */
+    shardPortsHaveTls: bool({ nativeOnly: true, default: false }),
   },
   resources: ({ topics }, { version }) =>
     onTopics('Describe', version === 0 && topics?.length === 0 ? null : topics),

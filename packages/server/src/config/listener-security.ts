@@ -1,7 +1,14 @@
 /** Builds one listener's security from its keys. It reads no files. */
 import { resolve } from 'node:path'
 import { JAAS_FORM, type KeyStores, parseJaas, type TlsSettings } from '@millrace/base'
-import { hasLogin, hasTls, type ListenerSecurity, type NodeLogin, type SecurityProtocol } from '@millrace/net'
+import {
+  hasLogin,
+  hasTls,
+  type ListenerSecurity,
+  type NodeLogin,
+  parsePrincipalRules,
+  type SecurityProtocol,
+} from '@millrace/net'
 import { protocolOf } from './listener-protocols.ts'
 import { type ListenerValues, listenerValues } from './listener-values.ts'
 import { invalidValue, type LoadedConfig } from './load-config.ts'
@@ -14,6 +21,8 @@ export type ListenerPeers = 'brokers' | 'controllers' | null
 export function listenerSecurity(loaded: LoadedConfig, name: string, peers: ListenerPeers): ListenerSecurity {
   const protocol = protocolOf(name, loaded)
   const own = listenerValues(loaded, name)
+  const rules = parsePrincipalRules(own.values['ssl.principal.mapping.rules'] ?? undefined)
+  if ('problem' in rules) throw invalidValue('ssl.principal.mapping.rules', own, rules.problem)
   return {
     protocol,
     tls: hasTls(protocol) ? tlsSettings(own, protocol) : undefined,

@@ -82,6 +82,13 @@ export function nodeConfig(loaded: LoadedConfig): NodeConfig {
   }
 }
 
+/** Every listener that the node opens, except for HTTP. */
+export function listenersOf({ broker, controllerListener }: NodeConfig): ListenerConfig[] {
+  return [broker?.listener, ...(broker?.clientListeners ?? []), controllerListener].flatMap(
+    (one) => one ?? [],
+  )
+}
+
 /** A session must last at least two heartbeat intervals, or brokers would be fenced between heartbeats. */
 function requireHeartbeatsInSession({ values, origins }: LoadedConfig): void {
   const [session, interval] = ['broker.session.timeout.ms', 'broker.heartbeat.interval.ms'] as const

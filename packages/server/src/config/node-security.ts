@@ -20,6 +20,10 @@ export function nodeSecurity(loaded: LoadedConfig, roles: NodeRoles, listeners: 
   const hasPeers = roles.voters.some((voter) => voter !== roles.ownVoter)
   const brokers = listeners.broker === null ? null : brokersRoute(loaded, listeners.broker.listener, hasPeers)
   const controllers = hasPeers || listeners.controller !== null ? controllersRoute(loaded, brokers) : null
+  return securityOf(brokers, controllers)
+}
+
+export function securityOf(brokers: NodeRoute | null, controllers: NodeRoute | null): NodeSecurity {
   const routes = [brokers, controllers].filter((route) => route !== null)
   return {
     brokers,

@@ -88,19 +88,17 @@ export class ControllerServer {
 
   /** @returns where it listens. @throws NetError */
   listen(listener: Listener): Promise<Endpoint> {
-    const { host, port } = listener
+    const { host, port, security } = listener
+    const options = this.#server.listenOptions({ host, port, security })
     return new Promise((resolve, reject: (error: NetError) => void) => {
-      this.#closer = this.#options.env.net.listen(
-        { host, port },
-        {
-          onReady: resolve,
-          onError: (error) => {
-            this.#closer = null
-            reject(error)
-          },
-          onConnection: (conn) => this.#serve(conn, listener),
+      this.#closer = this.#options.env.net.listen(options, {
+        onReady: resolve,
+        onError: (error) => {
+          this.#closer = null
+          reject(error)
         },
-      )
+        onConnection: (conn) => this.#serve(conn, listener),
+      })
     })
   }
 

@@ -5,7 +5,7 @@
 import { type Endpoint, type Env, formatEndpoint, type NodeId } from '@millrace/base'
 import type { ListenerConfig, ShardMetrics } from '@millrace/broker'
 import { MetadataQuorum } from '@millrace/metadata-log'
-import { anonymousNodesWarning, type DialNode, nodeDialler } from '@millrace/net'
+import { anonymousNodesWarning, type DialNode, routeDialler } from '@millrace/net'
 import { BrokerRole } from './broker-role.ts'
 import type { LoadedConfig } from '../config/load-config.ts'
 import { type NodeConfig, nodeConfig } from '../config/node-config.ts'
@@ -14,6 +14,9 @@ import { ControllerRole } from '../controller/controller-role.ts'
 import { askForCluster } from './controller-question.ts'
 import { minimumWarning } from './minimum-warning.ts'
 import { closeFolder, type NodeFolder, openNodeFolder } from '../data-folder/node-folder.ts'
+import { CertificateWatch } from './certificate-watch.ts'
+import { type NodeCertificates, nodeCertificates } from './node-certificates.ts'
+import { openDoors, warnHourly } from './open-doors.ts'
 import { nodeSpace } from './node-space.ts'
 import { QuorumWatch } from './quorum-watch.ts'
 import { StartupError } from '../startup/startup-error.ts'
@@ -59,6 +62,7 @@ export interface NodeView {
   readonly isBroker: boolean
   readonly isController: boolean
   readonly quorum: MetadataQuorum
+  /** Dials brokers. */
   readonly dialNode: DialNode
   /** The keys set in its file, flags and environment. */
   readonly staticEntries: ReadonlyMap<string, string>
@@ -82,12 +86,14 @@ export async function startNode(
   loaded: LoadedConfig,
   { signal, onQuorum, onParts }: StartOptions = {},
 ): Promise<RunningNode> {
-  const config = nodeConfig(loaded)
+  const certificates = nodeCertificates(world.net, loaded, nodeConfig(loaded))
+  const { config } = certificates
   const { env, space } = nodeSpace(world, config)
-  const dialNode = nodeDialler(env)
+  const dialNode = routeDialler(env, config.security.controllers)
   for (const warning of configWarnings(config)) env.log.warn({}, warning)
   const opened = new AsyncDisposableStack()
   try {
+    watchSecurity(env, certificates, opened)
     await refuseTwin(dialNode, config)
     const folder = await openNodeFolder(env, config)
     let isOpenedByBroker = false
@@ -128,7 +134,7 @@ export async function startNode(
       isBroker: config.roles.isBroker,
       isController: config.roles.isController,
       quorum,
-      dialNode,
+      dialNode: routeDialler(env, config.security.brokers),
       staticEntries: loaded.explicit,
       obstacle: () => space.obstacle ?? broker?.obstacle ?? null,
       shardMetrics: async () => (await broker?.metrics()) ?? new Map<number, ShardMetrics>(),
@@ -153,6 +159,17 @@ export async function startNode(
 
 function configWarnings({ roles, quorum, permissions, security }: NodeConfig): string[] {
   return roleWarnings(roles, quorum.autoJoin).concat(anonymousNodesWarning(permissions, security) ?? [])
+}
+
+function watchSecurity(
+  env: Env,
+  { config, tls, warnings }: NodeCertificates,
+  opened: AsyncDisposableStack,
+): void {
+  for (const warning of warnings) env.log.warn({}, warning)
+  opened.defer(warnHourly(env, openDoors(config)))
+  for (const [listener, own] of tls)
+    opened.adopt(new CertificateWatch(env, listener, own), (watch) => watch.stop())
 }
 
 interface WatchedNode {

@@ -67,6 +67,10 @@ export class MachineConn implements Conn {
     return this.#realEvents
   }
 
+  get tls(): Conn['tls'] {
+    return this.#real?.tls
+  }
+
   dial(dial: (events: ConnEvents) => Conn, events: ConnEvents): void {
     this.#events = events
     this.#dial = () => dial(this.#realEvents)

@@ -8,6 +8,7 @@ import type {
   Closer,
   Conn,
   ConnEvents,
+  Dialler,
   Endpoint,
   ListenHandlers,
   ListenOptions,
@@ -17,6 +18,7 @@ import type {
 import { MachineConn } from './machine-conn.ts'
 
 export class MachineNet implements Net {
+  readonly withNodeTls?: NonNullable<Net['withNodeTls']>
   readonly #real: Net
   readonly #timers: Timers
   readonly #listeners = new Set<Closer>()
@@ -28,6 +30,11 @@ export class MachineNet implements Net {
   constructor(real: Net, timers: Timers) {
     this.#real = real
     this.#timers = timers
+    if (real.withNodeTls === undefined) return
+    this.withNodeTls = (settings) => {
+      const tls = real.withNodeTls!(settings)
+      return { ...tls, dial: (endpoint, events) => this.#dialWith(tls, endpoint, events) }
+    }
   }
 
   listen(options: ListenOptions, handlers: ListenHandlers): Closer {
@@ -57,9 +64,7 @@ export class MachineNet implements Net {
   }
 
   dial(endpoint: Endpoint, events: ConnEvents): Conn {
-    const conn = this.#connOf(endpoint)
-    conn.dial((realEvents) => this.#real.dial(endpoint, realEvents), events)
-    return conn
+    return this.#dialWith(this.#real, endpoint, events)
   }
 
   cutOff(): void {
@@ -81,6 +86,12 @@ export class MachineNet implements Net {
     )
     this.#listeners.clear()
     await Promise.all(closed)
+  }
+
+  #dialWith(real: Dialler, endpoint: Endpoint, events: ConnEvents): Conn {
+    const conn = this.#connOf(endpoint)
+    conn.dial((realEvents) => real.dial(endpoint, realEvents), events)
+    return conn
   }
 
   #connOf(remote: Endpoint): MachineConn {

@@ -6,7 +6,7 @@ import { on } from 'node:events'
 import type { Socket } from 'node:net'
 import type { SaslSecret } from '../../env.ts'
 import { LoginRefusal } from '../../login-refusal.ts'
-import { scram, SCRAM_NONCE_BYTES } from '../../scram.ts'
+import { saltOnThisThread, scram, SCRAM_NONCE_BYTES } from '../../scram.ts'
 
 interface Api {
   readonly key: number
@@ -30,7 +30,7 @@ export async function logIn(socket: Socket, secret: SaslSecret): Promise<void> {
   if (!('hash' in secret)) return void (await exchange(secret.message))
   const nonce = process.getBuiltinModule('node:crypto').randomBytes(SCRAM_NONCE_BYTES).toString('hex')
   // Node's thread pool is shared with the busy application, and may have a long queue.
-  await scram(secret, nonce, exchange, { mayBlock: true })
+  await scram(secret, nonce, exchange, saltOnThisThread)
 }
 
 /** @returns the answer's fields after its error code */

@@ -1,0 +1,71 @@
+/** Reads ASN.1 in its DER encoding (X.690), as far as key stores and certificates need it. */
+
+export const Tag = {
+  INTEGER: 0x02,
+  OID: 0x06,
+  UTC_TIME: 0x17,
+  GENERALIZED_TIME: 0x18,
+  SEQUENCE: 0x30,
+  FIRST: 0xa0,
+} as const
+
+export class Der {
+  readonly tag: number
+  /** The whole element, including its tag and length. */
+  readonly bytes: Buffer
+  readonly content: Buffer
+
+  /** Reads the element at the start of `input`. @throws RangeError if it is cut short or malformed */
+  constructor(input: Buffer) {
+    const first = input.readUInt8(1)
+    const lengthBytes = first < 0x80 ? 0 : first - 0x80
+    const length = first < 0x80 ? first : input.readUIntBE(2, lengthBytes)
+    const end = 2 + lengthBytes + length
+    if (end > input.length) throw new RangeError('an element is cut short')
+    this.tag = input[0]!
+    this.bytes = input.subarray(0, end)
+    this.content = input.subarray(2 + lengthBytes, end)
+  }
+
+  get children(): Der[] {
+    const children: Der[] = []
+    for (let at = 0; at < this.content.length; at += children.at(-1)!.bytes.length)
+      children.push(new Der(this.content.subarray(at)))
+    return children
+  }
+
+  /** Follows the child indexes. @throws RangeError if one is missing */
+  at(...path: readonly number[]): Der {
+    const [index, ...rest] = path
+    if (index === undefined) return this
+    const child = this.children[index]
+    if (child === undefined) throw new RangeError('an element is missing')
+    return child.at(...rest)
+  }
+
+  get integer(): number {
+    return this.content.readUIntBE(0, this.content.length)
+  }
+
+  /** In dotted form, such as `2.5.4.3`. */
+  get oid(): string {
+    const numbers: bigint[] = []
+    let value = 0n
+    for (const byte of this.content) {
+      value = (value << 7n) | BigInt(byte & 0x7f)
+      if (byte >= 0x80) continue
+      numbers.push(value)
+      value = 0n
+    }
+    const [joined = 0n, ...rest] = numbers
+    const first = joined < 80n ? joined / 40n : 2n
+    return [first, joined - 40n * first, ...rest].join('.')
+  }
+
+  /** A UTCTime or GeneralizedTime, as wall time. */
+  get timeMs(): number {
+    const text = this.content.toString('latin1')
+    const century = this.tag === Tag.GENERALIZED_TIME ? '' : text < '50' ? '20' : '19'
+    return Date.parse((century + text).replace(/^(....)(..)(..)(..)(..)/, '$1-$2-$3T$4:$5:'))
+  }
+}

@@ -1,0 +1,61 @@
+/** Reads key stores in Java's JKS format. */
+import { Der } from './der.ts'
+import { type StoreContents, WrongPassword } from './store-contents.ts'
+
+const MAGIC = 'feedfeed'
+const PRIVATE_KEY_ENTRY = 1
+const SHA1_BYTES = 20
+
+export function isJks(bytes: Buffer): boolean {
+  return bytes.toString('hex', 0, 4) === MAGIC
+}
+
+/**
+ * @param password null skips the check of the file's integrity, as in Java
+ * @throws WrongPassword, or RangeError if the file is malformed
+ */
+export function readJks(bytes: Buffer, password: string | null): StoreContents {
+  let at = 8
+  const take = (length: number): Buffer => {
+    if (at + length > bytes.length) throw new RangeError('an entry is cut short')
+    return bytes.subarray(at, (at += length))
+  }
+  const number = (): number => take(4).readUInt32BE()
+  const skipText = (): void => void take(take(2).readUInt16BE())
+  const contents: StoreContents = { certificates: [], keys: [] }
+  for (let entries = number(); entries > 0; entries--) {
+    const isKey = number() === PRIVATE_KEY_ENTRY
+    // The alias, and the time of creation.
+    skipText()
+    take(8)
+    if (isKey) {
+      const key = take(number())
+      contents.keys.push((keyPassword) => unprotect(new Der(key).at(1).content, keyPassword))
+    }
+    for (let certificates = isKey ? number() : 1; certificates > 0; certificates--) {
+      skipText()
+      contents.certificates.push(take(number()))
+    }
+  }
+  const signed = [Buffer.from('Mighty Aphrodite'), bytes.subarray(0, at)]
+  const digest = take(SHA1_BYTES)
+  if (password !== null && !digestOf(password, ...signed).equals(digest)) throw new WrongPassword()
+  return contents
+}
+
+/** A protected key is a salt, the key XORed with a chain of digests, and a digest of the plain key. */
+function unprotect(stored: Buffer, password: string): Buffer {
+  const key = Buffer.from(stored.subarray(SHA1_BYTES, -SHA1_BYTES))
+  let pad = stored.subarray(0, SHA1_BYTES)
+  for (let at = 0; at < key.length; at++) {
+    if (at % SHA1_BYTES === 0) pad = digestOf(password, pad)
+    key[at]! ^= pad[at % SHA1_BYTES]!
+  }
+  if (!digestOf(password, key).equals(stored.subarray(-SHA1_BYTES))) throw new WrongPassword()
+  return key
+}
+
+function digestOf(password: string, ...parts: readonly Buffer[]): Buffer {
+  const hash = process.getBuiltinModule('node:crypto').createHash('sha1')
+  return hash.update(Buffer.concat([Buffer.from(password, 'utf16le').swap16(), ...parts])).digest()
+}

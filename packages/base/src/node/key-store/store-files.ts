@@ -1,0 +1,58 @@
+/** Reads the bytes of a node's key stores. Messages name Kafka's keys and the files, and never quote their contents. */
+import { readFileSync } from 'node:fs'
+import { TlsOptionsError } from '../../env.ts'
+import type { KeyStores } from '../../tls-settings.ts'
+
+export interface StoreFile {
+  /** The configuration key and the path, for messages. */
+  readonly label: string
+  readonly bytes: Buffer
+}
+
+export interface StoreFiles {
+  readonly key: StoreFile
+  /** Null if the certificates are in the key's file. */
+  readonly chain: StoreFile | null
+  readonly trusted: StoreFile | null
+  readonly revocations: StoreFile | null
+}
+
+const READ_ERRORS = new Map([
+  ['ENOENT', 'does not exist'],
+  ['EACCES', "can't be read by this user"],
+  ['EISDIR', 'is a folder'],
+])
+
+/** @throws TlsOptionsError */
+export function readStoreFiles(stores: KeyStores): StoreFiles {
+  const key = file('ssl.keystore.location', stores.keystore) ?? textOrFile('ssl.keystore.key', stores.key)
+  if (key === null) {
+    throw new TlsOptionsError(
+      'TLS needs a key: set ssl.keystore.location, or ssl.keystore.key and ssl.keystore.certificate.chain',
+    )
+  }
+  return {
+    key,
+    chain: textOrFile('ssl.keystore.certificate.chain', stores.certificateChain),
+    trusted:
+      file('ssl.truststore.location', stores.truststore) ??
+      textOrFile('ssl.truststore.certificates', stores.trustedCertificates),
+    revocations: file('ssl.crl.location', stores.revocations),
+  }
+}
+
+function textOrFile(name: string, value: string | null): StoreFile | null {
+  if (value?.includes('-----BEGIN ') === true) return { label: name, bytes: Buffer.from(value) }
+  // The value may be a key without its first line, so the message must not show it.
+  return file(name, value, `${name} is not PEM text, and as a file it`)
+}
+
+function file(name: string, path: string | null, subject = `${name}: ${path}`): StoreFile | null {
+  if (path === null) return null
+  try {
+    return { label: `${name}: ${path}`, bytes: readFileSync(path) }
+  } catch (error) {
+    const { code = '' } = error as NodeJS.ErrnoException
+    throw new TlsOptionsError(`${subject} ${READ_ERRORS.get(code) ?? `can't be read (${code})`}`)
+  }
+}

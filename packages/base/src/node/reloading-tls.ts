@@ -1,0 +1,100 @@
+/**
+ * Keeps a TLS context in step with a node's key stores. It compares the contents of the files, so it notices every kind
+ * of replacement, including a swapped symbolic link.
+ *
+ * Invariant: unusable files never replace usable ones. That covers the moment between a new key and its certificate.
+ */
+import type { SecureContextOptions } from 'node:tls'
+import { isDeepStrictEqual } from 'node:util'
+import { messageOf } from '../any-realm.ts'
+import { TlsOptionsError } from '../env.ts'
+import type { Certificates, TlsSettings } from '../tls-settings.ts'
+import { nodeClock } from './clock.ts'
+import { certificateFacts } from './key-store/certificate-facts.ts'
+import { type KeyMaterial, keyMaterial } from './key-store/key-material.ts'
+import { readStoreFiles, type StoreFiles } from './key-store/store-files.ts'
+import { cipherOptions } from './tls-ciphers.ts'
+
+const CHECK_INTERVAL_MS = 1000
+
+interface Loaded<Context> {
+  readonly files: StoreFiles
+  readonly context: Context
+  readonly certificates: Certificates
+}
+
+export class ReloadingTls<Context> {
+  readonly #settings: TlsSettings
+  readonly #create: (options: SecureContextOptions) => Context
+  #loaded: Loaded<Context>
+  #problem: string | null = null
+  #checkedAtMs = nodeClock.monoMs()
+
+  /** @throws TlsOptionsError */
+  constructor(settings: TlsSettings, create: (options: SecureContextOptions) => Context) {
+    this.#settings = settings
+    this.#create = create
+    this.#loaded = this.#load(readStoreFiles(settings.stores))
+  }
+
+  /** The context for a new connection. */
+  context(): Context {
+    if (nodeClock.monoMs() - this.#checkedAtMs >= CHECK_INTERVAL_MS) this.#reload()
+    return this.#loaded.context
+  }
+
+  /** Reads the files now. */
+  certificates(): Certificates {
+    this.#reload()
+    return { ...this.#loaded.certificates, problem: this.#problem }
+  }
+
+  #reload(): void {
+    this.#checkedAtMs = nodeClock.monoMs()
+    this.#problem = null
+    try {
+      const files = readStoreFiles(this.#settings.stores)
+      if (isDeepStrictEqual(files, this.#loaded.files)) return
+      const next = this.#load(files)
+      if (isValidNow(next.certificates) || !isValidNow(this.#loaded.certificates)) this.#loaded = next
+      else this.#problem = 'the new certificate has expired, or is not valid yet'
+    } catch (error) {
+      if (!(error instanceof TlsOptionsError)) throw error
+      this.#problem = error.message
+    }
+  }
+
+  #load(files: StoreFiles): Loaded<Context> {
+    const material = keyMaterial(files, this.#settings.stores)
+    const options = { ...cipherOptions(this.#settings), ...contextOptions(material) }
+    try {
+      return { files, context: this.#create(options), certificates: certificateFacts(material) }
+    } catch (error) {
+      // OpenSSL's message is safe to show: it names what it can't use and never quotes it.
+      throw new TlsOptionsError(
+        `the keys, certificates or revocation lists can't be used: ${messageOf(error)}`,
+      )
+    }
+  }
+}
+
+function isValidNow({ lifetimes: [own] }: Certificates): boolean {
+  const nowMs = nodeClock.wallMs()
+  return own!.fromMs <= nowMs && nowMs < own!.untilMs
+}
+
+function contextOptions({ key, chain, trusted, revocations }: KeyMaterial): SecureContextOptions {
+  const { SSL_OP_NO_RENEGOTIATION, SSL_OP_NO_TICKET } = process.getBuiltinModule('node:crypto').constants
+  return {
+    key: key.export({ format: 'pem', type: 'pkcs8' }),
+    cert: chain.join(''),
+    // As in Java, an intermediate authority in the truststore is trusted without its root.
+    ...(trusted !== null && { ca: trusted.map(String), allowPartialTrustChain: true }),
+    crl: revocations.map(
+      ({ bytes }) =>
+        `-----BEGIN X509 CRL-----\n${bytes.toString('base64').replaceAll(/.{1,64}/g, '$&\n')}-----END X509 CRL-----\n`,
+    ),
+    // Without tickets no session is resumed, so every connection shows a certificate that is valid now.
+    secureOptions: SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET,
+  }
+}

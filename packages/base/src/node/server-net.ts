@@ -1,0 +1,60 @@
+/** The network of a node: TCP, plus TLS with key stores. It is a separate module so that clients don't load it. */
+import type { Socket } from 'node:net'
+import { type Logger, type Net, NetError, TlsOptionsError } from '../env.ts'
+import { listen } from './listen.ts'
+import { NodeConn } from './conn.ts'
+import { dialWith, nodeNet, RECEIVE_BUFFER_BYTES, SOCKET_OPTIONS } from './net.ts'
+import { redirectReads } from './on-read.ts'
+import { ReloadingTls } from './reloading-tls.ts'
+import { serverCheck } from './server-check.ts'
+import { type OnAccepted, TlsAcceptor } from './tls-acceptor.ts'
+
+/** Create one per thread. Failed `accept` calls and handshakes are reported to `log`. */
+export function serverNet(log: Logger): Net {
+  const net = nodeNet({ log })
+  const receiveBuffer = Buffer.allocUnsafeSlow(RECEIVE_BUFFER_BYTES)
+  return {
+    ...net,
+    listen(options, handlers) {
+      if (options.tls === undefined) return net.listen(options, handlers)
+      const onAccepted: OnAccepted = (socket, tls, first) => {
+        const conn = new NodeConn(receiveBuffer, null, tls)
+        conn.attach(socket)
+        redirectReads(socket, conn.onRead)
+        conn.events = handlers.onConnection(conn)
+        if (first !== undefined) conn.onRead.callback(first.length, first)
+        conn.start()
+      }
+      let acceptor: TlsAcceptor
+      try {
+        acceptor = new TlsAcceptor(options.tls, log, onAccepted)
+      } catch (error) {
+        if (!(error instanceof TlsOptionsError)) throw error
+        const { host, port } = options
+        setImmediate(() => handlers.onError(new NetError('ETLS', error.message, { host, port })))
+        return { close: (done) => void setImmediate(() => done?.()) }
+      }
+      const socketOptions = { ...SOCKET_OPTIONS, pauseOnConnect: true }
+      const closer = listen(options, handlers, {
+        socketOptions,
+        accept: (socket) => acceptor.accept(socket),
+        log,
+      })
+      return {
+        close(done) {
+          closer.close(done)
+          acceptor.close()
+        },
+      }
+    },
+    withNodeTls(settings) {
+      const tls = process.getBuiltinModule('node:tls')
+      const contexts = new ReloadingTls(settings, tls.createSecureContext)
+      const check = { checkHostname: settings.checksHostname }
+      const dial = dialWith(receiveBuffer, 'secureConnect', (options): Socket =>
+        tls.connect({ ...options, secureContext: contexts.context(), ...serverCheck(check, options.host) }),
+      )
+      return { dial, certificates: () => contexts.certificates() }
+    },
+  }
+}

@@ -1,0 +1,156 @@
+/**
+ * Takes the accepted sockets of one listener through their TLS handshake.
+ *
+ * Owns: the sockets until their handshake is complete. Must not know: what is sent afterwards.
+ * Invariants: handshakes are limited in number and in time. A socket gets its TLS state only when its first bytes have
+ * arrived. Only a few handshakes start in each turn of the event loop, so established connections keep being served.
+ */
+import type { Socket } from 'node:net'
+import type { Server, TLSSocket } from 'node:tls'
+import type { Conn, Logger } from '../env.ts'
+import type { ListenTls } from '../tls-settings.ts'
+import { WaitingRoom } from '../waiting-room.ts'
+import { nodeClock } from './clock.ts'
+import { subjectOf } from './key-store/distinguished-name.ts'
+import { ReloadingTls } from './reloading-tls.ts'
+
+/** The first byte of every TLS connection. */
+const HANDSHAKE_RECORD = 22
+/** A client without TLS may connect long before its first request. */
+const OPTIONAL_SILENCE_MS = 600_000
+const LOG_INTERVAL_MS = 5000
+
+/** @param first the bytes that were already read from a socket without TLS */
+export type OnAccepted = (socket: Socket, tls: Conn['tls'], first?: Buffer) => void
+
+export class TlsAcceptor {
+  readonly #options: ListenTls
+  readonly #log: Logger
+  readonly #onAccepted: OnAccepted
+  /** Servers that never listen, and only do the handshakes. */
+  readonly #servers: ReloadingTls<Server>
+  readonly #waiting = new WaitingRoom<Socket>()
+  readonly #deadlines = new Map<Socket, NodeJS.Timeout>()
+  /** Sockets that have sent their first bytes and wait for their turn. */
+  readonly #queue = new Set<Socket>()
+  #turn: NodeJS.Immediate | null = null
+  #loggedAtMs = -Infinity
+  #unlogged = 0
+
+  /** @throws TlsOptionsError */
+  constructor(options: ListenTls, log: Logger, onAccepted: OnAccepted) {
+    const { clientAuth } = options.settings
+    this.#options = options
+    this.#log = log
+    this.#onAccepted = onAccepted
+    const clients = { requestCert: clientAuth !== 'none', rejectUnauthorized: clientAuth === 'required' }
+    this.#servers = new ReloadingTls(options.settings, (context) =>
+      process
+        .getBuiltinModule('node:tls')
+        .createServer({ ...context, ...clients })
+        .on('secureConnection', (secure) => this.#onSecure(secure))
+        .on('tlsClientError', (error, secure) => this.#refuse(rawSocket(secure), failureOf(error, secure))),
+    )
+  }
+
+  accept(socket: Socket): void {
+    const { isOptional, handshakeTimeoutMs } = this.#options
+    // Reading the address also makes the socket remember it, so that it can be logged after the socket has closed.
+    const evicted = this.#waiting.enter(socket, socket.remoteAddress ?? '')
+    if (evicted !== null) this.#refuse(evicted, 'too many TLS handshakes are unfinished')
+    this.#setDeadline(socket, isOptional ? OPTIONAL_SILENCE_MS : handshakeTimeoutMs)
+    // An error closes the socket. Probes and health checks end that way, so it is not logged.
+    socket.on('error', () => {}).on('close', () => this.#release(socket))
+    socket.once('data', (first: Buffer) => this.#onFirstBytes(socket, first)).resume()
+  }
+
+  /** Drops the unfinished handshakes. */
+  close(): void {
+    for (const socket of this.#waiting.peers()) this.#refuse(socket, null)
+  }
+
+  #onFirstBytes(socket: Socket, first: Buffer): void {
+    const { isOptional, handshakeTimeoutMs } = this.#options
+    socket.pause()
+    if (first[0] === HANDSHAKE_RECORD) {
+      if (isOptional) this.#setDeadline(socket, handshakeTimeoutMs)
+      socket.unshift(first)
+      this.#queue.add(socket)
+      this.#turn ??= setImmediate(() => this.#startNext())
+    } else if (isOptional) {
+      this.#release(socket)
+      this.#onAccepted(socket, undefined, first)
+    } else this.#refuse(socket, 'the peer does not speak TLS, this listener does')
+  }
+
+  #startNext(): void {
+    const [socket] = this.#queue
+    if (socket !== undefined) this.#queue.delete(socket)
+    this.#turn = this.#queue.size === 0 ? null : setImmediate(() => this.#startNext())
+    if (socket?.destroyed === false) this.#servers.context().emit('connection', socket)
+  }
+
+  #onSecure(secure: TLSSocket): void {
+    const socket = rawSocket(secure)
+    const certificate = secure.getPeerX509Certificate()
+    if (certificate !== undefined && !secure.authorized) return this.#refuse(socket, rejection(secure))
+    let subject: string | null
+    try {
+      subject = certificate === undefined ? null : subjectOf(certificate.raw)
+    } catch (error) {
+      if (!(error instanceof RangeError)) throw error
+      return this.#refuse(socket, "the peer's certificate is not valid DER")
+    }
+    this.#release(socket)
+    this.#onAccepted(secure, { subject })
+  }
+
+  #setDeadline(socket: Socket, timeoutMs: number): void {
+    clearTimeout(this.#deadlines.get(socket))
+    const onTimeout = (): void => this.#refuse(socket, `no TLS handshake within ${timeoutMs} ms`)
+    this.#deadlines.set(socket, setTimeout(onTimeout, timeoutMs))
+  }
+
+  #release(socket: Socket): void {
+    clearTimeout(this.#deadlines.get(socket))
+    this.#deadlines.delete(socket)
+    this.#queue.delete(socket)
+    this.#waiting.leave(socket)
+  }
+
+  /** @param reason null if there is nothing to log */
+  #refuse(socket: Socket, reason: string | null): void {
+    const remote = { host: socket.remoteAddress, port: socket.remotePort }
+    this.#release(socket)
+    socket.destroy()
+    if (reason === null) return
+    this.#unlogged += 1
+    if (nodeClock.monoMs() - this.#loggedAtMs < LOG_INTERVAL_MS) return
+    this.#log.warn({ remote, reason, refused: this.#unlogged }, 'a TLS handshake failed')
+    this.#loggedAtMs = nodeClock.monoMs()
+    this.#unlogged = 0
+  }
+}
+
+/** The TCP socket beneath. Node's events name only the TLS socket, and this field is the only link between the two. */
+function rawSocket(secure: TLSSocket): Socket {
+  return (secure as unknown as { _parent: Socket })._parent
+}
+
+function rejection({ authorizationError }: TLSSocket): string {
+  return `the peer's certificate is refused (${String(authorizationError)}): see ssl.truststore.location and ssl.crl.location`
+}
+
+/** @returns null if the peer only hung up */
+function failureOf({ code = '', message }: NodeJS.ErrnoException, secure: TLSSocket): string | null {
+  // Node sets this field only after a certificate has failed its check.
+  if ((secure.authorizationError as Error | null) !== null) return rejection(secure)
+  if (code === 'ECONNRESET' || code === 'EPIPE') return null
+  if (code.includes('DID_NOT_RETURN_A_CERTIFICATE'))
+    return 'the peer has no certificate, but ssl.client.auth is required'
+  if (/UNSUPPORTED_PROTOCOL|VERSION|NO_SHARED_CIPHER/.test(code))
+    return 'the peer has no TLS version or cipher in common with ssl.enabled.protocols and ssl.cipher.suites'
+  if (/ALERT_.*(CERTIFICATE|UNKNOWN_CA)/.test(code))
+    return `the peer does not trust this node's certificate (${code})`
+  return code === '' ? message : code
+}

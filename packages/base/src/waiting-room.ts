@@ -1,0 +1,47 @@
+/**
+ * A bounded set of connections that have not yet proved who they are. When it is full, the oldest connection of the
+ * address with the most connections has to leave. So a flood mainly displaces itself, and a newcomer is never refused.
+ */
+
+/** A handshake or login takes a few round trips, so this many can serve thousands of new connections per second. */
+const WAITING_MAX = 2048
+
+export class WaitingRoom<Peer> {
+  readonly #capacity: number
+  readonly #addresses = new Map<Peer, string>()
+  readonly #byAddress = new Map<string, Set<Peer>>()
+
+  constructor(capacity = WAITING_MAX) {
+    this.#capacity = capacity
+  }
+
+  /** @returns the peer that was removed to make room, which the caller must close; null if there was room */
+  enter(peer: Peer, address: string): Peer | null {
+    const evicted = this.#addresses.size < this.#capacity ? null : this.#evict()
+    this.#addresses.set(peer, address)
+    this.#byAddress.set(address, (this.#byAddress.get(address) ?? new Set<Peer>()).add(peer))
+    return evicted
+  }
+
+  /** @returns whether the peer was waiting */
+  leave(peer: Peer): boolean {
+    const address = this.#addresses.get(peer)
+    if (address === undefined) return false
+    const peers = this.#byAddress.get(address)!
+    peers.delete(peer)
+    if (peers.size === 0) this.#byAddress.delete(address)
+    return this.#addresses.delete(peer)
+  }
+
+  peers(): Peer[] {
+    return [...this.#addresses.keys()]
+  }
+
+  #evict(): Peer {
+    let most = new Set<Peer>()
+    for (const peers of this.#byAddress.values()) if (peers.size > most.size) most = peers
+    const oldest = most.values().next().value!
+    this.leave(oldest)
+    return oldest
+  }
+}

@@ -1,0 +1,83 @@
+/**
+ * Logs a node in to other nodes, and renews sessions that expire (KIP-368).
+ *
+ * Owns: the node's password, and its hashes. Invariant: the password is hashed once for each salt, not for each dial.
+ */
+import {
+  type Env,
+  LoginRefusal,
+  messageOf,
+  saltOnThisThread,
+  type SaltPassword,
+  type TimerId,
+} from '@millrace/base'
+import type { ClientConnection } from './client-connection.ts'
+import { ConnectionError } from './connection-error.ts'
+import type { NodeLogin } from './listener-security.ts'
+import { type Credential, logIn, type LoginLimits, type LoginLink, passwordCredential } from './log-in.ts'
+
+/** Other nodes choose the salts, so the number of hashes is limited. */
+const HASHES_MAX = 256
+const RENEW_AT_SHARE = 0.8
+
+export class NodeLogins {
+  readonly #env: Env
+  readonly #credential: Credential
+  readonly #hashes = new Map<string, Promise<Buffer>>()
+
+  constructor(env: Env, { mechanism, username, password }: NodeLogin) {
+    this.#env = env
+    this.#credential = passwordCredential(mechanism, username, password)
+  }
+
+  /** Closes the connection if the login fails. @throws ConnectionError, or the signal's reason */
+  async logIn(connection: ClientConnection, limits: LoginLimits): Promise<void> {
+    const { timers } = this.#env
+    let timer: TimerId | null = null
+    const plan = (lifetimeMs: number): void => {
+      if (lifetimeMs === Infinity || connection.failure !== null) return
+      timer = timers.after(lifetimeMs * RENEW_AT_SHARE, () => {
+        // A failed renewal closes the connection with its error, and the connection's owner then dials again.
+        this.#openSession(connection, { timeoutMs: limits.timeoutMs }).then(plan, () => {})
+      })
+    }
+    plan(await this.#openSession(connection, limits))
+    connection.onceClosed(() => timer !== null && timers.cancel(timer))
+  }
+
+  /** @returns the length of the session */
+  async #openSession(connection: ClientConnection, limits: LoginLimits): Promise<number> {
+    try {
+      return await connection.exclusively((link) => this.#exchange(link, connection, limits))
+    } catch (error) {
+      const reason = error instanceof LoginRefusal ? 'untrusted' : 'timeout'
+      const failure =
+        error instanceof ConnectionError
+          ? error
+          : new ConnectionError(reason, connection.endpoint, messageOf(error))
+      connection.closeWith(failure)
+      limits.signal?.throwIfAborted()
+      throw failure
+    }
+  }
+
+  #exchange(link: LoginLink, { endpoint }: ClientConnection, limits: LoginLimits): Promise<number> {
+    return logIn({
+      link,
+      limits,
+      entropy: this.#env.entropy,
+      credential: this.#credential,
+      saltPassword: (...input) => this.#salted(...input),
+      retriableError: (text) => new ConnectionError('reset', endpoint, text),
+    })
+  }
+
+  #salted(...input: Parameters<SaltPassword>): Promise<Buffer> {
+    const [, salt, iterations] = input
+    const key = `${iterations} ${salt.toString('hex')}`
+    const hash = this.#hashes.get(key) ?? (this.#env.saltPassword ?? saltOnThisThread)(...input)
+    this.#hashes.set(key, hash)
+    if (this.#hashes.size > HASHES_MAX) this.#hashes.delete(this.#hashes.keys().next().value!)
+    return hash
+  }
+}

@@ -1,0 +1,69 @@
+/**
+ * Tells the operator about a node's certificates: replaced files, unusable files, and expiry. Listeners and diallers
+ * reload the files by themselves, and say nothing.
+ */
+import type { Certificates, Env, Lifetime, NodeTls, TimerId } from '@millrace/base'
+
+const CHECK_INTERVAL_MS = 2000
+const HOUR_MS = 3_600_000
+const EXPIRY_NOTICE_MS = 30 * 24 * HOUR_MS
+
+export class CertificateWatch {
+  readonly #env: Pick<Env, 'clock' | 'timers' | 'log'>
+  readonly #listener: string
+  readonly #tls: NodeTls
+  #last: Certificates
+  /** The time at which each current warning was last logged. */
+  #warnedAtMs = new Map<string, number>()
+  #timer: TimerId | null = null
+
+  constructor(env: Pick<Env, 'clock' | 'timers' | 'log'>, listener: string, tls: NodeTls) {
+    this.#env = env
+    this.#listener = listener
+    this.#tls = tls
+    this.#last = tls.certificates()
+    this.#check()
+  }
+
+  stop(): void {
+    if (this.#timer !== null) this.#env.timers.cancel(this.#timer)
+  }
+
+  #check(): void {
+    const { clock, timers, log } = this.#env
+    const listener = this.#listener
+    const last = this.#last
+    const now = (this.#last = this.#tls.certificates())
+    if (now.fingerprint !== last.fingerprint)
+      log.info({ listener, subject: now.subject }, 'loaded new certificates')
+    if (now.subject !== last.subject) {
+      const message =
+        "the certificate's subject has changed. If it maps to another principal, list both in super.users"
+      log.warn({ listener, before: last.subject, subject: now.subject }, message)
+    }
+    const warnings = now.lifetimes.flatMap((lifetime) => expiryWarning(lifetime, clock.wallMs()) ?? [])
+    // A problem that is seen only once was the moment between two files of one replacement.
+    if (now.problem !== null && now.problem === last.problem)
+      warnings.push(`the earlier certificates stay in use: ${now.problem}`)
+    this.#warnedAtMs = new Map(warnings.map((warning) => [warning, this.#maybeWarn(warning)]))
+    this.#timer = timers.after(CHECK_INTERVAL_MS, () => this.#check())
+  }
+
+  /** @returns the time at which the warning was last logged */
+  #maybeWarn(warning: string): number {
+    const nowMs = this.#env.clock.monoMs()
+    const lastMs = this.#warnedAtMs.get(warning) ?? -Infinity
+    if (nowMs - lastMs < HOUR_MS) return lastMs
+    this.#env.log.warn({ listener: this.#listener }, warning)
+    return nowMs
+  }
+}
+
+/** Warns 30 days ahead, or in the last fifth of a shorter lifetime, when automatic renewals are overdue. */
+export function expiryWarning({ kind, name, fromMs, untilMs }: Lifetime, wallMs: number): string | null {
+  const what = `the ${kind} ${kind === 'revocation list' ? 'of ' : ''}${name}`
+  if (wallMs < fromMs)
+    return `${what} is not valid before ${new Date(fromMs).toISOString()}: check this machine's clock`
+  if (untilMs - wallMs > Math.min(EXPIRY_NOTICE_MS, (untilMs - fromMs) / 5)) return null
+  return `${what} ${wallMs < untilMs ? 'expires' : 'expired'} at ${new Date(untilMs).toISOString()}: renew it`
+}

@@ -1,0 +1,87 @@
+/** Loads and checks a node's certificates before it starts, and adds the principals that they give it. */
+import { type Certificates, type Net, type NodeTls, type TlsSettings, TlsOptionsError } from '@millrace/base'
+import type { ListenerConfig } from '@millrace/broker'
+import { type NodeRoute, principalOf } from '@millrace/net'
+import { listenerSecurity } from '../config/listener-security.ts'
+import type { LoadedConfig } from '../config/load-config.ts'
+import { listenersOf, type NodeConfig } from '../config/node-config.ts'
+import { securityOf } from '../config/node-security.ts'
+import { StartupError } from '../startup/startup-error.ts'
+
+export interface NodeCertificates {
+  /** The configuration, with the principals of the node's certificates. */
+  readonly config: NodeConfig
+  /** By the name of the listener. A broker also has the controllers' listener here, because it dials that one. */
+  readonly tls: ReadonlyMap<string, NodeTls>
+  readonly warnings: readonly string[]
+}
+
+/** @throws StartupError CONFIG_INVALID */
+export function nodeCertificates(net: Net, loaded: LoadedConfig, config: NodeConfig): NodeCertificates {
+  const tls = new Map<string, NodeTls>()
+  const warnings: string[] = []
+  for (const listener of listenersOf(config)) {
+    if (listener.security?.tls === undefined) continue
+    const own = load(net, listener.name, listener.security.tls)
+    tls.set(listener.name, own)
+    warnings.push(...hostWarnings(listener, own.certificates()))
+  }
+  const hasPeers = config.roles.voters.some((voter) => voter !== config.roles.ownVoter)
+  const withPrincipal = (route: NodeRoute | null): NodeRoute | null => {
+    if (route === null) return null
+    const { listener, protocol } = route
+    const { tls: settings, principalRules } = listenerSecurity(loaded, listener, null)
+    if (settings === undefined) return route
+    if (!tls.has(listener)) tls.set(listener, load(net, listener, settings))
+    if (settings.clientAuth === 'none') return route
+    const { subject, suitsClients } = tls.get(listener)!.certificates()
+    const principal = principalOf(subject, principalRules)
+    if (hasPeers && !suitsClients)
+      throw refusal(
+        listener,
+        `other nodes would refuse the certificate ${subject}: issue it for clientAuth, too`,
+      )
+    if (protocol !== 'SSL') return route
+    if (hasPeers && principal === null)
+      throw refusal(
+        listener,
+        `no rule in ssl.principal.mapping.rules matches this node's own subject, ${subject}`,
+      )
+    return { ...route, principal }
+  }
+  const security = securityOf(
+    withPrincipal(config.security.brokers),
+    withPrincipal(config.security.controllers),
+  )
+  return {
+    config: { ...config, security, broker: config.broker && { ...config.broker, security } },
+    tls,
+    warnings,
+  }
+}
+
+function load(net: Net, listener: string, settings: TlsSettings): NodeTls {
+  if (net.withNodeTls === undefined)
+    throw refusal(listener, 'this network has no TLS: use SASL_PLAINTEXT or PLAINTEXT')
+  try {
+    return net.withNodeTls(settings)
+  } catch (error) {
+    throw error instanceof TlsOptionsError ? refusal(listener, error.message) : error
+  }
+}
+
+function hostWarnings(
+  { name, advertisedHost, reachableHost, security }: ListenerConfig,
+  own: Certificates,
+): string[] {
+  const host = advertisedHost ?? reachableHost
+  if (security?.tls?.checksHostname === false || own.isFor(host)) return []
+  const remedy = 'add that name to the certificate, or put one of its names into advertised.listeners'
+  return [
+    `listener ${name}: the certificate ${own.subject} is not for ${host}, so peers that dial it will refuse: ${remedy}`,
+  ]
+}
+
+function refusal(listener: string, problem: string): StartupError {
+  return new StartupError('CONFIG_INVALID', `listener ${listener}: ${problem}`)
+}

@@ -1,0 +1,33 @@
+/** The warnings about listeners that let in too much. A node logs them at its start and then every hour. */
+import { type Env, formatEndpoint } from '@millrace/base'
+import { NO_SECURITY } from '@millrace/net'
+import { isLoopback } from '../config/listener.ts'
+import { listenersOf, type NodeConfig } from '../config/node-config.ts'
+import { isLocked, weaknessOf } from '../config/node-listeners.ts'
+
+const HOUR_MS = 3_600_000
+
+export function openDoors(config: NodeConfig): string[] {
+  return listenersOf(config).flatMap((listener) => {
+    const { name, host, security = NO_SECURITY } = listener
+    const door = `listener ${name} at ${formatEndpoint(listener)}`
+    if (security.isInTransition === true)
+      return `${door} lets everybody in, with all rights: remove security.transition once all nodes and clients are secured`
+    if (isLoopback(host) || isLocked(security)) return []
+    return `${door} can be reached from other machines, but ${weaknessOf(security)}`
+  })
+}
+
+/** @returns the function that ends the warnings */
+export function warnHourly(
+  { timers, log }: Pick<Env, 'timers' | 'log'>,
+  warnings: readonly string[],
+): () => void {
+  if (warnings.length === 0) return () => {}
+  const warn = (): ReturnType<typeof timers.after> => {
+    for (const warning of warnings) log.warn({}, warning)
+    return timers.after(HOUR_MS, () => (timer = warn()))
+  }
+  let timer = warn()
+  return () => timers.cancel(timer)
+}
