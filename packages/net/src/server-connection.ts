@@ -54,7 +54,8 @@ export interface ConnectionHost {
   readonly dispatch: Dispatch
   readonly metrics: RequestMetrics | null
   readonly beforeReuse: () => void
-  /** Called once, on the first request. */
+  onAuthenticated(connection: ServerConnection): void
+  /** Called once, on the first request after any login. */
   mayStay(connection: ServerConnection, clientId: string | null): boolean
   /** Schedules the connection's `onTurnEnd` for the end of this turn. */
   atTurnEnd(connection: ServerConnection): void
@@ -150,9 +151,11 @@ export class ServerConnection implements LoginPeer, ConnEvents {
 
   set authenticated(value: boolean) {
     this.#authenticated = value
-    if (value) this.#memory.moveTo(this.#host.memory)
     const { frameBytesMax, unauthenticatedFrameBytesMax } = this.#host.limits
     this.#reader.frameBytesMax = value ? frameBytesMax : unauthenticatedFrameBytesMax
+    if (!value) return
+    this.#memory.moveTo(this.#host.memory)
+    this.#host.onAuthenticated(this)
   }
 
   get principal(): string {
@@ -428,8 +431,8 @@ export class ServerConnection implements LoginPeer, ConnEvents {
       this.clientSoftwareName = (request.body as RequestOf<'ApiVersions'>).clientSoftwareName.slice(0, 100)
       this.#requester = null
     }
-    this.#hasPlace ||= this.#host.mayStay(this, request.clientId)
-    if (!this.#hasPlace && !isOwnClient(request)) {
+    const isServed = !this.#authenticated || (this.#hasPlace ||= this.#host.mayStay(this, request.clientId))
+    if (!isServed && !isOwnClient(request)) {
       // Close without a response, as Kafka does. Some clients give up after an error response, but retry after a closed
       // connection.
       this.destroy()
@@ -442,7 +445,7 @@ export class ServerConnection implements LoginPeer, ConnEvents {
       exchange.produceBytes = frame.length
       this.#produceWindow.take(frame.length)
     }
-    if (this.#hasPlace) {
+    if (isServed) {
       this.#dispatch(request, exchange)
       return
     }

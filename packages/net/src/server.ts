@@ -14,6 +14,7 @@ import {
   type Env,
   type ListenOptions,
   type TimerId,
+  WaitingRoom,
 } from '@millrace/base'
 import { admit } from './admission.ts'
 import { ConnectionQuota, isNodeClientId, type Seat } from './connection-quota.ts'
@@ -60,7 +61,9 @@ export class Server {
   readonly #host: ConnectionHost
   readonly #authenticated: boolean
   readonly #closers = new Set<Closer>()
-  readonly #connections = new Map<ServerConnection, Seat>()
+  readonly #connections = new Map<ServerConnection, Seat | null>()
+  /** The connections that have not logged in. They have no seat in the quota, so they can't take anybody's. */
+  readonly #awaitingLogin = new WaitingRoom<ServerConnection>()
   readonly #quota: ConnectionQuota
   #turnEnd: ServerConnection[] = []
   #sweepTimer: TimerId | null = null
@@ -93,6 +96,9 @@ export class Server {
       metrics,
       beforeReuse: beforeReuse ?? (() => {}),
       mayStay: (connection, clientId) => this.#mayStay(connection, clientId),
+      onAuthenticated: (connection) => {
+        if (this.#awaitingLogin.leave(connection)) this.#seat(connection)
+      },
       atTurnEnd: (connection) => this.#atTurnEnd(connection),
       onConnectionClosed: (connection) => this.#forget(connection),
     }
@@ -139,11 +145,8 @@ export class Server {
     const authenticated = admission.authenticated && this.#authenticated
     const connection = new ServerConnection(this.#nextId, conn, { ...admission, authenticated }, this.#host)
     this.#nextId += 1
-    const onEvicted = (): void => {
-      this.#refused += 1
-      connection.destroy()
-    }
-    this.#connections.set(connection, this.#quota.enter(conn.remote.host, onEvicted))
+    if (authenticated) this.#seat(connection)
+    else this.#awaitLogin(connection)
     this.#sweepTimer ??= this.#env.timers.after(SWEEP_MS, () => this.#sweep())
     return connection
   }
@@ -180,11 +183,27 @@ export class Server {
   closeStalled(patienceMs: number): void {
     const nowMs = this.#env.clock.monoMs()
     let chosen: ServerConnection | null = null
-    for (const [connection, { kind }] of this.#connections) {
-      if (kind === 'node' || connection.stalledMs(nowMs) < patienceMs) continue
+    for (const [connection, seat] of this.#connections) {
+      if (seat?.kind === 'node' || connection.stalledMs(nowMs) < patienceMs) continue
       if (chosen === null || connection.unsentBytes > chosen.unsentBytes) chosen = connection
     }
     chosen?.close(`the client read nothing for ${patienceMs} ms, and others need the memory of its responses`)
+  }
+
+  #seat(connection: ServerConnection): void {
+    const onEvicted = (): void => {
+      this.#refused += 1
+      connection.destroy()
+    }
+    this.#connections.set(connection, this.#quota.enter(connection.remote.host, onEvicted))
+  }
+
+  #awaitLogin(connection: ServerConnection): void {
+    this.#connections.set(connection, null)
+    const evicted = this.#awaitingLogin.enter(connection, connection.remote.host)
+    if (evicted === null) return
+    this.#countRefusal('too many logins are unfinished')
+    evicted.destroy()
   }
 
   #countRefusal(reason: string): void {
@@ -222,17 +241,21 @@ export class Server {
 
   #mayStay(connection: ServerConnection, clientId: string | null): boolean {
     const isNode = connection.wire === 'native' && isNodeClientId(clientId)
-    if (this.#quota.mayStay(this.#connections.get(connection)!, isNode)) return true
+    const seat = this.#connections.get(connection)
+    if (seat && this.#quota.mayStay(seat, isNode)) return true
     // Only count the refusal. The sweep logs one line for all of them, so a flood of connections can't flood the log.
     this.#refused += 1
     return false
   }
 
   #forget(connection: ServerConnection): void {
-    this.#quota.leave(this.#connections.get(connection)!)
+    const seat = this.#connections.get(connection)
+    if (seat) this.#quota.leave(seat)
+    else this.#awaitingLogin.leave(connection)
     this.#connections.delete(connection)
     this.#host.strangers.forget(connection)
-    if (this.#connections.size > 0) return
+    // The next sweep still has to log the refusals.
+    if (this.#connections.size > 0 || (this.#refused > 0 && !this.#closing)) return
     if (this.#sweepTimer !== null) this.#env.timers.cancel(this.#sweepTimer)
     this.#sweepTimer = null
     this.#onLastClosed?.()

@@ -28,20 +28,16 @@ const KEY_BYTES = {
   sha256: 32,
   sha512: 64
 };
-async function scram({ hash, name, password }, nonce, exchange, { mayBlock = false } = {}) {
-  const { createHash, createHmac, pbkdf2, pbkdf2Sync } = process.getBuiltinModule("node:crypto");
+const saltInThreadPool = ({ hash, password }, salt, iterations) => new Promise((resolve, reject) => process.getBuiltinModule("node:crypto").pbkdf2(password, salt, iterations, KEY_BYTES[hash], hash, (error, key) => error ? reject(error) : resolve(key)));
+const saltOnThisThread = async ({ hash, password }, salt, iterations) => process.getBuiltinModule("node:crypto").pbkdf2Sync(password, salt, iterations, KEY_BYTES[hash], hash);
+async function scram(secret, nonce, exchange, saltPassword = saltInThreadPool) {
+  const { hash, name } = secret;
+  const { createHash, createHmac } = process.getBuiltinModule("node:crypto");
   const hmac = (key, text) => createHmac(hash, key).update(text).digest();
   const first = \`n=\${name},r=\${nonce}\`;
   const challenge = await exchange(\`n,,\${first}\`);
   const { nonces, salt, iterations } = parseChallenge(challenge, nonce);
-  const hashing = [
-    password,
-    salt,
-    iterations,
-    KEY_BYTES[hash],
-    hash
-  ];
-  const salted = mayBlock ? pbkdf2Sync(...hashing) : await new Promise((resolve, reject) => pbkdf2(...hashing, (error, key) => error ? reject(error) : resolve(key)));
+  const salted = await saltPassword(secret, salt, iterations);
   const final = \`c=biws,r=\${nonces}\`;
   const transcript = \`\${first},\${challenge},\${final}\`;
   const clientKey = hmac(salted, "Client Key");
@@ -78,7 +74,7 @@ async function logIn(socket, secret) {
     return fields.toString("utf8", 2 + Math.max(0, fields.readInt16BE(0)) + 4);
   };
   if (!("hash" in secret)) return void await exchange(secret.message);
-  await scram(secret, process.getBuiltinModule("node:crypto").randomBytes(24).toString("hex"), exchange, { mayBlock: true });
+  await scram(secret, process.getBuiltinModule("node:crypto").randomBytes(24).toString("hex"), exchange, saltOnThisThread);
 }
 async function ask(socket, { key, version }, body) {
   const header = Buffer.from([

@@ -29,7 +29,7 @@ async function handshake(
 
 /** Resolves when the server closes a connection that shows this certificate. */
 async function refused(bootstrap: string, identity: Partial<Identity>): Promise<void> {
-  const socket = connect({ host: '127.0.0.1', port: portOf(bootstrap), ca: readFileSync(CA), ...identity })
+  const socket = connect({ host: '127.0.0.1', port: portOf(bootstrap), ...identity, ca: readFileSync(CA) })
   await new Promise((resolve) =>
     socket
       .on('error', () => {})
@@ -137,7 +137,7 @@ describe('key stores', () => {
     ['keystore.jks', 'store-secret', "can't be opened: check ssl.key.password"],
     ['legacy.p12', 'store-secret', 'openssl pkcs12 -legacy'],
     ['ca.pem', '', 'has no private key'],
-    ['make.sh', '', 'is not PEM, PKCS#12 or JKS'],
+    ['odd-subject.txt', '', 'is not PEM, PKCS#12 or JKS'],
     ['missing.pem', '', 'missing.pem does not exist'],
   ])('%s with the password "%s" stops the start', async (name, password, problem) => {
     const settings = { ...SSL_NODE, 'ssl.keystore.location': store(name), 'ssl.keystore.password': password }
@@ -167,18 +167,15 @@ describe('client certificates', () => {
     ['required', 'the peer has no certificate', () => ({})],
     ['required', 'CERT_REVOKED', () => showing('revoked.pem')],
     ['required', 'INVALID_PURPOSE', () => showing('server-only.pem')],
-    ['required', 'UNABLE_TO_VERIFY_LEAF_SIGNATURE', foreign],
-    ['requested', 'UNABLE_TO_VERIFY_LEAF_SIGNATURE', foreign],
+    ['required', 'UNABLE_TO_', foreign],
+    ['requested', 'UNABLE_TO_', foreign],
     ['requested', 'CERT_REVOKED', () => showing('revoked.pem')],
   ])('when %s, are refused with "%s"', async (clientAuth, reason, identity) => {
     const log = keptLog()
     const settings = { ...SSL_NODE, 'ssl.client.auth': clientAuth, 'ssl.crl.location': store('crl.pem') }
     await using server = await startEmbeddedServer({ settings, log })
-    const { cert, key } = await identity()
-    await refused(server.bootstrap, cert === undefined ? {} : { cert, key: key! })
-    await expect
-      .poll(() => log.text(), WAIT)
-      .toMatch(reason === 'UNABLE_TO_VERIFY_LEAF_SIGNATURE' ? /UNABLE_TO_/ : reason)
+    await refused(server.bootstrap, await identity())
+    await expect.poll(() => log.text(), WAIT).toContain(reason)
     expect(await principalSeen({ bootstrap: server.bootstrap, tls: showing('node.pem') })).toBe(
       'User:CN=node,O=Acme',
     )

@@ -68,6 +68,7 @@ function pemBodies(blocks: readonly RegExpExecArray[], kind: RegExp): Buffer[] {
 /** Bytes that are not a store count as one certificate in DER. */
 function binaryStore(bytes: Buffer, password: string | null): StoreContents {
   if (isJks(bytes)) return readJks(bytes, password)
+  if (bytes[0] !== Tag.SEQUENCE) throw new RangeError('an unknown format')
   return isPkcs12(bytes)
     ? readPkcs12(bytes, password ?? '')
     : { certificates: [new Der(bytes).bytes], keys: [] }
