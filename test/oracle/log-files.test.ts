@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { Admin } from '@millrace/client'
+import { Producer } from '@millrace/producer-client'
 import { CompressionType, RecordBatchBuilder } from '@millrace/record'
 import { expect, it } from 'vitest'
 import { BrokerProcess, root } from '../rig/broker-process.ts'
@@ -46,6 +47,46 @@ it.runIf(java !== null)('DumpLogSegments reads a segment and its indexes', { tim
   expect(indexes.stdout.toString()).toMatch(/offset: \d+ position: \d+/)
   expect(indexes.stdout.toString()).not.toMatch(/mismatch|corrupt|out of order/i)
 })
+
+it.runIf(java !== null)(
+  "kafka-transactions aborts an open transaction, and DumpLogSegments reads the marker, its index and the producers' snapshot",
+  { timeout: 120_000 },
+  async () => {
+    expect(spawnSync(join(root, 'scripts/kafka'), ['setup'], { stdio: 'inherit' }).status).toBe(0)
+    const kafka = async (...args: string[]): Promise<string> => {
+      const { code, stdout, stderr } = await runTool(join(root, 'scripts/kafka'), args)
+      expect(code, stderr).toBe(0)
+      return stdout.toString()
+    }
+    await using broker = await BrokerProcess.start()
+    await using admin = new Admin({ bootstrap: broker.bootstrap })
+    await admin.createTopics([{ name: 'paid', partitions: 1 }])
+    {
+      await using producer = new Producer({ bootstrap: broker.bootstrap, transactionalId: 'payer' })
+      const tool = [
+        'tool',
+        'org.apache.kafka.tools.TransactionsCommand',
+        '--bootstrap-server',
+        broker.bootstrap,
+      ]
+      await producer.transaction((tx) => tx.send('paid', { value: 'committed' }))
+      await producer.transaction(async (tx) => {
+        await tx.send('paid', { value: 'aborted' })
+        await kafka(...tool, 'abort', '--topic', 'paid', '--partition', '0', '--start-offset', '2')
+      })
+    }
+    await broker.stop()
+
+    const folder = join(broker.data, 'paid-0')
+    const files = readdirSync(folder).filter((name) => /\.(log|txnindex|snapshot)$/.test(name))
+    const dump = await kafka('dump', ...files.map((name) => join(folder, name)))
+    expect(dump).toMatch(/baseOffset: 3 .* isControl: true .* isvalid: true/)
+    expect(dump).toMatch(/version: 0 producerId: \d+ firstOffset: 2 lastOffset: 3 lastStableOffset: 4/)
+    expect(dump).toMatch(
+      /producerId: \d+ producerEpoch: \d+ coordinatorEpoch: \d+ currentTxnFirstOffset: OptionalLong.empty/,
+    )
+  },
+)
 
 it.runIf(java !== null)(
   'DumpLogSegments reads the metadata log and its snapshots',

@@ -8,6 +8,7 @@ import type { ListenerLogins } from '@millrace/login'
 import type { ApiMetrics } from '@millrace/net'
 import type { Partition, TopicTraffic } from '@millrace/partition'
 import type { QuotaMetrics } from '../quotas/client-quotas.ts'
+import type { OpenTransaction } from '@millrace/storage'
 
 /** One shard's metrics. They must be cloneable, because they are sent to the supervisor's thread. */
 export interface ShardMetrics {
@@ -48,6 +49,18 @@ export interface PartitionTable {
   readonly topics: readonly string[]
   /** `PARTITION_COLUMNS` numbers per replica. */
   readonly cells: Float64Array
+  /** The replicas that have an unfinished transaction. In all others, the last stable offset is the high watermark. */
+  readonly held: readonly HeldPartition[]
+}
+
+export interface HeldPartition {
+  readonly topic: string
+  readonly partition: number
+  readonly isLed: boolean
+  readonly highWatermark: number
+  readonly lastStableOffset: number
+  /** Null if every transaction has its marker, and only waits for that to be committed. */
+  readonly oldestOpen: OpenTransaction | null
 }
 
 /** Topic (index into `topics`), partition, size in bytes, log start offset, log end offset, high watermark, 1 if leader. */
@@ -75,14 +88,25 @@ export async function partitionTable(
 ): Promise<PartitionTable> {
   const topics = new Names()
   const cells: number[] = []
+  const held: HeldPartition[] = []
   for (const partition of partitions) {
-    const { log, index, highWatermark, isLed } = partition
+    const { log, index, highWatermark, lastStableOffset, isLed } = partition
     const { sizeBytes, logStartOffset, logEndOffset } = log
     const topic = topics.place(partition.topic)
     cells.push(topic, index, sizeBytes, logStartOffset, logEndOffset, highWatermark, isLed ? 1 : 0)
+    const oldestOpen = log.oldestOpenTransaction
+    if (oldestOpen !== null || lastStableOffset < highWatermark)
+      held.push({
+        topic: partition.topic,
+        partition: index,
+        isLed,
+        highWatermark,
+        lastStableOffset,
+        oldestOpen,
+      })
     if (cells.length % (ROWS_PER_TURN * PARTITION_COLUMNS) === 0) await nextTurn(timers)
   }
-  return { topics: topics.all, cells: Float64Array.from(cells) }
+  return { topics: topics.all, cells: Float64Array.from(cells), held }
 }
 
 export async function commitTable(groups: Iterable<StoredGroup>, timers: Timers): Promise<CommitTable> {
