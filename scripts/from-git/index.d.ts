@@ -45,7 +45,15 @@ interface Env {
   readonly jobs: JobRunner;
   readonly host: Host;
   readonly log: Logger$1;
+  /** Undefined in an environment without HTTP, such as the simulator. */
+  readonly download?: Download | undefined;
 }
+/** Gets the body of an HTTP resource. It fails on any status but 200, so it follows no redirect. */
+type Download = (url: string, limits: {
+  readonly bytesMax: number;
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal;
+}) => Promise<Uint8Array>;
 /** Clients need no disk, no job pools and no process control. */
 interface ClientEnv extends Pick<Env, 'clock' | 'timers' | 'rng' | 'entropy' | 'net' | 'log'> {
   /** Creates a `Pulse`. Undefined if the environment has no other threads, as in the simulator. */
@@ -456,6 +464,8 @@ interface ServedBy {
   'every-shard' |
   /** The coordinators that `route.key` or `route.split` selects; without either, every coordinator on this broker. */
   'group-coordinator' |
+  /** The same for the coordinators of transactional ids. */
+  'transaction-coordinator' |
   /** The broker forwards the request unchanged. */
   'active-controller';
   readonly controller?:
@@ -1166,6 +1176,7 @@ declare const apis: {
     mechanisms: Field$1<string[], readonly string[], false>;
   }>, {
     readonly broker: "any-shard";
+    readonly controller: "any-controller";
   }>;
   readonly ApiVersions: Api<"ApiVersions", BodiesOf<{
     clientSoftwareName: Field$1<string, string, true>;
@@ -1451,7 +1462,9 @@ declare const apis: {
         readonly partitionIndex: number;
       }[];
     }[], true>;
-  }>, {}>;
+  }>, {
+    readonly broker: "transaction-coordinator";
+  }>;
   readonly AddOffsetsToTxn: Api<"AddOffsetsToTxn", BodiesOf<{
     transactionalId: Field$1<string, string, false>;
     producerId: Field$1<ProducerId, number, false>;
@@ -1460,7 +1473,9 @@ declare const apis: {
   }, {
     throttleTimeMs: Field$1<number, number, true>;
     errorCode: Field$1<number, number, false>;
-  }>, {}>;
+  }>, {
+    readonly broker: "transaction-coordinator";
+  }>;
   readonly EndTxn: Api<"EndTxn", BodiesOf<{
     transactionalId: Field$1<string, string, false>;
     producerId: Field$1<ProducerId, number, false>;
@@ -1471,7 +1486,9 @@ declare const apis: {
     errorCode: Field$1<number, number, false>;
     producerId: Field$1<ProducerId, number, true>;
     producerEpoch: Field$1<ProducerEpoch, number, true>;
-  }>, {}>;
+  }>, {
+    readonly broker: "transaction-coordinator";
+  }>;
   readonly WriteTxnMarkers: Api<"WriteTxnMarkers", BodiesOf<{
     markers: Field$1<{
       producerId: ProducerId;
@@ -1557,7 +1574,9 @@ declare const apis: {
         readonly partitionIndex: number;
       }[];
     }[], false>;
-  }>, {}>;
+  }>, {
+    readonly broker: "group-coordinator";
+  }>;
   readonly DescribeAcls: Api<"DescribeAcls", BodiesOf<{
     resourceTypeFilter: Field$1<number, number, false>;
     resourceNameFilter: Field$1<string | null, string | null, false>;
@@ -1872,7 +1891,10 @@ declare const apis: {
     errorMessage: Field$1<string | null, string | null, true>;
     authBytes: Field$1<Buffer<ArrayBufferLike>, Uint8Array<ArrayBufferLike>, false>;
     sessionLifetimeMs: Field$1<number, number, true>;
-  }>, {}>;
+  }>, {
+    readonly broker: "any-shard";
+    readonly controller: "any-controller";
+  }>;
   readonly CreatePartitions: Api<"CreatePartitions", BodiesOf<{
     topics: Field$1<{
       name: string;
@@ -2126,7 +2148,9 @@ declare const apis: {
         readonly value: number;
       }[];
     }[] | null, false>;
-  }>, {}>;
+  }>, {
+    readonly broker: "any-shard";
+  }>;
   readonly AlterClientQuotas: Api<"AlterClientQuotas", BodiesOf<{
     entries: Field$1<{
       entity: {
@@ -2167,7 +2191,10 @@ declare const apis: {
       readonly errorCode?: number | undefined;
       readonly errorMessage?: string | null | undefined;
     }[], false>;
-  }>, {}>;
+  }>, {
+    readonly broker: "active-controller";
+    readonly controller: "active-controller";
+  }>;
   readonly DescribeUserScramCredentials: Api<"DescribeUserScramCredentials", BodiesOf<{
     users: Field$1<{
       name: string;
@@ -2195,7 +2222,10 @@ declare const apis: {
       readonly errorMessage?: string | null | undefined;
       readonly user: string;
     }[], false>;
-  }>, {}>;
+  }>, {
+    readonly broker: "any-shard";
+    readonly controller: "any-controller";
+  }>;
   readonly AlterUserScramCredentials: Api<"AlterUserScramCredentials", BodiesOf<{
     deletions: Field$1<{
       name: string;
@@ -2228,7 +2258,10 @@ declare const apis: {
       readonly errorMessage?: string | null | undefined;
       readonly user: string;
     }[], false>;
-  }>, {}>;
+  }>, {
+    readonly broker: "active-controller";
+    readonly controller: "active-controller";
+  }>;
   readonly Vote: Api<"Vote", BodiesOf<{
     clusterId: Field$1<string | null, string | null, true>;
     voterId: Field$1<NodeId, NodeId, true>;
@@ -2809,7 +2842,9 @@ declare const apis: {
       readonly transactionTimeoutMs?: number | undefined;
       readonly transactionalId: string;
     }[], false>;
-  }>, {}>;
+  }>, {
+    readonly broker: "transaction-coordinator";
+  }>;
   readonly ListTransactions: Api<"ListTransactions", BodiesOf<{
     stateFilters: Field$1<string[], readonly string[], true>;
     producerIdFilters: Field$1<ProducerId[], readonly number[], true>;
@@ -2828,7 +2863,9 @@ declare const apis: {
       readonly transactionState: string;
       readonly transactionalId: string;
     }[], false>;
-  }>, {}>;
+  }>, {
+    readonly broker: "transaction-coordinator";
+  }>;
   readonly AllocateProducerIds: Api<"AllocateProducerIds", BodiesOf<{
     brokerId: Field$1<NodeId, NodeId, false>;
     brokerEpoch: Field$1<number, number, true>;
@@ -4871,6 +4908,11 @@ type Outcome =
 /** The attempt was interrupted, and does not count. */
 {
   readonly kind: 'again';
+} |
+/** The driver has not begun the attempt, and wants the task again at `atMs`. */
+{
+  readonly kind: 'later';
+  readonly atMs: number;
 } | {
   readonly kind: 'halve';
 } |
@@ -5698,6 +5740,7 @@ declare class MessagesInHand {
   constructor(options: InHandOptions);
   /** Whether at least one loop has started, and all loops have exited. */
   get isLeft(): boolean;
+  get loopCount(): number;
   /**
    * The position of the message or batch that the only loop is working on; null if it has none, or if there are several
    * loops.
@@ -5716,6 +5759,8 @@ declare class MessagesInHand {
   unfinished(cursor: PartitionCursor): number[];
   /** The offset of the next message that a loop will get from a partition; −1 if unknown. */
   nextOffset(cursor: PartitionCursor): number;
+  /** Like `nextOffset`, but a batch that is being read counts only up to the last message that was taken out of it. */
+  handedOutEnd(cursor: PartitionCursor): number;
   /**
    * The application confirms the message before `endOffset`. This affects only the loop that had that message.
    * @param isCurrent false for a message from an earlier ownership of the partition
@@ -5959,8 +6004,8 @@ export declare class DeadLetters {
   /** @internal Use `Consumer.deadLetters`. */
   constructor(host: LetterHost, options: DeadLettersOptions);
   /**
-   * Counts by offsets, without reading a letter. So in a topic that groups share, it includes the other groups' letters;
-   * `plan` counts exactly.
+   * Counts by offsets. So in a topic that groups share, it includes the other groups' letters. Beyond a partition's last
+   * 2,000 offsets, it includes a transform's markers too. `plan` counts exactly.
    *
    * @returns null if the topic does not exist
    */
@@ -5991,7 +6036,22 @@ interface WorkStart {
   readonly lost: AbortSignal;
 }
 type WorkProgress = Pick<Progress, 'unfinished' | 'isInHand' | 'note'>;
+type CommitRequest = RequestInputOf<'OffsetCommit'>;
+/** The part of OffsetCommit's answer that a member reads. */
+interface CommitAnswer {
+  readonly topics: readonly {
+    readonly name: string;
+    readonly partitions: readonly {
+      readonly partitionIndex: number;
+      readonly errorCode: number;
+    }[];
+  }[];
+}
 interface GroupWork {
+  /** If set, it stores the member's commits, and the member sends no OffsetCommit. */
+  readonly transform: {
+    commit(request: CommitRequest): Promise<CommitAnswer>;
+  } | null;
   /** Whether no message of this topic may be passed over, whatever `from` and `offsetReset` say. */
   readsFromBeginning(topic: string): boolean;
   onStart(cursor: PartitionCursor, start: WorkStart): void;
@@ -6039,6 +6099,7 @@ declare class MemberDriver implements PartitionSource {
   onOtherTopic(): void;
   onProgress(): void;
   fetchMore(): void;
+  reread(partitions: readonly TopicPartition[]): void;
   /**
    * Gives way to a later subscription to the same topics by the same consumer, if this reader's loops have exited.
    * Otherwise the later subscription would wait forever for this member's partitions.
@@ -6050,6 +6111,8 @@ declare class MemberDriver implements PartitionSource {
   status(): MemberStatus;
   /** @param upTo null: everything that was handed out */
   commit(upTo: CommitTarget | null): Promise<void>;
+  /** @param upTo null: everything that was handed out */
+  offsets(upTo: CommitTarget | null): GroupOffsets;
   /**
    * @param waitMs how long the message in hand may take from now on; a later call may shorten it
    * @throws what a callback of the application has thrown; the member has left all the same
@@ -6103,6 +6166,13 @@ export declare class GroupReader<Key, Value, Item = Message<Key, Value>, Batch =
    * member still has the partition
    */
   commit(upTo?: Processed<Key, Value>): Promise<void>;
+  /**
+   * What `commit` would commit, for a transaction to commit instead. Needs `commit: 'manual'`, and a single loop.
+   *
+   * @throws MillraceError `PARTITION_LOST` if this member no longer has the partition of `upTo`, or of the current message
+   * @example `tx.addOffsets(reader.offsets(message))`
+   */
+  offsets(upTo?: Processed<Key, Value>): GroupOffsets;
   /** Stops delivering these partitions (default: all) until `resume`. The member keeps them, and a pause outlives rebalances. */
   pause(partitions?: readonly TopicPartition[]): void;
   resume(partitions?: readonly TopicPartition[]): void;
@@ -6192,6 +6262,374 @@ interface RunBatchesOptions<Key, Value, Item = Message<Key, Value>> extends RunO
   /** How long a batch that is not full waits for more messages. Default 100. */
   readonly batchWaitMs?: number | undefined;
 }
+/**
+ * An object, a `Map`, the Fetch API's `Headers`, or the headers of a consumed message. To use a name more than once,
+ * pass a list.
+ */
+type HeadersInput = Readonly<Record<string, HeaderValue>> | Iterable<HeaderEntry>;
+/** A pair, or a header as consumers get it. */
+type HeaderEntry = readonly [name: string, value: HeaderValue] | {
+  readonly key: string;
+  readonly value: HeaderValue;
+};
+/** Strings become UTF-8. */
+type HeaderValue = string | Uint8Array | null;
+interface RecordFields<Value> {
+  readonly value: Value;
+  readonly headers?: HeadersInput | undefined;
+  /** Overrules the partitioner. */
+  readonly partition?: number | undefined;
+  /**
+   * Milliseconds since 1970 or a `Date`. Topics may store the broker's time instead. Default: now.
+   *
+   * Records that are sent in quick succession share one clock reading. In `sendMany`, up to 17 records of a synchronous
+   * iterable share one. With `send`, up to 16 records do, once there were more than 128 calls in a millisecond. So
+   * after slow synchronous work, a few records can carry a time from before that work. The clock is always read again
+   * after an `await`.
+   */
+  readonly timestamp?: number | Date | undefined;
+}
+/** One record to send. The key is optional if the topic accepts null keys. */
+type ProducerRecord<Key, Value> = RecordFields<Value> & (null extends Key ? {
+  readonly key?: Key | undefined;
+} : {
+  readonly key: Key;
+});
+/** Records for `sendMany`: an array, a generator, an async stream. */
+type BulkRecords<Key, Value> = Iterable<ProducerRecord<Key, Value>> | AsyncIterable<ProducerRecord<Key, Value>>;
+/** Where a record was stored. */
+interface RecordResult {
+  readonly topic: string;
+  readonly partition: number;
+  /** −1 with `acks: 0`, because the broker does not answer. */
+  readonly offset: Offset;
+  /** The broker's time if the topic stores append times, else the record's own. */
+  readonly timestamp: TimestampMs;
+}
+/** Records of one call that were stored next to each other. */
+interface StoredRange {
+  readonly partition: number;
+  /** −1 with `acks: 0`. */
+  readonly baseOffset: Offset;
+  readonly recordCount: number;
+}
+interface SendManyResult {
+  readonly topic: string;
+  readonly recordCount: number;
+  /** In the order of acknowledgement; adjacent ranges are merged. */
+  readonly ranges: readonly StoredRange[];
+}
+/** Some records of a `sendMany` were not stored, or it is unknown whether they were; `stored` tells which were. */
+export declare class SendManyError extends MillraceError {
+  static readonly [KIND] = "SendManyError";
+  readonly name = "SendManyError";
+  readonly stored: SendManyResult;
+  readonly failedCount: number;
+  /** @param cause the first failure */
+  constructor(stored: SendManyResult, failedCount: number, cause: Error);
+}
+type EncodedField = string | Uint8Array | null;
+/** The input of an application's partition function. */
+interface PartitionRequest {
+  readonly topic: string;
+  /** As stored; a string stands for its UTF-8 bytes. */
+  readonly key: EncodedField;
+  /** As stored; a string stands for its UTF-8 bytes. */
+  readonly value: EncodedField;
+  readonly partitionCount: number;
+}
+/** @returns 0 … partitionCount − 1 */
+type PartitionFunction = (request: PartitionRequest) => number;
+/**
+ * `default`: murmur2 of the key. Records without a key stay on one partition for a batch's worth of bytes, then move to
+ * another (KIP-794). `round-robin`: one partition after the other, whatever the key. Both skip partitions without a
+ * leader if they have a choice.
+ */
+type PartitionerOption = 'default' | 'round-robin' | PartitionFunction;
+/** `toPositive(murmur2(key)) % partitionCount` of the Java client. */
+export declare function hashPartition(key: string | Uint8Array, partitionCount: number): number;
+/** Only `bootstrap` is required; the defaults are for throughput at a few milliseconds of latency. */
+interface ProducerOptions extends ClientOptions, TracingOptions {
+  /**
+   * When a record counts as stored. `all`: once every in-sync replica has it (default). 1: once the leader has it.
+   * 0: once it has been handed to the connection; results have no offsets, and losses go unnoticed.
+   */
+  readonly acks?: Acks | undefined;
+  /**
+   * Whether brokers recognize a resent batch, and store it only once and in order (KIP-98). Needs `acks: 'all'`, and is
+   * the default with it. Turn it off for brokers without producer ids (Kafka before 0.11), or every record fails.
+   */
+  readonly enableIdempotence?: boolean | undefined;
+  /** How long a batch waits for more records. Default 5, and 0 in transactions; 0 sends at the end of the event loop turn. */
+  readonly lingerMs?: number | undefined;
+  /** A batch of this size is sent without waiting. Default 65,536. */
+  readonly batchBytes?: number | undefined;
+  /**
+   * A batch grows up to this size while the partition's previous one is in flight, so a busy partition sends fewer and
+   * larger requests. Keep it below the topics' `max.message.bytes`. Default 512,000.
+   */
+  readonly batchBytesMax?: number | undefined;
+  /** Memory for records that are not acknowledged yet; beyond it `send` waits. Default 67,108,864. */
+  readonly bufferBytes?: number | undefined;
+  /** How long `send` waits for memory or metadata before it rejects. Default 60,000. */
+  readonly maxBlockMs?: number | undefined;
+  /** `send` rejects at once when this many records wait for memory or metadata. Default 1,000,000. */
+  readonly waitingRecordsMax?: number | undefined;
+  /**
+   * Largest request, and so the largest record. Default 1,048,576. Several batches share a request only up to 1,040,000
+   * bytes, the limit of Azure Event Hubs, or up to twice `batchBytesMax` if that is more.
+   */
+  readonly requestBytesMax?: number | undefined;
+  /** Requests in flight per broker. Default 5. One partition has at most 5 in flight, and 1 without idempotence. */
+  readonly inFlightMax?: number | undefined;
+  /**
+   * Time limit for delivering a batch, retries included. As in Kafka, it counts from the batch's first record, so later
+   * records get less time. No try starts after the limit, but a try in flight gets up to `requestTimeoutMs` to finish.
+   * Default 120,000.
+   */
+  readonly deliveryTimeoutMs?: number | undefined;
+  /** `none` (default), `gzip`, `snappy`, `lz4` or `zstd`. `zstd` is the best choice for text and JSON. */
+  readonly compression?: Compression | undefined;
+  /**
+   * Chooses the partition of a record that names none. `default`: by key, as Kafka's Java client does; records without
+   * a key go to one partition until its batch is full, and then to another. `round-robin` ignores keys. A function gets
+   * `{ topic, key, value, partitionCount }`.
+   */
+  readonly partitioner?: PartitionerOption | undefined;
+  /** Whether a send to an unknown topic may create it, if the brokers allow that too. Default true. */
+  readonly allowAutoTopicCreation?: boolean | undefined;
+  /**
+   * The producer's name for `transaction`. Its first transaction fences any earlier producer with this name, and aborts
+   * what that one has left open. So keep the name across restarts, and give each running instance its own. `send` and
+   * `sendMany` ignore it.
+   */
+  readonly transactionalId?: string | undefined;
+  /** A transaction that takes longer is aborted. After a crash, readers wait for up to this long. Default 60,000. */
+  readonly transactionTimeoutMs?: number | undefined;
+}
+type Acks = 0 | 1 | 'all';
+export declare const COMPRESSIONS: readonly ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
+type Compression = (typeof COMPRESSIONS)[number];
+/** After the body has ended, every method fails with `TRANSACTION_ENDED`. */
+interface Transaction {
+  /** Aborts when the transaction has failed or timed out. Pass it to slow calls in the body. */
+  readonly signal: AbortSignal;
+  /** As `Producer.send`. It need not be awaited. If it fails, the transaction is aborted, even if the body catches the error. */
+  send(topic: string, record: ProducerRecord<RawInput, RawInput>, options?: CallOptions): Promise<RecordResult>;
+  send<Key, Value>(topic: Topic<unknown, unknown, Key, Value>, record: NoInfer<ProducerRecord<Key, Value>>, options?: CallOptions): Promise<RecordResult>;
+  /** As `Producer.sendMany`, with the same rules as `send`. */
+  sendMany(topic: string, records: BulkRecords<RawInput, RawInput>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
+  sendMany<Key, Value>(topic: Topic<unknown, unknown, Key, Value>, records: NoInfer<BulkRecords<Key, Value>>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
+  /**
+   * Commits a group's offsets if and only if the transaction commits.
+   * @example `tx.addOffsets(reader.offsets())`
+   */
+  addOffsets(offsets: GroupOffsets): void;
+}
+/** A topic to send to. The output types of its serdes don't matter here. */
+type ProducedTopic<Key, Value> = Topic<unknown, unknown, Key, Value>;
+interface EncodedRecord {
+  readonly topic: string;
+  readonly record: ProducerRecord<RawInput, RawInput>;
+  /** About how much memory it takes. */
+  readonly bytes: number;
+  /** Resolves with the refusal of an asynchronous validator, if there is one. */
+  readonly check: Promise<Error | null> | null;
+}
+/**
+ * Sends records in batches. Connects on first use. With `enableIdempotence`, each record is stored once, however often
+ * it is resent, and a partition's records keep their order through retries. If `send` fails for lack of an answer, the
+ * record may still have been stored, once.
+ *
+ * @example
+ * ```ts
+ * const flights = topic('flights', { key: string(), value: json(flightSchema) })
+ * await using producer = new Producer({ bootstrap: '127.0.0.1:9092' })
+ * const { partition, offset } = await producer.send(flights, { key: 'SFO', value: { origin: 'SFO', delay: 12 } })
+ * ```
+ */
+export declare class Producer {
+  #private;
+  /** @throws ConfigError for options that cannot work */
+  constructor(options: ProducerOptions);
+  /** @internal Encodes and copies a record now, so that it can be sent later by its topic's name. @throws as `send` rejects */
+  static encode(topic: string | ProducedTopic<RawInput, RawInput>, record: ProducerRecord<RawInput, RawInput>): EncodedRecord;
+  /** Bytes of records that are accepted and not acknowledged yet. */
+  get bufferedBytes(): number;
+  /** Reaches the cluster now instead of at the first record. */
+  connect(options?: CallOptions): Promise<void>;
+  /**
+   * Sends one record. Calls need not be awaited one by one: awaiting many at once is what fills batches. Key and value are
+   * copied before it returns. Calls without `options` for one partition resolve in the order of their offsets.
+   *
+   * @returns where it was stored, once as many replicas have it as `acks` requires
+   * @throws SerdeError; BrokerError when it was refused; TimeoutError after `deliveryTimeoutMs`, or after `maxBlockMs`
+   * without room or metadata; the signal's reason. After an abort the record may be stored all the same.
+   */
+  send(topic: string, record: ProducerRecord<RawInput, RawInput>, options?: CallOptions): Promise<RecordResult>;
+  send<Key, Value>(topic: ProducedTopic<Key, Value>, record: NoInfer<ProducerRecord<Key, Value>>, options?: CallOptions): Promise<RecordResult>;
+  /**
+   * Sends many records as fast as possible, without a promise for each: for imports and streams. Reads from `records`
+   * only as much as fits into memory.
+   *
+   * @returns what was stored where, when all of it is acknowledged
+   * @throws SendManyError, after the first failure, with what had been stored until then
+   *
+   * @example
+   * ```ts
+   * await producer.sendMany(flights, rows.map((row) => ({ key: row.origin, value: row })))
+   * ```
+   */
+  sendMany(topic: string, records: BulkRecords<RawInput, RawInput>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
+  sendMany<Key, Value>(topic: ProducedTopic<Key, Value>, records: NoInfer<BulkRecords<Key, Value>>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
+  /**
+   * Stores all records and offsets of `body`, or none. Commits when `body` has resolved and all its sends are stored;
+   * otherwise aborts, and rethrows. Needs `transactionalId`. Calls run one after another, so never await one inside
+   * another. `send` and `sendMany` of the producer itself are not part of a transaction.
+   *
+   * @param options for the whole call, including its wait for earlier calls
+   * @returns what `body` has returned
+   * @throws MillraceError `TRANSACTION_UNKNOWN` if the commit was sent but not confirmed. After any other error, nothing
+   * is committed: `TRANSACTION_TIMED_OUT`, `TRANSACTION_ABORTED`, `PRODUCER_FENCED`, or the error of `body` or of a
+   * send. Only `PRODUCER_FENCED` keeps the producer from further transactions.
+   * @example
+   * ```ts
+   * await producer.transaction((tx) => {
+   *   tx.send(entries, { key: 'ada', value: -100 })
+   *   tx.send(entries, { key: 'grace', value: 100 })
+   * })
+   * ```
+   */
+  transaction<Result>(body: (tx: Transaction) => Result, options?: CallOptions): Promise<Awaited<Result>>;
+  /**
+   * Sends all accepted records without lingering, and resolves when they are delivered or have failed. Failures go to
+   * the calls that sent the records, not to `flush`.
+   */
+  flush(options?: CallOptions): Promise<void>;
+  /**
+   * Flushes and waits for the transactions, then closes the connections. Records that are not delivered by then fail with a `ClosedError`, and so does
+   * a `sendMany` that has not taken all of its input: await it first.
+   *
+   * @throws TimeoutError when the flush did not succeed in time; the producer is closed all the same
+   */
+  close(options?: CallOptions): Promise<void>;
+  [Symbol.asyncDispose](): Promise<void>;
+}
+/** Collects the records of one attempt. They are written only if the attempt succeeds. */
+interface Output {
+  /**
+   * Encodes and copies the record at once.
+   * @throws SerdeError; MillraceError `OUTPUT_ENDED` after the handler has returned or thrown
+   */
+  send(topic: string, record: ProducerRecord<RawInput, RawInput>): void;
+  send<Key, Value>(topic: Topic<unknown, unknown, Key, Value>, record: NoInfer<ProducerRecord<Key, Value>>): void;
+}
+/** Returning or resolving is success. Throwing or rejecting is failure. */
+type TransformHandler<Key, Value, Item = Message<Key, Value>> = (message: Item, output: Output, attempt: Attempt) => unknown;
+interface OutputOptions extends Pick<ProducerOptions, 'compression' | 'partitioner'> {
+  /** How often a transaction writes the output and the offsets. It replaces the consumer's own interval. Default 100. */
+  readonly commitIntervalMs?: number | undefined;
+  /** After a crash, readers of the output and the partitions' next owner wait for up to this long. Default 10,000. */
+  readonly transactionTimeoutMs?: number | undefined;
+  /** Memory for output that is not committed yet; beyond it, messages wait. Default 16,777,216. */
+  readonly outputBytesMax?: number | undefined;
+}
+interface TransformOptions<Key, Value, Item = Message<Key, Value>> extends RunOptions<Key, Value, Item>, OutputOptions {}
+type TransformSettings = Pick<OutputOptions, 'compression' | 'partitioner'> & typeof DEFAULTS;
+declare const DEFAULTS: {
+  commitIntervalMs: number;
+  transactionTimeoutMs: number;
+  outputBytesMax: number;
+};
+interface OutputRecord {
+  readonly topic: string;
+  readonly record: ProducerRecord<RawInput, RawInput>;
+  /** About how much memory it takes. */
+  readonly bytes: number;
+}
+declare class AttemptOutput {
+  #private;
+  readonly records: OutputRecord[];
+  /** Calls the handler. The attempt fails if the handler does, or if a validator refuses one of its records. */
+  collect(handler: (output: Output) => unknown): unknown;
+}
+/**
+ * The output of finished messages, until a transaction has committed it together with their offsets. Pure.
+ *
+ * Invariants: an entry is in the ledger before its message counts as finished. It leaves only with a commit that passes
+ * its offset, or with its partition. Entries keep the order in which their messages finished.
+ */
+/** One partition, for one ownership. */
+declare class Share {
+  /** The memory of its entries. */
+  bytes: number;
+  /** The lowest and the highest offset of its entries. */
+  lowestOffset: number;
+  highestOffset: number;
+  isRemoved: boolean;
+}
+interface LedgerEntry {
+  readonly share: Share;
+  /** The offset of the message that this is the output of. */
+  readonly offset: number;
+  readonly bytes: number;
+}
+declare class OutputLedger<Entry extends LedgerEntry> {
+  #private;
+  constructor(bytesMax: number);
+  add(entry: Entry): void;
+  /** Whether the partition should begin no further messages. */
+  isFull({ bytes }: Share): boolean;
+  /** Whether a message must wait for a commit. The one that all entries of its partition wait for never does. */
+  holdsBack(share: Share, offset: number, isFirstUnfinished: boolean): boolean;
+  /** The entries that belong to a commit of these offsets. */
+  below(endOffsets: ReadonlyMap<Share, number>): Entry[];
+  onCommitted(entries: readonly Entry[]): void;
+  remove(share: Share): void;
+}
+interface TransformCommitsOptions {
+  readonly cluster: Cluster;
+  readonly clientOptions: ClientOptions;
+  readonly group: string;
+  readonly settings: TransformSettings;
+  /** Makes the member drop these partitions without a commit, and start them again at the group's offsets. */
+  readonly reread: (partitions: readonly TopicPartition[]) => void;
+  /** Called when the ledger has shrunk. */
+  readonly onRoom: () => void;
+  readonly stop: (error: Error) => void;
+}
+/** A failed message's copy for a retry or dead-letter topic. */
+interface OutputCopy {
+  readonly whole: OutputRecord;
+  /** The same without the long parts of the error, for a topic that refuses the whole copy. */
+  readonly short: OutputRecord;
+  readonly onStored: () => void;
+}
+declare class PartitionShare extends Share {
+  readonly cursor: PartitionCursor;
+  readonly lost: AbortSignal;
+  constructor(cursor: PartitionCursor, lost: AbortSignal);
+}
+interface Entry extends LedgerEntry {
+  readonly share: PartitionShare;
+  records: readonly OutputRecord[];
+  readonly copy: OutputCopy | null;
+}
+declare class TransformCommits {
+  #private;
+  readonly ledger: OutputLedger<Entry>;
+  /** @throws ConfigError for options that the producer refuses */
+  constructor(options: TransformCommitsOptions);
+  onStart(cursor: PartitionCursor, lost: AbortSignal): PartitionShare;
+  onDrop(share: PartitionShare): void;
+  /** If a log was cut back below messages with output, no commit would pass them, so that output is dropped. */
+  onStep(): void;
+  addOutput(share: PartitionShare, offset: number, records: readonly OutputRecord[]): void;
+  addCopy(share: PartitionShare, offset: number, copy: OutputCopy): void;
+  /** Picks the output before it returns, so that it matches the member's state. @throws a retriable error, or the run's last */
+  commit(request: CommitRequest): Promise<CommitAnswer>;
+  close(): Promise<void>;
+}
 /** A topic to read. The input types of its serdes don't matter here. */
 type ConsumedTopic<Key, Value, Name extends string = string> = Topic<Key, Value, never, never, Name>;
 /** A message of one of these topics. Its `topic` tells which. */
@@ -6230,6 +6668,8 @@ interface Route {
   /** Whether the handler takes a list of messages. */
   readonly isBatch: boolean;
   readonly settings: RunSettings;
+  /** Set for a transform. Its handler takes an `Output` as its second argument. */
+  readonly transform: TransformSettings | null;
   /** The topics that were named. */
   readonly topics: readonly string[];
   /** Selects further topics; null if the run has no patterns. */
@@ -6256,6 +6696,8 @@ declare class MessageJob extends Job<Treatment> {
   deliveryCount: number;
   /** The time of its first failure, on the monotonic clock; null if it has not failed. */
   failedAtMs: number | null;
+  /** What the running attempt of a transform's handler has sent. */
+  output: AttemptOutput | null;
   constructor(offset: number, key: OrderKey | null, bytes: number, kind: Treatment, message: AnyMessage);
   /** A message from a retry topic may be for another run's handler, which takes fewer messages or only one. */
   get batchSize(): number;
@@ -6266,30 +6708,12 @@ interface Thrown {
   /** Whether the attempt was aborted because one of its partitions was given up. */
   readonly wasInterrupted: boolean;
 }
-declare class RunTopics {
-  #private;
-  constructor(cluster: Cluster, options: ClientOptions, group: string, route: Route);
-  /**
-   * Creates the missing topics.
-   * @returns the retry topics to read, including those of delays that the run no longer has. A run without retry and
-   * dead-letter topics reads none, because they may serve another run of the group.
-   * @throws MillraceError `CREATE_FAILED`
-   */
-  prepare(signal: AbortSignal): Promise<string[]>;
-  /**
-   * Resolves when the copy is stored.
-   * @throws MillraceError `WRITE_FAILED` or `CREATE_FAILED`, with the remedy; the signal's reason
-   */
-  write(topic: string, message: AnyMessage, failure: Failure, signal: AbortSignal): Promise<void>;
-  close(): Promise<void>;
-}
 interface FailedAttemptsOptions {
   readonly cluster: Cluster;
   readonly group: string;
   readonly scheduler: Scheduler<MessageJob>;
-  readonly topics: RunTopics;
-  /** Aborts when the job's partition is no longer this member's. */
-  readonly lostSignal: (job: MessageJob) => AbortSignal;
+  /** Resolves when the job may count as finished. A transform calls `onStored` later, when it has committed the copy. */
+  readonly writeCopy: (to: string, job: MessageJob, failure: Failure, onStored: () => void) => Promise<void>;
   /** Called after the scheduler was told of a copy's result. */
   readonly onCopyEnded: () => void;
   readonly stop: (error: Error) => void;
@@ -6306,8 +6730,34 @@ declare class FailedAttempts {
   constructor(options: FailedAttemptsOptions);
   onThrown(task: MessageTask, { error, wasInterrupted }: Thrown): void;
 }
+interface Copy extends RawMessage {
+  readonly headers: readonly MessageHeader[];
+  /** The original record's partition. The copy goes to this number modulo the topic's partition count. */
+  readonly partition: number;
+}
+declare class RunTopics {
+  #private;
+  constructor(cluster: Cluster, options: ClientOptions, group: string, route: Route);
+  /**
+   * Creates the missing topics.
+   * @returns the retry topics to read, including those of delays that the run no longer has. A run without retry and
+   * dead-letter topics reads none, because they may serve another run of the group.
+   * @throws MillraceError `CREATE_FAILED`
+   */
+  prepare(signal: AbortSignal): Promise<string[]>;
+  /**
+   * Resolves when the copy is stored.
+   * @throws MillraceError `WRITE_FAILED` or `CREATE_FAILED`, with the remedy; the signal's reason
+   */
+  write(topic: string, message: AnyMessage, failure: Failure, signal: AbortSignal): Promise<void>;
+  /** The copy that `write` would write, and the shorter one that it would try next. @throws as `write` */
+  copies(topic: string, message: AnyMessage, failure: Failure, signal: AbortSignal): Promise<[Copy, Copy]>;
+  close(): Promise<void>;
+}
 interface RunWorkOptions {
   readonly cluster: Cluster;
+  /** For the producer of a transform. */
+  readonly clientOptions: ClientOptions;
   readonly group: ResolvedGroupOptions;
   readonly route: Route;
   readonly findRoute: (topic: string) => Route | undefined;
@@ -6321,6 +6771,7 @@ declare class RunWork implements GroupWork {
   #private;
   readonly scheduler: Scheduler<MessageJob>;
   readonly failures: FailedAttempts;
+  readonly transform: TransformCommits | null;
   /** How many messages a handler has finished. */
   handledCount: number;
   constructor(options: RunWorkOptions);
@@ -6595,6 +7046,23 @@ export declare class Consumer {
   runBatches<const Topics extends SeveralTopics>(topics: Topics, handler: BatchHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>, options?: RunBatchesOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>): Run;
   runBatches<Key, Value>(topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[], handler: NoInfer<BatchHandler<Key, Value>>, options?: NoInfer<RunBatchesOptions<Key, Value>>): Run;
   /**
+   * Like `run`, but the handler sends records to `output`, and they are stored exactly once. Transactions commit each
+   * message's output together with its offset. A failed attempt's output is dropped. The handler itself may be called more
+   * than once for a message, so its other effects can repeat. Reads only committed records.
+   *
+   * @throws ConfigError for options that cannot work
+   * @example
+   * ```ts
+   * await using billing = consumer.transform(orders, ({ key, value }, output) => {
+   *   output.send(invoices, { key, value: invoiceFor(value) })
+   * })
+   * await billing.done
+   * ```
+   */
+  transform(topics: OneOrMore<string | RegExp>, handler: TransformHandler<Buffer | null, Buffer | null>, options?: TransformOptions<Buffer | null, Buffer | null>): Run;
+  transform<const Topics extends SeveralTopics>(topics: Topics, handler: TransformHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>, options?: TransformOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>): Run;
+  transform<Key, Value>(topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[], handler: NoInfer<TransformHandler<Key, Value>>, options?: NoInfer<TransformOptions<Key, Value>>): Run;
+  /**
    * Runs `work` inside the span of a message or batch: spans that `work` starts become its children, and what `work` throws
    * marks it as failed. Without `tracing`, it only runs `work`.
    *
@@ -6618,249 +7086,6 @@ export declare function deadLetterTopic(group: string): string;
 export declare function retryTopic(group: string, delayMs: number): string;
 /** The topic that remembers which of a group's dead letters were redriven. The group does not read it. */
 export declare function redrivenTopic(group: string): string;
-/**
- * An object, a `Map`, the Fetch API's `Headers`, or the headers of a consumed message. To use a name more than once,
- * pass a list.
- */
-type HeadersInput = Readonly<Record<string, HeaderValue>> | Iterable<HeaderEntry>;
-/** A pair, or a header as consumers get it. */
-type HeaderEntry = readonly [name: string, value: HeaderValue] | {
-  readonly key: string;
-  readonly value: HeaderValue;
-};
-/** Strings become UTF-8. */
-type HeaderValue = string | Uint8Array | null;
-interface RecordFields<Value> {
-  readonly value: Value;
-  readonly headers?: HeadersInput | undefined;
-  /** Overrules the partitioner. */
-  readonly partition?: number | undefined;
-  /**
-   * Milliseconds since 1970 or a `Date`. Topics may store the broker's time instead. Default: now.
-   *
-   * Records that are sent in quick succession share one clock reading. In `sendMany`, up to 17 records of a synchronous
-   * iterable share one. With `send`, up to 16 records do, once there were more than 128 calls in a millisecond. So
-   * after slow synchronous work, a few records can carry a time from before that work. The clock is always read again
-   * after an `await`.
-   */
-  readonly timestamp?: number | Date | undefined;
-}
-/** One record to send. The key is optional if the topic accepts null keys. */
-type ProducerRecord<Key, Value> = RecordFields<Value> & (null extends Key ? {
-  readonly key?: Key | undefined;
-} : {
-  readonly key: Key;
-});
-/** Records for `sendMany`: an array, a generator, an async stream. */
-type BulkRecords<Key, Value> = Iterable<ProducerRecord<Key, Value>> | AsyncIterable<ProducerRecord<Key, Value>>;
-/** Where a record was stored. */
-interface RecordResult {
-  readonly topic: string;
-  readonly partition: number;
-  /** −1 with `acks: 0`, because the broker does not answer. */
-  readonly offset: Offset;
-  /** The broker's time if the topic stores append times, else the record's own. */
-  readonly timestamp: TimestampMs;
-}
-/** Records of one call that were stored next to each other. */
-interface StoredRange {
-  readonly partition: number;
-  /** −1 with `acks: 0`. */
-  readonly baseOffset: Offset;
-  readonly recordCount: number;
-}
-interface SendManyResult {
-  readonly topic: string;
-  readonly recordCount: number;
-  /** In the order of acknowledgement; adjacent ranges are merged. */
-  readonly ranges: readonly StoredRange[];
-}
-/** Some records of a `sendMany` were not stored, or it is unknown whether they were; `stored` tells which were. */
-export declare class SendManyError extends MillraceError {
-  static readonly [KIND] = "SendManyError";
-  readonly name = "SendManyError";
-  readonly stored: SendManyResult;
-  readonly failedCount: number;
-  /** @param cause the first failure */
-  constructor(stored: SendManyResult, failedCount: number, cause: Error);
-}
-type EncodedField = string | Uint8Array | null;
-/** The input of an application's partition function. */
-interface PartitionRequest {
-  readonly topic: string;
-  /** As stored; a string stands for its UTF-8 bytes. */
-  readonly key: EncodedField;
-  /** As stored; a string stands for its UTF-8 bytes. */
-  readonly value: EncodedField;
-  readonly partitionCount: number;
-}
-/** @returns 0 … partitionCount − 1 */
-type PartitionFunction = (request: PartitionRequest) => number;
-/**
- * `default`: murmur2 of the key. Records without a key stay on one partition for a batch's worth of bytes, then move to
- * another (KIP-794). `round-robin`: one partition after the other, whatever the key. Both skip partitions without a
- * leader if they have a choice.
- */
-type PartitionerOption = 'default' | 'round-robin' | PartitionFunction;
-/** `toPositive(murmur2(key)) % partitionCount` of the Java client. */
-export declare function hashPartition(key: string | Uint8Array, partitionCount: number): number;
-/** Only `bootstrap` is required; the defaults are for throughput at a few milliseconds of latency. */
-interface ProducerOptions extends ClientOptions, TracingOptions {
-  /**
-   * When a record counts as stored. `all`: once every in-sync replica has it (default). 1: once the leader has it.
-   * 0: once it has been handed to the connection; results have no offsets, and losses go unnoticed.
-   */
-  readonly acks?: Acks | undefined;
-  /**
-   * Whether brokers recognize a resent batch, and store it only once and in order (KIP-98). Needs `acks: 'all'`, and is
-   * the default with it. Turn it off for brokers without producer ids (Kafka before 0.11), or every record fails.
-   */
-  readonly enableIdempotence?: boolean | undefined;
-  /** How long a batch waits for more records. Default 5, and 0 in transactions; 0 sends at the end of the event loop turn. */
-  readonly lingerMs?: number | undefined;
-  /** A batch of this size is sent without waiting. Default 65,536. */
-  readonly batchBytes?: number | undefined;
-  /**
-   * A batch grows up to this size while the partition's previous one is in flight, so a busy partition sends fewer and
-   * larger requests. Keep it below the topics' `max.message.bytes`. Default 512,000.
-   */
-  readonly batchBytesMax?: number | undefined;
-  /** Memory for records that are not acknowledged yet; beyond it `send` waits. Default 67,108,864. */
-  readonly bufferBytes?: number | undefined;
-  /** How long `send` waits for memory or metadata before it rejects. Default 60,000. */
-  readonly maxBlockMs?: number | undefined;
-  /** `send` rejects at once when this many records wait for memory or metadata. Default 1,000,000. */
-  readonly waitingRecordsMax?: number | undefined;
-  /**
-   * Largest request, and so the largest record. Default 1,048,576. Several batches share a request only up to 1,040,000
-   * bytes, the limit of Azure Event Hubs, or up to twice `batchBytesMax` if that is more.
-   */
-  readonly requestBytesMax?: number | undefined;
-  /** Requests in flight per broker. Default 5. One partition has at most 5 in flight, and 1 without idempotence. */
-  readonly inFlightMax?: number | undefined;
-  /**
-   * Time limit for delivering a batch, retries included. As in Kafka, it counts from the batch's first record, so later
-   * records get less time. No try starts after the limit, but a try in flight gets up to `requestTimeoutMs` to finish.
-   * Default 120,000.
-   */
-  readonly deliveryTimeoutMs?: number | undefined;
-  /** `none` (default), `gzip`, `snappy`, `lz4` or `zstd`. `zstd` is the best choice for text and JSON. */
-  readonly compression?: Compression | undefined;
-  /**
-   * Chooses the partition of a record that names none. `default`: by key, as Kafka's Java client does; records without
-   * a key go to one partition until its batch is full, and then to another. `round-robin` ignores keys. A function gets
-   * `{ topic, key, value, partitionCount }`.
-   */
-  readonly partitioner?: PartitionerOption | undefined;
-  /** Whether a send to an unknown topic may create it, if the brokers allow that too. Default true. */
-  readonly allowAutoTopicCreation?: boolean | undefined;
-  /**
-   * The producer's name for `transaction`. Its first transaction fences any earlier producer with this name, and aborts
-   * what that one has left open. So keep the name across restarts, and give each running instance its own. `send` and
-   * `sendMany` ignore it.
-   */
-  readonly transactionalId?: string | undefined;
-  /** A transaction that takes longer is aborted. After a crash, readers wait for up to this long. Default 60,000. */
-  readonly transactionTimeoutMs?: number | undefined;
-}
-type Acks = 0 | 1 | 'all';
-export declare const COMPRESSIONS: readonly ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
-type Compression = (typeof COMPRESSIONS)[number];
-/** After the body has ended, every method fails with `TRANSACTION_ENDED`. */
-interface Transaction {
-  /** Aborts when the transaction has failed or timed out. Pass it to slow calls in the body. */
-  readonly signal: AbortSignal;
-  /** As `Producer.send`. It need not be awaited. If it fails, the transaction is aborted, even if the body catches the error. */
-  send(topic: string, record: ProducerRecord<RawInput, RawInput>, options?: CallOptions): Promise<RecordResult>;
-  send<Key, Value>(topic: Topic<unknown, unknown, Key, Value>, record: NoInfer<ProducerRecord<Key, Value>>, options?: CallOptions): Promise<RecordResult>;
-  /** As `Producer.sendMany`, with the same rules as `send`. */
-  sendMany(topic: string, records: BulkRecords<RawInput, RawInput>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
-  sendMany<Key, Value>(topic: Topic<unknown, unknown, Key, Value>, records: NoInfer<BulkRecords<Key, Value>>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
-  /**
-   * Commits a group's offsets if and only if the transaction commits.
-   * @example `tx.addOffsets(reader.offsets())`
-   */
-  addOffsets(offsets: GroupOffsets): void;
-}
-/** A topic to send to. The output types of its serdes don't matter here. */
-type ProducedTopic<Key, Value> = Topic<unknown, unknown, Key, Value>;
-/**
- * Sends records in batches. Connects on first use. With `enableIdempotence`, each record is stored once, however often
- * it is resent, and a partition's records keep their order through retries. If `send` fails for lack of an answer, the
- * record may still have been stored, once.
- *
- * @example
- * ```ts
- * const flights = topic('flights', { key: string(), value: json(flightSchema) })
- * await using producer = new Producer({ bootstrap: '127.0.0.1:9092' })
- * const { partition, offset } = await producer.send(flights, { key: 'SFO', value: { origin: 'SFO', delay: 12 } })
- * ```
- */
-export declare class Producer {
-  #private;
-  /** @throws ConfigError for options that cannot work */
-  constructor(options: ProducerOptions);
-  /** Bytes of records that are accepted and not acknowledged yet. */
-  get bufferedBytes(): number;
-  /** Reaches the cluster now instead of at the first record. */
-  connect(options?: CallOptions): Promise<void>;
-  /**
-   * Sends one record. Calls need not be awaited one by one: awaiting many at once is what fills batches. Key and value are
-   * copied before it returns. Calls without `options` for one partition resolve in the order of their offsets.
-   *
-   * @returns where it was stored, once as many replicas have it as `acks` requires
-   * @throws SerdeError; BrokerError when it was refused; TimeoutError after `deliveryTimeoutMs`, or after `maxBlockMs`
-   * without room or metadata; the signal's reason. After an abort the record may be stored all the same.
-   */
-  send(topic: string, record: ProducerRecord<RawInput, RawInput>, options?: CallOptions): Promise<RecordResult>;
-  send<Key, Value>(topic: ProducedTopic<Key, Value>, record: NoInfer<ProducerRecord<Key, Value>>, options?: CallOptions): Promise<RecordResult>;
-  /**
-   * Sends many records as fast as possible, without a promise for each: for imports and streams. Reads from `records`
-   * only as much as fits into memory.
-   *
-   * @returns what was stored where, when all of it is acknowledged
-   * @throws SendManyError, after the first failure, with what had been stored until then
-   *
-   * @example
-   * ```ts
-   * await producer.sendMany(flights, rows.map((row) => ({ key: row.origin, value: row })))
-   * ```
-   */
-  sendMany(topic: string, records: BulkRecords<RawInput, RawInput>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
-  sendMany<Key, Value>(topic: ProducedTopic<Key, Value>, records: NoInfer<BulkRecords<Key, Value>>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
-  /**
-   * Stores all records and offsets of `body`, or none. Commits when `body` has resolved and all its sends are stored;
-   * otherwise aborts, and rethrows. Needs `transactionalId`. Calls run one after another, so never await one inside
-   * another. `send` and `sendMany` of the producer itself are not part of a transaction.
-   *
-   * @param options for the whole call, including its wait for earlier calls
-   * @returns what `body` has returned
-   * @throws MillraceError `TRANSACTION_UNKNOWN` if the commit was sent but not confirmed. After any other error, nothing
-   * is committed: `TRANSACTION_TIMED_OUT`, `TRANSACTION_ABORTED`, `PRODUCER_FENCED`, or the error of `body` or of a
-   * send. Only `PRODUCER_FENCED` keeps the producer from further transactions.
-   * @example
-   * ```ts
-   * await producer.transaction((tx) => {
-   *   tx.send(entries, { key: 'ada', value: -100 })
-   *   tx.send(entries, { key: 'grace', value: 100 })
-   * })
-   * ```
-   */
-  transaction<Result>(body: (tx: Transaction) => Result, options?: CallOptions): Promise<Awaited<Result>>;
-  /**
-   * Sends all accepted records without lingering, and resolves when they are delivered or have failed. Failures go to
-   * the calls that sent the records, not to `flush`.
-   */
-  flush(options?: CallOptions): Promise<void>;
-  /**
-   * Flushes and waits for the transactions, then closes the connections. Records that are not delivered by then fail with a `ClosedError`, and so does
-   * a `sendMany` that has not taken all of its input: await it first.
-   *
-   * @throws TimeoutError when the flush did not succeed in time; the producer is closed all the same
-   */
-  close(options?: CallOptions): Promise<void>;
-  [Symbol.asyncDispose](): Promise<void>;
-}
 type Bucket<V> = ReadonlyMap<string, V>;
 declare class PersistentMap<V> {
   #private;
@@ -6884,6 +7109,17 @@ declare class PersistentMapEditor<V> {
   delete(key: string): void;
   /** Returns the changed map. The editor can't be used afterwards, because its buckets now belong to that map. */
   done(): PersistentMap<V>;
+}
+type AclImage = MetadataRecordOf<'AccessControlEntryRecord'>;
+type ScramCredentialImage = MetadataRecordOf<'UserScramCredentialRecord'>;
+type ClientQuotaImage = MetadataRecordOf<'ClientQuotaRecord'>;
+interface SecurityImage {
+  /** By id. */
+  readonly acls: PersistentMap<AclImage>;
+  /** By `credentialKey`. */
+  readonly credentials: PersistentMap<ScramCredentialImage>;
+  /** By `quotaKey`. */
+  readonly quotas: PersistentMap<ClientQuotaImage>;
 }
 /** Values by key, as they were set. */
 type ConfigEntries = ReadonlyMap<string, string>;
@@ -6934,17 +7170,6 @@ interface BrokerImage {
   readonly isDiskFull: boolean;
 }
 type BrokersImage = ReadonlyMap<NodeId, BrokerImage>;
-type AclImage = MetadataRecordOf<'AccessControlEntryRecord'>;
-type ScramCredentialImage = MetadataRecordOf<'UserScramCredentialRecord'>;
-type ClientQuotaImage = MetadataRecordOf<'ClientQuotaRecord'>;
-interface SecurityImage {
-  /** By id. */
-  readonly acls: PersistentMap<AclImage>;
-  /** By `credentialKey`. */
-  readonly credentials: PersistentMap<ScramCredentialImage>;
-  /** By `quotaKey`. */
-  readonly quotas: PersistentMap<ClientQuotaImage>;
-}
 interface PartitionImage {
   /** In order of preference for the leadership. */
   readonly replicas: readonly NodeId[];
@@ -7171,6 +7396,37 @@ declare class MetadataDelta {
   apply(position: ImagePosition): MetadataImage;
 }
 type WireName = 'kafka' | 'native';
+/** The settings of a listener's logins. Plain values, because they are sent to worker threads. */
+declare const SASL_MECHANISMS: readonly ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'];
+type SaslMechanism = (typeof SASL_MECHANISMS)[number];
+interface SaslSettings {
+  readonly mechanisms: readonly SaslMechanism[];
+  /** Passwords by user name, from `sasl.jaas.config`. */
+  readonly plainUsers: ReadonlyMap<string, string>;
+  /** `initial.user.name` */
+  readonly firstUser: string | null;
+  /** `connections.max.reauth.ms`. A mechanism without an entry has no limit. */
+  readonly sessionMsMax: ReadonlyMap<SaslMechanism, number>;
+  readonly failureDelayMs: number;
+  /** Limit on the time from the connection's start to the end of its login. */
+  readonly timeoutMs: number;
+  /** How long a connection lasts after its user's password has changed. */
+  readonly graceMs: number;
+  /** Set if OAUTHBEARER is offered. */
+  readonly bearer: BearerSettings | null;
+}
+interface BearerSettings {
+  /** An `https:` or `file:` URL, or `http:` on loopback. */
+  readonly keySetUrl: string;
+  readonly refreshMs: number;
+  readonly retryMs: number;
+  readonly retryMsMax: number;
+  readonly issuer: string;
+  readonly audiences: readonly string[];
+  readonly skewMs: number;
+  /** The claim that holds the user's name. */
+  readonly userClaim: string;
+}
 /** In the order of their numbers in a broker's registration. */
 declare const SECURITY_PROTOCOLS: readonly ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'];
 type SecurityProtocol = (typeof SECURITY_PROTOCOLS)[number];
@@ -7180,6 +7436,8 @@ interface ListenerSecurity {
   readonly tls?: TlsSettings | undefined;
   /** `ssl.principal.mapping.rules`, already checked. Default: the certificate's whole subject. */
   readonly principalRules?: string | undefined;
+  /** Set for SASL_PLAINTEXT and SASL_SSL. */
+  readonly sasl?: SaslSettings | undefined;
   /** The login of other nodes. Set only on a listener for nodes, which must accept it without stored credentials. */
   readonly nodeLogin?: NodeLogin | undefined;
   /** `security.transition` is set: the listener also accepts connections without TLS and without a login. */
@@ -7241,6 +7499,10 @@ interface Connection {
   readonly isEncrypted: boolean;
   /** Whether only `security.transition` lets the peer in. Such a connection is `authenticated` until it begins a login. */
   isTransitional: boolean;
+  /** If set, it is told the time that this thread spends on decoding, handling and answering the connection's requests. */
+  onBusy: ((busyMs: number) => void) | null;
+  /** A muted connection is not read, and does not count as idle (KIP-219). Its answers are still sent. */
+  setMuted(isMuted: boolean): void;
   /** Runs `callback` when the connection is closed, by either side. */
   whenClosed(callback: () => void): void;
   /** Drops the connection, as Kafka does after an error of a request that gets no response (acks 0). */
@@ -7474,4 +7736,4 @@ export declare function startServer(options: ServerOptions): Promise<RunningServ
  * ```
  */
 export declare function startEmbeddedServer(options?: ServerOptions): Promise<RunningServer>;
-export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, IsolationLevel, LetterCount, LetterPlace, LetterSelection, ListLettersOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PlannedError, Position, ProducerDescription, ProducerOptions, ProducerRecord, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StoredRange, SubscribeOptions, TableChange, TableOptions, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, Unfinished, ValidateOptions, VoterKey };
+export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, IsolationLevel, LetterCount, LetterPlace, LetterSelection, ListLettersOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PlannedError, Position, ProducerDescription, ProducerOptions, ProducerRecord, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StoredRange, SubscribeOptions, TableChange, TableOptions, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, Unfinished, ValidateOptions, VoterKey };

@@ -19,8 +19,12 @@ export async function startBroker(version: BrokerVersion): Promise<BrokerUnderTe
     const stop = (): Promise<void> => broker[Symbol.asyncDispose]()
     return { version, bootstrap: broker.bootstrap, kafka: null, [Symbol.asyncDispose]: stop }
   }
-  // The limit of Azure Event Hubs, which also closes the connection at a larger request.
-  const settings = { 'socket.request.max.bytes': 1_046_528, ...SHORT_QUOTA_WINDOW }
+  const settings = {
+    // The limit of Azure Event Hubs, which also closes the connection at a larger request.
+    'socket.request.max.bytes': 1_046_528,
+    'transaction.abort.timed.out.transaction.cleanup.interval.ms': 500,
+    ...SHORT_QUOTA_WINDOW,
+  }
   const kafka = await KafkaCluster.start({ name: `kafka-${version}`, version, nodes: 1, settings })
   return {
     version,

@@ -16,6 +16,7 @@ import { groups } from './groups.ts'
 import { handlers } from './handlers.ts'
 import { kafkajsGuide } from './kafkajs-guide.ts'
 import { oldSegments } from './old-segments.ts'
+import { ownTransactions } from './own-transactions.ts'
 import { producing } from './producing.ts'
 import { quotas } from './quotas.ts'
 import { reading } from './reading.ts'
@@ -41,8 +42,8 @@ describe.each(versions)('against %s', (version) => {
   const current = (): BrokerUnderTest => broker!
   describe('producing', () => producing(current))
   describe('reading', () => reading(current))
-  // Millrace has none.
-  if (version !== 'millrace') describe('reading transactions', () => transactions(current))
+  describe('reading transactions', () => transactions(current))
+  describe('writing transactions', () => ownTransactions(current))
   // Newer ones can't write them any more.
   if (version === '2.8') describe('reading old segments', () => oldSegments(current))
   describe('groups', () => groups(current))

@@ -22,7 +22,6 @@ import type {
 import type { DeadLettersOptions, RedriveOptions, RedriveResult } from './failures/dead-letter-types.ts'
 import { DeadLetters } from './failures/dead-letters.ts'
 import type { LetterHost } from './failures/letter-call.ts'
-import { PartitionCursor } from './fetch/partition-cursor.ts'
 import { commitModeOf, GROUP_OPTION_NAMES, requireSubscribeOptions } from './group/group-options.ts'
 import { resolveGroupOptions, SUBSCRIBE_OPTION_NAMES } from './group/group-options.ts'
 import type { ResolvedGroupOptions, SubscribeOptions } from './group/group-options.ts'
@@ -32,9 +31,10 @@ import type { MemberDriverOptions } from './group/member-driver.ts'
 import { Patience } from './patience.ts'
 import { ProcessSpans } from './process-spans.ts'
 import type { Processable } from './process-spans.ts'
+import { newCursor, planOfRead } from './read-plan.ts'
 import { Reader } from './reader.ts'
 import type { ReaderPlan } from './reader.ts'
-import { planRoute } from './run/plan-route.ts'
+import { planRoute, requireOneKind } from './run/plan-route.ts'
 import type { RunCall } from './run/plan-route.ts'
 import { handlesTopic } from './run/route.ts'
 import type { Route } from './run/route.ts'
@@ -43,16 +43,17 @@ import { RETRY_OPTION_NAMES, RUN_OPTION_NAMES } from './run/run-settings.ts'
 import { RunTopics } from './run/run-topics.ts'
 import { Run } from './run/run.ts'
 import type { RunMember, RunPlan } from './run/run.ts'
-import { serdesByTopic, subscriptionOf } from './subscription.ts'
+import { subscriptionOf } from './subscription.ts'
 import type { OneOrMore } from './subscription.ts'
 import { Table } from './table.ts'
 import type { TableOptions, TableTopic } from './table.ts'
-import { startsOf } from './start-offsets.ts'
 import type { BatchOf, ConsumedTopic, KeyOf, MessageOf, SeveralTopics, ValueOf } from './topic-types.ts'
+import { TRANSFORM_OPTION_NAMES } from './transform/transform-options.ts'
+import type { TransformHandler, TransformOptions } from './transform/transform-options.ts'
 
 type AnyTopics = OneOrMore<string | RegExp | ConsumedTopic<unknown, unknown>>
 
-interface MemberPlan extends Pick<MemberDriverOptions, 'subscribe' | 'work'> {
+interface MemberPlan extends Pick<MemberDriverOptions, 'group' | 'subscribe' | 'work'> {
   readonly subscription: Omit<MemberDriverOptions['subscription'], 'rack'>
 }
 
@@ -254,7 +255,7 @@ export class Consumer {
     const untyped = rawTopic('') as unknown as ConsumedTopic<Key, Value>
     const subscription = { topics: [...serdes.keys()], pattern, commit: commitModeOf(group, options) }
     const { driver, reader } = this.#join(
-      { subscription, subscribe: options },
+      { group, subscription, subscribe: options },
       (topic) => serdes.get(topic) ?? untyped,
     )
     const member = new GroupReader(reader, driver, {
@@ -334,6 +335,44 @@ export class Consumer {
   }
 
   /**
+   * Like `run`, but the handler sends records to `output`, and they are stored exactly once. Transactions commit each
+   * message's output together with its offset. A failed attempt's output is dropped. The handler itself may be called more
+   * than once for a message, so its other effects can repeat. Reads only committed records.
+   *
+   * @throws ConfigError for options that cannot work
+   * @example
+   * ```ts
+   * await using billing = consumer.transform(orders, ({ key, value }, output) => {
+   *   output.send(invoices, { key, value: invoiceFor(value) })
+   * })
+   * await billing.done
+   * ```
+   */
+  transform(
+    topics: OneOrMore<string | RegExp>,
+    handler: TransformHandler<Buffer | null, Buffer | null>,
+    options?: TransformOptions<Buffer | null, Buffer | null>,
+  ): Run
+  transform<const Topics extends SeveralTopics>(
+    topics: Topics,
+    handler: TransformHandler<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>,
+    options?: TransformOptions<KeyOf<Topics[number]>, ValueOf<Topics[number]>, MessageOf<Topics[number]>>,
+  ): Run
+  transform<Key, Value>(
+    topics: ConsumedTopic<Key, Value> | readonly ConsumedTopic<Key, Value>[],
+    handler: NoInfer<TransformHandler<Key, Value>>,
+    options?: NoInfer<TransformOptions<Key, Value>>,
+  ): Run
+  transform(topics: AnyTopics, handler: unknown, options: object = {}): Run {
+    return this.#run({
+      method: 'transform',
+      subscription: subscriptionOf('transform', topics),
+      handler,
+      options,
+    })
+  }
+
+  /**
    * Runs `work` inside the span of a message or batch: spans that `work` starts become its children, and what `work` throws
    * marks it as failed. Without `tracing`, it only runs `work`.
    *
@@ -395,14 +434,14 @@ export class Consumer {
 
   /** Makes a member and its reader. They join when the reader is first asked. */
   #join<Key, Value>(
-    { subscription, subscribe, work }: MemberPlan,
+    { group, subscription, subscribe, work }: MemberPlan,
     serdesOf: NonNullable<ReaderPlan<Key, Value>['serdesOf']>,
   ): { readonly driver: MemberDriver; readonly reader: Reader<Key, Value> } {
     const { rack } = this.#options
     const patience = this.#patience(true)
     const driver = new MemberDriver({
       cluster: this.#cluster,
-      group: this.#group!,
+      group,
       subscription: { ...subscription, rack: rack === '' ? null : rack },
       subscribe,
       patience,
@@ -421,7 +460,8 @@ export class Consumer {
       signal: undefined,
     }
     const offsetReset = this.#given.offsetReset ?? (subscribe.from === 'end' ? 'latest' : 'earliest')
-    const reader = this.#open(plan, { offsetReset })
+    const isolationLevel = work?.transform ? 'read_committed' : this.#options.isolationLevel
+    const reader = this.#open(plan, { offsetReset, isolationLevel })
     for (const [member, earlier] of this.#members) {
       // Ignore the rejection: a callback's error is already logged, and ends the earlier member's loop.
       if (earlier.giveWay(driver)) member.close().catch(() => undefined)
@@ -431,19 +471,22 @@ export class Consumer {
 
   #run(call: RunCall): Run {
     const { method, options } = call
-    const group = this.#requireGroup(method)
-    const route = planRoute(call, group)
+    const given = this.#requireGroup(method)
+    const route = planRoute(call, given)
+    const group = { ...given, commitIntervalMs: (route.transform ?? given).commitIntervalMs }
+    requireOneKind(route, this.#runs.values())
     if (this.#closing.signal.aborted) throw new ClosedError('consumer')
     this.#checkNames(method, options, [
       ...RUN_OPTION_NAMES,
       ...(route.isBatch ? ['batchSize', 'batchWaitMs'] : []),
+      ...(route.transform === null ? [] : TRANSFORM_OPTION_NAMES),
     ])
     this.#checkNames('retry', options.retry ?? {}, RETRY_OPTION_NAMES)
     const cluster = this.#cluster
     const join: RunPlan['join'] = (work, retryTopics, signal): RunMember => {
       const topics = [...route.topics, ...retryTopics]
       const subscription = { topics, pattern: route.pattern, commit: 'processed' as const }
-      const { driver, reader } = this.#join({ subscription, subscribe: options, work }, route.serdesOf)
+      const { driver, reader } = this.#join({ group, subscription, subscribe: options, work }, route.serdesOf)
       work.attach(driver)
       return {
         driver,
@@ -455,11 +498,15 @@ export class Consumer {
         batches: (take) => Reader.handBatches(reader, take),
       }
     }
+    const isOfSameKind = ({ transform }: Route): boolean =>
+      (transform === null) === (route.transform === null)
     const run = new Run({
       cluster,
+      clientOptions: this.#clientOptions,
       group,
       route,
-      findRoute: (topic) => [route, ...this.#runs.values()].find((each) => handlesTopic(each, topic)),
+      findRoute: (topic) =>
+        [route, ...this.#runs.values()].find((each) => isOfSameKind(each) && handlesTopic(each, topic)),
       topics: new RunTopics(cluster, this.#clientOptions, group.group, route),
       spans: this.#spans,
       prefetchBytes: this.#options.prefetchBytes,
@@ -504,43 +551,5 @@ export class Consumer {
     const known = new WeakRef<Reader<unknown, unknown>>(reader)
     this.#readers.add(known)
     return reader
-  }
-}
-
-function newCursor(
-  topic: string,
-  partition: number,
-  { from, until }: Pick<Assignment, 'from' | 'until'>,
-): PartitionCursor {
-  if (Number.isInteger(partition) && partition >= 0) return new PartitionCursor(topic, partition, from, until)
-  throw new ConfigError(`the partition must be 0 or greater, not ${String(partition)}`)
-}
-
-/** @throws ConfigError for options that cannot work */
-function planOfRead<Key, Value>(
-  topics: OneOrMore<string | ConsumedTopic<Key, Value>>,
-  { from, until, partitions, missingTopic, unfinished, signal, tracing }: ReadOptions,
-  patience: Patience,
-): ReaderPlan<Key, Value> {
-  requireUnfinished(unfinished)
-  const serdes = serdesByTopic('read', topics)
-  const names = [...serdes.keys()]
-  if (until !== undefined) requirePosition('until', until)
-  const starts = startsOf(from, names)
-  if (partitions !== undefined && names.length > 1)
-    throw new ConfigError('the option partitions needs a single topic: use assign for partitions of several')
-  const places = partitions?.map((partition) => ({ topic: names[0]!, partition })) ?? starts.named
-  return {
-    ...serdes.get(names[0]!)!,
-    serdesOf: (topic) => serdes.get(topic)!,
-    cursors: places.map(({ topic, partition }) =>
-      newCursor(topic, partition, { from: starts.of(topic, partition), until }),
-    ),
-    wholeTopics: partitions === undefined ? { names, starts, until } : null,
-    waitsForTopics: waitsForTopics(missingTopic, until === undefined),
-    patience,
-    unfinished,
-    signal,
-    tracing,
   }
 }

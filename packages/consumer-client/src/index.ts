@@ -47,6 +47,7 @@ export type {
 } from './run/run-options.ts'
 export { Run } from './run/run.ts'
 export type { RunStatus } from './run/run.ts'
+export type { Output, TransformHandler, TransformOptions } from './transform/transform-options.ts'
 export type { BatchOf, MessageOf } from './topic-types.ts'
 export { Table } from './table.ts'
 export type { TableOptions } from './table.ts'
@@ -79,6 +80,8 @@ export type {
   ClientEventName,
   ClientIdentity,
   ClientOptions,
+  GroupOffset,
+  GroupOffsets,
   IsolationLevel,
   OpenTelemetryApi,
   PasswordLogin,

@@ -38,6 +38,8 @@ export type MemberEvent =
     }
   /** The application asks for a commit. `upTo` is null for all partitions. */
   | { readonly kind: 'commit'; readonly commitId: number; readonly upTo: CommitPoint | null }
+  /** The member drops these partitions as if they were lost, and starts them again at the group's offsets. */
+  | { readonly kind: 'reread'; readonly partitions: readonly TopicPartition[] }
   /** A `call` has ended. `thrown` is null when it returned. */
   | {
       readonly kind: 'returned'

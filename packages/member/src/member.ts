@@ -6,6 +6,7 @@
  * Owns: the member's life from `subscribe` to `closed`, and the decision that its partitions are lost.
  * Must not know: sockets, messages, promises, wall time.
  */
+import type { LeaderEpoch } from '@millrace/base'
 import { ClassicProtocol } from './classic/classic-protocol.ts'
 import { Commits } from './commits.ts'
 import type { MemberConfig } from './config.ts'
@@ -15,7 +16,10 @@ import type { JoinHost, JoinProtocol } from './join-protocol.ts'
 import { Outbox } from './outbox.ts'
 import type { OwnedPartition } from './owned-partition.ts'
 import { Ownership } from './ownership.ts'
+import { nameOf } from './partitions-by-topic.ts'
+import type { TopicPartition } from './partitions-by-topic.ts'
 import { StartOffsets } from './start-offsets.ts'
+import { topicMark } from './topic-mark.ts'
 import { TopicWatch } from './topic-watch.ts'
 
 export interface MemberWait {
@@ -60,6 +64,7 @@ export class Member {
   readonly #topics: TopicWatch
   readonly #protocol: JoinProtocol
   readonly #commits: Commits
+  readonly #starts: StartOffsets
   readonly #ownership: Ownership
   #phase: Phase = 'new'
   #hasAssignment = false
@@ -99,7 +104,7 @@ export class Member {
       onFatal,
     })
     const commits = (this.#commits = new Commits(outbox, owned, this.#protocol, topics))
-    const starts = new StartOffsets(outbox, topics, onFatal)
+    const starts = (this.#starts = new StartOffsets(outbox, topics, onFatal))
     this.#ownership = new Ownership({ outbox, owned, topics, starts, commits })
   }
 
@@ -135,6 +140,18 @@ export class Member {
     }
   }
 
+  /** What to store with an offset of one of the member's partitions, if a transaction commits it instead of the member. */
+  marksAt(
+    place: TopicPartition,
+    offset: number,
+  ): { readonly leaderEpoch: LeaderEpoch; readonly metadata: string } {
+    const partition = this.#owned.get(nameOf(place))!
+    return {
+      leaderEpoch: partition.epochAt(offset),
+      metadata: topicMark(this.#topics.clusterId, partition.topicId),
+    }
+  }
+
   #handle(event: MemberEvent): void {
     switch (event.kind) {
       case 'subscribe':
@@ -155,6 +172,8 @@ export class Member {
         return this.#ownership.onProgress(event.partitions)
       case 'commit':
         return this.#commits.onAsked(event.commitId, event.upTo)
+      case 'reread':
+        return this.#ownership.reread(event.partitions)
       case 'returned':
         return this.#onReturned(event.callId, event.thrown && { kind: 'thrown', error: event.thrown.error })
       case 'close':
@@ -356,6 +375,13 @@ export class Member {
       waits.push({ for: 'callback', sinceMs: call.sinceMs, message: `${call.callback} is running` })
     if (trouble !== null && this.#owned.size > 0)
       waits.push({ for: 'commit', message: 'commits fail', ...trouble })
+    const { unstableSinceMs } = this.#starts
+    if (unstableSinceMs !== null)
+      waits.push({
+        for: 'commit',
+        sinceMs: unstableSinceMs,
+        message: 'an open transaction has offsets of this group',
+      })
     return waits
   }
 }

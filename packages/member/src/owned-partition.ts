@@ -138,7 +138,7 @@ export class OwnedPartition implements TopicPartition {
     const note = this.#progress?.note
     const isNewNote = note !== undefined && note !== (this.due?.note ?? this.#storedNote)
     if (offset >= 0 && (isNewNote || offset !== (this.due?.offset ?? this.storedOffset)))
-      this.due = { offset, leaderEpoch: this.#epochAt(offset), note: note ?? '', sequence: ++this.#sequence }
+      this.due = { offset, leaderEpoch: this.epochAt(offset), note: note ?? '', sequence: ++this.#sequence }
     return this.due?.sequence ?? this.settledSequence
   }
 
@@ -150,15 +150,15 @@ export class OwnedPartition implements TopicPartition {
     if (this.due?.sequence === sequence) this.due = null
   }
 
+  /** The leader epoch of the message before `offset`. The next owner uses it to detect a truncated log (KIP-320). */
+  epochAt(offset: number): LeaderEpoch {
+    if (offset > this.position) return NO_LEADER_EPOCH
+    return this.#progress?.epochs.findLast((start) => start.offset <= offset)?.leaderEpoch ?? NO_LEADER_EPOCH
+  }
+
   get #unfinishedOffset(): number {
     let first = Infinity
     for (const offset of this.#progress?.unfinished ?? []) first = Math.min(first, offset)
     return first
-  }
-
-  /** The leader epoch of the message before `offset`. The next owner uses it to detect a truncated log (KIP-320). */
-  #epochAt(offset: number): LeaderEpoch {
-    if (offset > this.position) return NO_LEADER_EPOCH
-    return this.#progress?.epochs.findLast((start) => start.offset <= offset)?.leaderEpoch ?? NO_LEADER_EPOCH
   }
 }

@@ -78,6 +78,12 @@ export class Ownership {
     this.#lose([...this.#parts.owned.values()])
   }
 
+  /** The partitions stay assigned, so `advance` starts them again. */
+  reread(partitions: readonly TopicPartition[]): void {
+    const owned = partitions.flatMap((partition) => this.#parts.owned.get(nameOf(partition)) ?? [])
+    this.#lose(owned.filter(({ isStarted }) => isStarted))
+  }
+
   onProgress(partitions: readonly Progress[]): void {
     for (const progress of partitions) this.#parts.owned.get(nameOf(progress))?.onProgress(progress)
   }

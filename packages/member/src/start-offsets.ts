@@ -14,8 +14,12 @@ type Start = Extract<MemberEffect, { kind: 'start' }>['at']
 type Committed = ResponseOf<'OffsetFetch'>['topics'][number]['partitions'][number]
 
 const WHAT = 'fetch the offsets'
+/** A crashed transform's transaction ends sooner than this. */
+const UNSTABLE_PATIENCE_MS = 30_000
 
 export class StartOffsets {
+  /** The time since which partitions have been waiting for an open transaction's offsets; null if none is. */
+  unstableSinceMs: number | null = null
   readonly #outbox: Outbox
   readonly #topics: TopicWatch
   readonly #onFatal: (problem: Problem) => void
@@ -33,6 +37,7 @@ export class StartOffsets {
   advance(assigned: readonly OwnedPartition[]): void {
     const watch = this.#topics
     const ready = assigned.filter((each) => each.look <= watch.answeredLook && watch.exists(each))
+    if (assigned.length === 0) this.#onStable()
     if (this.#isFetching || ready.length === 0 || !this.#retry.isDue) return
     // Record the topic id before the request, so that the answer is never applied to a later topic of the same name.
     for (const partition of ready) partition.topicId = watch.topicId(partition.topic)
@@ -76,8 +81,23 @@ export class StartOffsets {
       if (committed !== undefined && committed.errorCode !== ErrorCode.NONE) refused = committed.errorCode
       else if (partition.state === 'assigned') this.#start(partition, committed)
     }
+    if (refused === ErrorCode.UNSTABLE_OFFSET_COMMIT) this.#onUnstable()
+    else this.#onStable()
     if (refused === ErrorCode.NONE) this.#retry.reset()
     else this.#onFailure(this.#outbox.refusal(refused, WHAT), isRetriableCode(refused))
+  }
+
+  #onUnstable(): void {
+    const { nowMs, config } = this.#outbox
+    this.unstableSinceMs ??= nowMs
+    if (nowMs - this.unstableSinceMs < UNSTABLE_PATIENCE_MS) return
+    const message = `group ${config.group} has been waiting for 30 s for an open transaction that has some of its offsets. The transaction ends at its timeout; admin.listTransactions finds it, and admin.fenceProducers ends it now`
+    this.#outbox.warn('unstable', message)
+  }
+
+  #onStable(): void {
+    if (this.unstableSinceMs !== null) this.#outbox.clear('unstable')
+    this.unstableSinceMs = null
   }
 
   #onFailure(problem: Problem, isRetriable: boolean): void {

@@ -34,6 +34,19 @@ export function encodeHeaders(headers: HeadersInput, topic: string): readonly Re
   })
 }
 
+interface EncodedFields {
+  readonly key: RecordData
+  readonly value: RecordData
+  readonly headers: readonly RecordHeaderInput[] | undefined
+}
+
+/** Copies a waiting record's bytes, because the caller may reuse its buffers as soon as `send` has returned. */
+export function withOwnBytes<Fields extends EncodedFields>(record: Fields): Fields {
+  const copy = (data: RecordData): RecordData => (isBytes(data) ? new Uint8Array(data) : data)
+  const headers = record.headers?.map(({ key, value }) => ({ key, value: copy(value) }))
+  return { ...record, key: copy(record.key), value: copy(record.value), headers }
+}
+
 function isData(data: unknown): data is RecordData {
   return data === null || typeof data === 'string' || isBytes(data)
 }

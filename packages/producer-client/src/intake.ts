@@ -3,7 +3,7 @@
  * while memory is full, metadata is missing or a validator is running. Knows nothing of serdes and of the application's
  * types.
  */
-import { isBytes, NO_NODE, TopicMap } from '@millrace/base'
+import { NO_NODE, TopicMap } from '@millrace/base'
 import type { BufferPool, TimerId } from '@millrace/base'
 import { BrokerError, ConfigError, MillraceError, TimeoutError } from '@millrace/client'
 import type { Cluster } from '@millrace/client'
@@ -17,6 +17,7 @@ import type { PendingRecord } from './admission.ts'
 import { createPartitioner } from './partitioner/partitioner.ts'
 import type { Partitioner } from './partitioner/partitioner.ts'
 import { batchEvents } from './batch-events.ts'
+import { withOwnBytes } from './encode-record.ts'
 import type { ResolvedProducerOptions } from './producer-options.ts'
 import { Sender } from './sender/sender.ts'
 import type { TransactionGate } from './transaction/transaction-gate.ts'
@@ -359,13 +360,6 @@ export class Intake {
       `${what}: ${bufferedBytes} of ${bufferBytes} buffered bytes wait for acknowledgement`,
     )
   }
-}
-
-/** Copies a waiting record's bytes, because the caller may reuse its buffers as soon as `send` has returned. */
-function withOwnBytes(record: PendingRecord): PendingRecord {
-  const copy = (data: RecordData): RecordData => (isBytes(data) ? new Uint8Array(data) : data)
-  const headers = record.headers?.map(({ key, value }) => ({ key, value: copy(value) }))
-  return { ...record, key: copy(record.key), value: copy(record.value), headers }
 }
 
 function tooLarge(topic: string, bytes: number, limit: number): BrokerError {

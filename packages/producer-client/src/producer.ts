@@ -18,12 +18,13 @@ import {
 } from '@millrace/client'
 import type { CallOptions, RawInput, Topic } from '@millrace/client'
 import { compressionProblem, CompressionType } from '@millrace/record'
+import { Accumulator } from './accumulator/accumulator.ts'
 import type { DeliverySink } from './accumulator/delivery-sink.ts'
 import { ProducerBatch } from './accumulator/producer-batch.ts'
 import type { PendingRecord } from './admission.ts'
 import { BulkDelivery } from './delivery/bulk-delivery.ts'
 import { SendRun } from './delivery/send-run.ts'
-import { encodeField, encodeHeaders } from './encode-record.ts'
+import { encodeField, encodeHeaders, withOwnBytes } from './encode-record.ts'
 import { Intake } from './intake.ts'
 import type { IntakeOptions } from './intake.ts'
 import { PRODUCER_OPTION_NAMES, resolveProducerOptions } from './producer-options.ts'
@@ -42,8 +43,20 @@ type ProducedTopic<Key, Value> = Topic<unknown, unknown, Key, Value>
 
 type WaitingRecord = Omit<PendingRecord, 'sink' | 'onLeft'>
 
+interface EncodedRecord {
+  readonly topic: string
+  readonly record: ProducerRecord<RawInput, RawInput>
+  /** About how much memory it takes. */
+  readonly bytes: number
+  /** Resolves with the refusal of an asynchronous validator, if there is one. */
+  readonly check: Promise<Error | null> | null
+}
+
+/** The objects around an encoded record take about this much. */
+const OBJECT_BYTES = 200
 /** The fraction of `bufferBytes` that the pool keeps for reuse. */
 const POOLED_SHARE = 0.5
+const SEND_USAGE = "send takes a topic and a record: send('orders', { key, value })"
 
 /**
  * Sends records in batches. Connects on first use. With `enableIdempotence`, each record is stored once, however often
@@ -91,6 +104,30 @@ export class Producer {
     this.#transactionOptions = { transactionalId, transactionTimeoutMs, lingerMs: lingerMs ?? undefined }
   }
 
+  /** @internal Encodes and copies a record now, so that it can be sent later by its topic's name. @throws as `send` rejects */
+  static encode(
+    topic: string | ProducedTopic<RawInput, RawInput>,
+    record: ProducerRecord<RawInput, RawInput>,
+  ): EncodedRecord {
+    if (topic === undefined || record === undefined) throw new ConfigError(SEND_USAGE)
+    const typed = topicOf(topic)
+    const { name } = typed
+    const givenKey = record.key ?? null
+    const check = checkRecord(typed, givenKey, record.value)
+    const { key, value, headers } = withOwnBytes({
+      key: encodeField(typed.key, givenKey, 'key', name),
+      value: encodeField(typed.value, record.value, 'value', name),
+      headers: record.headers ? encodeHeaders(record.headers, name) : undefined,
+    })
+    const partition = record.partition === undefined ? undefined : validPartition(record.partition)
+    return {
+      topic: name,
+      record: { key, value, headers, partition, timestamp: givenTimestamp(record) ?? undefined },
+      bytes: OBJECT_BYTES + Accumulator.estimateBytes(key, value, headers),
+      check: check && check.settled.then(() => (check.verdict instanceof Error ? check.verdict : null)),
+    }
+  }
+
   /** Bytes of records that are accepted and not acknowledged yet. */
   get bufferedBytes(): number {
     return this.#intake.bufferedBytes + (this.#transactions?.bufferedBytes ?? 0)
@@ -133,10 +170,7 @@ export class Producer {
     record: ProducerRecord<Key, Value>,
     options: CallOptions | undefined,
   ): Promise<RecordResult> {
-    if (topic === undefined || record === undefined)
-      return Promise.reject(
-        new ConfigError("send takes a topic and a record: send('orders', { key, value })"),
-      )
+    if (topic === undefined || record === undefined) return Promise.reject(new ConfigError(SEND_USAGE))
     return this.#tracer === null
       ? this.#send(intake, topic, record, options)
       : this.#sendTraced(intake, this.#tracer, topicOf(topic), record, options)

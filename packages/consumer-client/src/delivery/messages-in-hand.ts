@@ -67,6 +67,10 @@ export class MessagesInHand {
     return this.#hands.size === 0 && this.#wasOpened
   }
 
+  get loopCount(): number {
+    return this.#hands.size
+  }
+
   /**
    * The position of the message or batch that the only loop is working on; null if it has none, or if there are several
    * loops.
@@ -125,6 +129,15 @@ export class MessagesInHand {
       if (offset < hand.endOffset && !hand.batch!.isSuperseded) next = Math.min(next, offset)
     }
     return next
+  }
+
+  /** Like `nextOffset`, but a batch that is being read counts only up to the last message that was taken out of it. */
+  handedOutEnd(cursor: PartitionCursor): number {
+    let endOffset = this.nextOffset(cursor)
+    for (const { batch } of this.#hands)
+      if (batch?.cursor === cursor && !batch.isSuperseded && batch.nextOffset > batch.firstOffset)
+        endOffset = Math.min(endOffset, batch.nextOffset)
+    return endOffset
   }
 
   /**

@@ -20,7 +20,7 @@ export interface Copy extends RawMessage {
 }
 
 /** Large enough for any record that a broker accepts by default, so that the topic's own limit decides. */
-const REQUEST_BYTES_MAX = 96 * 1024 * 1024
+export const REQUEST_BYTES_MAX = 96 * 1024 * 1024
 const TOO_LARGE: ReadonlySet<string> = new Set(['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE'])
 
 export class CopyWriter {
@@ -37,8 +37,7 @@ export class CopyWriter {
   /** Connects on first use. @param options the consumer's; its own are left out */
   constructor(cluster: Cluster, options: ClientOptions) {
     this.#cluster = cluster
-    const shared = CLIENT_OPTION_NAMES.map((name) => [name, options[name as keyof ClientOptions]])
-    this.#options = Object.fromEntries(shared) as ClientOptions
+    this.#options = sharedOptions(options)
   }
 
   get admin(): Admin {
@@ -53,8 +52,7 @@ export class CopyWriter {
    */
   async write(topic: string, copy: Copy, { signal }: Pick<CallOptions, 'signal'> = {}): Promise<void> {
     const known = this.#lookUps.has(topic) ? undefined : this.#cluster.metadata.topic(topic)
-    const { partitions } = known ?? (await abortable(this.#lookUp(topic), signal))
-    const record = { ...copy, partition: copy.partition % partitions.length }
+    const record = placed(copy, known ?? (await abortable(this.#lookUp(topic), signal)))
     this.#producer ??= this.#newProducer({})
     await this.#producer
       .send(topic, record, signal && { signal })
@@ -65,6 +63,11 @@ export class CopyWriter {
         return this.#squeezer.send(topic, record, { signal })
       })
       .catch(refusal(topic))
+  }
+
+  /** The copy with the partition that `write` would choose, for a transaction to write. @throws as `write` */
+  async place(topic: string, copy: Copy, signal: AbortSignal): Promise<Copy> {
+    return placed(copy, await abortable(this.#lookUp(topic), signal))
   }
 
   /** Abandons the copies that are not acknowledged yet. */
@@ -99,6 +102,16 @@ export class CopyWriter {
       ...options,
     })
   }
+}
+
+/** The options of a consumer that a producer or an admin client has too. */
+export function sharedOptions(options: ClientOptions): ClientOptions {
+  const shared = CLIENT_OPTION_NAMES.map((name) => [name, options[name as keyof ClientOptions]])
+  return Object.fromEntries(shared) as ClientOptions
+}
+
+function placed(copy: Copy, { partitions }: TopicMetadata): Copy {
+  return { ...copy, partition: copy.partition % partitions.length }
 }
 
 export function isTooLarge(error: unknown): boolean {

@@ -13,6 +13,7 @@ import type {
 } from './dead-letter-types.ts'
 import { LetterCall } from './letter-call.ts'
 import type { LetterHost } from './letter-call.ts'
+import { countLetters } from './letter-count.ts'
 import { LetterScan, requirePlace, requireSelection } from './letter-scan.ts'
 import { takeSnapshot } from './redrive-notes.ts'
 import { planRedrive } from './redrive-plan.ts'
@@ -61,22 +62,15 @@ export class DeadLetters {
   }
 
   /**
-   * Counts by offsets, without reading a letter. So in a topic that groups share, it includes the other groups' letters;
-   * `plan` counts exactly.
+   * Counts by offsets. So in a topic that groups share, it includes the other groups' letters. Beyond a partition's last
+   * 2,000 offsets, it includes a transform's markers too. `plan` counts exactly.
    *
    * @returns null if the topic does not exist
    */
   count(options: CallOptions = {}): Promise<LetterCount | null> {
     return this.#call(options, async (call) => {
       const snapshot = await takeSnapshot(call)
-      if (snapshot === null) return null
-      const { ranges, progress } = snapshot
-      const total = ranges.reduce((sum, [start, end]) => sum + end - start, 0)
-      const done = [...progress].reduce(
-        (sum, [partition, each]) => sum + each.done.countIn(ranges[partition]!),
-        0,
-      )
-      return { total, waiting: total - done }
+      return snapshot && (await countLetters(call, snapshot))
     })
   }
 

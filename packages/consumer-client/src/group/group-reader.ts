@@ -1,14 +1,14 @@
 /** What `Consumer.subscribe` returns: the messages of this member's share of a group's partitions. */
 import type { Clock } from '@millrace/base'
 import { ConfigError } from '@millrace/client'
-import type { TopicPartition } from '@millrace/client'
+import type { GroupOffsets, TopicPartition } from '@millrace/client'
 import type { Position } from '../position.ts'
 import type { MessageBatch } from '../message-batch.ts'
 import type { Message } from '../message.ts'
 import { wallTimeOf } from '../reader-status.ts'
 import type { GroupReaderStatus } from '../reader-status.ts'
 import type { Reader } from '../reader.ts'
-import type { MemberDriver } from './member-driver.ts'
+import type { CommitTarget, MemberDriver } from './member-driver.ts'
 import { withCause } from './member-errors.ts'
 
 /** What `commit` commits up to: a message, or a batch, which stands for its last message. */
@@ -106,13 +106,20 @@ export class GroupReader<
    */
   commit(upTo?: Processed<Key, Value>): Promise<void> {
     if (upTo === undefined) return this.#member.commit(null)
-    const { topic, partition, signal } = upTo
-    const endOffset = 'endOffset' in upTo ? upTo.endOffset : upTo.offset + 1
-    if (Number.isSafeInteger(endOffset) && endOffset >= 0)
-      return this.#member.commit({ topic, partition, endOffset, signal })
-    return Promise.reject(
-      new ConfigError('commit takes a message or a batch that this reader has delivered, or nothing'),
-    )
+    const target = targetOf('commit', upTo)
+    return target instanceof Error ? Promise.reject(target) : this.#member.commit(target)
+  }
+
+  /**
+   * What `commit` would commit, for a transaction to commit instead. Needs `commit: 'manual'`, and a single loop.
+   *
+   * @throws MillraceError `PARTITION_LOST` if this member no longer has the partition of `upTo`, or of the current message
+   * @example `tx.addOffsets(reader.offsets(message))`
+   */
+  offsets(upTo?: Processed<Key, Value>): GroupOffsets {
+    const target = upTo === undefined ? null : targetOf('offsets', upTo)
+    if (target instanceof Error) throw target
+    return this.#member.offsets(target)
   }
 
   /** Stops delivering these partitions (default: all) until `resume`. The member keeps them, and a pause outlives rebalances. */
@@ -206,4 +213,11 @@ export class GroupReader<
       await this.#reader.close()
     }
   }
+}
+
+function targetOf<Key, Value>(method: string, upTo: Processed<Key, Value>): CommitTarget | ConfigError {
+  const { topic, partition, signal } = upTo
+  const endOffset = 'endOffset' in upTo ? upTo.endOffset : upTo.offset + 1
+  if (Number.isSafeInteger(endOffset) && endOffset >= 0) return { topic, partition, endOffset, signal }
+  return new ConfigError(`${method} takes a message or a batch that this reader has delivered, or nothing`)
 }

@@ -1,5 +1,6 @@
 /** The interface between a member and a run, which works on the member's messages in place of a loop. */
 import type { Progress } from '@millrace/member'
+import type { RequestInputOf } from '@millrace/protocol'
 import type { PartitionCursor } from '../fetch/partition-cursor.ts'
 
 export interface WorkStart {
@@ -15,7 +16,19 @@ export interface WorkStart {
 
 export type WorkProgress = Pick<Progress, 'unfinished' | 'isInHand' | 'note'>
 
+export type CommitRequest = RequestInputOf<'OffsetCommit'>
+
+/** The part of OffsetCommit's answer that a member reads. */
+export interface CommitAnswer {
+  readonly topics: readonly {
+    readonly name: string
+    readonly partitions: readonly { readonly partitionIndex: number; readonly errorCode: number }[]
+  }[]
+}
+
 export interface GroupWork {
+  /** If set, it stores the member's commits, and the member sends no OffsetCommit. */
+  readonly transform: { commit(request: CommitRequest): Promise<CommitAnswer> } | null
   /** Whether no message of this topic may be passed over, whatever `from` and `offsetReset` say. */
   readsFromBeginning(topic: string): boolean
   onStart(cursor: PartitionCursor, start: WorkStart): void

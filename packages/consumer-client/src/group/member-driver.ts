@@ -6,18 +6,25 @@
  * code.
  */
 import type { TimerId } from '@millrace/base'
-import { backoffMs, ClosedError, isRetriable, MillraceError, partitionName } from '@millrace/client'
-import type { Cluster, TopicPartition } from '@millrace/client'
+import {
+  backoffMs,
+  ClosedError,
+  ConfigError,
+  isRetriable,
+  MillraceError,
+  partitionName,
+} from '@millrace/client'
+import type { Cluster, GroupOffsets, TopicPartition } from '@millrace/client'
 import { Member } from '@millrace/member'
 import type { Callback, CommitPoint, Ending, MemberConfig, MemberEffect } from '@millrace/member'
-import type { MemberEvent, MemberNotice, MemberStatus } from '@millrace/member'
+import type { MemberEvent, MemberNotice, MemberRequest, MemberStatus } from '@millrace/member'
 import type { PartitionSource, ReaderControls } from '../partition-source.ts'
 import type { PartitionCursor } from '../fetch/partition-cursor.ts'
 import { connectPatiently } from '../patience.ts'
 import type { Patience } from '../patience.ts'
 import { CoordinatorLink } from './coordinator-link.ts'
 import type { ResolvedGroupOptions, SubscribeOptions } from './group-options.ts'
-import type { GroupWork } from './group-work.ts'
+import type { CommitRequest, GroupWork } from './group-work.ts'
 import { errorOf, withCause } from './member-errors.ts'
 import { MemberPulse } from './member-pulse.ts'
 import { RunningCallback } from './running-callback.ts'
@@ -144,6 +151,10 @@ export class MemberDriver implements PartitionSource {
     this.#reader.fetchMore()
   }
 
+  reread(partitions: readonly TopicPartition[]): void {
+    this.#tell({ kind: 'reread', partitions })
+  }
+
   /* ------------------------------------------------ for the application */
 
   /**
@@ -177,6 +188,36 @@ export class MemberDriver implements PartitionSource {
     const stranded = upTo === null && !this.callback.isCaller ? this.#stranded() : null
     if (stranded === null) await this.#commit(upTo)
     else await Promise.all([this.#commit(stranded), this.#commit(null)])
+  }
+
+  /** @param upTo null: everything that was handed out */
+  offsets(upTo: CommitTarget | null): GroupOffsets {
+    const { group, subscription } = this.#options
+    const { inHand } = this.#reader
+    if (subscription.commit !== 'manual')
+      throw new ConfigError(
+        "offsets needs subscribe(topics, { commit: 'manual' }): otherwise the reader also commits outside the transaction",
+      )
+    if (inHand.loopCount > 1)
+      throw new ConfigError(
+        "offsets can't pass a message that another loop works on: use one loop, or consumer.transform",
+      )
+    this.report()
+    const target = upTo ?? (this.callback.isCaller ? null : this.#stranded())
+    const holding = target && this.#holdings.get(partitionName(target))
+    if (target !== null && (holding === undefined || target.signal?.aborted === true))
+      throw new MillraceError(
+        'PARTITION_LOST',
+        `this member no longer has ${partitionName(target)}, and its next owner gets the message again`,
+      )
+    const offsets = (holding ? [holding] : [...this.#holdings.values()]).flatMap(({ cursor, lost }) => {
+      const offset = upTo?.endOffset ?? inHand.handedOutEnd(cursor)
+      const { topic, partition } = cursor
+      return offset < 0
+        ? []
+        : { topic, partition, offset, ...this.#member.marksAt(cursor, offset), signal: lost.signal }
+    })
+    return { group: group.group, ...this.status().identity, offsets }
   }
 
   #commit(upTo: CommitTarget | null): Promise<void> {
@@ -316,7 +357,7 @@ export class MemberDriver implements PartitionSource {
     let event: MemberEvent
     try {
       if (effect.kind === 'send')
-        event = { kind: 'answer', requestId, response: await this.#link.request(effect.request) }
+        event = { kind: 'answer', requestId, response: await this.#request(effect.request) }
       else {
         const pattern = effect.withPattern ? this.#options.subscription.pattern : null
         const topics = await lookUpTopics(this.#cluster, effect.topics, pattern)
@@ -326,6 +367,11 @@ export class MemberDriver implements PartitionSource {
       event = { kind: 'failure', requestId, isRetriable: isRetriable(error), error }
     }
     this.#tell(event)
+  }
+
+  #request(request: MemberRequest): Promise<unknown> {
+    const transform = request.api === 'OffsetCommit' ? this.#options.work?.transform : null
+    return transform ? transform.commit(request.body as CommitRequest) : this.#link.request(request)
   }
 
   #setTimer(atMs: number): void {

@@ -3,6 +3,8 @@ import type { ClientEnv, TimerId } from '@millrace/base'
 import { TimeoutError } from '@millrace/client'
 import type { Line, Task } from '@millrace/member'
 import type { ProcessSpans } from '../process-spans.ts'
+import { AttemptOutput } from '../transform/attempt-output.ts'
+import type { TransformHandler } from '../transform/transform-options.ts'
 import type { MessageJob } from './message-job.ts'
 import { RunningAttempt } from './running-attempt.ts'
 
@@ -87,10 +89,19 @@ export class Attempts {
 
   #call({ jobs }: MessageTask, attempt: RunningAttempt): unknown {
     const { kind, message } = jobs[0]!
-    const { handler, isBatch } = kind.route
+    const { handler, isBatch, transform } = kind.route
+    if (transform !== null) return this.#callTransform(jobs[0]!, attempt)
     const { spans } = this.#options
     if (!isBatch && spans === null) return handler(message as never, attempt as never)
     return this.#callWith(isBatch ? jobs.map(messageOfJob) : message, handler, attempt)
+  }
+
+  #callTransform(job: MessageJob, attempt: RunningAttempt): unknown {
+    const { kind, message } = job
+    const handler = kind.route.handler as unknown as TransformHandler<unknown, unknown>
+    const collected = (job.output = new AttemptOutput())
+    const call = (): unknown => collected.collect((output) => handler(message, output, attempt))
+    return this.#callWith(message, call, attempt)
   }
 
   /** Kept out of `#call`, where the closure would cost every message an allocation. */

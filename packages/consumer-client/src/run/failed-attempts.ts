@@ -6,20 +6,19 @@ import { judgeFailure } from '@millrace/member'
 import type { Scheduler, Verdict } from '@millrace/member'
 import { HandlerError } from '../errors.ts'
 import { describeError } from '../failures/failure-headers.ts'
+import type { Failure } from '../failures/failure-headers.ts'
 import { retryTopic } from '../failures/topic-names.ts'
 import { Message } from '../message.ts'
 import { attemptNumber } from './attempts.ts'
 import type { MessageTask, Thrown } from './attempts.ts'
 import type { MessageJob } from './message-job.ts'
-import type { RunTopics } from './run-topics.ts'
 
 export interface FailedAttemptsOptions {
   readonly cluster: Cluster
   readonly group: string
   readonly scheduler: Scheduler<MessageJob>
-  readonly topics: RunTopics
-  /** Aborts when the job's partition is no longer this member's. */
-  readonly lostSignal: (job: MessageJob) => AbortSignal
+  /** Resolves when the job may count as finished. A transform calls `onStored` later, when it has committed the copy. */
+  readonly writeCopy: (to: string, job: MessageJob, failure: Failure, onStored: () => void) => Promise<void>
   /** Called after the scheduler was told of a copy's result. */
   readonly onCopyEnded: () => void
   readonly stop: (error: Error) => void
@@ -105,7 +104,7 @@ export class FailedAttempts {
   }
 
   async #copy(task: MessageTask, to: string, error: unknown): Promise<void> {
-    const { cluster, scheduler, group, topics, lostSignal, onCopyEnded, stop } = this.#options
+    const { cluster, scheduler, group, writeCopy, onCopyEnded, stop } = this.#options
     const job = task.jobs[0]!
     const { topic, partition, offset, timestamp } = job.message
     const isDead = to === job.kind.route.settings.deadLetterTopic
@@ -117,21 +116,21 @@ export class FailedAttempts {
       deliveryCount: attemptNumber(task),
       delayCount: job.kind.delayCount + (isDead ? 0 : 1),
     }
-    const signal = lostSignal(job)
+    const onStored = (): void => {
+      this.counts[isDead ? 'deadLettered' : 'delayed']++
+      if (!isDead) return
+      this.#warn(task, `is a dead letter in ${to}`, error)
+      cluster.events.publish('dead-letter', { group, topic, partition, offset, deadLetterTopic: to, error })
+    }
     scheduler.onSettled(task, { kind: 'copy' })
     try {
-      await topics.write(to, job.message, failure, signal)
+      await writeCopy(to, job, failure, onStored)
     } catch (cause) {
       // If the partition is gone, its next owner gets the message, and the other halves of the batch can go on.
       const text = `${failureText(task, error)}. It can't be put aside, because ${messageOf(cause)}`
       if (!job.line.isClosed) stop(new HandlerError(job.message, text, cause))
       scheduler.onCopied(task, job.line.isClosed)
       return onCopyEnded()
-    }
-    this.counts[isDead ? 'deadLettered' : 'delayed']++
-    if (isDead) {
-      this.#warn(task, `is a dead letter in ${to}`, error)
-      cluster.events.publish('dead-letter', { group, topic, partition, offset, deadLetterTopic: to, error })
     }
     scheduler.onCopied(task, true)
     onCopyEnded()

@@ -27,6 +27,8 @@ export interface FeedHost {
   readonly wake: (feed: PartitionFeed) => void
   /** The backlog has shrunk, or the feed has begun or ended a wait for a message's time. */
   readonly onBacklogChanged: (feed: PartitionFeed) => void
+  /** Whether the feed must wait until a transform has committed its output; null for other runs. */
+  readonly isOutputFull: ((feed: PartitionFeed) => boolean) | null
   readonly hasSucceeded: (line: Line, offset: number, message: AnyMessage) => boolean
   readonly onOrderUndefined: (message: AnyMessage) => void
   readonly onUnreadable: (error: unknown) => void
@@ -80,7 +82,7 @@ export class PartitionFeed implements Feed {
   }
 
   next(): MessageJob | null {
-    if (this.#isWaiting) return null
+    if (this.#isWaiting || this.#host.isOutputFull?.(this) === true) return null
     const message = this.#held ?? this.#shift()
     if (message === null) return null
     // After the messages that run alone, the guard starts again. Otherwise a crash right behind them would not count.

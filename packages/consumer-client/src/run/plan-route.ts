@@ -4,15 +4,17 @@ import type { Serde } from '@millrace/client'
 import { retryDelayMs } from '../failures/topic-names.ts'
 import type { ResolvedGroupOptions } from '../group/group-options.ts'
 import type { Subscription } from '../subscription.ts'
+import { resolveTransformSettings } from '../transform/transform-options.ts'
+import type { TransformOptions } from '../transform/transform-options.ts'
 import type { Route } from './route.ts'
 import { resolveRunSettings } from './run-settings.ts'
 import type { AnyRunOptions } from './run-settings.ts'
 
 export interface RunCall {
-  readonly method: 'run' | 'runBatches'
+  readonly method: 'run' | 'runBatches' | 'transform'
   readonly subscription: Subscription<unknown, unknown>
   readonly handler: unknown
-  readonly options: AnyRunOptions
+  readonly options: AnyRunOptions & TransformOptions<unknown, unknown>
 }
 
 /** @throws ConfigError for arguments that cannot work */
@@ -45,10 +47,22 @@ export function planRoute(
     handler: handler as Route['handler'],
     isBatch,
     settings,
+    transform: method === 'transform' ? resolveTransformSettings(options) : null,
     topics,
     pattern: pattern && ((topic) => pattern(topic) && !isOwn(topic)),
     serdesOf: (topic) => typed.get(topic) ?? untyped,
   }
+}
+
+/** Any run of a group may get any partition of its retry topics, and only a transform can write a transform's output. */
+export function requireOneKind(route: Route, others: Iterable<Route>): void {
+  const shares = ({ settings }: Route): boolean => settings.copyTopics.length > 0
+  const clashes = (other: Route): boolean =>
+    shares(other) && (other.transform === null) !== (route.transform === null)
+  if (shares(route) && [...others].some(clashes))
+    throw new ConfigError(
+      'a run and a transform with retry or dead-letter topics would share those of their group: give the transform a consumer with a group of its own',
+    )
 }
 
 type Serdes = ReturnType<Route['serdesOf']>

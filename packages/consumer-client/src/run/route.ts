@@ -1,6 +1,7 @@
 /** A handler with its topics and settings. A message from a retry topic finds its route by the topic of its origin. */
 import type { Message } from '../message.ts'
 import type { ConsumedTopic } from '../topic-types.ts'
+import type { TransformSettings } from '../transform/transform-options.ts'
 import type { RunSettings } from './run-settings.ts'
 
 export type AnyMessage = Message<unknown, unknown>
@@ -10,6 +11,8 @@ export interface Route {
   /** Whether the handler takes a list of messages. */
   readonly isBatch: boolean
   readonly settings: RunSettings
+  /** Set for a transform. Its handler takes an `Output` as its second argument. */
+  readonly transform: TransformSettings | null
   /** The topics that were named. */
   readonly topics: readonly string[]
   /** Selects further topics; null if the run has no patterns. */

@@ -3,6 +3,7 @@ import { messageOf } from '@millrace/base'
 import { BrokerError, delay, isRetriable } from '@millrace/client'
 import type { ClientOptions, Cluster } from '@millrace/client'
 import { CopyWriter, isTooLarge } from '../failures/copy-writer.ts'
+import type { Copy } from '../failures/copy-writer.ts'
 import { createCopyTopics } from '../failures/create-topics.ts'
 import type { CopyTopic } from '../failures/create-topics.ts'
 import { failureHeaders } from '../failures/failure-headers.ts'
@@ -52,30 +53,44 @@ export class RunTopics {
    * @throws MillraceError `WRITE_FAILED` or `CREATE_FAILED`, with the remedy; the signal's reason
    */
   async write(topic: string, message: AnyMessage, failure: Failure, signal: AbortSignal): Promise<void> {
-    const send = (told: Failure): Promise<void> => {
-      const headers = [...message.headers, ...failureHeaders(told)]
-      return this.#writer.write(topic, { ...message.raw, headers, partition: message.partition })
-    }
-    await this.#outlast(`write to ${topic}`, signal, async () => {
+    await this.#toTopic(topic, signal, async () => {
       try {
-        await send(failure)
+        await this.#writer.write(topic, copyOf(message, failure))
       } catch (error) {
-        if (isTooLarge(error))
-          return await send({
-            ...failure,
-            stacktrace: '',
-            message: failure.message.slice(0, SHORT_MESSAGE_LENGTH),
-          })
+        if (!isTooLarge(error)) throw error
+        await this.#writer.write(topic, copyOf(message, shortened(failure)))
+      }
+    })
+  }
+
+  /** The copy that `write` would write, and the shorter one that it would try next. @throws as `write` */
+  async copies(
+    topic: string,
+    message: AnyMessage,
+    failure: Failure,
+    signal: AbortSignal,
+  ): Promise<[Copy, Copy]> {
+    const whole = await this.#toTopic(topic, signal, () =>
+      this.#writer.place(topic, copyOf(message, failure), signal),
+    )
+    return [whole, { ...copyOf(message, shortened(failure)), partition: whole.partition }]
+  }
+
+  close(): Promise<void> {
+    return this.#writer.close()
+  }
+
+  #toTopic<Result>(topic: string, signal: AbortSignal, call: () => Promise<Result>): Promise<Result> {
+    return this.#outlast(`write to ${topic}`, signal, async () => {
+      try {
+        return await call()
+      } catch (error) {
         // The topic was deleted while the run needs it.
         if (error instanceof BrokerError && error.code === 'UNKNOWN_TOPIC_OR_PARTITION')
           await this.#create([{ name: topic, delayMs: retryDelayMs(this.#group, topic) }], signal)
         throw error
       }
     })
-  }
-
-  close(): Promise<void> {
-    return this.#writer.close()
   }
 
   /** @returns the names of the topics that existed before */
@@ -104,4 +119,16 @@ export class RunTopics {
       }
     }
   }
+}
+
+function copyOf(message: AnyMessage, failure: Failure): Copy {
+  return {
+    ...message.raw,
+    headers: [...message.headers, ...failureHeaders(failure)],
+    partition: message.partition,
+  }
+}
+
+function shortened(failure: Failure): Failure {
+  return { ...failure, stacktrace: '', message: failure.message.slice(0, SHORT_MESSAGE_LENGTH) }
 }

@@ -4,16 +4,20 @@
  */
 import type { TimerId } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
-import type { Cluster } from '@millrace/client'
+import type { ClientOptions, Cluster } from '@millrace/client'
 import { CrashGuard, Scheduler } from '@millrace/member'
 import type { Line } from '@millrace/member'
+import { Producer } from '@millrace/producer-client'
 import type { OpenBatch } from '../delivery/open-batch.ts'
+import type { Failure } from '../failures/failure-headers.ts'
 import { retryDelayMs } from '../failures/topic-names.ts'
 import type { PartitionCursor } from '../fetch/partition-cursor.ts'
 import type { ResolvedGroupOptions } from '../group/group-options.ts'
 import type { GroupWork, WorkProgress, WorkStart } from '../group/group-work.ts'
 import type { MemberDriver } from '../group/member-driver.ts'
 import type { ProcessSpans } from '../process-spans.ts'
+import { TransformCommits } from '../transform/transform-commits.ts'
+import type { PartitionShare } from '../transform/transform-commits.ts'
 import { Attempts } from './attempts.ts'
 import type { MessageTask, Thrown } from './attempts.ts'
 import { BackPressure } from './back-pressure.ts'
@@ -30,6 +34,8 @@ import type { RunTopics } from './run-topics.ts'
 
 export interface RunWorkOptions {
   readonly cluster: Cluster
+  /** For the producer of a transform. */
+  readonly clientOptions: ClientOptions
   readonly group: ResolvedGroupOptions
   readonly route: Route
   readonly findRoute: (topic: string) => Route | undefined
@@ -44,16 +50,21 @@ interface Holding {
   readonly feed: PartitionFeed
   readonly lost: AbortSignal
   readonly startsAtEnd: boolean
+  /** Its part of a transform's output; null for other runs. */
+  readonly share: PartitionShare | null
   /** Whether the member has let the partition deliver. Before that it is stopped too, but not for a handover. */
   wasDelivering: boolean
   drainTimer: TimerId | null
 }
 
 const FINISHED = { kind: 'finished' } as const
+/** How often a message that waits for room for its output looks again. */
+const ROOM_POLL_MS = 20
 
 export class RunWork implements GroupWork {
   readonly scheduler: Scheduler<MessageJob>
   readonly failures: FailedAttempts
+  readonly transform: TransformCommits | null
   /** How many messages a handler has finished. */
   handledCount = 0
   readonly #options: RunWorkOptions
@@ -69,7 +80,7 @@ export class RunWork implements GroupWork {
   #waiters: { readonly holds: () => boolean; readonly resolve: () => void }[] = []
 
   constructor(options: RunWorkOptions) {
-    const { cluster, group, route, topics, spans, prefetchBytes, stop } = options
+    const { cluster, group, route, spans, prefetchBytes, stop } = options
     const { env } = cluster
     const { settings } = route
     this.#options = options
@@ -109,8 +120,7 @@ export class RunWork implements GroupWork {
       cluster,
       group: group.group,
       scheduler,
-      topics,
-      lostSignal: ({ line }) => this.#byLine.get(line)!.lost,
+      writeCopy: (to, job, failure, onStored) => this.#writeCopy(to, job, failure, onStored),
       onCopyEnded: () => this.#dispatcher.dispatch(),
       stop,
     })
@@ -120,11 +130,28 @@ export class RunWork implements GroupWork {
       warnings: cluster.warnings,
       stop,
     })
+    this.transform = this.#newTransform()
     this.#host = this.#newHost()
+  }
+
+  #newTransform(): TransformCommits | null {
+    const { route, group } = this.#options
+    if (route.transform === null) return null
+    return new TransformCommits({
+      ...this.#options,
+      group: group.group,
+      settings: route.transform,
+      reread: (partitions) => this.#member.reread(partitions),
+      onRoom: () => {
+        this.scheduler.wakeAll()
+        this.#dispatcher.dispatchSoon()
+      },
+    })
   }
 
   #newHost(): FeedHost {
     const { cluster, route, findRoute } = this.#options
+    const { transform } = this
     return {
       env: cluster.env,
       treatment: { route, delayCount: 0, problem: null },
@@ -132,7 +159,10 @@ export class RunWork implements GroupWork {
       onFirstMessage: (feed, offset) => this.#notes.onFirstMessage(feed, offset),
       wake: (feed) => this.#wake(feed),
       onBacklogChanged: (feed) => this.#pressure.update(feed),
-      hasSucceeded: (line, offset, message) => this.#overdue.hasSucceeded(line, offset, message),
+      isOutputFull: transform && (({ line }) => transform.ledger.isFull(this.#byLine.get(line)!.share!)),
+      // The output of a transform's late success went with its partition, so the handler must run again.
+      hasSucceeded: (line, offset, message) =>
+        transform === null && this.#overdue.hasSucceeded(line, offset, message),
       onOrderUndefined: ({ topic }) => {
         const text = `the function in order has returned undefined for a message of ${topic}, which therefore runs in no order. If that is intended, return null`
         cluster.warnings.warn(`run:order:${topic}`, text)
@@ -229,7 +259,8 @@ export class RunWork implements GroupWork {
     if (delayMs === null) this.#maybeWarnOfCopies(cursor.topic)
     const feed = new PartitionFeed(cursor, new CrashGuard(note, storedOffset), delayMs, this.#host)
     feed.line = this.scheduler.add(partitionName(cursor), feed)
-    const holding = { feed, lost, startsAtEnd, wasDelivering: false, drainTimer: null }
+    const share = this.transform?.onStart(cursor, lost) ?? null
+    const holding = { feed, lost, startsAtEnd, share, wasDelivering: false, drainTimer: null }
     this.#holdings.set(cursor, holding)
     this.#byLine.set(feed.line, holding)
     this.#pressure.update(feed)
@@ -240,6 +271,7 @@ export class RunWork implements GroupWork {
     this.scheduler.isSuspended = !mayDeliver
     this.#maybeEndWait()
     this.#overdue.check(this.#options.cluster.env.clock.monoMs())
+    this.transform?.onStep()
     if (!mayDeliver) return
     for (const holding of this.#holdings.values()) {
       const { cursor, line } = holding.feed
@@ -260,6 +292,7 @@ export class RunWork implements GroupWork {
         new MillraceError('PARTITION_LOST', `this member no longer has ${partitionName(cursor)}`),
       )
     }
+    if (holding.share !== null) this.transform!.onDrop(holding.share)
     this.#pressure.remove(feed)
     this.#maybeEndWait()
   }
@@ -300,12 +333,19 @@ export class RunWork implements GroupWork {
   #start(task: MessageTask, nowMs: number): void {
     const { kind, isAlone, line } = task.jobs[0]!
     if (kind.hasSucceeded === true) this.scheduler.onSettled(task, FINISHED)
+    else if (this.transform !== null && this.#lacksRoom(task.jobs[0]!, this.transform))
+      this.scheduler.onSettled(task, { kind: 'later', atMs: nowMs + ROOM_POLL_MS })
     else if (kind.problem !== null) {
       const isCrash = isAlone && this.#byLine.get(line)!.feed.guard.isFatal(task.jobs[0]!.offset)
       if (isCrash) this.#notes.onFatal(this.#byLine.get(line)!.feed, task.jobs[0]!.offset)
       this.failures.onThrown(task, { error: kind.problem.error, wasInterrupted: false })
     } else if (isAlone) void this.#startAlone(task)
     else this.#attempts.start(task, nowMs)
+  }
+
+  #lacksRoom(job: MessageJob, { ledger }: TransformCommits): boolean {
+    const { line, offset, isAlone } = job
+    return !isAlone && ledger.holdsBack(this.#byLine.get(line)!.share!, offset, job === line.first)
   }
 
   async #startAlone(task: MessageTask): Promise<void> {
@@ -334,11 +374,34 @@ export class RunWork implements GroupWork {
   }
 
   #report(task: MessageTask, thrown: Thrown | null): void {
+    if (this.transform !== null) this.#takeOutput(task.jobs[0]!, thrown === null, this.transform)
     if (thrown === null) {
       this.handledCount += task.jobs.length
       this.scheduler.onSettled(task, FINISHED)
     } else this.failures.onThrown(task, thrown)
     this.#dispatcher.dispatch()
+  }
+
+  #takeOutput(job: MessageJob, hasSucceeded: boolean, transform: TransformCommits): void {
+    const { output, line, offset } = job
+    job.output = null
+    if (hasSucceeded && !line.isClosed)
+      transform.addOutput(this.#byLine.get(line)!.share!, offset, output!.records)
+  }
+
+  async #writeCopy(to: string, job: MessageJob, failure: Failure, onStored: () => void): Promise<void> {
+    const { topics } = this.#options
+    const { lost, share } = this.#byLine.get(job.line)!
+    if (share === null) {
+      await topics.write(to, job.message, failure, lost)
+      return onStored()
+    }
+    const [whole, short] = await topics.copies(to, job.message, failure, lost)
+    this.transform!.addCopy(share, job.offset, {
+      whole: Producer.encode(to, whole),
+      short: Producer.encode(to, short),
+      onStored,
+    })
   }
 
   /* ------------------------------------------------ handovers */

@@ -1,4 +1,4 @@
-/** What `Consumer.run` returns: a group member that passes its messages to a handler, from its start until it is closed. */
+/** What `Consumer.run` and `Consumer.transform` return: a group member that passes its messages to a handler, from its start until it is closed. */
 import { ClosedError } from '@millrace/client'
 import type { Cluster, TopicPartition } from '@millrace/client'
 import type { OpenBatch } from '../delivery/open-batch.ts'
@@ -192,6 +192,7 @@ export class Run implements AsyncDisposable {
     }
     // The member's close rejects with what a callback of the application has thrown.
     await this.#member?.driver.closed.catch((error: unknown) => this.#stop(error as Error))
+    await this.#work.transform?.close()
     await this.#topics.close()
     this.#plan.signal?.removeEventListener('abort', this.#onAbort)
     this.#plan.onClosed()

@@ -29,6 +29,8 @@ export type Outcome =
   | { readonly kind: 'retry'; readonly atMs: number }
   /** The attempt was interrupted, and does not count. */
   | { readonly kind: 'again' }
+  /** The driver has not begun the attempt, and wants the task again at `atMs`. */
+  | { readonly kind: 'later'; readonly atMs: number }
   | { readonly kind: 'halve' }
   /** The driver writes a copy, and calls `onCopied`. Meanwhile the task keeps its keys, but not its place. */
   | { readonly kind: 'copy' }
@@ -170,6 +172,8 @@ export class Scheduler<Work extends Job> {
         return this.#wait(task, outcome.atMs)
       case 'again':
         return this.#wait(task, 0)
+      case 'later':
+        return this.#wait(task, outcome.atMs)
       case 'halve':
         task.halve()
         return this.#wait(task, 0)

@@ -37,7 +37,7 @@ const WITHOUT_EFFECT: ReadonlySet<number> = new Set([
   ErrorCode.TRANSACTION_ABORTABLE,
 ])
 
-/** Errors that say that brokers and producer disagree about the transaction. A new one may succeed. */
+/** Errors that say that the brokers have another state than the producer or its group member. A new transaction may succeed. */
 const OUT_OF_STEP: ReadonlySet<string> = new Set([
   'INVALID_PRODUCER_EPOCH',
   'PRODUCER_FENCED',
@@ -46,6 +46,9 @@ const OUT_OF_STEP: ReadonlySet<string> = new Set([
   'TRANSACTION_ABORTABLE',
   'OUT_OF_ORDER_SEQUENCE_NUMBER',
   'UNKNOWN_PRODUCER_ID',
+  'ILLEGAL_GENERATION',
+  'UNKNOWN_MEMBER_ID',
+  'REBALANCE_IN_PROGRESS',
 ])
 
 export function isSuperseded(errorCode: number): boolean {

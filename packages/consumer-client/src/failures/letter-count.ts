@@ -1,0 +1,29 @@
+/** Counts dead letters by their offsets, or by reading them where a transform's markers take offsets too. */
+import type { LetterCount } from './dead-letter-types.ts'
+import type { LetterCall } from './letter-call.ts'
+import type { LetterSnapshot } from './redrive-notes.ts'
+
+/** Dashboards count often, so only this many of a partition's last offsets are read. Each earlier one counts as a letter. */
+const READ_OFFSETS_MAX = 2000
+
+export async function countLetters(
+  call: LetterCall,
+  { ranges, progress }: LetterSnapshot,
+): Promise<LetterCount> {
+  const counts = ranges.map(async ([start, end], partition): Promise<LetterCount> => {
+    const done = progress.get(partition)?.done
+    const endsInMarker = start < end && (await call.recordAt(partition, end - 1)) === null
+    const readFrom = endsInMarker ? Math.max(start, end - READ_OFFSETS_MAX) : end
+    let total = readFrom - start
+    let waiting = total - (done?.countIn([start, readFrom]) ?? 0)
+    for await (const records of call.read(call.topic, partition, [readFrom, end])) {
+      total += records.length
+      waiting += records.filter(({ offset }) => done?.has(offset) !== true).length
+    }
+    return { total, waiting }
+  })
+  return (await Promise.all(counts)).reduce(
+    (sum, { total, waiting }) => ({ total: sum.total + total, waiting: sum.waiting + waiting }),
+    { total: 0, waiting: 0 },
+  )
+}

@@ -1,0 +1,30 @@
+/** Decides what follows a transform's failed transaction. Pure. */
+import { BrokerError, isRetriable, MillraceError } from '@millrace/client'
+
+export type CommitVerdict =
+  /** The group has refused the offsets. The member rejoins if it must, and commits what it still has. */
+  | { readonly kind: 'refused'; readonly errorCode: number }
+  /** Nothing was committed, so the same output is written again. */
+  | { readonly kind: 'again' }
+  /** As `again`, but the producer is fenced. No other instance has its id, so a new producer may take it back. */
+  | { readonly kind: 'renew' }
+  /** Only the group's offsets can tell whether the output was committed, so the partitions start from them again. */
+  | { readonly kind: 'reread' }
+  | { readonly kind: 'stop' }
+
+const GROUP_REFUSALS: ReadonlySet<string> = new Set([
+  'ILLEGAL_GENERATION',
+  'UNKNOWN_MEMBER_ID',
+  'FENCED_INSTANCE_ID',
+  'REBALANCE_IN_PROGRESS',
+])
+
+export function judgeCommit(error: unknown): CommitVerdict {
+  if (!(error instanceof MillraceError)) return { kind: 'stop' }
+  if (error.code === 'TRANSACTION_UNKNOWN') return { kind: 'reread' }
+  if (error.code === 'PRODUCER_FENCED') return { kind: 'renew' }
+  const refusal = error.code === 'TRANSACTION_ABORTED' ? error.cause : error
+  if (refusal instanceof BrokerError && GROUP_REFUSALS.has(refusal.code))
+    return { kind: 'refused', errorCode: refusal.errorCode }
+  return { kind: isRetriable(error) || error.code === 'PARTITION_LOST' ? 'again' : 'stop' }
+}

@@ -1,0 +1,33 @@
+import { it } from 'vitest'
+import { orders } from '../run/run-rig.ts'
+import { copy, withInvoices } from './transform-rig.ts'
+
+const COUNT = 1500
+
+it.each([false, true])(
+  'writes each output once while brokers and workers fail (old protocol: %s)',
+  (isOldProtocol) =>
+    withInvoices(
+      async ({ sim, send, consumer, expectExact }) => {
+        await send(COUNT, { keys: 20 })
+        const handler = async (message, output, { number }) => {
+          copy(message, output)
+          await sim.sleep(Math.random() * 200)
+          if (number === 1 && Math.random() < 0.05) throw new Error('once more')
+        }
+        for (const name of ['one', 'other'])
+          sim.start(
+            name,
+            () =>
+              consumer({ heartbeatIntervalMs: 1000 }).transform(orders, handler, {
+                order: 'key',
+                concurrency: 2,
+              }).done,
+          )
+        await sim.chaos({ durationMs: 60_000, everyMs: 3000 })
+        await sim.waitForRecords('invoices', COUNT, { timeoutMs: 400_000 })
+        await expectExact(COUNT)
+      },
+      { isOldProtocol, brokers: 3, partitions: 4, runs: 2 },
+    ),
+)
