@@ -25,7 +25,7 @@ function onCluster(brokers: number, test: (rig: Rig) => Promise<void>): Promise<
           (await sim.records(topic)).map(({ value }) => String(value)).toSorted(),
       })
     } finally {
-      await cluster.close()
+      cluster.close()
     }
   })
 }
