@@ -119,7 +119,7 @@ export class Shard implements ShardControl {
     this.#stagedWrites = new StagedWrites(env.timers)
     this.#replicaClock = new ReplicaClock(env.timers)
     this.#quotas = new ReplicationQuotas(env.clock, start.quotaMemory)
-    const { leader: leaderQuota, follower: quota } = this.#quotas
+    const { follower: quota } = this.#quotas
     this.#clientQuotas = this.#newClientQuotas()
     this.#metadataWaits = new MetadataWaits(this.#deadlines)
     const onLostChanged = (leaderId: NodeId, isLost: boolean): void => {
@@ -145,19 +145,7 @@ export class Shard implements ShardControl {
     this.#coordinators = this.#newCoordinators(pool, supervisor)
     this.#partitions = this.#partitionHost(topics, supervisor)
     this.#cleaner = new LogCleaner({ env, config, partitions: () => this.#partitions.partitions() })
-    const isDraining = (): boolean => this.#draining
-    const deadlines = this.#deadlines
-    this.#replicaServing = new ReplicaServing({
-      clusterId,
-      topics,
-      pool,
-      deadlines,
-      isDraining,
-      quota: leaderQuota,
-      timers: env.timers,
-      cluster: this.#cluster,
-      responseBytesMax: config.fetchResponseBytesMax,
-    })
+    this.#replicaServing = this.#newReplicaServing(pool)
     this.#unsentRecords = this.#newUnsentRecords()
     const local = this.#localHandlers(topics, pool, supervisor)
     this.#peers = new ShardPeers({
@@ -172,7 +160,7 @@ export class Shard implements ShardControl {
     const handlers = brokerHandlers(local, {
       shards: this.#shardCount > 1 ? { topics, pool, peers: this.#peers } : null,
       coordinators: this.#coordinators,
-      deadlines,
+      deadlines: this.#deadlines,
       controller: this.#controllerThrough(supervisor),
       permissions: this.#permissions,
     })
@@ -377,6 +365,20 @@ export class Shard implements ShardControl {
       image: () => this.#cluster.image,
       send: (broker, request, timeoutMs) =>
         this.#brokerRequests.send(broker, 'AddPartitionsToTxn', request, timeoutMs),
+    })
+  }
+
+  #newReplicaServing(pool: BufferPool): ReplicaServing {
+    return new ReplicaServing({
+      clusterId: this.#config.clusterId,
+      topics: this.#topics,
+      pool,
+      deadlines: this.#deadlines,
+      isDraining: () => this.#draining,
+      quota: this.#quotas.leader,
+      timers: this.#env.timers,
+      cluster: this.#cluster,
+      responseBytesMax: this.#config.fetchResponseBytesMax,
     })
   }
 

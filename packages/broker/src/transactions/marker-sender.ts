@@ -44,7 +44,7 @@ interface Target {
   readonly job: Job
   readonly topic: string
   readonly partition: number
-  /** The broker whose answer is awaited; NO_NODE if there is none. */
+  /** The broker that has yet to answer; NO_NODE if there is none. */
   sentTo: NodeId
 }
 

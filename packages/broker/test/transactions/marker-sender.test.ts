@@ -13,7 +13,7 @@ interface Sent {
   answer(errorCode: number | null): Promise<void>
 }
 
-/** One topic, whose partitions have these leaders. */
+/** One topic, with these leaders for its partitions. */
 function rig(leaders: number[]) {
   const time = new VirtualTime()
   const state = { leaders, hasEnded: false, written: [] as number[], warnings: [] as string[] }

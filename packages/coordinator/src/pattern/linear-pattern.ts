@@ -25,7 +25,7 @@ export class LinearPattern {
     this.#start = this.#compile(parsePattern(source), END)
   }
 
-  /** Keeps the items whose whole text matches. It yields between slices of work, so that its caller can let others run. */
+  /** Keeps an item if its whole text matches. It yields between slices of work, so that its caller can let others run. */
   *filter<Item>(items: Iterable<Item>, textOf: (item: Item) => string): Generator<void, Item[]> {
     const matching: Item[] = []
     let steps = 0

@@ -62,7 +62,7 @@ function endAndRaise(request: Request, state: TransactionState, situation: Situa
   return { kind: 'answer', response: responseOf(next), next }
 }
 
-/** Answers a producer whose transaction is already decided: by its own earlier request, or by its timeout. */
+/** The transaction is already decided: by the producer's own earlier request, or by its timeout. */
 function repeat(request: Request, state: TransactionState, { newProducerId }: Situation): Decision {
   if (request.body.committed !== isCommitted(state)) return refused(request, ErrorCode.INVALID_TXN_STATE)
   if (state.producerEpoch <= PRODUCER_EPOCH_MAX || state.nextProducerId !== NONE)

@@ -33,7 +33,7 @@ export class IdDeadlines {
     this.#heap.remove(deadline)
   }
 
-  /** @returns an id whose deadline has passed, or null. The deadline stays until it is set again or deleted. */
+  /** @returns an id that is past its deadline, or null. The deadline stays until it is set again or deleted. */
   firstDue(monoMs: number): string | null {
     return this.nextMonoMs <= monoMs ? this.#heap.first!.transactionalId : null
   }

@@ -52,7 +52,7 @@ export class TransactionCoordinator {
   /** Null until the log is loaded. */
   #expiry: IdExpiry | null = null
   #hasEnded = false
-  /** The turn whose append is in flight. */
+  /** The turn that started the append in flight. */
   #appending: TransactionTurn | null = null
   #timerAtMonoMs = Infinity
 

@@ -1,6 +1,6 @@
 /**
  * The state of one transactional id, which is the value of its last record, and the changes that lead from one state to
- * the next. Who may ask for a change is decided elsewhere.
+ * the next. The handlers decide which change a request may cause.
  *
  *     Empty, Complete ─add─▶ Ongoing ─end─▶ Prepare ─markers are written─▶ Complete ─InitProducerId─▶ Empty
  */
@@ -28,7 +28,7 @@ export const NONE = -1
 /** The highest epoch that a producer gets. One more is left for the markers that end its last transaction. */
 export const PRODUCER_EPOCH_MAX = 32_766
 /** From this transaction version on, the end of a transaction raises the epoch (KIP-890). */
-export const RAISING_VERSION = 2
+const RAISING_VERSION = 2
 
 export interface Producer {
   readonly producerId: number

@@ -1,4 +1,4 @@
-/** Producers whose requests are delayed, repeated and reordered, on a coordinator that fails over and loses its log's tail. */
+/** Requests are delayed, repeated and reordered, on a coordinator that fails over and loses its log's tail. */
 import { seededRng } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import { expect, it } from 'vitest'

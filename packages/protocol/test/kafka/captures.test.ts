@@ -69,6 +69,10 @@ const exceptions = {
   ],
 }
 
+/** In captures of transactions, clients also send such wide ids back. */
+const TRANSACTIONAL = /Txn|Transactions|DescribeProducers/
+const BEYOND_53_BITS = /int64 .* beyond 2\^53/
+
 const title = ({ client, api, version }: Exchange) => `${client} ${api} v${version}`
 const named = (list: Exchange[]) => list.map((exchange) => [title(exchange), exchange] as const)
 const served = exchanges.filter(({ api, version }) => includesVersion(apiOf(api).served, version))
@@ -96,6 +100,8 @@ describe('captured frames', () => {
   it.for(named(served))('request of %s decodes and encodes to the same bytes', ([, exchange]) => {
     const { api, version, request } = exchange
     const decoded = decodeKafkaRequest(received(request))
+    if (decoded.kind === 'corrupt' && TRANSACTIONAL.test(api))
+      return expect(decoded.reason).toMatch(BEYOND_53_BITS)
     if (decoded.kind !== 'request') return expect.fail(JSON.stringify(decoded))
     expect(decoded).toMatchObject({ api, version })
     expectSame(exchange, encodeKafkaRequest(api, version, decoded, decoded.body), request)
@@ -113,8 +119,9 @@ describe('captured frames', () => {
     ([, exchange]) => {
       const { api, version, response } = exchange
       const decoded = decodeKafkaResponse(api, version, received(response!))
-      if (decoded.kind === 'corrupt' && exceptions.wideProducerIds.includes(title(exchange))) {
-        return expect(decoded.reason).toMatch(/int64 .* beyond 2\^53/)
+      const mayHaveWideIds = TRANSACTIONAL.test(api) || exceptions.wideProducerIds.includes(title(exchange))
+      if (decoded.kind === 'corrupt' && mayHaveWideIds) {
+        return expect(decoded.reason).toMatch(BEYOND_53_BITS)
       }
       if (decoded.kind === 'corrupt' && exceptions.cutOff.includes(title(exchange))) {
         return expect(decoded.reason).toBe('4 bytes expected, 0 left')

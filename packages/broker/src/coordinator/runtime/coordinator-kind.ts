@@ -53,7 +53,7 @@ export interface CoordinatorKind<T extends CoordinatorTypes> {
   refusal(request: T['call']['request'], errorCode: ErrorCode): T['response']
   /** Translates a partition's error, or a timeout, into the error that clients of this API expect. */
   commitError(api: T['call']['request']['api'], errorCode: ErrorCode): ErrorCode
-  /** Starts a task whose records are committed. Required if the core has tasks. */
+  /** Starts a task, once its records are committed. Required if the core has tasks. */
   perform?(task: T['task'], owner: TaskOwner<T['outcome']>): void
 }
 
