@@ -274,6 +274,14 @@ describe('compaction', () => {
     expect(await cleanAfter(fixture, 0)).toEqual([3])
   })
 
+  it('keeps a marker while an earlier segment has a record of its transaction', async () => {
+    const fixture = new Fixture({ ...COMPACTED, segmentBytes: 100 })
+    fixture.write('7 a=kept', '7 commit', '- b=1')
+    fixture.roll()
+    await cleanAfter(fixture, 0)
+    expect(await cleanAfter(fixture, 2 * DAY_MS)).toEqual([0, 1, 2])
+  })
+
   it('stops at a transaction with a marker that is not committed', async () => {
     const fixture = new Fixture(COMPACTED)
     fixture.write('- a=old', '7 a=new')
