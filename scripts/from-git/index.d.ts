@@ -35,6 +35,64 @@ interface DueEntry {
  */
 /** Key of a class's name, which is the same in each copy. A subclass without its own `KIND` gets plain `instanceof`. */
 declare const KIND: unique symbol;
+/** A node's TLS settings for one listener. They are plain values, because they are sent to worker threads. */
+/** Where the keys and certificates are, as in Kafka's `ssl.*` keys. Paths are absolute. Null means "not set". */
+interface KeyStores {
+  /** Path of a PEM, PKCS#12 or JKS file with the node's key and certificates. */
+  readonly keystore: string | null;
+  readonly keystorePassword: string | null;
+  /** PEM text or a path. With `certificateChain`, it replaces `keystore`. */
+  readonly key: string | null;
+  readonly certificateChain: string | null;
+  readonly keyPassword: string | null;
+  /** Path of a PEM, PKCS#12 or JKS file with the certificates of the trusted authorities. */
+  readonly truststore: string | null;
+  readonly truststorePassword: string | null;
+  /** PEM text or a path. It replaces `truststore`. */
+  readonly trustedCertificates: string | null;
+  /** Path of a file with revocation lists. */
+  readonly revocations: string | null;
+}
+type TlsVersion = 'TLSv1.2' | 'TLSv1.3';
+interface TlsSettings {
+  readonly stores: KeyStores;
+  /** `requested`: a client may come without a certificate, but not with an invalid one. */
+  readonly clientAuth: 'required' | 'requested' | 'none';
+  readonly minVersion: TlsVersion;
+  readonly maxVersion: TlsVersion;
+  /** The standard names of the allowed cipher suites. Empty: Node's defaults. */
+  readonly cipherSuites: readonly string[];
+  /** Whether a dialled node's certificate must name the host that was dialled. */
+  readonly checksHostname: boolean;
+}
+/** TLS for `Net.listen`. A connection is reported once its handshake is complete. */
+interface ListenTls {
+  readonly settings: TlsSettings;
+  /** Whether a peer may also speak without TLS. */
+  readonly isOptional: boolean;
+  readonly handshakeTimeoutMs: number;
+}
+/** The certificates that a node uses on one listener. */
+interface Certificates {
+  /** The subject of the node's own certificate (RFC 2253). */
+  readonly subject: string;
+  /** SHA-256 over everything that was loaded, except the private key. */
+  readonly fingerprint: string;
+  /** Whether the node's certificate may also serve as a client certificate. */
+  readonly suitsClients: boolean;
+  /** The node's certificate and its chain, the trusted authorities, and the revocation lists. */
+  readonly lifetimes: readonly Lifetime[];
+  /** Why the files on disk are not in use, so that these are the earlier certificates. Null if they are in use. */
+  readonly problem: string | null;
+  isFor(host: string): boolean;
+}
+interface Lifetime {
+  readonly kind: 'certificate' | 'authority' | 'revocation list';
+  readonly name: string;
+  /** Wall time. */
+  readonly fromMs: number;
+  readonly untilMs: number;
+}
 interface Env {
   readonly clock: Clock;
   readonly timers: Timers;
@@ -43,6 +101,8 @@ interface Env {
   readonly net: Net;
   readonly disk: Disk;
   readonly jobs: JobRunner;
+  /** Runs on another thread. Undefined if the environment has no other threads, as in the simulator. */
+  readonly saltPassword?: SaltPassword | undefined;
   readonly host: Host;
   readonly log: Logger$1;
   /** Undefined in an environment without HTTP, such as the simulator. */
@@ -93,6 +153,8 @@ interface ScramSecret {
   readonly name: string;
   readonly password: string;
 }
+/** Computes SCRAM's salted password with PBKDF2, which takes milliseconds. */
+type SaltPassword = (secret: ScramSecret, salt: Buffer, iterations: number) => Promise<Buffer>;
 interface Clock {
   /**
    * Monotonic milliseconds since an arbitrary start that all threads of a process share. Timers, sessions and deadlines
@@ -155,6 +217,15 @@ interface Net {
    * @throws TlsOptionsError when an option can't be used, such as a missing file
    */
   withTls?(options: TlsOptions): TlsDialler;
+  /**
+   * Loads a node's key stores, and keeps following their files. Undefined for clients and in the simulator.
+   * @throws TlsOptionsError
+   */
+  withNodeTls?(settings: TlsSettings): NodeTls;
+}
+interface NodeTls extends Dialler {
+  /** Reads the files again, and describes the certificates that are in use. */
+  certificates(): Certificates;
 }
 type Dialler = Pick<Net, 'dial'>;
 interface TlsDialler extends Dialler {
@@ -205,6 +276,8 @@ interface ListenOptions extends Endpoint {
    * there. Another process can still start listening later, unless the system chose the port (Linux).
    */
   readonly bindOnly?: boolean;
+  /** Only a `Net` that has `withNodeTls` uses this. If the key stores can't be loaded, `onError` is called. */
+  readonly tls?: ListenTls | undefined;
 }
 interface ListenHandlers {
   onReady(bound: Endpoint): void;
@@ -340,36 +413,6 @@ interface Job$1<Input, Output> {
 }
 /** Formats `host:port` for messages and map keys, with brackets around IPv6. */
 export declare function formatEndpoint({ host, port }: Endpoint): string;
-/** A node's TLS settings for one listener. They are plain values, because they are sent to worker threads. */
-/** Where the keys and certificates are, as in Kafka's `ssl.*` keys. Paths are absolute. Null means "not set". */
-interface KeyStores {
-  /** Path of a PEM, PKCS#12 or JKS file with the node's key and certificates. */
-  readonly keystore: string | null;
-  readonly keystorePassword: string | null;
-  /** PEM text or a path. With `certificateChain`, it replaces `keystore`. */
-  readonly key: string | null;
-  readonly certificateChain: string | null;
-  readonly keyPassword: string | null;
-  /** Path of a PEM, PKCS#12 or JKS file with the certificates of the trusted authorities. */
-  readonly truststore: string | null;
-  readonly truststorePassword: string | null;
-  /** PEM text or a path. It replaces `truststore`. */
-  readonly trustedCertificates: string | null;
-  /** Path of a file with revocation lists. */
-  readonly revocations: string | null;
-}
-type TlsVersion = 'TLSv1.2' | 'TLSv1.3';
-interface TlsSettings {
-  readonly stores: KeyStores;
-  /** `requested`: a client may come without a certificate, but not with an invalid one. */
-  readonly clientAuth: 'required' | 'requested' | 'none';
-  readonly minVersion: TlsVersion;
-  readonly maxVersion: TlsVersion;
-  /** The standard names of the allowed cipher suites. Empty: Node's defaults. */
-  readonly cipherSuites: readonly string[];
-  /** Whether a dialled node's certificate must name the host that was dialled. */
-  readonly checksHostname: boolean;
-}
 type Uuid = Brand<string, 'Uuid'>;
 /** `3+`, `0-12` or `7`. */
 type VersionsText = `${number}+` | `${number}-${number}` | `${number}`;
@@ -447,10 +490,14 @@ type Operation = 'Read' | 'Write' | 'Create' | 'Delete' | 'Alter' | 'Describe' |
 interface ResourceUse {
   readonly operation: Operation;
   readonly type: 'cluster' | 'topic' | 'group' | 'transactional-id';
-  /** Null for a listing of all resources of the type. The permission then applies to each entry of the answer. */
+  /** Null for a listing of all resources of the type. The API's `visible` then filters the answer. */
   readonly name: string | null;
   /** Set if the request gives a topic's id. The native wire can carry both a name and an id: check both. */
-  readonly topicId?: Uuid;
+  readonly topicId?: Uuid | undefined;
+  /** Another permission that is enough by itself. In it, a null name stands for any one resource of the type. */
+  readonly orElse?: ResourceUse;
+  /** The error of a refusal, if Kafka doesn't use the usual one for the resource's type. */
+  readonly errorCode?: number;
 }
 /** Which part of a node serves an API, and how a request is divided if several parts must answer it. */
 /** The part of a node that answers an API, for each kind of listener. A listener that is left out does not serve it. */
@@ -508,6 +555,7 @@ interface Api<Name extends string = string, Bodies = unknown, By extends ServedB
   readonly request: readonly FieldSpec[];
   readonly response: readonly FieldSpec[];
   readonly route: object;
+  readonly permissions: object;
   readonly resources: (request: never, arrival: Arrival) => ResourceUse[];
   readonly refuse: (request: never, refusal: Refusal) => unknown;
   readonly [bodies]?: Bodies;
@@ -849,6 +897,7 @@ declare const apis: {
     }[], false>;
     clusterAuthorizedOperations: Field$1<number, number, true>;
     errorCode: Field$1<number, number, true>;
+    shardPortsHaveTls: Field$1<boolean, boolean, true>;
   }>, {
     readonly broker: "any-shard";
   }>;
@@ -2596,6 +2645,16 @@ declare const apis: {
   }>, {
     readonly controller: "active-controller";
   }>;
+  readonly Envelope: Api<"Envelope", BodiesOf<{
+    requestData: Field$1<Buffer<ArrayBufferLike>, Uint8Array<ArrayBufferLike>, false>;
+    requestPrincipal: Field$1<Buffer<ArrayBufferLike> | null, Uint8Array<ArrayBufferLike> | null, false>;
+    clientHostAddress: Field$1<Buffer<ArrayBufferLike>, Uint8Array<ArrayBufferLike>, false>;
+  }, {
+    responseData: Field$1<Buffer<ArrayBufferLike> | null, Uint8Array<ArrayBufferLike> | null, true>;
+    errorCode: Field$1<number, number, true>;
+  }>, {
+    readonly controller: "any-controller";
+  }>;
   readonly FetchSnapshot: Api<"FetchSnapshot", BodiesOf<{
     clusterId: Field$1<string | null, string | null, true>;
     replicaId: Field$1<NodeId, NodeId, true>;
@@ -3691,6 +3750,8 @@ declare class MetadataCache {
   #private;
   /** `NO_NODE` before the first answer. */
   get controllerId(): NodeId;
+  /** Whether the direct ports speak TLS. If they don't but the client does, a proxy terminates TLS. */
+  get shardPortsHaveTls(): boolean;
   get clusterId(): string | null;
   /** Empty before the first answer. */
   get brokers(): readonly BrokerMetadata[];
@@ -6526,13 +6587,17 @@ interface Output {
 }
 /** Returning or resolving is success. Throwing or rejecting is failure. */
 type TransformHandler<Key, Value, Item = Message<Key, Value>> = (message: Item, output: Output, attempt: Attempt) => unknown;
-interface OutputOptions extends Pick<ProducerOptions, 'compression' | 'partitioner'> {
+interface OutputOptions {
   /** How often a transaction writes the output and the offsets. It replaces the consumer's own interval. Default 100. */
   readonly commitIntervalMs?: number | undefined;
   /** After a crash, readers of the output and the partitions' next owner wait for up to this long. Default 10,000. */
   readonly transactionTimeoutMs?: number | undefined;
   /** Memory for output that is not committed yet; beyond it, messages wait. Default 16,777,216. */
   readonly outputBytesMax?: number | undefined;
+  /** How the output is compressed, as for a producer. Default `none`. */
+  readonly compression?: Compression | undefined;
+  /** Chooses the partition of an output record, as for a producer. */
+  readonly partitioner?: PartitionerOption | undefined;
 }
 interface TransformOptions<Key, Value, Item = Message<Key, Value>> extends RunOptions<Key, Value, Item>, OutputOptions {}
 type TransformSettings = Pick<OutputOptions, 'compression' | 'partitioner'> & typeof DEFAULTS;
@@ -7097,6 +7162,8 @@ declare class PersistentMap<V> {
   entries(): IterableIterator<[string, V]>;
   keys(): IterableIterator<string>;
   values(): IterableIterator<V>;
+  /** The values that this map has and `other` lacks. It skips shared buckets, so it is fast if the maps are related. */
+  valuesNotIn(other: PersistentMap<V>): IterableIterator<V>;
   /** A draft of a changed copy; this map stays as it is. */
   edit(): PersistentMapEditor<V>;
 }
@@ -7464,6 +7531,10 @@ interface Requester {
   readonly clientSoftwareName?: string;
   /** Set if only `security.transition` let the connection in. It has all rights. */
   readonly isTransitional?: true;
+  /** Set if this process makes the request for itself. It has all rights. */
+  readonly isOwn?: true;
+  /** Set if a broker passes the request on for a client. The controller then checks that client's permissions. */
+  readonly isForwarded?: true;
 }
 interface RequestContext {
   readonly requester: Requester;

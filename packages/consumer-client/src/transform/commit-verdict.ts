@@ -17,14 +17,16 @@ const GROUP_REFUSALS: ReadonlySet<string> = new Set([
   'UNKNOWN_MEMBER_ID',
   'FENCED_INSTANCE_ID',
   'REBALANCE_IN_PROGRESS',
+  'UNKNOWN_TOPIC_OR_PARTITION',
 ])
 
-export function judgeCommit(error: unknown): CommitVerdict {
+/** @param isOfOutput whether the error is that of a record */
+export function judgeCommit(error: unknown, isOfOutput: boolean): CommitVerdict {
   if (!(error instanceof MillraceError)) return { kind: 'stop' }
   if (error.code === 'TRANSACTION_UNKNOWN') return { kind: 'reread' }
   if (error.code === 'PRODUCER_FENCED') return { kind: 'renew' }
   const refusal = error.code === 'TRANSACTION_ABORTED' ? error.cause : error
-  if (refusal instanceof BrokerError && GROUP_REFUSALS.has(refusal.code))
+  if (!isOfOutput && refusal instanceof BrokerError && GROUP_REFUSALS.has(refusal.code))
     return { kind: 'refused', errorCode: refusal.errorCode }
   return { kind: isRetriable(error) || error.code === 'PARTITION_LOST' ? 'again' : 'stop' }
 }

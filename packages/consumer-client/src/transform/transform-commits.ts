@@ -181,7 +181,7 @@ export class TransformCommits {
   async #onFailed(error: unknown, shares: readonly PartitionShare[], culprit: Entry | null): Promise<number> {
     const { cluster, group, reread } = this.#options
     const isShortened = culprit !== null && isTooLarge(error) && this.#shorten(culprit)
-    const verdict = isShortened ? ({ kind: 'renew' } as const) : judgeCommit(error)
+    const verdict = isShortened ? ({ kind: 'renew' } as const) : judgeCommit(error, culprit !== null)
     if (this.#isClosed) throw error
     if (verdict.kind === 'stop') throw this.#stop(error, culprit)
     if (verdict.kind === 'reread') {

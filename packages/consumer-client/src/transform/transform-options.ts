@@ -1,7 +1,7 @@
 /** What applications pass to `Consumer.transform`. */
 import { ConfigError, requireBetween, withDefaults } from '@millrace/client'
 import type { RawInput, Topic } from '@millrace/client'
-import type { ProducerOptions, ProducerRecord } from '@millrace/producer-client'
+import type { Compression, PartitionerOption, ProducerRecord } from '@millrace/producer-client'
 import type { Message } from '../message.ts'
 import type { Attempt, RunOptions } from '../run/run-options.ts'
 
@@ -25,13 +25,17 @@ export type TransformHandler<Key, Value, Item = Message<Key, Value>> = (
   attempt: Attempt,
 ) => unknown
 
-interface OutputOptions extends Pick<ProducerOptions, 'compression' | 'partitioner'> {
+export interface OutputOptions {
   /** How often a transaction writes the output and the offsets. It replaces the consumer's own interval. Default 100. */
   readonly commitIntervalMs?: number | undefined
   /** After a crash, readers of the output and the partitions' next owner wait for up to this long. Default 10,000. */
   readonly transactionTimeoutMs?: number | undefined
   /** Memory for output that is not committed yet; beyond it, messages wait. Default 16,777,216. */
   readonly outputBytesMax?: number | undefined
+  /** How the output is compressed, as for a producer. Default `none`. */
+  readonly compression?: Compression | undefined
+  /** Chooses the partition of an output record, as for a producer. */
+  readonly partitioner?: PartitionerOption | undefined
 }
 
 export interface TransformOptions<Key, Value, Item = Message<Key, Value>>

@@ -54,21 +54,21 @@ it("makes a partition's next owner wait for an open transaction, and say so", ()
     await send(2)
     const reader = consumer().subscribe(orders, manual)
     const { value: message } = await reader.messages().next()
-    let next
+    const next = Promise.withResolvers()
     tap.once('EndTxn', async (pass) => {
       await reader.close()
-      next = consumer().subscribe(orders, manual).messages().next()
+      next.resolve(consumer().subscribe(orders, manual).messages().next())
       await sim.sleep(45_000)
       return await pass()
     })
     await transactional.transaction((tx) => tx.addOffsets(reader.offsets(message)))
-    expect((await next).value.offset).toBe(1)
+    expect((await next.promise).value.offset).toBe(1)
     expect(warnings).toContainEqual(expect.stringContaining('for an open transaction'))
   }))
 
 it('gives readers, tables and runs the committed records, and moves them past markers', () =>
   withInvoices(async ({ sim, consumer, transactional, committed, producer }) => {
-    const write = (value, end = () => {}) =>
+    const write = (value, end?) =>
       transactional.transaction((tx) => tx.send(orders, { key: 'k', value }).then(end))
     await write('a')
     await write('-', abort).catch(() => {})

@@ -86,8 +86,7 @@ it('commits nothing for a partition that another member has taken over during a 
     )
     await sim.waitFor(() => pausing !== undefined)
     consumer().transform(orders, copy)
-    await pausing
-    await sim.sleep(20_000)
+    await sim.sleep(50_000)
     await expectExact(5)
   }))
 
@@ -238,4 +237,19 @@ it('names the remedy for bad options', () =>
     expect(start({ compression: 'rar' })).toThrow('compression must be')
     client.run('other', () => {}, { onFailure: 'dead-letter' })
     expect(start({ onFailure: 'dead-letter' })).toThrow('a group of its own')
+  }))
+
+it('goes on with its other topics when one is deleted before its commit', () =>
+  withInvoices(async ({ sim, send, consumer, admin, producer, expectExact }) => {
+    await sim.createTopic('doomed')
+    await producer.send('doomed', { key: 'k', value: '99' })
+    const handler = async (message, output) => {
+      copy(message, output)
+      if (message.topic === 'doomed') await admin.deleteTopics(['doomed'])
+    }
+    const run = consumer().transform([orders, { ...orders, name: 'doomed' }], handler)
+    await sim.waitFor(() => run.status().handled === 1)
+    await send(3)
+    await sim.waitForRecords('invoices', 3, { timeoutMs: 8000 })
+    await expectExact(3)
   }))

@@ -12,6 +12,8 @@ export interface CoordinatorRequest<Name extends ApiName> {
   readonly api: Name
   readonly body: RequestInputOf<Name>
   readonly versionMax?: number | undefined
+  /** An error that is not retried, although it is retriable. */
+  readonly finalError?: number
   /** The error that stands for the whole answer. */
   readonly errorOf: (response: ResponseOf<Name>) => number
 }
@@ -56,7 +58,12 @@ export class CoordinatorRequests {
           const response = await this.#askOnce(request, signal)
           const errorCode = request.errorOf(response)
           this.lastError = undefined
-          if (errorCode === ErrorCode.NONE || !errorInfo(errorCode).retriable) return response
+          if (
+            errorCode === ErrorCode.NONE ||
+            errorCode === request.finalError ||
+            !errorInfo(errorCode).retriable
+          )
+            return response
           if (!isWithoutEffect(errorCode)) this.strayCount++
           const isConcurrent = errorCode === ErrorCode.CONCURRENT_TRANSACTIONS
           const delayMs = isConcurrent ? concurrentBackoffMs(++refusals) : null

@@ -134,7 +134,7 @@ export class OpenTransaction {
       this.fail(problem)
       throw problem
     }
-    const { group, memberId, generationId, groupInstanceId = null, offsets } = given
+    const { group, memberId, generationId, groupInstanceId, offsets } = given
     if (offsets.length > 0)
       this.#offsets.push({ group, memberId, generationId, groupInstanceId, offsets: [...offsets] })
   }

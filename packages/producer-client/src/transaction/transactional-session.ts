@@ -115,6 +115,8 @@ export class TransactionalSession {
     await this.#require(this.#group(groupId), scope, {
       what,
       api: 'TxnOffsetCommit',
+      // The member has read from the topic, so the topic was most likely deleted.
+      finalError: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
       body: { ...producer, ...member, topics },
       versionMax: this.raisesEpoch ? undefined : OLD_PROTOCOL.TxnOffsetCommit,
       errorOf: (response) => firstError(response.topics.flatMap(({ partitions }) => partitions.map(codeOf))),

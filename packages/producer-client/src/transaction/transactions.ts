@@ -38,7 +38,7 @@ interface Call {
   isCommitting: boolean
 }
 
-const TIMEOUT_MS = 60_000
+export const TRANSACTION_TIMEOUT_MS = 60_000
 /** How long a failed call waits for its abort. The outcome is certain either way. */
 const ABORT_MS = 10_000
 /** How long an abort in the old protocol waits for batches in flight. */
@@ -60,7 +60,7 @@ export class Transactions implements TransactionGate {
 
   /** @throws ConfigError for options that cannot work */
   constructor(plain: IntakeOptions, given: TransactionOptions, sending: Sending) {
-    const { transactionalId, transactionTimeoutMs = TIMEOUT_MS, lingerMs = 0 } = given
+    const { transactionalId, transactionTimeoutMs = TRANSACTION_TIMEOUT_MS, lingerMs = 0 } = given
     if (typeof transactionalId !== 'string' || transactionalId === '')
       throw new ConfigError(
         "transaction needs a name for this producer: new Producer({ bootstrap, transactionalId: 'payments-1' })",
