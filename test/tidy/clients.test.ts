@@ -6,7 +6,9 @@ import { resolveClientOptions } from '../../packages/client/src/client-options.t
 import { resolveConsumerOptions } from '../../packages/consumer-client/src/consumer-options.ts'
 import { resolveGroupOptions } from '../../packages/consumer-client/src/group/group-options.ts'
 import { resolveRunSettings } from '../../packages/consumer-client/src/run/run-settings.ts'
+import { resolveTransformSettings } from '../../packages/consumer-client/src/transform/transform-options.ts'
 import { resolveProducerOptions } from '../../packages/producer-client/src/producer-options.ts'
+import { TRANSACTION_TIMEOUT_MS } from '../../packages/producer-client/src/transaction/transactions.ts'
 import { declaredOptions, optionTables } from './option-tables.ts'
 import { filesBelow, root } from './sources.ts'
 
@@ -28,7 +30,7 @@ it('a number that a comment calls the default is the default', () => {
   const group = resolveGroupOptions(given)!
   const run = resolveRunSettings({}, group, false)
   const { batchSize, batchWaitMs } = resolveRunSettings({}, group, true)
-  expect({
+  const defaults = {
     ...run,
     batchSize,
     batchWaitMs,
@@ -38,7 +40,11 @@ it('a number that a comment calls the default is the default', () => {
     ...resolveProducerOptions(given),
     ...resolveConsumerOptions(given),
     ...group,
-  }).toMatchObject(Object.fromEntries(stated))
+    transactionTimeoutMs: TRANSACTION_TIMEOUT_MS,
+  }
+  // A transform has its own defaults for some options of the clients.
+  const actual = [defaults, resolveTransformSettings({})].flatMap((each) => Object.entries(each))
+  expect(actual).toEqual(expect.arrayContaining(stated))
 })
 
 it('docs/clients.md explains every class of errors', () => {

@@ -24,6 +24,11 @@ const TABLES = [
   ['`consumer.run`', 'HandlerOptions RunOptions', RUN_OPTIONS],
   ['`retry` of a run', 'RetryOptions', RUN_OPTIONS],
   ['`consumer.runBatches`, besides those of `run`', 'RunBatchesOptions', RUN_OPTIONS],
+  [
+    '`consumer.transform`, besides those of `run`',
+    'OutputOptions',
+    'consumer-client/src/transform/transform-options.ts',
+  ],
   ['`consumer.subscribe`', 'SubscribeOptions', 'consumer-client/src/group/group-options.ts'],
   ['`consumer.read`', 'ReadOptions', 'consumer-client/src/consumer-options.ts'],
   ['`consumer.table`', 'TableOptions', 'consumer-client/src/table.ts'],
