@@ -10,6 +10,7 @@ const conditions = ['source']
 /** Tests that take minutes: clusters of Apache Kafka, other people's clients in groups, package managers, broken clusters. */
 const systems = [
   'test/oracle/cluster-oracle.test.ts',
+  'test/oracle/permissions-kafka.test.ts',
   'test/ecosystem/*.test.ts',
   'test/integration/chaos.test.ts',
   'test/integration/compaction.test.ts',

@@ -26,6 +26,8 @@ export interface KafkaClusterOptions {
   readonly settings: Readonly<Record<string, string | number | boolean>>
   /** Further listeners of a single node, such as `SSL://127.0.0.1:9093`. */
   readonly listeners?: readonly string[]
+  /** Further listeners of its controller. They count only together with `listeners`. */
+  readonly controllerListeners?: readonly string[]
   /** Default 3. */
   readonly nodes?: 1 | 3
   /** Default 4.2. */
@@ -51,6 +53,7 @@ export class KafkaCluster implements AsyncDisposable {
     name,
     settings,
     listeners = [],
+    controllerListeners = [],
     nodes = 3,
     version = '4.2',
   }: KafkaClusterOptions): Promise<KafkaCluster> {
@@ -60,8 +63,9 @@ export class KafkaCluster implements AsyncDisposable {
     const lines = Object.entries(settings).map(([key, value]) => `${key}=${value}`)
     if (listeners.length > 0) {
       const advertised = [`PLAINTEXT://127.0.0.1:${port}`, ...listeners].join()
-      const controller = version === '2.8' ? '' : `,CONTROLLER://127.0.0.1:${port + 1}`
-      lines.push(`advertised.listeners=${advertised}`, `listeners=${advertised}${controller}`)
+      const controller =
+        version === '2.8' ? [] : [`CONTROLLER://127.0.0.1:${port + 1}`, ...controllerListeners]
+      lines.push(`advertised.listeners=${advertised}`, `listeners=${[advertised, ...controller].join()}`)
     }
     const env = {
       ...process.env,

@@ -4,7 +4,7 @@
 import { ZERO_UUID } from '@millrace/base'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
 import { array, int16, int32, string, struct, uuid } from '../schema/field.ts'
-import { onTopics } from '../schema/resource.ts'
+import { clusterUse, onTopics } from '../schema/resource.ts'
 
 export const deleteTopics = defineApi({
   key: 20,
@@ -42,7 +42,8 @@ export const deleteTopics = defineApi({
   resources: ({ topics, topicNames }) => {
     const all = [...topicNames.map((name) => ({ name })), ...topics]
     // Delete implies Describe, unless an ACL denies Describe.
-    return [...onTopics('Delete', all), ...onTopics('Describe', all)]
+    const uses = [...onTopics('Delete', all), ...onTopics('Describe', all)]
+    return uses.map((use) => ({ ...use, orElse: clusterUse('Delete') }))
   },
   permissions: { parts: { lists: ['topicNames', 'topics'], results: 'responses' } },
   refuse: ({ topics, topicNames }, refusal) => ({
