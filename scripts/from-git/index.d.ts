@@ -799,6 +799,7 @@ declare const apis: {
         currentLeaderEpoch: LeaderEpoch;
         timestamp: TimestampMs;
         maxNumOffsets: number;
+        skippedFrom: Offset[];
       }[];
     }[], readonly {
       readonly name: string;
@@ -806,6 +807,7 @@ declare const apis: {
         readonly currentLeaderEpoch?: LeaderEpoch | undefined;
         readonly maxNumOffsets?: number | undefined;
         readonly partitionIndex: number;
+        readonly skippedFrom?: readonly Offset[] | undefined;
         readonly timestamp: TimestampMs;
       }[];
     }[], false>;
@@ -821,6 +823,10 @@ declare const apis: {
         timestamp: TimestampMs;
         offset: Offset;
         leaderEpoch: LeaderEpoch;
+        skipped: {
+          count: number;
+          nextOffset: Offset;
+        }[];
       }[];
     }[], readonly {
       readonly name: string;
@@ -830,6 +836,10 @@ declare const apis: {
         readonly offset?: Offset | undefined;
         readonly oldStyleOffsets?: readonly Offset[] | undefined;
         readonly partitionIndex: number;
+        readonly skipped?: readonly {
+          readonly count: number;
+          readonly nextOffset: Offset;
+        }[] | undefined;
         readonly timestamp?: TimestampMs | undefined;
       }[];
     }[], false>;
@@ -3859,6 +3869,17 @@ type OffsetSpec = 'beginning' | 'end' | 'maxTimestamp' | {
 };
 interface OffsetQuery extends TopicPartition {
   readonly at: OffsetSpec;
+  /** Offsets from which to count `skipped`. For a group's lag, give its committed offset and ask for the `end`. */
+  readonly skippedFrom?: readonly number[] | undefined;
+}
+/**
+ * The offsets in a range that readers skip: the markers of transactions, and aborted records. Only Millrace counts
+ * them, and only in about the first 256 KiB of the range. So `count` may be too low, but never too high.
+ */
+interface SkippedOffsets {
+  readonly count: number;
+  /** The first offset of the range that is not known to be skipped. */
+  readonly nextOffset: number;
 }
 interface FoundOffset extends TopicPartition {
   /** −1 when no record is that recent. */
@@ -3866,6 +3887,8 @@ interface FoundOffset extends TopicPartition {
   /** Timestamp of the record, for a lookup by time; −1 otherwise. */
   readonly timestamp: TimestampMs;
   readonly leaderEpoch: LeaderEpoch;
+  /** One for each of the query's `skippedFrom`. The range ends at `offset`, or at the end of the log if that is −1. */
+  readonly skipped?: readonly SkippedOffsets[];
 }
 interface DescribeClusterOptions extends CallOptions {
   /**
@@ -4206,6 +4229,19 @@ interface ProducerDescription extends TopicPartition {
 }
 type TransactionToAbort = Pick<ProducerDescription, 'topic' | 'partition' | 'producerId' | 'producerEpoch' | 'coordinatorEpoch'>;
 type FencedProducer = Pick<TransactionDescription, 'transactionalId' | 'producerId' | 'producerEpoch'>;
+/** A transaction that is open in one partition. `read_committed` readers stop at its first offset. */
+interface OpenTransaction extends ProducerDescription {
+  readonly transactionStartOffset: number;
+  /** The high watermark of the partition. The offsets from `transactionStartOffset` up to it wait. */
+  readonly endOffset: number;
+  /** What a coordinator says about this producer. Null if none knows it, or the caller may not describe its id. */
+  readonly owner: TransactionDescription | null;
+  /**
+   * True if no coordinator reports an unfinished transaction with this partition. If `owner` is null, the cause may also
+   * be a coordinator without a leader, or a missing permission.
+   */
+  readonly isHanging: boolean;
+}
 interface ValidateOptions extends CallOptions {
   /** Checks the request without carrying it out. */
   readonly validateOnly?: boolean | undefined;
@@ -4333,6 +4369,8 @@ export declare class Admin {
   describeTransactions(ids: readonly string[], options?: CallOptions): Promise<TransactionDescription[]>;
   /** The producers that the partitions' leaders remember, with their open transactions; by partition, then by id. */
   describeProducers(partitions: readonly TopicPartition[], options?: CallOptions): Promise<ProducerDescription[]>;
+  /** The transactions that hold up `read_committed` readers of these partitions, hanging ones included. Needs Kafka 3.0. */
+  findOpenTransactions(partitions: readonly TopicPartition[], options?: CallOptions): Promise<OpenTransaction[]>;
   /** Aborts the open transaction of each transactional id, and keeps its producer from starting another. */
   fenceProducers(ids: readonly string[], options?: CallOptions): Promise<FencedProducer[]>;
   /**
@@ -5186,31 +5224,6 @@ interface Assignment {
   readonly from: Position;
   readonly until?: Position | undefined;
 }
-/**
- * Why bytes were refused as a record batch. The kinds are symbolic, because Kafka's error numbers belong to the
- * protocol:
- * - `corrupt`: CORRUPT_MESSAGE (damaged, so a retry may help)
- * - `invalid-record`: INVALID_RECORD
- * - `invalid-timestamp`: INVALID_TIMESTAMP
- * - `too-large`: MESSAGE_TOO_LARGE
- * - `unsupported-compression`: UNSUPPORTED_COMPRESSION_TYPE
- * - `unsupported-format` (message sets v0 and v1): depends on the API; INVALID_RECORD for Produce
- */
-type BatchErrorKind = 'corrupt' | 'invalid-record' | 'invalid-timestamp' | 'too-large' | 'unsupported-compression' | 'unsupported-format';
-interface BatchError {
-  readonly kind: BatchErrorKind;
-  /** A readable explanation in one sentence. */
-  readonly message: string;
-  /** Zero-based index of the first bad record, if the problem is in a record. */
-  readonly recordIndex?: number;
-  /** All bad records, if the others are known to be good. A client may then resend the batch without the bad records. */
-  readonly recordErrors?: readonly RecordError[];
-}
-interface RecordError {
-  /** Zero-based index in the batch. */
-  readonly recordIndex: number;
-  readonly message: string;
-}
 type TimestampType = 'CreateTime' | 'LogAppendTime';
 declare class RecordBatchView {
   #private;
@@ -5266,6 +5279,35 @@ declare class RecordBatchView {
    * @param baseSequence sequence number of the first record
    */
   stampProducer(producerId: number, producerEpoch: number, baseSequence: number): void;
+}
+interface AbortedTransaction {
+  readonly producerId: ProducerId;
+  readonly firstOffset: number;
+}
+/**
+ * Why bytes were refused as a record batch. The kinds are symbolic, because Kafka's error numbers belong to the
+ * protocol:
+ * - `corrupt`: CORRUPT_MESSAGE (damaged, so a retry may help)
+ * - `invalid-record`: INVALID_RECORD
+ * - `invalid-timestamp`: INVALID_TIMESTAMP
+ * - `too-large`: MESSAGE_TOO_LARGE
+ * - `unsupported-compression`: UNSUPPORTED_COMPRESSION_TYPE
+ * - `unsupported-format` (message sets v0 and v1): depends on the API; INVALID_RECORD for Produce
+ */
+type BatchErrorKind = 'corrupt' | 'invalid-record' | 'invalid-timestamp' | 'too-large' | 'unsupported-compression' | 'unsupported-format';
+interface BatchError {
+  readonly kind: BatchErrorKind;
+  /** A readable explanation in one sentence. */
+  readonly message: string;
+  /** Zero-based index of the first bad record, if the problem is in a record. */
+  readonly recordIndex?: number;
+  /** All bad records, if the others are known to be good. A client may then resend the batch without the bad records. */
+  readonly recordErrors?: readonly RecordError[];
+}
+interface RecordError {
+  /** Zero-based index in the batch. */
+  readonly recordIndex: number;
+  readonly message: string;
 }
 declare class RecordCursor {
   #private;
@@ -5582,11 +5624,21 @@ declare class ReadReplica {
   /** Drops the follower, and reads from the leader for `AVOID_MS`. */
   avoid(nowMs: number): void;
 }
+declare class SkippedAhead {
+  #private;
+  /** @param batches whole batches that follow those of the last call */
+  add(batches: Buffer, abortedTransactions: readonly AbortedTransaction[], position: number): void;
+  /** @param position must not be lower than in any call since the last `clear` */
+  countFrom(position: number): number;
+  /** The fetched batches were dropped. */
+  clear(): void;
+}
 declare class PartitionCursor {
   #private;
   readonly topic: string;
   readonly partition: number;
   readonly readReplica: ReadReplica;
+  readonly skippedAhead: SkippedAhead;
   /** Rises with every seek, pause and failure. */
   generation: number;
   /** Rises whenever the position is set anew: by a seek, a reset or a truncated log. */
@@ -5649,7 +5701,7 @@ declare class PartitionCursor {
   get isFinished(): boolean;
   /**
    * Records between an offset and the end of what may be read; null while either is unknown, or the reported end is
-   * stale.
+   * stale. Markers and aborted records don't count once they are fetched.
    */
   lagFrom(offset: number, nowMs: number): number | null;
   onReadableEnd(offset: number, atMs: number): void;

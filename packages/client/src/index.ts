@@ -56,6 +56,7 @@ export type {
   TransactionListing,
   TransactionToAbort,
 } from './admin/transaction-operations.ts'
+export type { OpenTransaction } from './admin/open-transactions.ts'
 export type { GroupOffset, GroupOffsets } from './group-offsets.ts'
 export { formatEndpoint } from '@millrace/base'
 export { parseBootstrap } from './bootstrap.ts'
@@ -71,7 +72,13 @@ export type { Dial, DialOptions, Link, RequestOptions, Wire } from './cluster/li
 export { findCoordinator } from './cluster/find-coordinator.ts'
 export type { CoordinatorKind } from './cluster/find-coordinator.ts'
 export { isolationLevelId, listOffsets } from './cluster/list-offsets.ts'
-export type { FoundOffset, IsolationLevel, OffsetQuery, OffsetSpec } from './cluster/list-offsets.ts'
+export type {
+  FoundOffset,
+  IsolationLevel,
+  OffsetQuery,
+  OffsetSpec,
+  SkippedOffsets,
+} from './cluster/list-offsets.ts'
 export { MetadataCache } from './cluster/metadata-cache.ts'
 export type {
   BrokerMetadata,

@@ -12,5 +12,8 @@ export { PatternError } from './pattern/pattern-parser.ts'
 export { transactionRefusal } from './transactions/decision.ts'
 export type * from './transactions/message.ts'
 export { TransactionCoordinator } from './transactions/transaction-coordinator.ts'
-export { STATUS_NAMES as TRANSACTION_STATUS_NAMES } from './transactions/transaction-state.ts'
+export {
+  isOpen as isTransactionOpen,
+  STATUS_NAMES as TRANSACTION_STATUS_NAMES,
+} from './transactions/transaction-state.ts'
 export type { StoredTransaction } from './transactions/transaction-store.ts'

@@ -14,8 +14,8 @@ import { recordView } from './records/record-fields.ts'
 type Question = (clients: Clients, fields: RequestFields, signal: AbortSignal) => Promise<object>
 
 const QUESTIONS: Readonly<Record<string, Question>> = {
-  '/dashboard/read-record': async ({ consumer }, fields) =>
-    recordView(await readRecord(consumer, parseRecordPlace(fields))),
+  '/dashboard/read-record': async (clients, fields) =>
+    recordView(await readRecord(clients, parseRecordPlace(fields))),
   '/dashboard/topic': ({ admin }, fields) => topicDetails(admin, fields.text('topic')),
   '/dashboard/offset-plan': (clients, fields) => planOffsets(clients, parsePlanQuestion(fields)),
   '/dashboard/letters': ({ consumer }, fields, signal) => listLetters(consumer, fields, signal),

@@ -28,6 +28,7 @@ describe('the types of a declaration', () => {
           partitionIndex: number
           errorCode: number
           oldStyleOffsets: Offset[]
+          skipped: { count: number; nextOffset: Offset }[]
           timestamp: TimestampMs
           offset: Offset
           leaderEpoch: LeaderEpoch

@@ -1,3 +1,4 @@
+export { type AbortedTransaction, AbortedTransactions } from './aborted-transactions.ts'
 export * from './batch-error.ts'
 export { checkBatch } from './batch-check.ts'
 export * from './compression-type.ts'

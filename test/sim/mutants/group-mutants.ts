@@ -12,8 +12,8 @@ export const groupMutants: readonly Mutant[] = [
     edits: [
       {
         file: `${COORDINATOR}/partition-coordinator.ts`,
-        find: 'committedOffset <= partition.highWatermark',
-        replace: 'committedOffset <= partition.log.logEndOffset',
+        find: '|| committedOffset <= partition.highWatermark',
+        replace: '|| committedOffset <= partition.log.logEndOffset',
       },
     ],
   },

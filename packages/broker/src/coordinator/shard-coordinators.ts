@@ -6,7 +6,7 @@
  * Invariant: coordinators on every shard are notified when a connection closes, after its last request.
  */
 import type { BufferPool, Env } from '@millrace/base'
-import type { MarkerResponse, StoredGroup } from '@millrace/coordinator'
+import type { MarkerResponse, StoredGroup, StoredTransaction } from '@millrace/coordinator'
 import type { Connection } from '@millrace/net'
 import type { Deadlines, Partition, TransactionMarker } from '@millrace/partition'
 import type { ShardConfig } from '../config.ts'
@@ -86,6 +86,12 @@ export class ShardCoordinators {
   /** The groups that this shard coordinates, as stored in the log. */
   *storedGroups(): Generator<StoredGroup> {
     for (const { view } of this.groups.runtime.coordinators()) if (view !== null) yield* view.groups()
+  }
+
+  /** The transactional ids that this shard coordinates, as stored in the log. */
+  *storedTransactions(): Generator<StoredTransaction> {
+    for (const { view } of this.transactions.runtime.coordinators())
+      if (view !== null) yield* view.transactions()
   }
 
   /**

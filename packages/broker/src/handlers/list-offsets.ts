@@ -9,13 +9,14 @@
  *   time, each of which reads the log.
  */
 import { DiskError, NO_LEADER_EPOCH, NO_OFFSET, NO_TIMESTAMP } from '@millrace/base'
-import type { LeaderEpoch, Offset, TimestampMs } from '@millrace/base'
+import type { BufferPool, LeaderEpoch, Offset, TimestampMs } from '@millrace/base'
 import type { RequestContext } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
 import type { Handler, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { Partition } from '@millrace/partition'
 import { ledPartition } from '../view/topic-table.ts'
 import type { TopicTable } from '../view/topic-table.ts'
+import { SkippedOffsets } from './skipped-offsets.ts'
 
 type Request = RequestOf<'ListOffsets'>
 type PartitionRequest = Request['topics'][number]['partitions'][number]
@@ -56,12 +57,15 @@ const NONE: FoundOffset = { offset: NO_OFFSET, timestamp: NO_TIMESTAMP, leaderEp
 
 export function listOffsetsHandler({
   topics,
+  pool,
 }: {
   readonly topics: TopicTable
+  readonly pool: BufferPool
 }): Handler<'ListOffsets', RequestContext> {
   return (request, { requester: { apiVersion } }) => {
     const committedOnly = request.isolationLevel === READ_COMMITTED
     const wanted = distinctPartitions(request)
+    const skipped = new SkippedOffsets(pool)
     const answer = (): ResponseInputOf<'ListOffsets'> => ({
       topics: [...wanted].map(([name, partitions]) => ({
         name,
@@ -69,7 +73,7 @@ export function listOffsetsHandler({
           if (asked === null) return { partitionIndex, errorCode: ErrorCode.INVALID_REQUEST }
           const partition = ledPartition(topics.byName(name), partitionIndex, asked.currentLeaderEpoch)
           if (typeof partition === 'number') return failed(asked, partition)
-          return listOffset(partition, asked, committedOnly, apiVersion)
+          return listOffset(partition, asked, committedOnly, apiVersion, skipped)
         }),
       })),
     })
@@ -111,6 +115,7 @@ function listOffset(
   asked: PartitionRequest,
   committedOnly: boolean,
   apiVersion: number,
+  skippedOffsets: SkippedOffsets,
 ): PartitionResponse {
   const { timestamp, partitionIndex } = asked
   if (timestamp < 0 && apiVersion < (SINCE_VERSION.get(timestamp) ?? Infinity)) {
@@ -122,7 +127,13 @@ function listOffset(
   }
   const endOffset = committedOnly ? partition.lastStableOffset : partition.highWatermark
   try {
-    return { partitionIndex, errorCode: ErrorCode.NONE, ...findOffset(partition, timestamp, endOffset) }
+    const found = findOffset(partition, timestamp, endOffset)
+    const skipped = skippedOffsets.before(
+      partition,
+      found.offset < 0 ? endOffset : found.offset,
+      asked.skippedFrom,
+    )
+    return { partitionIndex, errorCode: ErrorCode.NONE, ...found, skipped }
   } catch (error) {
     if (!(error instanceof DiskError)) throw error
     return failed(asked, ErrorCode.KAFKA_STORAGE_ERROR)

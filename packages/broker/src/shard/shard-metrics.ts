@@ -9,6 +9,7 @@ import type { ApiMetrics } from '@millrace/net'
 import type { Partition, TopicTraffic } from '@millrace/partition'
 import type { QuotaMetrics } from '../quotas/client-quotas.ts'
 import type { OpenTransaction } from '@millrace/storage'
+import type { TransactionMetrics } from './transaction-metrics.ts'
 
 /** One shard's metrics. They must be cloneable, because they are sent to the supervisor's thread. */
 export interface ShardMetrics {
@@ -28,6 +29,7 @@ export interface ShardMetrics {
   readonly formerTraffic: TopicTraffic
   readonly partitions: PartitionTable
   readonly commits: CommitTable
+  readonly transactions: TransactionMetrics
   /** Estimated memory of the groups that are coordinated here, and the size at which new ones are refused. */
   readonly groupState?: MemoryUse
   /** Estimated memory of idempotent producers, and the size at which new ones are refused. */
@@ -53,7 +55,7 @@ export interface PartitionTable {
   readonly held: readonly HeldPartition[]
 }
 
-export interface HeldPartition {
+interface HeldPartition {
   readonly topic: string
   readonly partition: number
   readonly isLed: boolean

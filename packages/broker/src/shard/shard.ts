@@ -37,6 +37,7 @@ import { appendMarker } from '../handlers/write-txn-markers.ts'
 import { BrokerRequests } from '../transactions/broker-requests.ts'
 import { TransactionVerifier } from '../transactions/transaction-verifier.ts'
 import { ClientQuotas } from '../quotas/client-quotas.ts'
+import { transactionMetrics } from './transaction-metrics.ts'
 import type { Port } from '../thread/port.ts'
 import { TopicTable } from '../view/topic-table.ts'
 import { ClusterView } from '../view/cluster-view.ts'
@@ -251,7 +252,7 @@ export class Shard implements ShardControl {
   }
 
   async metrics(): Promise<ShardMetrics> {
-    const { timers } = this.#env
+    const { timers, clock } = this.#env
     return {
       connections: this.#server.connectionCount,
       logins: this.#logins.counts,
@@ -266,6 +267,11 @@ export class Shard implements ShardControl {
       groupState: this.#coordinators.groupBudget.use(),
       producerState: this.#producerBudget.use(),
       commits: await commitTable(this.#coordinators.storedGroups(), timers),
+      transactions: transactionMetrics(
+        this.#coordinators.storedTransactions(),
+        clock.wallMs(),
+        this.#config.transactions.coordinator.maxTimeoutMs,
+      ),
     }
   }
 

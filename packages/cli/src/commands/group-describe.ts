@@ -76,11 +76,18 @@ function lettersText(group: string, letters: WaitingLetters | null): string {
   return `\n${plural(waiting, 'dead letter waits', 'dead letters wait')} in ${topic}: see \`millrace dead-letters list ${group}\``
 }
 
+function heldText({ partitions }: GroupProgress): string {
+  const held = partitions.filter((each) => each.lag === 0 && each.held > 0).length
+  return held === 0
+    ? ''
+    : `\nan open transaction holds back newer records in ${plural(held, 'partition')}: see \`millrace transaction list\``
+}
+
 function text(progress: GroupProgress, before: GroupProgress | null): string {
   const { group, state, members, assignor, waitingFor, partitions } = progress
   const dealt = assignor === '' ? '' : `, partitions assigned by ${assignor}`
   const waits = waitingFor === null ? '' : `\n${waitingFor}`
-  const head = `${group} is ${words(state)}, with ${plural(members, 'member')}${dealt}; ${lagText(progress, before)}${waits}`
+  const head = `${group} is ${words(state)}, with ${plural(members, 'member')}${dealt}; ${lagText(progress, before)}${waits}${heldText(progress)}`
   if (partitions.length === 0) return head
   const nameOf = memberNames(partitions.flatMap(({ member }) => member ?? []))
   const rows = partitions.map(({ topic, partition, offset, endOffset, lag, member }) => [
@@ -135,7 +142,9 @@ function lagText(progress: GroupProgress, before: GroupProgress | null): string 
 
 /** Whether records were deleted before the group had read them. */
 function hasMissed({ partitions }: GroupProgress): boolean {
-  return partitions.some(({ offset, endOffset, lag }) => lag !== null && endOffset! - offset! > lag)
+  return partitions.some(
+    ({ offset, endOffset, lag, skipped }) => lag !== null && endOffset! - offset! > lag + skipped,
+  )
 }
 
 function totalLagOf({ partitions }: GroupProgress): number | null {

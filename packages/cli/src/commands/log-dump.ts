@@ -91,7 +91,9 @@ async function dumpStep(step: ScanStep, withRecords: boolean, output: Output): P
   }
   const description = describeBatch(step)
   await print(output, { type: 'batch', ...description }, () => batchLine(description))
-  if (!withRecords || !step.crcValid) return step.crcValid ? 0 : 1
+  // In text, the batch's line already says all that a marker's record holds.
+  const isTold = description.marker !== undefined && output.format === 'text'
+  if (!withRecords || !step.crcValid || isTold) return step.crcValid ? 0 : 1
   return await dumpRecords(step, description, output)
 }
 

@@ -10,6 +10,10 @@ interface PartitionProgress extends TopicPartition {
   readonly endOffset: number | null
   /** Records that the group has not read and that are not deleted; null where that is not known. */
   readonly lag: number | null
+  /** Offsets after the group's offset that hold markers or aborted records. They are no part of the lag. */
+  readonly skipped: number
+  /** Offsets after `endOffset` that wait for an open transaction. They are no part of the lag. */
+  readonly held: number
   /** Null: no member reads it at the moment. */
   readonly member: Pick<GroupMemberDescription, 'memberId' | 'groupInstanceId' | 'clientId' | 'host'> | null
 }
@@ -30,13 +34,28 @@ export async function groupProgress(admin: Admin, group: string, timeoutMs: numb
   const places = new Map<string, TopicPartition>(committed.map((place) => [partitionName(place), place]))
   for (const [name, { place }] of owners) places.set(name, place)
   const offsets = new Map(committed.map((place) => [partitionName(place), place.offset]))
-  const ranges = await partitionRanges(admin, await placed(admin, places), timeoutMs)
+  const read = (await placed(admin, places)).map((place) => ({
+    ...place,
+    readOffset: offsets.get(partitionName(place)),
+  }))
+  const ranges = await partitionRanges(admin, read, timeoutMs)
   const partitions = [...places].map(([name, { topic, partition }]) => {
     const offset = offsets.get(name) ?? null
-    const { startOffset = 0, endOffset = null } = ranges.get(name) ?? {}
+    const { startOffset = 0, endOffset = null, skipped = 0, held = 0 } = ranges.get(name) ?? {}
     const lag =
-      offset === null || endOffset === null ? null : Math.max(0, endOffset - Math.max(offset, startOffset))
-    return { topic, partition, offset, endOffset, lag, member: memberOf(owners.get(name)?.member) }
+      offset === null || endOffset === null
+        ? null
+        : Math.max(0, endOffset - Math.max(offset, startOffset) - skipped)
+    return {
+      topic,
+      partition,
+      offset,
+      endOffset,
+      lag,
+      skipped,
+      held,
+      member: memberOf(owners.get(name)?.member),
+    }
   })
   partitions.sort((one, other) =>
     one.topic === other.topic ? one.partition - other.partition : one.topic < other.topic ? -1 : 1,

@@ -1,5 +1,12 @@
 /** A batch of a segment file as `log dump` prints it. */
-import { compressionName, CorruptRecordError, readRecords, type RecordView } from '@millrace/record'
+import {
+  compressionName,
+  CorruptRecordError,
+  type EndTxnMarker,
+  parseEndTxnMarker,
+  readRecords,
+  type RecordView,
+} from '@millrace/record'
 import { formatCount } from '../terminal/units.ts'
 import { paint } from '../terminal/output.ts'
 import { timestampText } from '../records/record-format.ts'
@@ -23,11 +30,16 @@ export interface BatchDescription {
   readonly baseSequence: number
   readonly isTransactional: boolean
   readonly isControl: boolean
+  /** Set if the batch ends a transaction. */
+  readonly marker?: EndTxnMarker
   readonly crc: number
   readonly crcValid: boolean
 }
 
-export function describeBatch({ batch, position, crcValid }: ScannedBatch): BatchDescription {
+export function describeBatch(scanned: ScannedBatch): BatchDescription {
+  const { batch, position, crcValid } = scanned
+  const [control] = batch.isControl && batch.isTransactional && crcValid ? recordsOf(scanned).records : []
+  const marker = control === undefined ? null : parseEndTxnMarker(control.key, control.value)
   return {
     position,
     sizeInBytes: batch.sizeInBytes,
@@ -43,6 +55,7 @@ export function describeBatch({ batch, position, crcValid }: ScannedBatch): Batc
     baseSequence: batch.baseSequence,
     isTransactional: batch.isTransactional,
     isControl: batch.isControl,
+    ...(marker !== null && { marker }),
     crc: batch.crc,
     crcValid,
   }
@@ -82,15 +95,20 @@ export function batchHeadLine(): string {
   return paint('bold', cells.join('  '))
 }
 
+function flagsOf(batch: BatchDescription): string[] {
+  const { marker, isControl, isTransactional, producerId, producerEpoch, baseSequence } = batch
+  const producer = `producer ${producerId}/${producerEpoch}`
+  if (marker !== undefined)
+    return [`${marker.type} marker`, `${producer} coordinator epoch ${marker.coordinatorEpoch}`]
+  return [
+    ...(isControl ? ['control'] : []),
+    ...(isTransactional ? ['transactional'] : []),
+    ...(producerId >= 0 ? [`${producer} sequence ${baseSequence}`] : []),
+  ]
+}
+
 export function batchLine(batch: BatchDescription): string {
   const { position, offsets, records, bytes, codec, epoch, time } = WIDTHS
-  const flags = [
-    batch.isControl ? 'control' : '',
-    batch.isTransactional ? 'transactional' : '',
-    batch.producerId >= 0
-      ? `producer ${batch.producerId}/${batch.producerEpoch} sequence ${batch.baseSequence}`
-      : '',
-  ]
   return [
     formatCount(batch.position).padStart(position),
     `${batch.baseOffset}-${batch.lastOffset}`.padStart(offsets),
@@ -100,6 +118,6 @@ export function batchLine(batch: BatchDescription): string {
     String(batch.leaderEpoch).padStart(epoch),
     timestampText(batch.maxTimestamp).padEnd(time),
     batch.crcValid ? paint('green', 'ok') : paint('red', 'WRONG'),
-    ...flags.filter((flag) => flag !== ''),
+    ...flagsOf(batch),
   ].join('  ')
 }

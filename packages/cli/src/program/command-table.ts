@@ -166,6 +166,28 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
     ],
   },
   {
+    name: 'transaction',
+    summary: 'find the transactions that hold readers up, and abort them',
+    examples: ['millrace transaction list', 'millrace transaction abort payments-1'],
+    commands: [
+      {
+        name: 'list',
+        summary: 'list open and hanging transactions',
+        load: () => import('../commands/transaction-list.ts'),
+      },
+      {
+        name: 'describe',
+        summary: 'show the state and partitions of a transaction',
+        load: () => import('../commands/transaction-describe.ts'),
+      },
+      {
+        name: 'abort',
+        summary: 'abort an open or hanging transaction',
+        load: () => import('../commands/transaction-abort.ts'),
+      },
+    ],
+  },
+  {
     name: 'dead-letters',
     summary: 'look at the messages that a group could not handle, and send them back',
     examples: ['millrace dead-letters list billing', 'millrace dead-letters redrive billing'],

@@ -34,3 +34,13 @@ export function plural(count: number, one: string, many = `${one}s`): string {
 export function idList(ids: readonly number[]): string {
   return ids.toSorted((left, right) => left - right).join(', ')
 }
+
+/** `45 s`, `12 min`, `3 h`, `9 days`. A negative time, which a wrong clock can cause, is `0 s`. */
+export function formatAge(ms: number): string {
+  const seconds = Math.max(0, Math.floor(ms / 1000))
+  if (seconds < 120) return `${seconds} s`
+  if (seconds < 2 * 3600) return `${Math.floor(seconds / 60)} min`
+  return seconds < 48 * 3600
+    ? `${Math.floor(seconds / 3600)} h`
+    : `${formatCount(Math.floor(seconds / 86_400))} days`
+}

@@ -6,6 +6,7 @@ import { Producer } from '@millrace/producer-client'
 import { type RunningServer, startEmbeddedServer } from '@millrace/server'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { callCli, type CliResult, jsonLines } from '../run-cli.ts'
+import { whenStableAt } from '../transaction-rig.ts'
 
 type Order = Message<Buffer | null, Buffer | null>
 
@@ -125,6 +126,29 @@ test('letters in a named topic go back to their source as the records that they 
       ],
     },
   ])
+})
+
+test('the markers between letters that transactions wrote are not counted', async () => {
+  await failing('bank')
+  const { bootstrap } = server
+  await using admin = new Admin({ bootstrap })
+  await using consumer = new Consumer({ bootstrap })
+  await using producer = new Producer({ bootstrap, transactionalId: 'bank' })
+  const topic = 'failed-once'
+  await admin.createTopics([{ name: topic, partitions: 1 }])
+  for await (const { key, value, headers } of consumer.read('dlq.bank', { from: 'beginning', until: 'end' }))
+    await producer.transaction((tx) => tx.send(topic, { key, value, headers }))
+  await whenStableAt(admin, topic, 6)
+  const letters = consumer.deadLetters({ group: 'bank', topic })
+  expect(await letters.count()).toEqual({ total: 3, waiting: 3 })
+  for (const [offset, waiting] of [
+    [2, 2],
+    [0, 1],
+    [4, 0],
+  ]) {
+    await json(`dead-letters redrive bank --topic ${topic} --at 0:${offset} --execute`)
+    expect(await letters.count()).toEqual({ total: 3, waiting })
+  }
 })
 
 describe('a group with three letters', () => {

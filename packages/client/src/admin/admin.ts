@@ -41,6 +41,7 @@ import { createPartitions, createTopics, deleteTopics, listTopics } from './topi
 import type { CreatedTopic, NewPartitions, NewTopic, TopicListing } from './topic-operations.ts'
 import { deleteScramUsers, describeScramUsers, setScramUsers } from './user-operations.ts'
 import type { ScramMechanism, ScramPassword, ScramUser } from './user-operations.ts'
+import { findOpenTransactions, type OpenTransaction } from './open-transactions.ts'
 import {
   abortTransaction,
   describeProducers,
@@ -296,6 +297,14 @@ export class Admin {
     options: CallOptions = {},
   ): Promise<ProducerDescription[]> {
     return describeProducers(this.#cluster, partitions, this.#cluster.scope(options))
+  }
+
+  /** The transactions that hold up `read_committed` readers of these partitions, hanging ones included. Needs Kafka 3.0. */
+  findOpenTransactions(
+    partitions: readonly TopicPartition[],
+    options: CallOptions = {},
+  ): Promise<OpenTransaction[]> {
+    return findOpenTransactions(this.#cluster, partitions, this.#cluster.scope(options))
   }
 
   /** Aborts the open transaction of each transactional id, and keeps its producer from starting another. */

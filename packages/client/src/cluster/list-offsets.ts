@@ -25,6 +25,18 @@ export type OffsetSpec = 'beginning' | 'end' | 'maxTimestamp' | { readonly times
 
 export interface OffsetQuery extends TopicPartition {
   readonly at: OffsetSpec
+  /** Offsets from which to count `skipped`. For a group's lag, give its committed offset and ask for the `end`. */
+  readonly skippedFrom?: readonly number[] | undefined
+}
+
+/**
+ * The offsets in a range that readers skip: the markers of transactions, and aborted records. Only Millrace counts
+ * them, and only in about the first 256 KiB of the range. So `count` may be too low, but never too high.
+ */
+export interface SkippedOffsets {
+  readonly count: number
+  /** The first offset of the range that is not known to be skipped. */
+  readonly nextOffset: number
 }
 
 export interface FoundOffset extends TopicPartition {
@@ -33,6 +45,8 @@ export interface FoundOffset extends TopicPartition {
   /** Timestamp of the record, for a lookup by time; −1 otherwise. */
   readonly timestamp: TimestampMs
   readonly leaderEpoch: LeaderEpoch
+  /** One for each of the query's `skippedFrom`. The range ends at `offset`, or at the end of the log if that is −1. */
+  readonly skipped?: readonly SkippedOffsets[]
 }
 
 const LATEST = -1
@@ -65,14 +79,22 @@ export async function listOffsets(
   const isolation = isolationLevelId(isolationLevel)
   if (queries.some(({ at }) => at === undefined || Number.isNaN(wireTimestamp(at))))
     throw new ConfigError("at must be 'beginning', 'end', 'maxTimestamp' or { timestamp } with a valid time")
+  if (queries.some(({ skippedFrom }) => skippedFrom?.every(Number.isSafeInteger) === false))
+    throw new ConfigError('skippedFrom must be a list of offsets')
   const found: FoundOffset[] = []
   const answered = rounds(queries).map(async (indexes) => {
     const asked = indexes.map((index) => queries[index]!)
     const answers = await listOnce(cluster, asked, scope, isolation)
-    for (const [at, index] of indexes.entries()) found[index] = answers[at]!
+    for (const [at, index] of indexes.entries()) found[index] = withSkipped(answers[at]!, asked[at]!)
   })
   await Promise.all(answered)
   return found
+}
+
+/** A broker sends no counts if nothing is skipped, or if it can't count. */
+function withSkipped({ skipped = [], ...found }: FoundOffset, { skippedFrom }: OffsetQuery): FoundOffset {
+  if (skippedFrom === undefined) return found
+  return { ...found, skipped: skippedFrom.map((nextOffset, i) => skipped[i] ?? { count: 0, nextOffset }) }
 }
 
 /** Splits the queries' indexes into rounds, because a request can name each partition only once. */
@@ -104,6 +126,7 @@ async function listOnce(
           currentLeaderEpoch:
             cluster.metadata.partition(name, query.partition)?.leaderEpoch ?? leaderEpoch(-1),
           timestamp: timestampMs(wireTimestamp(query.at)),
+          skippedFrom: (query.skippedFrom ?? []) as readonly Offset[],
         })),
       })),
     }
@@ -117,11 +140,13 @@ async function listOnce(
     const response = await link.request('ListOffsets', request, { signal, timeoutMs })
     return new Map(
       response.topics.flatMap(({ name: topic, partitions }) =>
-        partitions.map(({ partitionIndex: partition, errorCode, offset, timestamp, leaderEpoch: epoch }) => {
-          const name = partitionName({ topic, partition })
-          const found = { topic, partition, offset, timestamp, leaderEpoch: epoch }
-          return [name, outcomeOf(errorCode, `list offsets of ${name}`, null, () => found)] as const
-        }),
+        partitions.map(
+          ({ partitionIndex: partition, errorCode, offset, timestamp, leaderEpoch: epoch, skipped }) => {
+            const name = partitionName({ topic, partition })
+            const found = { topic, partition, offset, timestamp, leaderEpoch: epoch, skipped }
+            return [name, outcomeOf(errorCode, `list offsets of ${name}`, null, () => found)] as const
+          },
+        ),
       ),
     )
   })

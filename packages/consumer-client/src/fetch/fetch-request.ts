@@ -132,6 +132,8 @@ export interface WholeBatches {
   /** The offset after its last record. */
   readonly nextOffset: number
   readonly lastEpoch: LeaderEpoch
+  /** Whether any of the batches is a marker or a part of a transaction. */
+  readonly hasTransactions: boolean
 }
 
 /** A broker may cut off the last batch. @returns null if the buffer holds no whole batch */
@@ -139,17 +141,24 @@ export function wholeBatches(records: Buffer): WholeBatches | null {
   const view = new RecordBatchView(records)
   let last = 0
   let at = 0
+  let hasTransactions = false
   for (;;) {
     const size = batchSizeAt(records, at)
     // Stop at an impossible size. The checks before delivery report it.
     if (size === null || (size < RECORD_BATCH_HEADER_BYTES && !isSmallMessage(records, at, size))) break
+    hasTransactions ||= !isOldMessage(records, at) && view.at(records, at).isTransactional
     last = at
     at += size
   }
   if (at === 0) return null
   // In a legacy message, the field that we read as `baseOffset` holds the last offset. There is no leader epoch.
   if (isOldMessage(records, last))
-    return { end: at, nextOffset: view.at(records, last).baseOffset + 1, lastEpoch: NO_LEADER_EPOCH }
+    return {
+      end: at,
+      nextOffset: view.at(records, last).baseOffset + 1,
+      lastEpoch: NO_LEADER_EPOCH,
+      hasTransactions,
+    }
   const { lastOffset, partitionLeaderEpoch } = view.at(records, last)
-  return { end: at, nextOffset: lastOffset + 1, lastEpoch: partitionLeaderEpoch }
+  return { end: at, nextOffset: lastOffset + 1, lastEpoch: partitionLeaderEpoch, hasTransactions }
 }

@@ -23,7 +23,7 @@ import type { ResponseOf } from '@millrace/protocol'
 import type { OffsetReset, ResolvedConsumerOptions } from '../consumer-options.ts'
 import type { Position } from '../position.ts'
 import { CorruptBatchError, OffsetOutOfRangeError } from '../errors.ts'
-import { AbortedTransactions } from './aborted-transactions.ts'
+import { AbortedTransactions } from '@millrace/record'
 import { AnswerMemory } from './answer-memory.ts'
 import type { FetchTroubles } from './fetch-troubles.ts'
 import { currentLimits, FetchAnswers, fetchRequest, wholeBatches } from './fetch-request.ts'
@@ -385,7 +385,7 @@ export class Fetcher {
       const { fetchOffset } = cursor
       return this.#report(cursor, new CorruptBatchError(cursor, fetchOffset, fetchOffset + 1, reason))
     }
-    const { end, nextOffset, lastEpoch } = whole
+    const { end, nextOffset, lastEpoch, hasTransactions } = whole
     const { generation } = cursor
     const bytes = records.length
     this.#queue.push({
@@ -399,6 +399,8 @@ export class Fetcher {
       memory: memory.hold(),
       aborted: abortedTransactions?.length ? new AbortedTransactions(abortedTransactions) : null,
     })
+    if (hasTransactions)
+      cursor.skippedAhead.add(records.subarray(0, end), abortedTransactions ?? [], cursor.position)
     cursor.onFetched(nextOffset, lastEpoch)
     const { topic, partition } = cursor
     const { highWatermark } = answer

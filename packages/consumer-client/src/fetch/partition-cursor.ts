@@ -10,6 +10,7 @@ import type { LeaderEpoch, NodeId, Uuid } from '@millrace/base'
 import type { EpochStart } from '@millrace/member'
 import type { Position } from '../position.ts'
 import { ReadReplica } from './read-replica.ts'
+import { SkippedAhead } from './skipped-ahead.ts'
 
 const UNKNOWN = -1
 /** The lag is unknown (null) if the end offset was reported longer ago than this. */
@@ -22,6 +23,7 @@ export class PartitionCursor {
   readonly topic: string
   readonly partition: number
   readonly readReplica = new ReadReplica()
+  readonly skippedAhead = new SkippedAhead()
   /** Rises with every seek, pause and failure. */
   generation = 0
   /** Rises whenever the position is set anew: by a seek, a reset or a truncated log. */
@@ -117,12 +119,12 @@ export class PartitionCursor {
 
   /**
    * Records between an offset and the end of what may be read; null while either is unknown, or the reported end is
-   * stale.
+   * stale. Markers and aborted records don't count once they are fetched.
    */
   lagFrom(offset: number, nowMs: number): number | null {
     const isFailing = this.failures > 0 && !this.isPaused && nowMs - this.failingSinceMs > FAILING_MS_MAX
     if (offset === UNKNOWN || isFailing || nowMs - this.readableEndAtMs > END_AGE_MS_MAX) return null
-    return Math.max(0, this.readableEnd - offset)
+    return Math.max(0, this.readableEnd - offset - this.skippedAhead.countFrom(this.position))
   }
 
   onReadableEnd(offset: number, atMs: number): void {
@@ -327,6 +329,7 @@ export class PartitionCursor {
     // An unreported error is dropped like the records before it. If its cause persists, it occurs again.
     this.#hasFailed = false
     this.fetchOffset = this.position
+    this.skippedAhead.clear()
     // Send the delivered epoch, so that the leader notices if the log was truncated and has grown again since.
     this.lastFetchedEpoch = this.#deliveredEpoch
   }

@@ -5,7 +5,7 @@
  * Invariants: `bytes` is the sum over the chunks in the queue; a chunk that leaves it gives its memory back.
  */
 import type { Position } from '../position.ts'
-import type { AbortedTransactions } from './aborted-transactions.ts'
+import type { AbortedTransactions } from '@millrace/record'
 import type { AnswerMemory } from './answer-memory.ts'
 import type { PartitionCursor } from './partition-cursor.ts'
 

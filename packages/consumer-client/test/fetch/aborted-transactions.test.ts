@@ -1,9 +1,8 @@
 import { offset, timestampMs } from '@millrace/base'
 import type { ConsumerOptions } from '@millrace/consumer-client'
-import { buildEndTxnBatch, RecordBatchBuilder, RecordBatchView } from '@millrace/record'
+import { AbortedTransactions, buildEndTxnBatch, RecordBatchBuilder, RecordBatchView } from '@millrace/record'
 import { describe, expect, it } from 'vitest'
 import { answerRequest } from '../../../client/test/fake/fake-broker.ts'
-import { AbortedTransactions } from '../../src/fetch/aborted-transactions.ts'
 import { all, readerRig } from '../reader-rig.ts'
 
 function sent(producerId: number, values: readonly string[], isTransactional = true): Buffer {
@@ -85,6 +84,18 @@ describe('aborted transactions', () => {
     expect(new Set(cluster.requests('ListOffsets').map(({ isolationLevel }) => isolationLevel))).toEqual(
       new Set([1]),
     )
+  })
+
+  it('are no lag, nor are markers, so the lag is 0 at the last message, also after a seek', async () => {
+    const { cluster, consumer, lastStableOffset } = await rig({})
+    const reader = consumer.read('flights', { from: 'beginning', until: { offset: lastStableOffset } })
+    const lags: (number | null)[] = []
+    const read = async (): Promise<void> => {
+      for await (const { partition } of reader)
+        if (lags.push(reader.lag()) === 2) reader.seek(partition, 'beginning')
+    }
+    await cluster.until(read())
+    expect(lags).toEqual([2, 1, 2, 1, 0])
   })
 
   it('are delivered to who reads what is uncommitted', async () => {

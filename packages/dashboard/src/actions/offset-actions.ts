@@ -82,13 +82,34 @@ export async function planOffsets(clients: Clients, question: PlanQuestion): Pro
   const skipped =
     target.kind === 'skip' ? await waitingRecord(clients, topic, positions[0]!, target.offset) : null
   const wanted = skipped === null ? await targetsOf(admin, topic, positions, target) : [skipped.offset + 1]
-  const changes = positions.map(({ partition, committed, startOffset, endOffset }, index) => {
-    const to = Math.min(Math.max(wanted[index]!, startOffset), endOffset)
-    const distance = committed === null ? null : to - Math.max(committed, startOffset)
-    return { partition, from: committed, to, distance, lag: endOffset - to }
-  })
+  const changes = await changesOf(admin, topic, positions, wanted)
   const { topicId } = described
   return { group, topic, topicId, changes, members, skipped: skipped && recordPreview(skipped) }
+}
+
+/** The lag after a change leaves out markers and aborted records. The distance is in offsets. */
+async function changesOf(
+  admin: Admin,
+  topic: string,
+  positions: readonly Position[],
+  wanted: readonly number[],
+): Promise<OffsetPlan['changes']> {
+  const targets = positions.map(({ startOffset, endOffset }, index) =>
+    Math.min(Math.max(wanted[index]!, startOffset), endOffset),
+  )
+  const ends = await admin.listOffsets(
+    positions.map(({ partition }, index) => ({
+      topic,
+      partition,
+      at: 'end',
+      skippedFrom: [targets[index]!],
+    })),
+  )
+  return positions.map(({ partition, committed, startOffset }, index) => {
+    const [to, end] = [targets[index]!, ends[index]!]
+    const distance = committed === null ? null : to - Math.max(committed, startOffset)
+    return { partition, from: committed, to, distance, lag: end.offset - to - end.skipped![0]!.count }
+  })
 }
 
 function parseTarget(fields: RequestFields): OffsetTarget {
@@ -150,10 +171,12 @@ async function waitingRecord(
   { partition, committed, startOffset, endOffset }: Position,
   offset: number,
 ): Promise<RawRecord> {
-  if (committed === null || Math.max(committed, startOffset) !== offset)
+  const from = Math.max(committed ?? Infinity, startOffset)
+  const isWaiting = from <= offset && from < endOffset
+  const record = isWaiting ? await firstRecord(consumer, { topic, partition, offset: from }, endOffset) : null
+  // Markers and aborted records may lie between the group's offset and its next record.
+  if (from > offset || (record !== null && record.offset < offset))
     throw new HttpError(409, `the group no longer waits at offset ${offset}, so there is nothing to skip`)
-  const record =
-    offset < endOffset ? await firstRecord(consumer, { topic, partition, offset }, endOffset) : null
   if (record === null) throw new HttpError(409, `no record waits in partition ${partition}`)
   return record
 }

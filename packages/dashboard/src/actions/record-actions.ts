@@ -28,7 +28,7 @@ export const copyRecord: Action<CopyRequest> = {
     return { ...parseRecordPlace(fields), to: fields.text('to') }
   },
   async run(clients, { to, ...place }) {
-    const record = await readRecord(clients.consumer, place)
+    const record = await readRecord(clients, place)
     return await send(clients, to, to === place.topic ? place.partition : null, record)
   },
 }

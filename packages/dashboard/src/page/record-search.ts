@@ -47,7 +47,7 @@ export class RecordSearch {
     return {
       searched: sum(({ searched }) => searched),
       // The first part's total already includes the records of the later parts.
-      total: updates[0]?.total ?? 0,
+      total: (updates[0]?.total ?? 0) - sum(({ gaps }) => gaps),
       searchedBytes: sum(({ searchedBytes }) => searchedBytes),
       skipped: sum(({ skipped }) => skipped),
       reachedTime: updates.at(-1)?.reachedTime ?? null,

@@ -1,5 +1,6 @@
 /** Reads single records, whole and however large. */
 import { HttpError } from '@millrace/base/node/http-routes'
+import type { Admin, IsolationLevel } from '@millrace/client'
 import type { Consumer } from '@millrace/consumer-client'
 import type { RequestFields } from '../http/request-fields.ts'
 import type { RecordPlace } from '../shared/action-view.ts'
@@ -15,9 +16,30 @@ export function parseRecordPlace(fields: RequestFields): RecordPlace {
   }
 }
 
-/** @throws HttpError if that offset no longer has a record */
-export async function readRecord(consumer: Consumer, place: RecordPlace): Promise<RawRecord> {
+/** @throws HttpError if that offset has no record that consumers get */
+export async function readRecord(
+  { admin, consumer }: { readonly admin: Admin; readonly consumer: Consumer },
+  place: RecordPlace,
+): Promise<RawRecord> {
   const { topic, partition, offset } = place
+  const endAt = async (isolationLevel: IsolationLevel) => {
+    const query = { topic, partition, at: 'end', skippedFrom: [offset] } as const
+    return (await admin.listOffsets([query], { timeoutMs: TIMEOUT_MS, isolationLevel }))[0]!
+  }
+  const where = `offset ${offset} of ${topic}-${partition}`
+  const { offset: stableOffset, skipped } = await endAt('read_committed')
+  // A reader would wait for such an offset until its timeout.
+  if (offset >= stableOffset) {
+    if (offset >= (await endAt('read_uncommitted')).offset)
+      throw new HttpError(404, `${where} is not written yet`)
+    throw new HttpError(404, `${where} can be read once the open transaction at offset ${stableOffset} ends`)
+  }
+  const { count, nextOffset } = skipped![0]!
+  if (count > 0 && nextOffset > offset)
+    throw new HttpError(
+      404,
+      `${where} holds a transaction’s marker or an aborted record, or its record was removed`,
+    )
   const record = await firstRecord(consumer, place, offset + 1)
   if (record?.offset === offset) return record
   throw new HttpError(404, `${topic}-${partition} has no record at offset ${offset} any more`)

@@ -13,7 +13,7 @@ export class SearchReport {
   readonly #isBackwards: boolean
   readonly #timer: NodeJS.Timeout
   #records: RecordPreview[] = []
-  #counts = { searched: 0, total: 0, searchedBytes: 0, skipped: 0 }
+  #counts = { searched: 0, total: 0, gaps: 0, searchedBytes: 0, skipped: 0 }
   #reachedTime: number | null = null
   #state: SearchUpdate['state'] = 'searching'
   #positions: SearchUpdate['positions'] = null
@@ -40,6 +40,12 @@ export class SearchReport {
 
   expect(records: number): void {
     this.#counts.total += records
+    this.#isNew = true
+  }
+
+  /** Counts offsets that were expected to hold a record and did not. */
+  passGaps(offsets: number): void {
+    this.#counts.gaps += offsets
     this.#isNew = true
   }
 

@@ -156,7 +156,7 @@ class Search {
       until: { offset: end },
     }))
     await using reader = this.#clients.consumer.assign(places, { signal: this.#signal })
-    await this.#scan(reader, (record) => {
+    await this.#scan(reader, ranges, (record) => {
       onMatch(record)
       return true
     })
@@ -178,6 +178,7 @@ class Search {
       await using reader = this.#clients.consumer.assign(places, { signal: this.#signal })
       await this.#scan(
         reader,
+        open,
         (record) => {
           next.set(record.partition, record.offset + 1)
           this.#report.found([recordPreview(record)])
@@ -218,10 +219,13 @@ class Search {
   /** @param onMatch returns false to stop the scan */
   async #scan(
     reader: RawReader,
+    ranges: readonly Range[],
     onMatch: (record: RawRecord) => boolean,
     onBatch: (partition: number, endOffset: number) => void = () => undefined,
   ): Promise<void> {
+    const next = new Map(ranges.map(({ partition, from }) => [partition, from]))
     for await (const batch of reader.batches()) {
+      const from = next.get(batch.partition)!
       let records = 0
       let time: number | null = null
       for (const message of batch) {
@@ -229,12 +233,16 @@ class Search {
         time = message.timestamp
         if (this.#filter !== null && !this.#filter(message)) continue
         if (onMatch(message)) continue
+        this.#report.passGaps(message.offset + 1 - from - records)
         return this.#report.look(records, batch.sizeInBytes, time)
       }
+      next.set(batch.partition, batch.endOffset)
+      this.#report.passGaps(batch.endOffset - from - records)
       onBatch(batch.partition, batch.endOffset)
       this.#report.look(records, batch.sizeInBytes, time)
       await this.#rest()
     }
+    for (const { partition, end } of ranges) this.#report.passGaps(end - next.get(partition)!)
   }
 
   async #rest(): Promise<void> {

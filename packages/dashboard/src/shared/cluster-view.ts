@@ -147,7 +147,7 @@ interface ReadPartitionView {
   readonly partition: number
   /** Null: the group has committed nothing here. */
   readonly offset: number | null
-  /** Deleted records don't count. */
+  /** Deleted records, markers and aborted records don't count. */
   readonly lag: number | null
   /** Client id and host of the member that reads it; null if there is none. */
   readonly member: string | null

@@ -50,6 +50,8 @@ export interface SearchUpdate {
   /** Records searched so far, out of `total`. */
   readonly searched: number
   readonly total: number
+  /** The part of `total` that turned out to hold no record: markers, aborted records and compacted ones. */
+  readonly gaps: number
   readonly searchedBytes: number
   /** Matches so far that came too fast to be shown. */
   readonly skipped: number

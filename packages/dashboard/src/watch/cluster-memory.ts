@@ -4,7 +4,12 @@
  *
  * Must not know: how the cluster is queried, the viewers.
  */
-import type { ClusterDescription, QuorumDescription, TopicDescription } from '@millrace/client'
+import type {
+  ClusterDescription,
+  OpenTransaction,
+  QuorumDescription,
+  TopicDescription,
+} from '@millrace/client'
 import { formatEndpoint } from '@millrace/client'
 import type {
   BrokerView,
@@ -21,7 +26,7 @@ import { type GroupSeen, type Offsets, placeKey, type SizesSeen } from './cluste
 import { topicOwners } from './group-topics.ts'
 import { ProblemDates } from './problem-dates.ts'
 import { type Facts, problemsOf, silentControllers } from './problems.ts'
-import { type Reading, readingsOf } from './readings.ts'
+import { NOTHING_SKIPPED, type Reading, readingsOf, type SkippedSeen } from './readings.ts'
 import { Series } from './series.ts'
 import { Standstills } from './standstills.ts'
 import { verdictOf } from './verdict.ts'
@@ -68,6 +73,7 @@ export class ClusterMemory {
   #endsAtGroups: Offsets = new Map()
   /** Where the due records of retry topics ended at the last group poll. */
   #dueEnds: Offsets = new Map()
+  #skipped = NOTHING_SKIPPED
   #owners: ReadonlyMap<string, TopicOwner> = new Map()
   #deadLetters: readonly DeadLettersView[] = []
   readonly #lags = new Map<string, Series>()
@@ -75,6 +81,7 @@ export class ClusterMemory {
   /** Consecutive failed polls of the groups. */
   #groupFailures: Facts['groupFailures'] = null
   #sizes: SizesSeen | null = null
+  #transactions: readonly OpenTransaction[] = []
   readonly #events: EventView[] = []
   #nextEvent = 1
   readonly #dates = new ProblemDates()
@@ -89,6 +96,11 @@ export class ClusterMemory {
     return this.#topics
   }
 
+  /** The last stable offsets; null before the first poll. */
+  get ends(): Offsets | null {
+    return this.#ends
+  }
+
   /** Called when the first viewer arrives. */
   resume(now: number): void {
     const isGap = now - this.#lastLook > GAP_MS
@@ -99,6 +111,7 @@ export class ClusterMemory {
     this.#lastTimes.clear()
     this.#areEndsOld = true
     this.#groupFailures = null
+    this.#transactions = []
     const text =
       this.#lastLook === 0
         ? 'The dashboard started watching'
@@ -192,6 +205,7 @@ export class ClusterMemory {
     starts: Offsets = new Map(),
     failure: string | null = null,
     dueEnds: Offsets = new Map(),
+    skipped: SkippedSeen = NOTHING_SKIPPED,
   ): void {
     if (failure === null) this.#groupFailures = null
     else this.seeGroupsFail(failure)
@@ -204,6 +218,7 @@ export class ClusterMemory {
     this.#groups = groups
     this.#owners = topicOwners(this.#topics?.keys() ?? [], groups)
     this.#dueEnds = dueEnds
+    this.#skipped = skipped
     this.#endsAtGroups = new Map([...(this.#ends ?? []), ...ends])
     const readings = this.readings()
     this.#standstills.see(now, readings)
@@ -224,6 +239,10 @@ export class ClusterMemory {
 
   seeAction(now: number, text: string): void {
     this.#happened(now, [{ kind: 'action', text }])
+  }
+
+  seeTransactions(transactions: readonly OpenTransaction[]): void {
+    this.#transactions = transactions
   }
 
   seeSizes(sizes: SizesSeen): void {
@@ -251,6 +270,7 @@ export class ClusterMemory {
       readings,
       groupFailures: this.#groupFailures,
       faults: this.#sizes?.faults ?? new Map(),
+      transactions: this.#transactions,
     })
     const isComplete =
       this.#cluster !== null && this.#topics !== null && this.#ends !== null && this.#groups !== null
@@ -312,12 +332,13 @@ export class ClusterMemory {
           starts: this.#starts,
           ends: this.#silentGroups.has(group) ? new Map() : ends,
           dueEnds: this.#dueEnds,
+          skipped: this.#skipped,
         }),
       )
       .map((reading) => ({
         ...reading,
         lagPerSecond: this.#trendOf(reading),
-        standstill: this.#standstills.of(reading, this.#starts),
+        standstill: this.#standstills.of(reading, this.#starts, this.#skipped.beforeEnd),
       }))
   }
 

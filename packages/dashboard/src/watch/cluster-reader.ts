@@ -7,7 +7,9 @@ import type {
   GroupDescription,
   GroupListing,
   OffsetQuery,
+  OpenTransaction,
   QuorumDescription,
+  SkippedOffsets,
   TopicDescription,
 } from '@millrace/client'
 import type { Consumer } from '@millrace/consumer-client'
@@ -35,6 +37,18 @@ export interface GroupSeen extends GroupDescription {
 /** Offsets by `placeKey`. */
 export type Offsets = ReadonlyMap<string, number>
 
+/** The offsets that groups have committed, by `placeKey`. */
+export type Commits = ReadonlyMap<string, readonly number[]>
+
+/** The markers and aborted records after each committed offset, by `commitKey`. An offset without any is left out. */
+export type Skipped = ReadonlyMap<string, SkippedOffsets>
+
+/** The offsets up to which groups can read, and what they will skip on the way. */
+export interface ReadEnds {
+  readonly ends: Offsets
+  readonly skipped: Skipped
+}
+
 /** Called with the error if one part of the cluster gave no answer. */
 export type OnUnanswered = (error: unknown) => void
 
@@ -48,6 +62,20 @@ export interface SizesSeen {
 
 export function placeKey(topic: string, partition: number): string {
   return `${topic} ${partition}`
+}
+
+export function commitKey(topic: string, partition: number, offset: number): string {
+  return `${topic} ${partition} ${offset}`
+}
+
+export function commitsOf(groups: readonly GroupSeen[]): Commits {
+  const places = Map.groupBy(
+    groups.flatMap(({ offsets }) => offsets),
+    ({ topic, partition }) => placeKey(topic, partition),
+  )
+  return new Map(
+    [...places].map(([key, commits]) => [key, [...new Set(commits.map(({ offset }) => offset))]]),
+  )
 }
 
 export class ClusterReader {
@@ -83,7 +111,18 @@ export class ClusterReader {
     onUnanswered?: OnUnanswered,
   ): Promise<Offsets> {
     const found = await this.#listOffsets(topics, at, signal, onUnanswered)
-    return new Map(found.map(({ topic, partition, offset }) => [placeKey(topic, partition), offset]))
+    return offsetsOf(found)
+  }
+
+  /** Partitions are left out when they have no leader, or when it does not answer. */
+  async readEnds(
+    topics: Iterable<TopicDescription>,
+    commits: Commits,
+    signal: AbortSignal,
+    onUnanswered: OnUnanswered,
+  ): Promise<ReadEnds> {
+    const found = await this.#listOffsets(topics, 'end', signal, onUnanswered, commits)
+    return { ends: offsetsOf(found), skipped: skippedOf(found, commits) }
   }
 
   /**
@@ -94,20 +133,23 @@ export class ClusterReader {
     topic: TopicDescription,
     dueTime: number,
     ends: Offsets,
+    commits: Commits,
     signal: AbortSignal,
     onUnanswered: OnUnanswered,
-  ): Promise<[key: string, offset: number][]> {
+  ): Promise<ReadEnds> {
     const found = await this.#listOffsets(
       [topic],
       { timestamp: Math.max(0, dueTime + 1) },
       signal,
       onUnanswered,
+      commits,
     )
-    return found.flatMap(({ partition, offset }) => {
+    const dueEnds = found.flatMap(({ partition, offset }): [string, number][] => {
       const key = placeKey(topic.name, partition)
       const end = ends.get(key)
       return end === undefined ? [] : [[key, offset < 0 ? end : Math.min(offset, end)]]
     })
+    return { ends: new Map(dueEnds), skipped: skippedOf(found, commits) }
   }
 
   /** @returns null if they can't be counted. The list of the group's letters then shows the reason. */
@@ -154,6 +196,26 @@ export class ClusterReader {
     return seen
   }
 
+  /**
+   * The open transactions of the partitions in which readers are still held at `ends`. Partitions are left out when
+   * their leader does not answer.
+   */
+  async openTransactions(
+    topics: Iterable<TopicDescription>,
+    ends: Offsets,
+    signal: AbortSignal,
+  ): Promise<OpenTransaction[]> {
+    const { admin } = this.#clients
+    const options = { timeoutMs: TIMEOUT_MS, signal }
+    const asked = queriesByLeader(topics, 'end', new Map()).map(async (queries) => {
+      const resting = queries.filter(({ topic, partition }) => ends.has(placeKey(topic, partition)))
+      const written = await admin.listOffsets(resting, { ...options, isolationLevel: 'read_uncommitted' })
+      return written.filter(({ topic, partition, offset }) => offset > ends.get(placeKey(topic, partition))!)
+    })
+    const held = (await answered(asked, signal, () => {})).flat()
+    return held.length === 0 ? [] : await admin.findOpenTransactions(held, options)
+  }
+
   async sizes(signal: AbortSignal): Promise<SizesSeen> {
     const { replicas } = await this.#clients.admin.describeReplicas(null, {
       timeoutMs: SIZES_TIMEOUT_MS,
@@ -177,9 +239,10 @@ export class ClusterReader {
     at: OffsetQuery['at'],
     signal: AbortSignal,
     onUnanswered: OnUnanswered = () => {},
+    commits: Commits = new Map(),
   ): Promise<FoundOffset[]> {
     const options = { timeoutMs: TIMEOUT_MS, signal }
-    const asked = queriesByLeader(topics, at).map((queries) =>
+    const asked = queriesByLeader(topics, at, commits).map((queries) =>
       this.#clients.admin.listOffsets(queries, options),
     )
     return (await answered(asked, signal, onUnanswered)).flat()
@@ -203,6 +266,20 @@ export class ClusterReader {
       throw error
     }
   }
+}
+
+function offsetsOf(found: readonly FoundOffset[]): Offsets {
+  return new Map(found.map(({ topic, partition, offset }) => [placeKey(topic, partition), offset]))
+}
+
+function skippedOf(found: readonly FoundOffset[], commits: Commits): Skipped {
+  const byCommit = new Map<string, SkippedOffsets>()
+  for (const { topic, partition, skipped = [] } of found) {
+    const offsets = commits.get(placeKey(topic, partition))
+    for (const [i, each] of skipped.entries())
+      if (each.count > 0) byCommit.set(commitKey(topic, partition, offsets![i]!), each)
+  }
+  return byCommit
 }
 
 /** Topics and groups may be deleted between two requests. */
@@ -231,7 +308,11 @@ async function answered<T>(
  * partitions are queried separately, grouped by ISR size, because a new leader reports no end offset until
  * `min.insync.replicas` are in sync.
  */
-function queriesByLeader(topics: Iterable<TopicDescription>, at: OffsetQuery['at']): OffsetQuery[][] {
+function queriesByLeader(
+  topics: Iterable<TopicDescription>,
+  at: OffsetQuery['at'],
+  commits: Commits,
+): OffsetQuery[][] {
   const led = [...topics].flatMap(({ name: topic, partitions }) =>
     partitions.filter(({ leader }) => leader >= 0).map((described) => ({ topic, described })),
   )
@@ -241,6 +322,11 @@ function queriesByLeader(topics: Iterable<TopicDescription>, at: OffsetQuery['at
       `${leader} ${isr.length < replicas.length ? isr.length : 'all'}`,
   )
   return [...calls.values()].map((places) =>
-    places.map(({ topic, described: { partition } }) => ({ topic, partition, at })),
+    places.map(({ topic, described: { partition } }) => ({
+      topic,
+      partition,
+      at,
+      skippedFrom: commits.get(placeKey(topic, partition)),
+    })),
   )
 }

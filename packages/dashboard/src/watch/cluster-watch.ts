@@ -8,7 +8,7 @@ import type { TopicDescription } from '@millrace/client'
 import type { ClusterUpdate, ReadingView, TopicOwner, TopicView } from '../shared/cluster-view.ts'
 import { readingKey, topicKey } from '../shared/cluster-view.ts'
 import { ClusterMemory, type MemoryOptions } from './cluster-memory.ts'
-import { ClusterReader, type Offsets, placeKey, type WatchClients } from './cluster-reader.ts'
+import { ClusterReader, commitsOf, type Offsets, placeKey, type WatchClients } from './cluster-reader.ts'
 import { topicOwners } from './group-topics.ts'
 import { Poll } from './poll.ts'
 import { SharedViews } from './shared-views.ts'
@@ -40,6 +40,8 @@ export class ClusterWatch {
   readonly #views = new SharedViews<TopicView | ReadingView>()
   readonly #viewers = new Map<Viewer, Told>()
   readonly #polls: readonly Poll[]
+  /** The last stable offsets at the previous look at transactions. */
+  #endsBefore: Offsets | null = null
   #timer: NodeJS.Timeout | null = null
   #isSoon = false
 
@@ -130,6 +132,8 @@ export class ClusterWatch {
         (signal) => this.#lookAtGroups(signal),
         (error) => memory.seeGroupsFail((error as Error).message),
       ],
+      // After a failed look, an old finding would name a transaction that may have ended.
+      [4000, (signal) => this.#lookAtTransactions(signal), () => memory.seeTransactions([])],
       [10_000, (signal) => this.#lookAtSizes(signal)],
     ]
   }
@@ -162,19 +166,25 @@ export class ClusterWatch {
     const owners = topicOwners(known.keys(), groups)
     const read = new Set(groups.flatMap(({ offsets }) => offsets.map(({ topic }) => topic)))
     const topics = [...known.values()].filter(({ name }) => read.has(name) || owners.has(name))
-    const [starts, ends] = await Promise.all([
+    const commits = commitsOf(groups)
+    const [starts, { ends, skipped }] = await Promise.all([
       this.#reader.offsets(topics, 'beginning', signal, onUnanswered),
-      this.#reader.offsets(topics, 'end', signal, onUnanswered),
+      this.#reader.readEnds(topics, commits, signal, onUnanswered),
     ])
     const dueEnds = await Promise.all(
       topics.flatMap((topic) => {
         const delayMs = owners.get(topic.name)?.delayMs ?? 0
         return delayMs === 0
           ? []
-          : [this.#reader.dueEnds(topic, Date.now() - delayMs, ends, signal, onUnanswered)]
+          : [this.#reader.dueEnds(topic, Date.now() - delayMs, ends, commits, signal, onUnanswered)]
       }),
     )
-    this.#memory.seeGroups(Date.now(), groups, ends, starts, failure, new Map(dueEnds.flat()))
+    const due = new Map(dueEnds.flatMap((each) => [...each.ends]))
+    const beforeDueEnd = new Map(dueEnds.flatMap((each) => [...each.skipped]))
+    this.#memory.seeGroups(Date.now(), groups, ends, starts, failure, due, {
+      beforeEnd: skipped,
+      beforeDueEnd,
+    })
     const letterAnswers = await this.#lookAtLetters(topics, owners, ends, signal)
     return (
       groups.length * 4 + dueEnds.length + letterAnswers + (starts.size + ends.size) / PARTITIONS_PER_ANSWER
@@ -199,6 +209,18 @@ export class ClusterWatch {
     })
     this.#memory.seeDeadLetters(await Promise.all(counts))
     return answers
+  }
+
+  /** Skips the partitions whose readers have moved on since the previous look, so short transactions cost nothing. */
+  async #lookAtTransactions(signal: AbortSignal): Promise<number> {
+    const { topics, ends } = this.#memory
+    const before = this.#endsBefore ?? ends
+    this.#endsBefore = ends
+    if (topics === null || ends === null) return 0
+    const resting = new Map([...ends].filter(([key, offset]) => before!.get(key) === offset))
+    const open = await this.#reader.openTransactions(topics.values(), resting, signal)
+    this.#memory.seeTransactions(open)
+    return open.length + resting.size / PARTITIONS_PER_ANSWER
   }
 
   async #lookAtSizes(signal: AbortSignal): Promise<number> {

@@ -1,9 +1,16 @@
 /** Finds the cluster's problems, each with its start time (if the cluster knows it) and advice. Pure. */
-import type { BrokerDescription, QuorumDescription, QuorumReplica, TopicDescription } from '@millrace/client'
+import type {
+  BrokerDescription,
+  OpenTransaction,
+  QuorumDescription,
+  QuorumReplica,
+  TopicDescription,
+} from '@millrace/client'
 import type { ProblemView, ReadingView, StandstillView } from '../shared/cluster-view.ts'
 import { shellWord } from '../shared/shell-word.ts'
 import { nameIn } from '../shared/plain-text.ts'
 import { count, plural } from '../shared/quantities.ts'
+import { transactionProblems } from './transaction-problems.ts'
 
 export interface Facts {
   readonly now: number
@@ -22,6 +29,7 @@ export interface Facts {
   readonly groupFailures: { readonly count: number; readonly reason: string } | null
   /** Why replicas can't be compacted. */
   readonly faults: ReadonlyMap<string, string>
+  readonly transactions: readonly OpenTransaction[]
 }
 
 export interface Problem extends Omit<ProblemView, 'since' | 'isSinceExact'> {
@@ -47,6 +55,7 @@ export function problemsOf(facts: Facts): Problem[] {
     ...(facts.isQuorumLost ? [noController()] : []),
     ...partitionProblems(facts, away),
     ...controllerProblems(facts),
+    ...transactionProblems(facts.transactions, facts.now),
     ...faultProblems(facts.faults),
     ...unseenGroups(facts.groupFailures),
     ...facts.readings

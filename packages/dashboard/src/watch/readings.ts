@@ -1,15 +1,23 @@
 /** Each group's offsets and lag in the topics that it reads. Pure. */
 import type { TopicDescription } from '@millrace/client'
 import type { ReadingView, TopicOwner } from '../shared/cluster-view.ts'
-import { type GroupSeen, type Offsets, placeKey } from './cluster-reader.ts'
+import { commitKey, type GroupSeen, type Offsets, placeKey, type Skipped } from './cluster-reader.ts'
 
 export type Reading = Omit<ReadingView, 'lagPerSecond' | 'standstill'>
+
+export interface SkippedSeen {
+  readonly beforeEnd: Skipped
+  readonly beforeDueEnd: Skipped
+}
+
+export const NOTHING_SKIPPED: SkippedSeen = { beforeEnd: new Map(), beforeDueEnd: new Map() }
 
 interface Bounds {
   readonly starts: Offsets
   readonly ends: Offsets
   /** In retry topics with a delay, the offset of the first record that is not due. */
   readonly dueEnds: Offsets
+  readonly skipped: SkippedSeen
 }
 
 /** One reading for each existing topic that the group reads or has offsets for. */
@@ -17,7 +25,7 @@ export function readingsOf(
   { group, state, members, offsets }: GroupSeen,
   topics: ReadonlyMap<string, TopicDescription>,
   topicOwners: ReadonlyMap<string, TopicOwner>,
-  { starts, ends, dueEnds }: Bounds,
+  { starts, ends, dueEnds, skipped }: Bounds,
 ): Reading[] {
   const owners = ownersOf(members)
   const committed = new Map(
@@ -39,9 +47,12 @@ export function readingsOf(
       const dueEnd = hasDelay ? dueEnds.get(key) : end
       if (end === undefined || dueEnd === undefined) return [{ partition, offset, member, lag: null }]
       const next = Math.max(offset ?? 0, starts.get(key) ?? 0)
-      delayed += Math.max(0, end - Math.max(next, dueEnd))
-      const lag = offset === null ? null : Math.max(0, dueEnd - next)
-      return [{ partition, offset, member, lag }]
+      const recordsBefore = (endOffset: number, among: Skipped): number =>
+        Math.max(0, endOffset - next - (among.get(commitKey(topic, partition, offset ?? -1))?.count ?? 0))
+      const all = recordsBefore(end, skipped.beforeEnd)
+      const due = hasDelay ? recordsBefore(dueEnd, skipped.beforeDueEnd) : all
+      delayed += Math.max(0, all - due)
+      return [{ partition, offset, member, lag: offset === null ? null : due }]
     })
     const lags = partitions.flatMap(({ lag }) => (lag === null ? [] : [lag]))
     const lag = lags.length === 0 ? null : lags.reduce((total, one) => total + one, 0)

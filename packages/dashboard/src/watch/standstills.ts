@@ -5,7 +5,7 @@
  * grow while the cluster gives no answer.
  */
 import { readingKey, type StandstillView } from '../shared/cluster-view.ts'
-import { type Offsets, placeKey } from './cluster-reader.ts'
+import { commitKey, type Offsets, placeKey, type Skipped } from './cluster-reader.ts'
 import type { Reading } from './readings.ts'
 
 /** Clients commit every five seconds, and a rebalance takes a few more. */
@@ -45,13 +45,14 @@ export class Standstills {
     this.#isContinuous = true
   }
 
-  of(reading: Reading, starts: Offsets): StandstillView | null {
+  of(reading: Reading, starts: Offsets, skipped: Skipped = new Map()): StandstillView | null {
     const long = [...(this.#waits.get(readingKey(reading))?.values() ?? [])]
       .filter(({ since }) => this.#lastLook - since >= STANDSTILL_MIN_MS)
       .toSorted((one, other) => one.since - other.since)
     if (long.length === 0) return null
     const { partition, committed, since, isSinceExact } = long[0]!
-    const offset = Math.max(committed, starts.get(placeKey(reading.topic, partition)) ?? 0)
+    const first = skipped.get(commitKey(reading.topic, partition, committed))?.nextOffset ?? committed
+    const offset = Math.max(first, starts.get(placeKey(reading.topic, partition)) ?? 0)
     return { partition, offset, since, isSinceExact, partitions: long.length }
   }
 }

@@ -51,7 +51,14 @@ async function watched(group: string, seconds: number): Promise<ClusterMemory> {
   for (let second = 0; second <= seconds; second += 4) {
     const now = START + second * 1000
     const ends = new Map([[`${RETRY} 0`, second + 1]])
-    const dueEnds = await reader.dueEnds(topic, now - 60_000, ends, new AbortController().signal, () => {})
+    const { ends: dueEnds } = await reader.dueEnds(
+      topic,
+      now - 60_000,
+      ends,
+      new Map(),
+      new AbortController().signal,
+      () => {},
+    )
     memory.seeGroups(now, groups as unknown as GroupSeen[], ends, new Map(), null, new Map(dueEnds))
   }
   return memory

@@ -41,6 +41,7 @@ const NOTHING: Facts = {
   readings: [],
   groupFailures: null,
   faults: new Map(),
+  transactions: [],
 }
 
 const reading: ReadingView = {

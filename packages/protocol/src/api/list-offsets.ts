@@ -8,6 +8,7 @@ import {
   array,
   int16,
   int32,
+  int64,
   int8,
   leaderEpoch,
   nodeId,
@@ -41,6 +42,8 @@ export const listOffsets = defineApi({
             currentLeaderEpoch: leaderEpoch({ versions: '4+', default: NO_LEADER_EPOCH, ignorable: true }),
             timestamp: timestampMs(),
             maxNumOffsets: int32({ versions: '0', default: 1, ignorable: true }),
+            /** Ours: offsets from which to count `skipped`, such as the committed offsets of groups. */
+            skippedFrom: array(offset(), { versions: '6+', tag: 10_000, default: [], ignorable: true }),
           }),
         ),
       }),
@@ -62,6 +65,16 @@ export const listOffsets = defineApi({
             /** −1: no such record. */
             offset: offset({ versions: '1+', default: NO_OFFSET }),
             leaderEpoch: leaderEpoch({ versions: '4+', default: NO_LEADER_EPOCH, ignorable: true }),
+            /** Ours: one entry for each of `skippedFrom`, or no entry at all if nothing is skipped. */
+            skipped: array(
+              struct({
+                /** Markers and aborted records before the found offset. In a long range, only its first part is counted. */
+                count: int64(),
+                /** The first offset that is not known to be skipped. */
+                nextOffset: offset(),
+              }),
+              { versions: '6+', tag: 10_000, default: [], ignorable: true },
+            ),
           }),
         ),
       }),

@@ -245,6 +245,11 @@ export class Log {
     return this.#producers.table.size
   }
 
+  /** Whether a transaction was unfinished when the log was opened, or has written to it since. */
+  get hasWrittenTransactions(): boolean {
+    return this.#producers.transactions.isUsed
+  }
+
   /** The open transaction with the lowest first offset; null if none is open. */
   get oldestOpenTransaction(): OpenTransaction | null {
     return this.#producers.transactions.table.oldest

@@ -12,6 +12,10 @@ import { testConfig } from '../../support/config.ts'
 const TOPIC = { name: 't', id: ZERO_UUID, partitions: { length: 1 } }
 const UNSTABLE = 'unstable'
 
+interface Fetched {
+  readonly topics: [{ readonly partitions: [{ errorCode: number; committedOffset: number }] }]
+}
+
 interface Answer {
   errorCode: number | null
 }
@@ -114,11 +118,11 @@ class Rig {
     this.rig.flushed()
   }
 
-  #ask(api: string, version: number, body: object, onAnswer: (response: any) => void): void {
+  #ask(api: string, version: number, body: object, onAnswer: (response: Fetched) => void): void {
     const requester = { clientId: 'test', clientHost: '/127.0.0.1', connectionId: 1 }
     this.#coordinator
       .ask({ request: { api, version, body } as never, requester, memberUuid: '' })
-      .whenGiven(onAnswer)
+      .whenGiven((response) => onAnswer(response as Fetched))
   }
 }
 

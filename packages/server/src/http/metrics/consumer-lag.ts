@@ -1,6 +1,6 @@
 /** Computes consumer lag from the shards' partition offsets and committed offsets. Pure. */
 import { COMMIT_COLUMNS, PARTITION_COLUMNS, type ShardMetrics } from '@millrace/broker'
-import { type PartitionTable, type ReadableRange, setPartition } from './readable-ranges.ts'
+import { type Commits, type PartitionTable, type ReadableRange, setPartition } from './readable-ranges.ts'
 
 type CommitTable = ShardMetrics['commits']
 type Ranges = PartitionTable<ReadableRange>
@@ -18,17 +18,23 @@ export function localRanges(shards: Iterable<ShardMetrics>): Ranges {
   return ranges
 }
 
-/** Partitions for which groups have committed offsets, and which are not in `ranges`. */
-export function missingRanges(shards: Iterable<ShardMetrics>, ranges: Ranges): PartitionTable<null> {
-  const missing: PartitionTable<null> = new Map()
+/**
+ * The committed offsets for which `ranges` does not settle the lag. Either their partition has no replica here, or
+ * markers may be among the offsets that follow.
+ */
+export function missingRanges(shards: Iterable<ShardMetrics>, ranges: Ranges): Commits {
+  const missing: PartitionTable<Set<number>> = new Map()
   for (const { commits } of shards) {
-    for (const { topic, partition } of commitsOf(commits))
-      if (ranges.get(topic)?.has(partition) !== true) setPartition(missing, topic, partition, null)
+    for (const { topic, partition, offset } of commitsOf(commits)) {
+      if (offset >= (ranges.get(topic)?.get(partition)?.endOffset ?? Infinity)) continue
+      const offsets = missing.get(topic)?.get(partition) ?? new Set()
+      setPartition(missing, topic, partition, offsets.add(offset))
+    }
   }
   return missing
 }
 
-/** Lag by group and topic. Deleted records don't count, nor do partitions without a known range. */
+/** Lag by group and topic. Deleted records, markers and aborted records don't count, nor do partitions without a known range. */
 export function consumerLag(commits: CommitTable, ranges: Ranges): Map<string, Map<string, number>> {
   const lags = new Map<string, Map<string, number>>()
   for (const { group, topic, partition, offset } of commitsOf(commits)) {
@@ -36,8 +42,9 @@ export function consumerLag(commits: CommitTable, ranges: Ranges): Map<string, M
     if (range === undefined) continue
     const topics = lags.get(group) ?? new Map<string, number>()
     lags.set(group, topics)
+    const skipped = range.skipped?.get(offset) ?? 0
     // A follower's high watermark may trail the committed offset.
-    const lag = Math.max(0, range.endOffset - Math.max(offset, range.startOffset))
+    const lag = Math.max(0, range.endOffset - Math.max(offset, range.startOffset) - skipped)
     topics.set(topic, (topics.get(topic) ?? 0) + lag)
   }
   return lags

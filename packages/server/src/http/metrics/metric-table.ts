@@ -205,8 +205,30 @@ export const groupMetrics = {
   ]),
   lag: gauge(
     'kafka_consumergroup_lag',
-    'Records after the committed offsets of a group, summed over all partitions in which the group has committed. Records before the start of a log do not count.',
+    'Records after the committed offsets of a group, summed over all partitions in which the group has committed. Records before the start of a log do not count, nor do the markers of transactions and aborted records.',
     ['consumergroup', 'topic'],
+  ),
+} as const
+
+export const transactionMetrics = {
+  stableLag: gauge(
+    'kafka_cluster_partition_laststableoffsetlag',
+    'Offsets that `read_committed` readers cannot see yet, because a transaction is open. The leader reports it while the partition has an unfinished transaction.',
+    PARTITION,
+  ),
+  holderAge: gauge(
+    'millrace_partition_open_transaction_seconds',
+    'How long the oldest open transaction of a partition has held readers up, with its producer id. After a crash, it may start again at 0.',
+    [...PARTITION, 'producer'],
+  ),
+  late: gauge(
+    'kafka_server_replicamanager_partitionswithlatetransactionscount',
+    'Partitions that this broker leads, in which a transaction has been open for 5 minutes longer than `transaction.max.timeout.ms`. Such a transaction hangs.',
+  ),
+  openAge: gauge(
+    'millrace_transaction_open_seconds',
+    'How long each unfinished transaction that this broker coordinates has been open. Reported from 10 seconds on, for the 100 oldest of each shard.',
+    ['transactionalid', 'producer'],
   ),
 } as const
 
@@ -306,6 +328,7 @@ export const metricSections: readonly MetricSection[] = [
   { title: 'Replication', metrics: replicationMetrics },
   { title: 'Logs', metrics: logMetrics },
   { title: 'Consumer groups', metrics: groupMetrics },
+  { title: 'Transactions', metrics: transactionMetrics },
   { title: 'Controllers', metrics: controllerMetrics },
   { title: 'Metadata', metrics: quorumMetrics },
   { title: 'Process', metrics: processMetrics },

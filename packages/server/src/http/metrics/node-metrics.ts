@@ -24,6 +24,7 @@ import {
   replicationMetrics,
   requestMetrics,
   trafficMetrics,
+  transactionMetrics,
 } from './metric-table.ts'
 import { writeQuotaMetrics } from './quota-metrics.ts'
 import { RecentDurations } from './recent-durations.ts'
@@ -77,6 +78,7 @@ export class NodeMetrics {
       this.#replication(out, counts)
       await this.#logs(out, shards)
       await this.#groups(out, shards)
+      await this.#transactions(out, shards)
     }
     if (isController) this.#controller(out, counts)
     const refusals = [...shards.values()].reduce((sum, shard) => sum + (shard.refusals ?? 0), 0)
@@ -212,6 +214,36 @@ export class NodeMetrics {
         await out.breathe()
       }
     }
+  }
+
+  async #transactions(out: Exposition, shards: Shards): Promise<void> {
+    const { stableLag, holderAge, late, openAge } = transactionMetrics
+    const nowMs = Date.now()
+    const held = [...shards.values()].flatMap(({ partitions, transactions }) =>
+      partitions.held
+        .filter(({ isLed }) => isLed)
+        .map((row) => {
+          const ageMs = Math.max(0, nowMs - (row.oldestOpen?.sinceMs ?? nowMs))
+          return { ...row, ageMs, isLate: ageMs > transactions.lateAfterMs }
+        }),
+    )
+    out.begin(stableLag)
+    for (const { topic, partition, highWatermark, lastStableOffset } of held) {
+      out.add(stableLag, highWatermark - lastStableOffset, labelText({ topic, partition }))
+      await out.breathe()
+    }
+    out.begin(holderAge)
+    for (const { topic, partition, oldestOpen, ageMs } of held) {
+      if (oldestOpen !== null)
+        out.add(holderAge, ageMs / 1000, labelText({ topic, partition, producer: oldestOpen.producerId }))
+      await out.breathe()
+    }
+    out.single(late, held.filter(({ isLate }) => isLate).length)
+    out.begin(openAge)
+    for (const { transactionalId, producerId, ageMs } of [...shards.values()].flatMap(
+      ({ transactions }) => transactions.old,
+    ))
+      out.add(openAge, ageMs / 1000, labelText({ transactionalid: transactionalId, producer: producerId }))
   }
 
   #controller(out: Exposition, { partitions, offline, imbalance }: PartitionCounts): void {

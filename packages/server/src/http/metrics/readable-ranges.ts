@@ -1,10 +1,11 @@
 /**
- * Asks leaders for the start and end offsets of partitions that have no replica here. A group's lag needs both.
+ * Asks leaders for what a group's lag needs: the start and end offsets of partitions that have no replica here, and the
+ * markers and aborted records after committed offsets.
  *
  * Owns: a connection to each of those leaders.
  * Invariant: connecting and asking each take at most `TIMEOUT_MS`.
  */
-import type { Logger, NodeId } from '@millrace/base'
+import type { Logger, NodeId, Offset } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
 import { BrokerChannel, type DialNode } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
@@ -23,6 +24,16 @@ export type PartitionTable<T> = Map<string, Map<number, T>>
 export interface ReadableRange {
   readonly startOffset: number
   readonly endOffset: number
+  /** The markers and aborted records in the range, by the committed offset from which they were counted. */
+  readonly skipped?: ReadonlyMap<number, number>
+}
+
+/** The committed offsets in each partition. */
+export type Commits = PartitionTable<ReadonlySet<number>>
+
+interface Found {
+  readonly offset: number
+  readonly skipped: ReadonlyMap<number, number>
 }
 
 /** If a leader takes longer than this, its partitions are left out of the metrics. */
@@ -46,17 +57,17 @@ export class ReadableRanges {
     })
   }
 
-  /** Adds the ranges of the missing partitions to `known`, as far as their leaders answer. */
-  async complete(known: PartitionTable<ReadableRange>, missing: PartitionTable<null>): Promise<void> {
+  /** Adds or replaces the ranges of these partitions in `known`, as far as their leaders answer. */
+  async complete(known: PartitionTable<ReadableRange>, missing: Commits): Promise<void> {
     const image = this.#options.image()
-    const byLeader = new Map<NodeId, Map<string, number[]>>()
+    const byLeader = new Map<NodeId, Commits>()
     for (const [topic, partitions] of missing) {
-      for (const index of partitions.keys()) {
+      for (const [index, offsets] of partitions) {
         const leader = image.topics.partition(topic, index)?.leader
         if (leader === undefined || !image.brokers.has(leader)) continue
-        const topics = byLeader.get(leader) ?? new Map<string, number[]>()
+        const topics = byLeader.get(leader) ?? new Map()
         byLeader.set(leader, topics)
-        topics.set(topic, [...(topics.get(topic) ?? []), index])
+        setPartition(topics, topic, index, offsets)
       }
     }
     await Promise.all([...byLeader].map(([leader, topics]) => this.#ask(leader, topics, known)))
@@ -66,20 +77,17 @@ export class ReadableRanges {
     this.#brokers.close()
   }
 
-  async #ask(
-    leader: NodeId,
-    topics: ReadonlyMap<string, readonly number[]>,
-    known: PartitionTable<ReadableRange>,
-  ): Promise<void> {
+  async #ask(leader: NodeId, topics: Commits, known: PartitionTable<ReadableRange>): Promise<void> {
     try {
       const [starts, ends] = await Promise.all([
         listOffsets(this.#brokers, leader, topics, EARLIEST),
         listOffsets(this.#brokers, leader, topics, LATEST),
       ])
       for (const [topic, partitions] of ends) {
-        for (const [partition, endOffset] of partitions) {
-          const startOffset = starts.get(topic)?.get(partition)
-          if (startOffset !== undefined) setPartition(known, topic, partition, { startOffset, endOffset })
+        for (const [partition, { offset: endOffset, skipped }] of partitions) {
+          const startOffset = starts.get(topic)?.get(partition)?.offset
+          if (startOffset !== undefined)
+            setPartition(known, topic, partition, { startOffset, endOffset, skipped })
         }
       }
     } catch (error) {
@@ -93,20 +101,30 @@ export class ReadableRanges {
 async function listOffsets(
   brokers: BrokerChannel,
   leader: NodeId,
-  topics: ReadonlyMap<string, readonly number[]>,
+  topics: Commits,
   timestamp: typeof EARLIEST | typeof LATEST,
-): Promise<PartitionTable<number>> {
+): Promise<PartitionTable<Found>> {
   const asked = [...topics].map(([name, partitions]) => ({
     name,
-    partitions: partitions.map((partitionIndex) => ({ partitionIndex, timestamp: timestamp as never })),
+    partitions: [...partitions].map(([partitionIndex, offsets]) => ({
+      partitionIndex,
+      timestamp: timestamp as never,
+      skippedFrom: timestamp === LATEST ? ([...offsets] as Offset[]) : [],
+    })),
   }))
   const answer = await brokers.request(leader, 'ListOffsets', { topics: asked }, { timeoutMs: TIMEOUT_MS })
-  const offsets: PartitionTable<number> = new Map()
+  const found: PartitionTable<Found> = new Map()
   for (const { name, partitions } of answer.topics) {
-    for (const { partitionIndex, errorCode, offset } of partitions)
-      if (errorCode === ErrorCode.NONE) setPartition(offsets, name, partitionIndex, offset)
+    for (const { partitionIndex, errorCode, offset, skipped } of partitions) {
+      if (errorCode !== ErrorCode.NONE) continue
+      const offsets = [...(topics.get(name)?.get(partitionIndex) ?? [])]
+      setPartition(found, name, partitionIndex, {
+        offset,
+        skipped: new Map(skipped.map(({ count }, i) => [offsets[i]!, count])),
+      })
+    }
   }
-  return offsets
+  return found
 }
 
 export function setPartition<T>(table: PartitionTable<T>, topic: string, partition: number, value: T): void {

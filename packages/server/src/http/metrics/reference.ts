@@ -57,6 +57,12 @@ export const alerts: readonly Alert[] = [
     text: 'Records wait for a group that has members and commits nothing. The dashboard links to the first of them.',
   },
   {
+    name: 'TransactionHoldsReadersUp',
+    expression: 'millrace_partition_open_transaction_seconds > 300',
+    lasts: '1m',
+    text: 'Readers of committed records wait for an open transaction. Find it with millrace transaction list.',
+  },
+  {
     name: 'SlowDisk',
     expression: 'kafka_log_logflushstats_logflushrateandtimems{quantile="0.99"} > 200',
     lasts: '10m',

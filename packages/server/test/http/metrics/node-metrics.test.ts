@@ -1,9 +1,11 @@
-import { expect, test, vi } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { openTransaction, transactionalTopic, whenStableAt } from '../../../../cli/test/transaction-rig.ts'
 import { Admin } from '../../../../client/src/index.ts'
 import { Consumer } from '../../../../consumer-client/src/index.ts'
 import { Producer } from '../../../../producer-client/src/index.ts'
 import { startCluster } from '../../../src/cluster.ts'
-import { metricSections } from '../../../src/http/metrics/metric-table.ts'
+import { startEmbeddedServer } from '../../../src/index.ts'
+import { metricSections, transactionMetrics } from '../../../src/http/metrics/metric-table.ts'
 
 /** Samples by name and labels. */
 async function scrape(address: string | null | undefined): Promise<Map<string, number>> {
@@ -76,7 +78,12 @@ test('a cluster tells who wrote and read how much, how far groups are behind, an
   const told = [...all, decided].flatMap((samples) =>
     [...samples.keys()].map((key) => key.replace(/\{.*/, '')),
   )
-  expect(declared.filter((name) => !told.includes(name))).toEqual([])
+  const { stableLag, holderAge, openAge } = transactionMetrics
+  expect(declared.filter((name) => !told.includes(name))).toEqual([
+    stableLag.name,
+    holderAge.name,
+    openAge.name,
+  ])
 
   await cluster.stop(2)
   await vi.waitFor(async () => {
@@ -85,4 +92,45 @@ test('a cluster tells who wrote and read how much, how far groups are behind, an
     expect(left.get('kafka_server_replicamanager_isrshrinks_total')).toBeGreaterThan(0)
     expect(left.get('millrace_replicamanager_elections_total')).toBeGreaterThan(0)
   }, 30_000)
+})
+
+test('a broker names the transaction that holds readers up, and counts no markers as lag', async () => {
+  await using server = await startEmbeddedServer({ settings: { 'http.listeners': '127.0.0.1:0' } })
+  const { bootstrap, httpListener } = server
+  await using admin = new Admin({ bootstrap })
+  await transactionalTopic(bootstrap, 'paid')
+  for (const [group, offset] of [
+    ['new', 0],
+    ['done', 7],
+  ] as const)
+    await admin.alterGroupOffsets(group, [{ topic: 'paid', partition: 0, offset }])
+  const lags = await scrape(httpListener)
+  expect(
+    ['new', 'done'].map((group) =>
+      lags.get(`kafka_consumergroup_lag{consumergroup="${group}",topic="paid"}`),
+    ),
+  ).toEqual([3, 0])
+
+  const commit = await openTransaction(bootstrap, 'worker', 'paid')
+  const { producerId } = (await admin.describeTransactions(['worker']))[0]!
+  const now = Date.now
+  const later = vi.spyOn(Date, 'now').mockImplementation(() => now() + 20_000)
+  onTestFinished(() => later.mockRestore())
+  const open = await scrape(httpListener)
+  later.mockRestore()
+  const place = 'topic="paid",partition="0"'
+  expect(open.get(`kafka_cluster_partition_laststableoffsetlag{${place}}`)).toBe(1)
+  expect(
+    open.get(`millrace_partition_open_transaction_seconds{${place},producer="${producerId}"}`),
+  ).toBeGreaterThanOrEqual(20)
+  expect(
+    open.get(`millrace_transaction_open_seconds{transactionalid="worker",producer="${producerId}"}`),
+  ).toBeGreaterThanOrEqual(20)
+  expect(open.get('kafka_server_replicamanager_partitionswithlatetransactionscount')).toBe(0)
+
+  await commit()
+  await whenStableAt(admin, 'paid', 12)
+  expect(
+    [...(await scrape(httpListener)).keys()].filter((name) => /stableoffset|open_transaction/.test(name)),
+  ).toEqual([])
 })

@@ -5,7 +5,7 @@
  * Must be asked about every batch of the answer, in order.
  */
 import type { ProducerId } from '@millrace/base'
-import type { RecordBatchView } from '@millrace/record'
+import type { RecordBatchView } from './record-batch-view.ts'
 
 export interface AbortedTransaction {
   readonly producerId: ProducerId

@@ -1,0 +1,105 @@
+/**
+ * Counts the offsets that readers skip, for one ListOffsets request: the markers of transactions, and aborted records. A
+ * group's lag leaves them out. Nothing indexes markers, so this reads the batches after each given offset.
+ *
+ * Invariants: a count may be too low, but never too high. A log without transactions is read once while it is open.
+ */
+import type { BufferPool, Offset } from '@millrace/base'
+import type { Partition } from '@millrace/partition'
+import { AbortedTransactions, RecordBatchView } from '@millrace/record'
+
+interface Skipped {
+  count: number
+  /** The first offset that is not known to be skipped. */
+  nextOffset: Offset
+}
+
+const READ_BYTES = 64 * 1024
+/** A count ends after this many bytes, provided that it has met a record. So a group that has read everything gets lag 0. */
+const COUNT_BYTES = 256 * 1024
+/** After this many bytes, a request counts only short ranges. After twice as many, it counts nothing. */
+const REQUEST_BYTES = 16 * 1024 * 1024
+const SHORT_RANGE_OFFSETS = 16
+/** Each read is charged this much besides its bytes. */
+const READ_OVERHEAD_BYTES = 1024
+
+/** Whether a log ended in a transaction when it was first asked about. */
+const endedInTransaction = new WeakMap<Partition, boolean>()
+
+export class SkippedOffsets {
+  readonly #pool: BufferPool
+  #readBytes = 0
+
+  constructor(pool: BufferPool) {
+    this.#pool = pool
+  }
+
+  /** @returns one count for each of `offsets`, or none if nothing is skipped */
+  before(partition: Partition, endOffset: Offset, offsets: readonly Offset[]): Skipped[] {
+    if (offsets.every((offset) => offset >= endOffset) || !this.#hasTransactions(partition)) return []
+    const counts = offsets.map((offset) => this.#count(partition, offset, endOffset))
+    return counts.some(({ count }) => count > 0) ? counts : []
+  }
+
+  #hasTransactions(partition: Partition): boolean {
+    const { log, highWatermark } = partition
+    if (log.hasWrittenTransactions) return true
+    let isTransactional = endedInTransaction.get(partition)
+    if (isTransactional !== undefined) return isTransactional
+    isTransactional = false
+    if (highWatermark > log.logStartOffset)
+      this.#read(
+        partition,
+        (highWatermark - 1) as Offset,
+        highWatermark,
+        (batch) => (isTransactional = batch.isTransactional),
+      )
+    endedInTransaction.set(partition, isTransactional)
+    return isTransactional
+  }
+
+  #count(partition: Partition, from: Offset, endOffset: Offset): Skipped {
+    let offset = Math.max(from, partition.log.logStartOffset) as Offset
+    const skipped = { count: 0, nextOffset: offset }
+    const startBytes = this.#readBytes
+    const limitBytes = endOffset - offset <= SHORT_RANGE_OFFSETS ? 2 * REQUEST_BYTES : REQUEST_BYTES
+    while (offset < endOffset && this.#readBytes < limitBytes) {
+      if (skipped.nextOffset < offset && this.#readBytes - startBytes >= COUNT_BYTES) break
+      const before = offset
+      this.#read(partition, offset, endOffset, (batch, isAborted) => {
+        const batchEnd = Math.min(batch.lastOffset + 1, endOffset) as Offset
+        // The offsets before the batch are a gap, which compaction has left.
+        const isHidden = isAborted || batch.isControl || batch.recordCount === 0
+        const hiddenEnd = isHidden ? batchEnd : (Math.max(offset, batch.baseOffset) as Offset)
+        skipped.count += hiddenEnd - offset
+        if (skipped.nextOffset === offset) skipped.nextOffset = hiddenEnd
+        offset = batchEnd
+      })
+      if (offset === before) break
+    }
+    return skipped
+  }
+
+  /** Visits nothing if the read fails. The partition reports the failure itself. */
+  #read(
+    partition: Partition,
+    offset: Offset,
+    endOffset: Offset,
+    visit: (batch: RecordBatchView, isAborted: boolean) => void,
+  ): void {
+    this.#readBytes += READ_OVERHEAD_BYTES
+    const read = partition.read(offset, READ_BYTES, endOffset, true, this.#pool)
+    if (read.kind === 'failed') return
+    try {
+      const { records, nextOffset } = read
+      this.#readBytes += records.length
+      const transactions = records.length === 0 ? null : partition.abortedTransactions(offset, nextOffset)
+      if (transactions === null) return
+      const aborted = new AbortedTransactions(transactions)
+      const view = new RecordBatchView(records)
+      for (let at = 0; at < records.length; at = view.end) visit(view.at(records, at), aborted.includes(view))
+    } finally {
+      read.release()
+    }
+  }
+}

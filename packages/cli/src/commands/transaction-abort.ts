@@ -1,0 +1,79 @@
+import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
+import { CliError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
+import { plainText } from '../terminal/plain-text.ts'
+import { abort, type AbortPlan, doubtOf, planAbort } from '../transactions/abort-plan.ts'
+import {
+  addTransactionChoice,
+  type ChoiceOptions,
+  transactionChoice,
+} from '../transactions/transaction-choice.ts'
+import { describeText, nameOf, noteUnseen } from '../transactions/transaction-text.ts'
+
+interface Options extends ConnectionOptions, ChoiceOptions {
+  readonly execute?: true
+  readonly force?: true
+}
+
+export default defineCommand<Options>({
+  examples: [
+    'millrace transaction abort payments-1',
+    'millrace transaction abort payments-1 --execute',
+    'millrace transaction abort --producer 4007 --execute',
+  ],
+
+  configure(command) {
+    addTransactionChoice(command)
+      .option('--execute', 'abort the transaction; without this option, only show the plan')
+      .option(
+        '--force',
+        'write the markers even if a coordinator that you cannot see may still end the transaction',
+      )
+    addConnectionOptions(command)
+  },
+
+  async run({ args: [id], options, output }) {
+    const choice = transactionChoice(id, options)
+    const executed = options.execute === true
+    const [{ withAdmin }, { findReport, surveyPartitions }] = await Promise.all([
+      import('../connection/client-session.ts'),
+      import('../transactions/transaction-report.ts'),
+    ])
+    await withAdmin(options, async (admin) => {
+      const survey = await surveyPartitions(admin, options.timeout)
+      const transaction = await findReport(admin, survey, choice)
+      const plan = planAbort(transaction, survey)
+      const doubt = options.force === true ? null : doubtOf(transaction, survey, Date.now())
+      const warning = `the transaction of ${nameOf(transaction)} may be alive: ${doubt}`
+      if (executed && doubt !== null)
+        throw new CliError(
+          'MAY_BE_ALIVE',
+          warning,
+          'A marker would abort only a part of it. If you are sure that it hangs, add --force.',
+        )
+      if (executed) await abort(admin, plan)
+      const markers = plan.markers.map(({ topic, partition }) => ({ topic, partition }))
+      output.result({ transaction, fence: plan.fence, markers, doubt, executed }, () =>
+        [...(executed ? [] : [describeText(transaction, Date.now())]), ...stepsOf(plan, executed)].join('\n'),
+      )
+      noteUnseen(output, survey)
+      if (doubt !== null)
+        output.note(`${warning}\nnothing was changed: if you are sure that it hangs, add --execute --force`)
+      else if (!executed) output.note('nothing was changed: add --execute')
+    })
+  },
+})
+
+function stepsOf({ fence, markers }: AbortPlan, isDone: boolean): string[] {
+  const steps = markers.map(
+    ({ topic, partition }) => `${isDone ? 'wrote' : 'would write'} an abort marker to ${topic}-${partition}`,
+  )
+  if (fence === null) return steps
+  const verbs = isDone
+    ? 'aborted the open transaction and fenced'
+    : 'would abort the open transaction and fence'
+  return [
+    ...steps,
+    `the coordinator ${verbs} the producer of ${plainText(fence)}, which must then be started again`,
+  ]
+}

@@ -1,0 +1,30 @@
+import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
+import { defineCommand } from '../program/command.ts'
+import {
+  addTransactionChoice,
+  type ChoiceOptions,
+  transactionChoice,
+} from '../transactions/transaction-choice.ts'
+import { describeText, noteUnseen } from '../transactions/transaction-text.ts'
+
+export default defineCommand<ConnectionOptions & ChoiceOptions>({
+  examples: ['millrace transaction describe payments-1', 'millrace transaction describe --producer 4007'],
+
+  configure(command) {
+    addConnectionOptions(addTransactionChoice(command))
+  },
+
+  async run({ args: [id], options, output }) {
+    const choice = transactionChoice(id, options)
+    const [{ withAdmin }, { findReport, surveyPartitions }] = await Promise.all([
+      import('../connection/client-session.ts'),
+      import('../transactions/transaction-report.ts'),
+    ])
+    await withAdmin(options, async (admin) => {
+      const survey = await surveyPartitions(admin, options.timeout)
+      const report = await findReport(admin, survey, choice)
+      output.result(report, () => describeText(report, Date.now()))
+      noteUnseen(output, survey)
+    })
+  },
+})

@@ -1,0 +1,31 @@
+import { addConnectionOptions, type ConnectionOptions } from '../options/options.ts'
+import { defineCommand } from '../program/command.ts'
+import { listText, noteUnseen } from '../transactions/transaction-text.ts'
+
+interface Options extends ConnectionOptions {
+  readonly all?: true
+}
+
+export default defineCommand<Options>({
+  examples: ['millrace transaction list', 'millrace transaction list --all --output json'],
+
+  configure(command) {
+    command.option('--all', 'also list the transactional ids that have no open transaction')
+    addConnectionOptions(command)
+  },
+
+  async run({ options, output }) {
+    const [{ withAdmin }, { listReports, surveyPartitions }] = await Promise.all([
+      import('../connection/client-session.ts'),
+      import('../transactions/transaction-report.ts'),
+    ])
+    await withAdmin(options, async (admin) => {
+      const survey = await surveyPartitions(admin, options.timeout)
+      const transactions = await listReports(admin, survey, options.all === true)
+      if (transactions.length > 0 || output.format === 'json')
+        output.result({ transactions, unseen: survey.unseen }, () => listText(transactions, Date.now()))
+      else output.note(options.all === true ? 'no transactional ids yet' : 'no open transactions')
+      noteUnseen(output, survey)
+    })
+  },
+})

@@ -1,0 +1,32 @@
+/** How `transaction describe` and `transaction abort` are told which transaction is meant. */
+import type { Command } from 'commander'
+import { integer } from '../options/options.ts'
+import { usageError } from '../program/cli-error.ts'
+import type { TransactionChoice } from './transaction-report.ts'
+
+export interface ChoiceOptions {
+  readonly producer?: number
+}
+
+export function addTransactionChoice(command: Command): Command {
+  return command
+    .argument('[id]', 'transactional id')
+    .option(
+      '--producer <id>',
+      'the producer id instead, for a transaction without a known transactional id',
+      integer(0),
+    )
+}
+
+export function transactionChoice(
+  transactionalId: string | undefined,
+  { producer }: ChoiceOptions,
+): TransactionChoice {
+  if (transactionalId !== undefined && transactionalId !== '' && producer === undefined)
+    return { transactionalId }
+  if (transactionalId === undefined && producer !== undefined) return { producerId: producer }
+  throw usageError(
+    'the transaction is missing or given twice',
+    'Give either a transactional id or --producer. `millrace transaction list` shows both.',
+  )
+}

@@ -1,0 +1,97 @@
+/**
+ * Finds the transactions that hold up the readers of partitions, and tells which of them no coordinator will end.
+ *
+ * Invariant: a transaction that ends normally during the search is never reported as hanging.
+ */
+import type { Cluster } from '../cluster/cluster.ts'
+import { listOffsets } from '../cluster/list-offsets.ts'
+import { partitionName, type TopicPartition } from '../cluster/topic-partition.ts'
+import type { CallScope } from '../retry/call-scope.ts'
+import { requireList } from './require-list.ts'
+import { describeProducers, describeTransactions, listTransactions } from './transaction-operations.ts'
+import type { ProducerDescription, TransactionDescription } from './transaction-operations.ts'
+
+/** A transaction that is open in one partition. `read_committed` readers stop at its first offset. */
+export interface OpenTransaction extends ProducerDescription {
+  readonly transactionStartOffset: number
+  /** The high watermark of the partition. The offsets from `transactionStartOffset` up to it wait. */
+  readonly endOffset: number
+  /** What a coordinator says about this producer. Null if none knows it, or the caller may not describe its id. */
+  readonly owner: TransactionDescription | null
+  /**
+   * True if no coordinator reports an unfinished transaction with this partition. If `owner` is null, the cause may also
+   * be a coordinator without a leader, or a missing permission.
+   */
+  readonly isHanging: boolean
+}
+
+type Open = ProducerDescription & { readonly transactionStartOffset: number }
+
+/** The states in which the coordinator still has to write markers. */
+const UNFINISHED_STATES: readonly string[] = ['Ongoing', 'PrepareCommit', 'PrepareAbort', 'PrepareEpochFence']
+
+/** @returns by partition, and within a partition the oldest first */
+export async function findOpenTransactions(
+  cluster: Cluster,
+  partitions: readonly TopicPartition[],
+  scope: CallScope,
+): Promise<OpenTransaction[]> {
+  requireList('findOpenTransactions', partitions, { topic: 'orders', partition: 0 })
+  const queries = partitions.map(({ topic, partition }) => ({ topic, partition, at: 'end' as const }))
+  const [stable, written] = await Promise.all([
+    listOffsets(cluster, queries, scope, 'read_committed'),
+    listOffsets(cluster, queries, scope, 'read_uncommitted'),
+  ])
+  const held = written.filter(({ offset }, index) => stable[index]!.offset < offset)
+  const before = await openIn(cluster, held, scope)
+  if (before.length === 0) return []
+  const owners = await ownersOf(cluster, before, scope)
+  // A transaction that was open before and after the coordinators' answers must be in those answers, unless it hangs.
+  const after = new Set((await openIn(cluster, before, scope)).map(identityOf))
+  const ends = new Map(held.map((end) => [partitionName(end), end.offset]))
+  return before
+    .filter((open) => after.has(identityOf(open)))
+    .map((open) => {
+      const owner = owners.get(open.producerId) ?? null
+      const endOffset = Math.max(ends.get(partitionName(open))!, open.transactionStartOffset)
+      return { ...open, endOffset, owner, isHanging: !willEnd(owner, open) }
+    })
+}
+
+async function openIn(
+  cluster: Cluster,
+  places: readonly TopicPartition[],
+  scope: CallScope,
+): Promise<Open[]> {
+  const distinct = new Map(
+    places.map(({ topic, partition }) => [partitionName({ topic, partition }), { topic, partition }]),
+  )
+  if (distinct.size === 0) return []
+  const producers = await describeProducers(cluster, [...distinct.values()], scope)
+  const open = producers.filter((producer): producer is Open => producer.transactionStartOffset !== null)
+  return [...Map.groupBy(open, partitionName).values()].flatMap((inPartition) =>
+    inPartition.toSorted((one, other) => one.transactionStartOffset - other.transactionStartOffset),
+  )
+}
+
+async function ownersOf(
+  cluster: Cluster,
+  open: readonly Open[],
+  scope: CallScope,
+): Promise<ReadonlyMap<number, TransactionDescription>> {
+  const producerIds = [...new Set(open.map(({ producerId }) => producerId))]
+  const ids = (await listTransactions(cluster, { producerIds }, scope)).map(
+    (listed) => listed.transactionalId,
+  )
+  const described = ids.length === 0 ? [] : await describeTransactions(cluster, ids, scope)
+  return new Map(described.map((owner) => [owner.producerId, owner]))
+}
+
+function willEnd(owner: TransactionDescription | null, { topic, partition }: Open): boolean {
+  if (owner === null || !UNFINISHED_STATES.includes(owner.state)) return false
+  return owner.partitions.some((place) => place.topic === topic && place.partition === partition)
+}
+
+function identityOf(open: Open): string {
+  return `${partitionName(open)} ${open.producerId} ${open.transactionStartOffset}`
+}

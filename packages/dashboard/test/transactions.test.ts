@@ -1,0 +1,144 @@
+/** What the dashboard makes of markers, aborted records and open transactions, against a real broker. */
+import type { OpenTransaction } from '@millrace/client'
+import { afterAll, expect, test, vi } from 'vitest'
+import { openTransaction, transactionalTopic } from '../../cli/test/transaction-rig.ts'
+import { startEmbeddedServer } from '../../server/src/index.ts'
+import { planOffsets } from '../src/actions/offset-actions.ts'
+import { Clients } from '../src/clients.ts'
+import type { LineStream } from '../src/http/line-stream.ts'
+import { readRecord } from '../src/records/one-record.ts'
+import { search } from '../src/records/search.ts'
+import type { ProblemView, ReadingView } from '../src/shared/cluster-view.ts'
+import type { SearchUpdate, StartPoint } from '../src/shared/record-view.ts'
+import { ClusterMemory } from '../src/watch/cluster-memory.ts'
+import { ClusterReader, commitsOf } from '../src/watch/cluster-reader.ts'
+import { ClusterWatch } from '../src/watch/cluster-watch.ts'
+import { transactionProblems } from '../src/watch/transaction-problems.ts'
+
+const server = await startEmbeddedServer()
+const { bootstrap } = server
+const clients = new Clients(bootstrap)
+const { signal } = new AbortController()
+await transactionalTopic(bootstrap, 'paid')
+const commit = await openTransaction(bootstrap, 'worker 1', 'paid')
+for (const [group, offset] of [
+  ['waiting', 2],
+  ['done', 7],
+] as const)
+  await clients.admin.alterGroupOffsets(group, [{ topic: 'paid', partition: 0, offset }])
+afterAll(async () => {
+  await commit()
+  await clients.close()
+  await server.close()
+})
+
+const newMemory = (): ClusterMemory => new ClusterMemory({ bootstrap: [], isReadOnly: false })
+
+test('viewers get lag without markers and aborted records, and the transaction that holds readers up', async () => {
+  const watch = new ClusterWatch(clients, { bootstrap: [], isReadOnly: false })
+  const readings = new Map<string, ReadingView>()
+  let problems: readonly ProblemView[] = []
+  watch.join((update) => {
+    for (const reading of update.readings) readings.set(reading.group, reading)
+    problems = update.cluster.problems
+  })
+  try {
+    await vi.waitFor(
+      () => expect([readings.get('waiting')?.lag, readings.get('done')?.lag]).toEqual([1, 0]),
+      { timeout: 20_000 },
+    )
+    const now = Date.now
+    vi.spyOn(Date, 'now').mockImplementation(() => now() + 30_000)
+    await vi.waitFor(
+      async () => {
+        // This polls again at once.
+        await watch.showAction('nothing')
+        expect(problems.map(({ what }) => what)).toContainEqual(expect.stringContaining('worker 1'))
+      },
+      { timeout: 20_000 },
+    )
+  } finally {
+    vi.restoreAllMocks()
+    await watch.close()
+  }
+})
+
+test('a group that stands still before a marker is shown at its next record, which can be skipped', async () => {
+  const [reader, memory] = [new ClusterReader(clients), newMemory()]
+  const [topics, groups] = [
+    await reader.describeTopics(signal),
+    await reader.groups(signal, expect.unreachable),
+  ]
+  const { ends, skipped } = await reader.readEnds(
+    topics.values(),
+    commitsOf(groups),
+    signal,
+    expect.unreachable,
+  )
+  memory.seeTopics(0, topics, new Map())
+  for (const now of [0, 40_000])
+    memory.seeGroups(now, groups, ends, new Map(), null, new Map(), {
+      beforeEnd: skipped,
+      beforeDueEnd: new Map(),
+    })
+  expect(memory.clusterView(40_000).problems.map(({ record }) => record)).toEqual([
+    { group: 'waiting', partition: 0, offset: 6 },
+  ])
+  const plan = await planOffsets(clients, {
+    group: 'waiting',
+    topic: 'paid',
+    partition: 0,
+    to: { kind: 'skip', offset: 6 },
+  })
+  expect(plan.changes).toMatchObject([{ from: 2, to: 7, lag: 0 }])
+})
+
+test('a transaction that has been open for long is named, with its start', async () => {
+  const [reader, memory] = [new ClusterReader(clients), newMemory()]
+  const topics = [...(await reader.describeTopics(signal)).values()]
+  const open = await reader.openTransactions(topics, await reader.offsets(topics, 'end', signal), signal)
+  memory.seeTransactions(open)
+  const since = open[0]!.owner!.startedAt!
+  expect(memory.clusterView(since + 1000).problems).toEqual([])
+  expect(memory.clusterView(since + 30_000).problems).toMatchObject([
+    {
+      level: 'warning',
+      since,
+      what: expect.stringMatching(/worker 1.*paid.?-0/),
+      command: "millrace transaction abort 'worker 1'",
+    },
+  ])
+  const hanging: OpenTransaction = { ...open[0]!, owner: null, isHanging: true }
+  expect(transactionProblems([hanging], Date.now())).toMatchObject([
+    { level: 'bad', command: `millrace transaction abort --producer ${hanging.producerId}` },
+  ])
+})
+
+test.for([
+  [2, 'marker or an aborted record'],
+  [4, 'marker or an aborted record'],
+  [10, 'once the open transaction at offset 10 ends'],
+  [11, 'not written yet'],
+] as const)('offset %i is explained at once', async ([offset, text]) => {
+  await expect(readRecord(clients, { topic: 'paid', partition: 0, offset })).rejects.toThrow(text)
+})
+
+test.for<StartPoint>([{ kind: 'newest' }, { kind: 'offset', offset: 0 }])(
+  'a search from $kind finds the committed records, and accounts for every offset',
+  async (from) => {
+    const closing = new AbortController()
+    const updates: SearchUpdate[] = []
+    const write = (update: SearchUpdate): void => {
+      updates.push(update)
+      if (update.state === 'live' || update.error !== null) closing.abort()
+    }
+    const stream = { closed: closing.signal, isFull: false, write, end: () => {} } as unknown as LineStream
+    await search(clients, { topic: 'paid', partition: null, from, filter: '', positions: null }, stream)
+    expect(
+      updates
+        .flatMap(({ records }) => records.map(({ offset }) => offset))
+        .toSorted((one, other) => one - other),
+    ).toEqual([0, 1, 6])
+    expect(updates.at(-1)).toMatchObject({ searched: 3, total: 10, gaps: 7, error: null })
+  },
+)
