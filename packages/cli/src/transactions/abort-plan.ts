@@ -11,7 +11,7 @@ import type { Survey, TransactionReport } from './transaction-report.ts'
 import { nameOf } from './transaction-text.ts'
 
 export interface AbortPlan {
-  /** The transactional id whose coordinator aborts the transaction and fences the producer; null if there is none. */
+  /** The transactional id to fence, which makes its coordinator abort the transaction; null if there is none. */
   readonly fence: string | null
   /** The partitions that get an abort marker directly. */
   readonly markers: readonly OpenTransaction[]

@@ -52,7 +52,7 @@ export function handleTxnOffsetCommit(commit: TxnCommit): void {
 }
 
 /**
- * Fences a producer whose consumer has lost its place in the group (KIP-447). A commit that names no member always
+ * Fences a producer if its consumer has lost its place in the group (KIP-447). A commit that names no member always
  * passes, because versions before 3 can't name one.
  */
 function validate(

@@ -211,7 +211,7 @@ export class ClusterWatch {
     return answers
   }
 
-  /** Skips the partitions whose readers have moved on since the previous look, so short transactions cost nothing. */
+  /** Skips a partition if its last stable offset has moved since the previous look, so short transactions cost nothing. */
   async #lookAtTransactions(signal: AbortSignal): Promise<number> {
     const { topics, ends } = this.#memory
     const before = this.#endsBefore ?? ends
