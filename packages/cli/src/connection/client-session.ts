@@ -116,7 +116,6 @@ const HINTS: ReadonlyMap<string, string> = new Map([
     'INVALID_CONFIG',
     '`millrace topic describe NAME --configs` shows the names and values of a topic. Times are in milliseconds, sizes in bytes.',
   ],
-  ['SECURITY_DISABLED', 'ACLs need an authorizer: set authorizer.class.name on all nodes.'],
   ['INVALID_PARTITIONS', 'Partitions can be added to a topic, but not removed: their records would be lost.'],
   ['INVALID_TOPIC_EXCEPTION', 'Choose a name of letters, digits, ".", "_" and "-".'],
 ])

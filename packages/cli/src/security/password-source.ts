@@ -20,9 +20,14 @@ export interface PasswordOptions extends ConnectionOptions {
 }
 
 const SOURCES = ['generate', 'passwordStdin', 'passwordFile', 'passwordEnv']
+const SOURCES_HINT = 'Give --generate, --password-stdin, --password-file or --password-env.'
 const GENERATED_BYTES = 20
 
 export function addPasswordOptions(command: Command): void {
+  // commander's own error would quote the surplus argument, which is probably a password.
+  command.allowExcessArguments().hook('preAction', ({ args }) => {
+    if (args.length > 1) throw usageError("give only the user's name: a password is never an argument", SOURCES_HINT)
+  })
   command.optionsGroup('Password (asked for in a terminal, if none of these is given):')
   for (const option of [
     new Option('--generate', 'make a random password, and print it once'),
@@ -73,7 +78,7 @@ async function givenPassword({
   if (passwordStdin === true) return await readAll(process.stdin)
   throw usageError(
     'the password is missing',
-    'Give --generate, --password-stdin, --password-file or --password-env.',
+    SOURCES_HINT,
   )
 }
 

@@ -1,0 +1,167 @@
+/** The commands against a broker with logins and an authorizer, and clients with only the rights that `acl add` gave. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Admin, type ClientOptions } from '@millrace/client'
+import { Consumer } from '@millrace/consumer-client'
+import { Producer } from '@millrace/producer-client'
+import { startEmbeddedServer } from '@millrace/server'
+import { afterAll, describe, expect, test, vi } from 'vitest'
+import { commandTable } from '../../src/program/command-table.ts'
+import { callCli, jsonLines, runCli } from '../run-cli.ts'
+
+const WAIT = { timeout: 60_000 }
+const log = { debug() {}, info() {}, warn() {}, error() {} }
+const server = await startEmbeddedServer({
+  settings: {
+    listeners: 'SASL_PLAINTEXT://127.0.0.1:0',
+    'sasl.mechanism.inter.broker.protocol': 'SCRAM-SHA-256',
+    'sasl.node.username': 'node',
+    'sasl.node.password': 'node-secret',
+    'initial.user.name': 'root',
+    'initial.user.password': 'root-secret',
+    'authorizer.class.name': 'StandardAuthorizer',
+    'super.users': 'User:root',
+    'connection.failed.authentication.delay.ms': '0',
+  },
+})
+const { bootstrap } = server
+const folder = mkdtempSync(join(tmpdir(), 'millrace-secured-'))
+afterAll(async () => {
+  await server.close()
+  rmSync(folder, { recursive: true })
+})
+
+function fileWith(name: string, text: string): string {
+  writeFileSync(join(folder, name), text)
+  return join(folder, name)
+}
+
+const properties = fileWith(
+  'root.properties',
+  `bootstrap.servers=${bootstrap}\nsasl.mechanism=SCRAM-SHA-512\nsasl.username=root\nsasl.password=root-secret\n`,
+)
+const argsOf = (line: string): string[] => [...line.split(' '), '--command-config', properties]
+const cli = (line: string) => callCli(argsOf(line))
+
+async function succeeds(line: string): Promise<string> {
+  const result = await cli(line)
+  expect(result, line).toMatchObject({ code: 0 })
+  return result.stdout
+}
+
+function login(username: string, password: string, mechanism = 'scram-sha-256'): ClientOptions {
+  return { bootstrap, log, sasl: { mechanism: mechanism as 'scram-sha-256', username, password } }
+}
+
+async function logsIn(...who: Parameters<typeof login>): Promise<boolean> {
+  await using admin = new Admin(login(...who))
+  return await admin.connect().then(
+    () => true,
+    (error: { code: string }) => (expect(error.code).toBe('SASL'), false),
+  )
+}
+
+async function newUser(name: string): Promise<ClientOptions> {
+  return login(name, (await succeeds(`user add ${name} --generate`)).trim())
+}
+
+describe('user', () => {
+  test('is added, gets a new password for all mechanisms, and is deleted', async () => {
+    const added = await cli(`user add ann --password-file ${fileWith('first', 'fïrst one\n')} --output json`)
+    expect(jsonLines(added.stdout)).toEqual([{ user: 'ann', mechanisms: ['scram-sha-256', 'scram-sha-512'] }])
+    expect(await logsIn('ann', 'fïrst one')).toBe(true)
+    expect(await cli('user add ann --generate')).toMatchObject({ code: 1, stdout: '' })
+
+    const changed = await runCli(argsOf('user set-password ann --password-stdin'), { input: 'second\r\n' })
+    expect(changed).toEqual({ code: 0, stdout: 'changed the password of ann\n', stderr: '' })
+    for (const mechanism of ['scram-sha-256', 'scram-sha-512']) {
+      expect(await logsIn('ann', 'fïrst one', mechanism)).toBe(false)
+      expect(await logsIn('ann', 'second', mechanism)).toBe(true)
+    }
+    expect(await succeeds('user list')).toMatch(/^ann +scram-sha-256,scram-sha-512$/m)
+    await succeeds('user delete ann --yes')
+    expect(await logsIn('ann', 'second')).toBe(false)
+    for (const line of ['user delete ann --yes', 'user set-password ann --generate'])
+      expect(await cli(line)).toMatchObject({ code: 1, stderr: expect.stringMatching(/no (such )?user/) })
+  })
+
+  test('keeps its one mechanism when the password changes', async () => {
+    await succeeds('user add bob --generate --mechanism scram-sha-512')
+    vi.stubEnv('BOBS_PASSWORD', 'third')
+    await succeeds('user set-password bob --password-env BOBS_PASSWORD').finally(() => vi.unstubAllEnvs())
+    expect([await logsIn('bob', 'third'), await logsIn('bob', 'third', 'scram-sha-512')]).toEqual([false, true])
+    await succeeds('user delete bob --yes')
+  })
+
+  test.each(['canary', '--password canary', '--password=canary', '--password-env canary', '--password-file canary'])(
+    'add eve %s fails without showing the password',
+    async (mistake) => {
+      const { code, stdout, stderr } = await cli(`user add eve ${mistake}`)
+      expect(code).not.toBe(0)
+      expect(stdout + stderr).not.toContain('canary')
+    },
+  )
+})
+
+test('--producer suffices to send, and --consumer to run with retries, dead letters and a redrive', async () => {
+  await succeeds('topic create orders --partitions 1 --config max.message.bytes=2000000')
+  const [shop, billing] = [await newUser('shop'), await newUser('billing')]
+  await succeeds('acl add shop --producer --topic orders --transactional-id shop-1')
+  await succeeds('acl add billing --consumer --topic orders --group billing')
+
+  await using producer = new Producer(shop)
+  await producer.send('orders', { value: 'declined' })
+  await using transactional = new Producer({ ...shop, transactionalId: 'shop-1' })
+  await transactional.transaction((transaction) => transaction.send('orders', { value: 'good' }))
+
+  const tries: string[] = []
+  let isMended = false
+  await using consumer = new Consumer({ ...billing, group: 'billing' })
+  await using _run = consumer.run(
+    'orders',
+    ({ value, topic }) => {
+      tries.push(`${String(value)} in ${topic}`)
+      if (String(value) === 'declined' && !isMended) throw new Error('declined')
+    },
+    { retry: { attempts: 1, delaysMs: [20] }, onFailure: 'dead-letter' },
+  )
+  await vi.waitFor(async () => expect(await succeeds('dead-letters list')).toMatch(/dlq.billing +1 +1 /), WAIT)
+  isMended = true
+  await consumer.redrive()
+  await vi.waitFor(() => expect(tries).toHaveLength(4), WAIT)
+  // The run could read the source's configuration.
+  expect(await succeeds('topic describe retry.billing.20 --configs')).toContain('2016384')
+
+  await using intruder = new Producer(billing)
+  await expect(intruder.send('orders', { value: 'x' })).rejects.toMatchObject({ code: 'TOPIC_AUTHORIZATION_FAILED' })
+})
+
+test('every command that calls a cluster takes a file with the login', async () => {
+  const local = ['dev', 'broker', 'controller', 'config', 'log']
+  const names = commandTable.flatMap((entry) => [
+    ...('load' in entry && !local.includes(entry.name) ? [[entry.name]] : []),
+    ...('commands' in entry && !['config', 'log'].includes(entry.name)
+      ? entry.commands.map(({ name }) => [entry.name, name])
+      : []),
+  ])
+  for (const name of names)
+    expect((await callCli([...name, '--help'])).stdout, name.join(' ')).toContain('MILLRACE_COMMAND_CONFIG')
+})
+
+test('the commands that open several clients log in with each', async () => {
+  await succeeds('topic create seen --partitions 1')
+  await succeeds(`produce seen --file ${fileWith('records', 'one\n')}`)
+  await succeeds('group reset-offsets readers --topic seen --to earliest --execute')
+  for (const line of [
+    'consume seen --from beginning --max 1',
+    'group describe readers',
+    'cluster describe',
+    'broker list',
+    'partition list',
+    'quorum describe',
+    'perf produce seen --records 10',
+    'perf consume seen --records 10',
+  ])
+    await succeeds(line)
+})

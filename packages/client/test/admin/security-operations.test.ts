@@ -1,0 +1,54 @@
+/** What the calls for ACLs, users and quotas send, and what they refuse to send. The CLI's tests run them against a broker. */
+import { nodeId } from '@millrace/base'
+import { Admin, ConnectionError, type Link } from '@millrace/client'
+import { ErrorCode, type RequestOf } from '@millrace/protocol'
+import { expect, it } from 'vitest'
+
+type Alteration = RequestOf<'AlterUserScramCredentials'>
+
+function adminOf(answer: (body: Alteration) => unknown): Admin {
+  const metadata = { brokers: [{ nodeId: nodeId(1), host: 'a', port: 1, rack: null }], topics: [], controllerId: 1 }
+  const request: Link['request'] = async (api, body) =>
+    (api === 'Metadata' ? metadata : answer(body as Alteration)) as never
+  const link: Link = { wire: 'kafka', isOpen: true, request, send: () => Promise.reject(), close: () => {} }
+  return new Admin({ bootstrap: 'a:1', retryBackoffMs: 1, dial: () => Promise.resolve(link) })
+}
+
+const resultsOf = ({ deletions, upsertions }: Alteration, errorCode: number) => ({
+  results: [...deletions, ...upsertions].map(({ name }) => ({ user: name, errorCode, errorMessage: null })),
+})
+
+it('a password is sent only as hashes with their own salts, and in one request for each mechanism', async () => {
+  const sent: Alteration[] = []
+  await using admin = adminOf((body) => (sent.push(body), resultsOf(body, ErrorCode.NONE)))
+  await admin.setScramUsers([{ name: 'ann', password: 'canary', iterations: 4096 }])
+  const hashes = sent.map(({ upsertions }) => upsertions.map((each) => [each.mechanism, each.saltedPassword.length]))
+  expect(hashes).toEqual([[[1, 32]], [[2, 64]]])
+  expect(sent[0]!.upsertions[0]!.salt).not.toEqual(sent[1]!.upsertions[0]!.salt)
+  expect(JSON.stringify(sent)).not.toContain('canary')
+})
+
+it('a user counts as deleted if the answer to an earlier try was lost', async () => {
+  let tries = 0
+  await using admin = adminOf((body) => {
+    if (++tries === 1) throw new ConnectionError('reset')
+    return resultsOf(body, ErrorCode.RESOURCE_NOT_FOUND)
+  })
+  await admin.deleteScramUsers(['ann'])
+  await expect(admin.deleteScramUsers(['ann'])).rejects.toMatchObject({ code: 'RESOURCE_NOT_FOUND' })
+})
+
+it.each<[string, (admin: Admin) => Promise<unknown>]>([
+  ['has no field "topic"', (admin) => admin.deleteAcls([{ topic: 'orders' } as never])],
+  ['must be an object', (admin) => admin.deleteAcls([null as never])],
+  ['must be one of all, read', (admin) => admin.deleteAcls([{ operation: 'READ' as never }])],
+  ['needs a resourceName', (admin) => admin.createAcls([{ principal: 'User:a', operation: 'read', resourceType: 'topic' }])],
+  ['is empty', (admin) => admin.setScramUsers([{ name: 'a', password: '' }])],
+  ['from 4096', (admin) => admin.setScramUsers([{ name: 'a', password: 'b', iterations: 10 }])],
+  ['mechanisms must list', (admin) => admin.deleteScramUsers(['a'], { mechanisms: [] })],
+  ['has no field "client"', (admin) => admin.alterClientQuotas([{ entity: { user: 'a', client: 'b' } as never, quotas: {} }])],
+  ['takes a list such as', (admin) => admin.alterClientQuotas([{ user: 'a' } as never])],
+])('a call that could change more than was meant is not sent: %s', async (text, call) => {
+  await using admin = adminOf(() => expect.fail('a request was sent'))
+  await expect(call(admin)).rejects.toMatchObject({ code: 'CONFIG', message: expect.stringContaining(text) })
+})
