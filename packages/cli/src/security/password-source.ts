@@ -26,7 +26,8 @@ const GENERATED_BYTES = 20
 export function addPasswordOptions(command: Command): void {
   // commander's own error would quote the surplus argument, which is probably a password.
   command.allowExcessArguments().hook('preAction', ({ args }) => {
-    if (args.length > 1) throw usageError("give only the user's name: a password is never an argument", SOURCES_HINT)
+    if (args.length > 1)
+      throw usageError("give only the user's name: a password is never an argument", SOURCES_HINT)
   })
   command.optionsGroup('Password (asked for in a terminal, if none of these is given):')
   for (const option of [
@@ -76,10 +77,7 @@ async function givenPassword({
   }
   if (isInteractive()) return await askTwice()
   if (passwordStdin === true) return await readAll(process.stdin)
-  throw usageError(
-    'the password is missing',
-    SOURCES_HINT,
-  )
+  throw usageError('the password is missing', SOURCES_HINT)
 }
 
 async function askTwice(): Promise<string> {

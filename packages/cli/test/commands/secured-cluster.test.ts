@@ -90,18 +90,24 @@ describe('user', () => {
     await succeeds('user add bob --generate --mechanism scram-sha-512')
     vi.stubEnv('BOBS_PASSWORD', 'third')
     await succeeds('user set-password bob --password-env BOBS_PASSWORD').finally(() => vi.unstubAllEnvs())
-    expect([await logsIn('bob', 'third'), await logsIn('bob', 'third', 'scram-sha-512')]).toEqual([false, true])
+    expect([await logsIn('bob', 'third'), await logsIn('bob', 'third', 'scram-sha-512')]).toEqual([
+      false,
+      true,
+    ])
     await succeeds('user delete bob --yes')
   })
 
-  test.each(['canary', '--password canary', '--password=canary', '--password-env canary', '--password-file canary'])(
-    'add eve %s fails without showing the password',
-    async (mistake) => {
-      const { code, stdout, stderr } = await cli(`user add eve ${mistake}`)
-      expect(code).not.toBe(0)
-      expect(stdout + stderr).not.toContain('canary')
-    },
-  )
+  test.each([
+    'canary',
+    '--password canary',
+    '--password=canary',
+    '--password-env canary',
+    '--password-file canary',
+  ])('add eve %s fails without showing the password', async (mistake) => {
+    const { code, stdout, stderr } = await cli(`user add eve ${mistake}`)
+    expect(code).not.toBe(0)
+    expect(stdout + stderr).not.toContain('canary')
+  })
 })
 
 test('--producer suffices to send, and --consumer to run with retries, dead letters and a redrive', async () => {
@@ -126,7 +132,10 @@ test('--producer suffices to send, and --consumer to run with retries, dead lett
     },
     { retry: { attempts: 1, delaysMs: [20] }, onFailure: 'dead-letter' },
   )
-  await vi.waitFor(async () => expect(await succeeds('dead-letters list')).toMatch(/dlq.billing +1 +1 /), WAIT)
+  await vi.waitFor(
+    async () => expect(await succeeds('dead-letters list')).toMatch(/dlq.billing +1 +1 /),
+    WAIT,
+  )
   isMended = true
   await consumer.redrive()
   await vi.waitFor(() => expect(tries).toHaveLength(4), WAIT)
@@ -134,7 +143,9 @@ test('--producer suffices to send, and --consumer to run with retries, dead lett
   expect(await succeeds('topic describe retry.billing.20 --configs')).toContain('2016384')
 
   await using intruder = new Producer(billing)
-  await expect(intruder.send('orders', { value: 'x' })).rejects.toMatchObject({ code: 'TOPIC_AUTHORIZATION_FAILED' })
+  await expect(intruder.send('orders', { value: 'x' })).rejects.toMatchObject({
+    code: 'TOPIC_AUTHORIZATION_FAILED',
+  })
 })
 
 test('every command that calls a cluster takes a file with the login', async () => {

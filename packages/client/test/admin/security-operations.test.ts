@@ -7,7 +7,11 @@ import { expect, it } from 'vitest'
 type Alteration = RequestOf<'AlterUserScramCredentials'>
 
 function adminOf(answer: (body: Alteration) => unknown): Admin {
-  const metadata = { brokers: [{ nodeId: nodeId(1), host: 'a', port: 1, rack: null }], topics: [], controllerId: 1 }
+  const metadata = {
+    brokers: [{ nodeId: nodeId(1), host: 'a', port: 1, rack: null }],
+    topics: [],
+    controllerId: 1,
+  }
   const request: Link['request'] = async (api, body) =>
     (api === 'Metadata' ? metadata : answer(body as Alteration)) as never
   const link: Link = { wire: 'kafka', isOpen: true, request, send: () => Promise.reject(), close: () => {} }
@@ -22,7 +26,9 @@ it('a password is sent only as hashes with their own salts, and in one request f
   const sent: Alteration[] = []
   await using admin = adminOf((body) => (sent.push(body), resultsOf(body, ErrorCode.NONE)))
   await admin.setScramUsers([{ name: 'ann', password: 'canary', iterations: 4096 }])
-  const hashes = sent.map(({ upsertions }) => upsertions.map((each) => [each.mechanism, each.saltedPassword.length]))
+  const hashes = sent.map(({ upsertions }) =>
+    upsertions.map((each) => [each.mechanism, each.saltedPassword.length]),
+  )
   expect(hashes).toEqual([[[1, 32]], [[2, 64]]])
   expect(sent[0]!.upsertions[0]!.salt).not.toEqual(sent[1]!.upsertions[0]!.salt)
   expect(JSON.stringify(sent)).not.toContain('canary')
@@ -42,11 +48,17 @@ it.each<[string, (admin: Admin) => Promise<unknown>]>([
   ['has no field "topic"', (admin) => admin.deleteAcls([{ topic: 'orders' } as never])],
   ['must be an object', (admin) => admin.deleteAcls([null as never])],
   ['must be one of all, read', (admin) => admin.deleteAcls([{ operation: 'READ' as never }])],
-  ['needs a resourceName', (admin) => admin.createAcls([{ principal: 'User:a', operation: 'read', resourceType: 'topic' }])],
+  [
+    'needs a resourceName',
+    (admin) => admin.createAcls([{ principal: 'User:a', operation: 'read', resourceType: 'topic' }]),
+  ],
   ['is empty', (admin) => admin.setScramUsers([{ name: 'a', password: '' }])],
   ['from 4096', (admin) => admin.setScramUsers([{ name: 'a', password: 'b', iterations: 10 }])],
   ['mechanisms must list', (admin) => admin.deleteScramUsers(['a'], { mechanisms: [] })],
-  ['has no field "client"', (admin) => admin.alterClientQuotas([{ entity: { user: 'a', client: 'b' } as never, quotas: {} }])],
+  [
+    'has no field "client"',
+    (admin) => admin.alterClientQuotas([{ entity: { user: 'a', client: 'b' } as never, quotas: {} }]),
+  ],
   ['takes a list such as', (admin) => admin.alterClientQuotas([{ user: 'a' } as never])],
 ])('a call that could change more than was meant is not sent: %s', async (text, call) => {
   await using admin = adminOf(() => expect.fail('a request was sent'))
