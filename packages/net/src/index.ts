@@ -14,6 +14,7 @@ export {
   offeredMechanisms,
   passwordCredential,
 } from './log-in.ts'
+export { mapAnswer } from './map-answer.ts'
 export { type DialNode, nodeDialler, routeDialler } from './node-dialler.ts'
 export { NodeLink } from './node-link.ts'
 export { parsePrincipalRules, principalOf } from './principal-rules.ts'

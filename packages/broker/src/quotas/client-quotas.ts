@@ -12,7 +12,7 @@
 import type { Env } from '@millrace/base'
 import type { QuotaName, SecurityImage } from '@millrace/metadata'
 import type { Answer, ConnectedContext, Connection, Dispatch, DispatchStep } from '@millrace/net'
-import type { MaybeLater, Requester } from '@millrace/net'
+import { mapAnswer, type MaybeLater, type Requester } from '@millrace/net'
 import type { Deadlines } from '@millrace/partition'
 import { apiOf, NO_RESPONSE } from '@millrace/protocol'
 import type { DecodedRequest, RequestOf, ResponseInputOf } from '@millrace/protocol'
@@ -21,7 +21,7 @@ import type { QuotaConfig } from '../keys/quota-keys.ts'
 import { budgetName, type QuotaRule, QuotaRules } from './quota-rules.ts'
 import { type Budget, SharedBudgets } from './shared-budgets.ts'
 import { Throttle } from './throttle.ts'
-import { delayedAnswer, mapAnswer, withThrottleTime } from './throttled-answer.ts'
+import { delayedAnswer, withThrottleTime } from './throttled-answer.ts'
 
 /** The longest wait for a byte quota. The broker can't see that a muted connection has closed, so mutes must end. */
 const BYTES_DEBT_MS_MAX = 300_000

@@ -1,15 +1,7 @@
-/** Changes or delays a handler's answer, whether the handler gives it at once or later. */
-import type { Answer, ConnectedContext, Dispatch, MaybeLater } from '@millrace/net'
+/** Tells a client of its throttling: in the answer, or by delaying the answer. */
+import { type Answer, type ConnectedContext, type Dispatch, mapAnswer } from '@millrace/net'
 import { type DecodedRequest, LateAnswer, NO_RESPONSE } from '@millrace/protocol'
 import type { Throttle } from './throttle.ts'
-
-export function mapAnswer(answer: MaybeLater<Answer>, map: (given: Answer) => Answer): MaybeLater<Answer> {
-  if (answer instanceof Promise) return answer.then(map)
-  if (!(answer instanceof LateAnswer)) return map(answer)
-  const mapped = new LateAnswer<Answer>()
-  answer.whenGiven((given: Answer) => mapped.give(map(given)))
-  return mapped
-}
 
 export function withThrottleTime(answer: Answer, throttleTimeMs: number): Answer {
   return answer === NO_RESPONSE || throttleTimeMs === 0 ? answer : ({ ...answer, throttleTimeMs } as Answer)

@@ -9,7 +9,6 @@ import {
   type ApiName,
   type DecodedRequest,
   ErrorCode,
-  LateAnswer,
   NO_RESPONSE,
   permissionRulesOf,
   type Permit,
@@ -19,6 +18,7 @@ import {
   type ResourceUse,
   type ResponseInputOf,
 } from '@millrace/protocol'
+import { mapAnswer } from '../map-answer.ts'
 import type { Answer, MaybeLater, RequestContext } from '../request-context.ts'
 import { UNRESTRICTED } from './caller-access.ts'
 import type { Permissions } from './permissions.ts'
@@ -140,13 +140,4 @@ function withRefused(response: Response, results: string, slots: readonly unknow
   let next = 0
   const placed = slots.map((slot) => slot ?? served[next++]).filter((result) => result !== undefined)
   return { ...response, [results]: [...placed, ...served.slice(next)] }
-}
-
-/** Keeps an answer as prompt as it was: a `LateAnswer` does not become a promise. */
-function mapAnswer(answer: MaybeLater<Answer>, change: (answer: Answer) => Answer): MaybeLater<Answer> {
-  if (answer instanceof Promise) return answer.then(change)
-  if (!(answer instanceof LateAnswer)) return change(answer)
-  const changed = new LateAnswer<Answer>()
-  answer.whenGiven((given) => changed.give(change(given)))
-  return changed
 }
