@@ -340,6 +340,9 @@ importers:
       '@millrace/producer-client':
         specifier: workspace:*
         version: link:../producer-client
+      '@millrace/protocol':
+        specifier: workspace:*
+        version: link:../protocol
       '@millrace/record':
         specifier: workspace:*
         version: link:../record

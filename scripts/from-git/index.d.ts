@@ -4430,7 +4430,7 @@ export declare class Admin {
    */
   deleteAcls(filters: readonly AclFilter[], options?: CallOptions): Promise<Acl[]>;
   /**
-   * Creates users who log in with SCRAM, or changes their passwords (KIP-554). The client hashes each password on
+   * Creates users for SCRAM logins, or changes their passwords (KIP-554). The client hashes each password on
    * another thread, and sends only the hash.
    */
   setScramUsers(users: readonly ScramPassword[], options?: CallOptions): Promise<void>;

@@ -1,4 +1,4 @@
-/** The options that the `acl` commands share: who may do what, and to which resources. */
+/** The options that the `acl` commands share: the user, the rights and the resources. */
 import type { Acl, AclOperation } from '@millrace/client'
 import { type Command, InvalidArgumentError } from 'commander'
 import { collect, type ConnectionOptions } from '../options/options.ts'

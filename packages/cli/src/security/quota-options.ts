@@ -1,4 +1,4 @@
-/** The options that name whose quota a `quota` command means, and the table of quotas. */
+/** The options that name the clients of a `quota` command, and the table of quotas. */
 import type { ClientQuotas, QuotaEntity, QuotaKey } from '@millrace/client'
 import { type Command, Option } from 'commander'
 import type { ConnectionOptions } from '../options/options.ts'

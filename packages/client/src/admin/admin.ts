@@ -403,7 +403,7 @@ export class Admin {
   }
 
   /**
-   * Creates users who log in with SCRAM, or changes their passwords (KIP-554). The client hashes each password on
+   * Creates users for SCRAM logins, or changes their passwords (KIP-554). The client hashes each password on
    * another thread, and sends only the hash.
    */
   setScramUsers(users: readonly ScramPassword[], options: CallOptions = {}): Promise<void> {

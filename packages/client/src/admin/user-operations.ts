@@ -1,4 +1,4 @@
-/** Users who log in with SCRAM (KIP-554). A password never leaves the client: the cluster gets a salted hash. */
+/** The users of SCRAM logins (KIP-554). A password never leaves the client: the cluster gets a salted hash. */
 import { ErrorCode } from '@millrace/protocol'
 import type { RequestInputOf } from '@millrace/protocol'
 import type { Cluster } from '../cluster/cluster.ts'
@@ -87,7 +87,7 @@ export async function deleteScramUsers(
 ): Promise<void> {
   requireList('deleteScramUsers', names, 'billing')
   const ids = mechanismsOf(mechanisms).map((mechanism) => MECHANISMS[mechanism].id)
-  /** Users who lost a credential, or may have lost one in a try that got no answer. */
+  /** Users that lost a credential, or may have lost one in a try that got no answer. */
   const found = new Set<string>()
   const batch = { what: 'delete users', keys: [...new Set(names)] }
   await settle(cluster, batch, scope, async (pending, signal) => {
