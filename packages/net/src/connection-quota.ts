@@ -9,6 +9,7 @@
  * Invariants: at most `connectionsMax` clients, `connectionsPerIpMax` of them from one address, `NODES_MAX` nodes and
  * `GUESTS_MAX` guests. A new guest evicts the oldest one.
  */
+import { type DecodedRequest, NATIVE_CLIENT_NAME } from '@millrace/protocol'
 import type { ServerLimits } from './server-limits.ts'
 
 /** Limit on connections from other nodes; more than a large cluster's shards need. Further ones count as clients. */
@@ -22,6 +23,11 @@ const NODE_CLIENT_ID = /^(broker|controller|quorum)-\d+$/
 
 export function isNodeClientId(clientId: string | null): boolean {
   return clientId !== null && NODE_CLIENT_ID.test(clientId)
+}
+
+/** Whether this is an ApiVersions request from our own client, which understands any error in the response. */
+export function isOwnClient({ api, body }: DecodedRequest): boolean {
+  return api === 'ApiVersions' && body.clientSoftwareName === NATIVE_CLIENT_NAME
 }
 
 /** One connection's entry in the quota. */

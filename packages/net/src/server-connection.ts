@@ -12,13 +12,13 @@ import {
   encodeUnsupportedApiVersions,
   ErrorCode,
   LateAnswer,
-  NATIVE_CLIENT_NAME,
   NO_RESPONSE,
   type BadRequest,
   type DecodedRequest,
   type RequestOf,
 } from '@millrace/protocol'
 import { badLengthText } from './bad-length.ts'
+import { isOwnClient } from './connection-quota.ts'
 import { Exchange, ExchangeList, run } from './exchange.ts'
 import { FrameReader } from './frame-reader.ts'
 import type { Admission } from './admission.ts'
@@ -593,9 +593,4 @@ export class ServerConnection implements LoginPeer, ConnEvents {
     if (!this.#closing) this.close(`the handler of ${api} failed`)
     run(exchange.takeWritten())
   }
-}
-
-/** Whether this is an ApiVersions request from our own client, which understands any error in the response. */
-function isOwnClient({ api, body }: DecodedRequest): boolean {
-  return api === 'ApiVersions' && (body as RequestOf<'ApiVersions'>).clientSoftwareName === NATIVE_CLIENT_NAME
 }

@@ -124,7 +124,7 @@ test('--producer suffices to send, and --consumer to run with retries, dead lett
   const tries: string[] = []
   let isMended = false
   await using consumer = new Consumer({ ...billing, group: 'billing' })
-  await using _run = consumer.run(
+  await using run = consumer.run(
     'orders',
     ({ value, topic }) => {
       tries.push(`${String(value)} in ${topic}`)
@@ -139,6 +139,7 @@ test('--producer suffices to send, and --consumer to run with retries, dead lett
   isMended = true
   await consumer.redrive()
   await vi.waitFor(() => expect(tries).toHaveLength(4), WAIT)
+  await run.close()
   // The run could read the source's configuration.
   expect(await succeeds('topic describe retry.billing.20 --configs')).toContain('2016384')
 

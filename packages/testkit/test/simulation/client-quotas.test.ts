@@ -29,7 +29,8 @@ it('a default quota slows producers and consumers but not replication, and the c
     })
     const arrivals: number[] = []
     const members = new Set<string>()
-    for await (const _ of consumer.subscribe('large')) {
+    for await (const { offset } of consumer.subscribe('large')) {
+      expect(offset).toBe(arrivals.length)
       arrivals.push(Date.now())
       const [group] = await admin.describeGroups(['slow'])
       members.add(group!.members[0]!.memberId)
