@@ -78,6 +78,7 @@ export class OpenTransaction {
     const { session, intake, deadlineMs } = this.#options
     const { signal } = this.#failing
     this.#isSealed = true
+    signal.throwIfAborted()
     if (this.#pendingCount > 0) {
       void intake.drain()
       await abortable(new Promise<void>((resolve) => (this.#whenStored = resolve)), signal)

@@ -26,6 +26,10 @@ export function unknownError(id: string, cause: unknown): MillraceError {
   return new MillraceError('TRANSACTION_UNKNOWN', text, false, cause)
 }
 
+export function isUnknown(error: unknown): boolean {
+  return error instanceof MillraceError && error.code === 'TRANSACTION_UNKNOWN'
+}
+
 export function endedError(): MillraceError {
   const text = 'this transaction has ended: use tx only until the function that received it has resolved'
   return new MillraceError('TRANSACTION_ENDED', text)

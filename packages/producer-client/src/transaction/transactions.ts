@@ -20,7 +20,7 @@ import type { IntakeOptions } from '../intake.ts'
 import type { ProducerOptions } from '../producer-options.ts'
 import { OpenTransaction } from './open-transaction.ts'
 import type { Sending } from './open-transaction.ts'
-import { timedOutError, unknownError } from './transaction-errors.ts'
+import { isUnknown, timedOutError, unknownError } from './transaction-errors.ts'
 import type { TransactionGate } from './transaction-gate.ts'
 import { OLD_PROTOCOL } from './transaction-verdict.ts'
 import type { Transaction } from './transaction.ts'
@@ -35,7 +35,8 @@ interface Call {
   readonly body: (transaction: Transaction) => unknown
   /** The time limit for each wait for the coordinator. */
   readonly timeoutMs: number | undefined
-  isCommitting: boolean
+  /** True from the decision to commit, unless the commit has certainly failed. */
+  mayBeCommitted: boolean
 }
 
 export const TRANSACTION_TIMEOUT_MS = 60_000
@@ -101,7 +102,7 @@ export class Transactions implements TransactionGate {
         `${this.#callCount} transactions wait already: await them first`,
         true,
       )
-    const call: Call = { body, timeoutMs, isCommitting: false }
+    const call: Call = { body, timeoutMs, mayBeCommitted: false }
     const inTurn = (limit: AbortSignal | undefined): Promise<unknown> => {
       this.#callCount++
       const running = this.#last.then(() => this.#transact(call, limit))
@@ -118,7 +119,7 @@ export class Transactions implements TransactionGate {
       return await withinScope(this.#cluster.env, this.#cluster.scope({ timeoutMs, signal }), late, inTurn)
     } catch (error) {
       // The commit goes on without the caller.
-      throw call.isCommitting ? unknownError(this.transactionalId, error) : error
+      throw call.mayBeCommitted && !isUnknown(error) ? unknownError(this.transactionalId, error) : error
     }
   }
 
@@ -162,20 +163,22 @@ export class Transactions implements TransactionGate {
     signal?.throwIfAborted()
     if (cluster.isClosed) throw new ClosedError('producer')
     const result = await this.#prepare(call, signal)
-    call.isCommitting = true
     try {
       await session.commit(cluster.scope({ timeoutMs }))
+    } catch (error) {
+      call.mayBeCommitted = isUnknown(error)
+      throw error
     } finally {
-      call.isCommitting = false
       if (this.#isIntakeStale) this.#dropIntake()
     }
     return result
   }
 
   /** Runs the body, and stores its records and offsets. Aborts the transaction if any of that fails. */
-  async #prepare({ body }: Call, signal: AbortSignal | undefined): Promise<unknown> {
+  async #prepare(call: Call, signal: AbortSignal | undefined): Promise<unknown> {
     const cluster = this.#cluster
     const session = this.#session
+    const { body } = call
     const intake = (this.#intake ??= new Intake(this.#intakeOptions))
     const scope = cluster.scope({ timeoutMs: this.#timeoutMs, signal })
     const open = new OpenTransaction({
@@ -188,11 +191,15 @@ export class Transactions implements TransactionGate {
       timedOutError(this.transactionalId, this.#timeoutMs, session.lastError ?? intake.lastError)
     this.#open = open
     try {
-      return await withinScope(cluster.env, scope, timedOut, async () => {
-        const result = await body(open.handle)
+      const result = await withinScope(cluster.env, scope, timedOut, async () => {
+        const returned = await body(open.handle)
         await open.prepare()
-        return result
+        return returned
       })
+      // In one step, so that a caller that has given up never learns the wrong outcome.
+      signal?.throwIfAborted()
+      call.mayBeCommitted = true
+      return result
     } catch (error) {
       open.abandon(error)
       this.#dropIntake()

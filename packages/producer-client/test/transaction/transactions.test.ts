@@ -235,3 +235,40 @@ it('lets an admin client find, fence and abort transactions', () =>
     )
     expect((await failure(admin.abortTransaction(place))).message).toContain('describeProducers')
   }))
+
+it("never rejects with a signal's reason if the transaction commits", () =>
+  inSimulation({}, async ({ producer, stored, tap }) => {
+    const one = producer()
+    const possible = []
+    for (let ticks = 0; ticks < 60; ticks++) {
+      const abort = new AbortController()
+      const abortSoon = async (sending) => {
+        await sending
+        for (let tick = 0; tick < ticks % 30; tick++) await Promise.resolve()
+        abort.abort(new Error('stop'))
+      }
+      const abortAfter = (sending) => (void abortSoon(sending), sending)
+      if (ticks >= 30) tap.once('EndTxn', (send) => abortAfter(send()))
+      const body = (tx) =>
+        (ticks < 30 ? abortAfter : (sending) => sending)(tx.send('a', { value: `${ticks}` }))
+      const error = await one.transaction(body, { signal: abort.signal }).then(
+        () => null,
+        (reason) => reason,
+      )
+      if (error?.message !== 'stop') possible.push(ticks)
+      await one.transaction(() => {})
+    }
+    expect((await stored())[0]).toBe(possible.join(' '))
+  }))
+
+it('ignores a body that resolves after its timeout', () =>
+  inSimulation({}, async ({ sim, producer }) => {
+    const one = producer({ transactionTimeoutMs: 1000 })
+    const offsets = [{ topic: 'a', partition: 0, offset: 1 }]
+    const slow = (tx) => {
+      tx.addOffsets({ group: 'g', memberId: '', generationId: -1, groupInstanceId: null, offsets })
+      return sim.sleep(1500)
+    }
+    expect(await failure(one.transaction(slow))).toMatchObject({ code: 'TRANSACTION_TIMED_OUT' })
+    await one.transaction(() => sim.sleep(900))
+  }))
