@@ -630,6 +630,9 @@ importers:
       '@millrace/storage':
         specifier: workspace:*
         version: link:../storage
+      dot-properties:
+        specifier: 'catalog:'
+        version: 1.1.2
       pino:
         specifier: 'catalog:'
         version: 10.4.0

@@ -1,5 +1,6 @@
 export { preloadInlineShard } from '@millrace/broker'
 export { type ClusterNode, type ClusterOptions, type RunningCluster, startCluster } from './cluster.ts'
+export { type CheckedConfig, checkConfig } from './config/check-config.ts'
 export { type ConfigSources, type LoadedConfig, loadConfig } from './config/load-config.ts'
 export { type ConfigKeyDescription, configReference, describeConfigKeys } from './config/reference.ts'
 export type { ProcessRole } from './config/node-roles.ts'

@@ -46,8 +46,7 @@ export function addNodeOptions(command: Command, peers: string): Command {
 }
 
 export function addGeneralNodeOptions(command: Command): Command {
-  return command
-    .option('--allow-insecure', 'accept connections from other machines without encryption (allow.insecure)')
+  return addSourceOptions(command)
     .addOption(
       new Option('--log-level <level>', 'lowest level to log (logging.level)').choices([
         'debug',
@@ -60,7 +59,13 @@ export function addGeneralNodeOptions(command: Command): Command {
     .addOption(
       new Option('--stop-with-parent', 'for `millrace dev`: stop when the channel closes').hideHelp(),
     )
-    .option('--config <file>', 'YAML file with keys and values')
+}
+
+/** The options that a check of the configuration shares with a running node. */
+export function addSourceOptions(command: Command): Command {
+  return command
+    .option('--allow-insecure', 'accept connections from other machines without encryption (allow.insecure)')
+    .option('--config <file>', "YAML file with keys and values, or Kafka's server.properties")
     .option(
       '--set <key=value>',
       'set any config key, repeatable; `millrace config docs` lists them',

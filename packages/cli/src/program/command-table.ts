@@ -306,8 +306,13 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
   {
     name: 'config',
     summary: 'the configuration of a broker or controller',
-    examples: ['millrace config docs'],
+    examples: ['millrace config docs', 'millrace config check --config server.properties'],
     commands: [
+      {
+        name: 'check',
+        summary: 'print the effective configuration and check its certificates, without starting',
+        load: () => import('../commands/config-check.ts'),
+      },
       {
         name: 'docs',
         summary: 'every key with type, bounds, default and meaning',

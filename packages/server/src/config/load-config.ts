@@ -5,7 +5,11 @@
 import { existsSync } from 'node:fs'
 import type { ConfigValues } from '@millrace/base'
 import { StartupError } from '../startup/startup-error.ts'
+import { readConfigFile, secretFileWarning } from './config-file.ts'
 import { environmentSettings } from './environment.ts'
+import { sortProperties } from './foreign-keys.ts'
+import { isPropertiesFile, propertiesSettings } from './properties-file.ts'
+import { isProviderKey, References } from './references.ts'
 import { configAliases, configTable, type ServerKeys } from './server-config.ts'
 import type { Setting } from './setting.ts'
 import { writtenTextProblem } from './written-text.ts'
@@ -14,7 +18,7 @@ import { yamlSettings } from './yaml-file.ts'
 const HIDDEN = '[hidden]'
 
 export interface ConfigSources {
-  /** Path of a YAML file. */
+  /** Path of a YAML file, or of a file like Kafka's `server.properties`. */
   readonly configFile?: string | null
   /** Variables that begin with MILLRACE_ are read, others ignored. */
   readonly environment?: Readonly<Record<string, string | undefined>>
@@ -31,41 +35,64 @@ export interface LoadedConfig {
   readonly secrets: { reveal(): ReadonlyMap<string, string> }
   /** Where each explicit key was written. */
   readonly origins: ReadonlyMap<string, string>
+  /** Ignored keys, and secrets that other users can read. */
+  readonly warnings: readonly string[]
 }
 
 /** @throws StartupError CONFIG_INVALID with one line for each problem, CONFIG_UNREADABLE */
 export async function loadConfig(sources: ConfigSources): Promise<LoadedConfig> {
   const { configFile = null, environment = {}, flags = [], defaults = [] } = sources
-  const layers = [
-    [...defaults],
-    configFile === null ? [] : await yamlSettings(configFile),
-    environmentSettings(environment),
-    [...flags],
-  ]
-  const problems: string[] = []
+  const written = configFile === null ? [] : await fileSettings(configFile)
+  const later = [environmentSettings(environment), flags]
+  const all = [defaults, written, ...later].flat()
+  const references = new References(all, { ...process.env, ...environment })
+  const hasVoters = all.some(({ key, value }) => key === 'controller.quorum.voters' && value.trim() !== '')
+  const withoutProviders = (layer: readonly Setting[]): Setting[] =>
+    layer.filter(({ key }) => !isProviderKey(key))
+  const file = written.some(({ isProperty }) => isProperty)
+    ? sortProperties(withoutProviders(written), hasVoters)
+    : { settings: written, ignored: [], problems: [] }
+
+  const problems = [...file.problems]
   const explicit = new Map<string, string>()
   const origins = new Map<string, string>()
   const secrets = new Map<string, string>()
-  for (const layer of layers) {
-    for (const setting of canonical(layer)) {
-      const { key, value, origin } = setting
-      const problem = configTable.invalidEntry(key, value) ?? textProblem(setting)
-      if (problem !== null) {
-        problems.push(`${origin}: ${problem}`)
-        continue
-      }
-      if (isSecret(key)) secrets.set(key, value.trim())
-      explicit.set(key, isSecret(key) ? HIDDEN : value.trim())
-      origins.set(key, origin)
+  const secretFiles = new Set<string>()
+  for (const setting of [defaults, file.settings, ...later].map(withoutProviders).flatMap(canonical)) {
+    const { key, origin } = setting
+    const { value, files } = await references.resolve(setting)
+    const problem = configTable.invalidEntry(key, value) ?? textProblem({ ...setting, value })
+    if (problem !== null) {
+      problems.push(`${origin}: ${problem}`)
+      continue
     }
+    if (isSecret(key)) secrets.set(key, value.trim())
+    explicit.set(key, isSecret(key) ? HIDDEN : value.trim())
+    origins.set(key, origin)
+    const isLiteral = configFile !== null && value === setting.value && written.includes(setting)
+    for (const path of filesWithSecrets(key, value.trim(), isLiteral ? [configFile] : files))
+      secretFiles.add(path)
   }
   if (problems.length > 0) throw invalidConfig(problems)
-  return {
-    values: configTable.resolve(secrets, explicit),
-    explicit,
-    secrets: { reveal: () => secrets },
-    origins,
-  }
+  const warnings = [...secretFiles].flatMap((path) => secretFileWarning(path) ?? [])
+  if (file.ignored.length > 0)
+    warnings.unshift(
+      `${configFile}: Millrace does not have these keys, and ignores them: ${file.ignored.join(', ')}`,
+    )
+  const values = configTable.resolve(secrets, explicit)
+  return { values, explicit, secrets: { reveal: () => secrets }, origins, warnings }
+}
+
+function fileSettings(path: string): Promise<Setting[]> {
+  const bytes = readConfigFile(path)
+  return isPropertiesFile(path, bytes) ? propertiesSettings(path, bytes) : yamlSettings(path, bytes)
+}
+
+/** @param sources the files that the value was read from */
+function filesWithSecrets(key: string, value: string, sources: readonly string[]): readonly string[] {
+  if (/ssl\.keystore\.(?:location|key)$/.test(key) && !value.includes('-----BEGIN ')) return [value]
+  // Certificates are public, although Kafka hides them like passwords.
+  return isSecret(key) && !/certificate/.test(key) && value !== '' ? sources : []
 }
 
 function isSecret(key: string): boolean {

@@ -64,7 +64,7 @@ Every key has a default, so \`millrace broker\` runs without any. You can set a 
 
 1. flags: \`--set log.retention.ms=3600000\`, and short forms such as \`--listen\`, \`--data\`, \`--flush\`;
 2. environment variables: \`MILLRACE_LOG_RETENTION_MS=3600000\`;
-3. a YAML file, \`--config millrace.yaml\`, with keys written flat or nested:
+3. a file: Kafka's \`--config server.properties\`, or \`--config millrace.yaml\` with keys written flat or nested:
 
    \`\`\`yaml
    listeners: PLAINTEXT://127.0.0.1:9092
@@ -76,6 +76,12 @@ Every key has a default, so \`millrace broker\` runs without any. You can set a 
 Names and meanings are Apache Kafka's; keys of our own are marked *(ours)*. The broker refuses to start with an unknown key or
 a bad value, and says where you set it. It also refuses quotation marks and unusual spaces that would become part of a value,
 and files that are neither UTF-8 nor UTF-16. Otherwise it could misread a folder's name and start with a new, empty folder.
+
+In a \`.properties\` file, Kafka's other keys are ignored and named in one warning. An unknown key that concerns security
+still stops the start. \`millrace config check --config FILE\` prints the resulting configuration without starting anything.
+
+Keep secrets out of the file with a reference: \`\${env:NAME}\`, \`\${file:PATH}\` for a whole file, or \`\${file:PATH:KEY}\` for one
+key of a \`.properties\` file. The values of keys of type \`password\` are never shown.
 `
 
 function entryText({

@@ -5,4 +5,6 @@ export interface Setting {
   readonly value: string
   /** For messages: `millrace.yaml:12`, `--set`, `environment variable MILLRACE_LOG_RETENTION_MS`. */
   readonly origin: string
+  /** Set if it comes from a .properties file. */
+  readonly isProperty?: boolean
 }

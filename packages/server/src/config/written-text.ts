@@ -27,14 +27,14 @@ export function characterName(character: string): string {
 }
 
 /** @returns the problem, as text to append to the setting's origin; null if there is none */
-export function writtenTextProblem({ key, value, origin }: Setting): string | null {
+export function writtenTextProblem({ key, value, origin, isProperty = false }: Setting): string | null {
   const text = value.trim()
   if (QUOTED.test(text))
     return `the quotation marks in ${text} would be part of ${key}. Write it without them`
   const odd = ODD.exec(text)
   if (odd !== null)
     return `the value ${JSON.stringify(text)} of ${key} has ${characterName(odd[0])} in it. Type it again`
-  if (origin.startsWith('environment') && COMMENT.test(text))
+  if ((isProperty || origin.startsWith('environment')) && COMMENT.test(text))
     return `the comment in ${text} would be part of ${key}. Write it on a line of its own`
   return null
 }

@@ -2,17 +2,17 @@
  * Settings from a YAML file, each with its line. Keys may be written flat (`log.retention.ms: 1000`) or nested
  * (`log: { retention: { ms: 1000 } }`); a list becomes Kafka's comma-separated form.
  */
-import { readFileSync } from 'node:fs'
-import { decodeText, SAVE_AS_UTF8, TextEncodingError } from '@millrace/base'
 import type { LineCounter, Node, ParsedNode, YAMLMap } from 'yaml'
 import { StartupError } from '../startup/startup-error.ts'
+import { configText } from './config-file.ts'
+import { configTable } from './server-config.ts'
 import type { Setting } from './setting.ts'
 import { characterName } from './written-text.ts'
 
-/** @throws StartupError CONFIG_UNREADABLE, CONFIG_INVALID if the file is not a YAML mapping of keys to values */
-export async function yamlSettings(path: string): Promise<Setting[]> {
+/** @throws StartupError CONFIG_INVALID if the file is not a YAML mapping of keys to values */
+export async function yamlSettings(path: string, bytes: Buffer): Promise<Setting[]> {
   // CR, LF and CRLF all end a line in YAML, but the parser reads a text with bare CRs as a single line.
-  const source = textOf(read(path), path).replace(/\r\n?/g, '\n')
+  const source = configText(bytes, path)
   refuseOddSpaces(source, path)
   // Imported lazily: most brokers run without a file, and the parser costs 20 ms to load.
   const yaml = await import('yaml')
@@ -21,10 +21,11 @@ export async function yamlSettings(path: string): Promise<Setting[]> {
   const [error] = document.errors
   if (error !== undefined) {
     const { line } = lines.linePos(error.pos[0])
-    throw new StartupError(
-      'CONFIG_INVALID',
-      `${path}:${line}: ${error.message.split('\n')[0]?.replace(/ at line.*/, '')}`,
-    )
+    // Some of the parser's messages quote the text.
+    const problem = /password|jaas/i.test(source.split('\n')[line - 1] ?? '')
+      ? 'this line is not valid YAML: put its value in single quotes'
+      : error.message.split('\n')[0]?.replace(/ at line.*/, '')
+    throw new StartupError('CONFIG_INVALID', `${path}:${line}: ${problem}`)
   }
 
   const settings: Setting[] = []
@@ -33,7 +34,8 @@ export async function yamlSettings(path: string): Promise<Setting[]> {
       const origin = `${path}:${lineOf(lines, pair.key as Node)}`
       const key = prefix + String(yaml.isScalar(pair.key) ? pair.key.value : pair.key)
       const value = pair.value as ParsedNode | null
-      if (yaml.isMap(value)) walk(value as YAMLMap, `${key}.`)
+      // A password in braces looks like a mapping, and must not become a part of a key's name.
+      if (yaml.isMap(value) && configTable.key(key)?.type !== 'password') walk(value as YAMLMap, `${key}.`)
       else settings.push({ key, value: plainValue(yaml, value, key, origin), origin })
     }
   }
@@ -42,7 +44,7 @@ export async function yamlSettings(path: string): Promise<Setting[]> {
     throw new StartupError(
       'CONFIG_INVALID',
       `${path}:1: expected lines of "key: value"`,
-      'What is `log.dirs=/data` in a properties file of Kafka is `log.dirs: /data` here.',
+      'What is `log.dirs=/data` in a properties file of Kafka is `log.dirs: /data` here. Or name the file *.properties.',
     )
   }
   return settings
@@ -73,25 +75,5 @@ function refuseOddSpaces(source: string, path: string): void {
       'CONFIG_INVALID',
       `${place}: ${characterName(odd[0])} stands where YAML takes ordinary spaces only. Type the space again`,
     )
-  }
-}
-
-function textOf(bytes: Buffer, path: string): string {
-  try {
-    return decodeText(bytes)
-  } catch (error) {
-    if (!(error instanceof TextEncodingError)) throw error
-    throw new StartupError('CONFIG_INVALID', `${path}:${error.line}: the file ${error.message}`, SAVE_AS_UTF8)
-  }
-}
-
-function read(path: string): Buffer {
-  try {
-    return readFileSync(path)
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException
-    const reason =
-      code === 'ENOENT' ? 'does not exist' : code === 'EISDIR' ? 'is a folder' : `cannot be read (${code})`
-    throw new StartupError('CONFIG_UNREADABLE', `configuration file ${path} ${reason}`)
   }
 }

@@ -53,6 +53,22 @@ export function nodeCertificates(net: Net, loaded: LoadedConfig, config: NodeCon
     withPrincipal(config.security.brokers),
     withPrincipal(config.security.controllers),
   )
+  const [unused] = [...loaded.explicit.keys()].filter((key) => key.startsWith('ssl.'))
+  if (tls.size === 0 && unused !== undefined)
+    warnings.push(
+      `${unused} is set, but no listener uses TLS: see listeners and listener.security.protocol.map`,
+    )
+  for (const { name, security: own } of listenersOf(config)) {
+    if (
+      own?.protocol !== 'SASL_SSL' ||
+      own.tls?.clientAuth !== 'none' ||
+      loaded.values['ssl.client.auth'] === 'none'
+    )
+      continue
+    warnings.push(
+      `listener ${name} asks for no client certificates: on SASL_SSL, only listener.name.${name.toLowerCase()}.ssl.client.auth counts`,
+    )
+  }
   return {
     config: { ...config, security, broker: config.broker && { ...config.broker, security } },
     tls,

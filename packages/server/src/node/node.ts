@@ -5,18 +5,18 @@
 import { type Endpoint, type Env, formatEndpoint, type NodeId } from '@millrace/base'
 import type { ListenerConfig, ShardMetrics } from '@millrace/broker'
 import { MetadataQuorum } from '@millrace/metadata-log'
-import { anonymousNodesWarning, type DialNode, routeDialler } from '@millrace/net'
+import { type DialNode, routeDialler } from '@millrace/net'
 import { BrokerRole } from './broker-role.ts'
 import type { LoadedConfig } from '../config/load-config.ts'
 import { type NodeConfig, nodeConfig } from '../config/node-config.ts'
-import { type ProcessRole, roleNames, roleWarnings } from '../config/node-roles.ts'
+import { type ProcessRole, roleNames } from '../config/node-roles.ts'
 import { ControllerRole } from '../controller/controller-role.ts'
 import { askForCluster } from './controller-question.ts'
 import { minimumWarning } from './minimum-warning.ts'
 import { closeFolder, type NodeFolder, openNodeFolder } from '../data-folder/node-folder.ts'
 import { CertificateWatch } from './certificate-watch.ts'
 import { type NodeCertificates, nodeCertificates } from './node-certificates.ts'
-import { openDoors, warnHourly } from './open-doors.ts'
+import { configWarnings, openDoors, warnHourly } from './config-warnings.ts'
 import { nodeSpace } from './node-space.ts'
 import { QuorumWatch } from './quorum-watch.ts'
 import { StartupError } from '../startup/startup-error.ts'
@@ -90,10 +90,9 @@ export async function startNode(
   const { config } = certificates
   const { env, space } = nodeSpace(world, config)
   const dialNode = routeDialler(env, config.security.controllers)
-  for (const warning of configWarnings(config)) env.log.warn({}, warning)
   const opened = new AsyncDisposableStack()
   try {
-    watchSecurity(env, certificates, opened)
+    startWarnings(env, loaded, certificates, opened)
     await refuseTwin(dialNode, config)
     const folder = await openNodeFolder(env, config)
     let isOpenedByBroker = false
@@ -157,18 +156,16 @@ export async function startNode(
   }
 }
 
-function configWarnings({ roles, quorum, permissions, security }: NodeConfig): string[] {
-  return roleWarnings(roles, quorum.autoJoin).concat(anonymousNodesWarning(permissions, security) ?? [])
-}
-
-function watchSecurity(
+/** Logs the warnings about the configuration, and repeats those about open listeners and certificates. */
+function startWarnings(
   env: Env,
-  { config, tls, warnings }: NodeCertificates,
+  loaded: LoadedConfig,
+  certificates: NodeCertificates,
   opened: AsyncDisposableStack,
 ): void {
-  for (const warning of warnings) env.log.warn({}, warning)
-  opened.defer(warnHourly(env, openDoors(config)))
-  for (const [listener, own] of tls)
+  for (const warning of configWarnings(loaded, certificates)) env.log.warn({}, warning)
+  opened.defer(warnHourly(env, openDoors(certificates.config)))
+  for (const [listener, own] of certificates.tls)
     opened.adopt(new CertificateWatch(env, listener, own), (watch) => watch.stop())
 }
 

@@ -1,12 +1,25 @@
-/** The warnings about listeners that let in too much. A node logs them at its start and then every hour. */
-import { type Env, formatEndpoint } from '@millrace/base'
-import { NO_SECURITY } from '@millrace/net'
+/** The warnings about a configuration that is valid. A node logs them, and `millrace config check` prints them. */
+import { type Env, formatEndpoint, type TimerId } from '@millrace/base'
+import { anonymousNodesWarning, NO_SECURITY } from '@millrace/net'
 import { isLoopback } from '../config/listener.ts'
 import { listenersOf, type NodeConfig } from '../config/node-config.ts'
 import { isLocked, weaknessOf } from '../config/node-listeners.ts'
+import type { LoadedConfig } from '../config/load-config.ts'
+import { roleWarnings } from '../config/node-roles.ts'
+import type { NodeCertificates } from './node-certificates.ts'
 
 const HOUR_MS = 3_600_000
 
+/** The warnings that are logged once. */
+export function configWarnings(loaded: LoadedConfig, { config, warnings }: NodeCertificates): string[] {
+  const { roles, quorum, permissions, security } = config
+  const ofNodes = roleWarnings(roles, quorum.autoJoin).concat(
+    anonymousNodesWarning(permissions, security) ?? [],
+  )
+  return [...loaded.warnings, ...ofNodes, ...warnings]
+}
+
+/** The warnings about listeners that let in too much. They are repeated every hour. */
 export function openDoors(config: NodeConfig): string[] {
   return listenersOf(config).flatMap((listener) => {
     const { name, host, security = NO_SECURITY } = listener
@@ -24,7 +37,7 @@ export function warnHourly(
   warnings: readonly string[],
 ): () => void {
   if (warnings.length === 0) return () => {}
-  const warn = (): ReturnType<typeof timers.after> => {
+  const warn = (): TimerId => {
     for (const warning of warnings) log.warn({}, warning)
     return timers.after(HOUR_MS, () => (timer = warn()))
   }

@@ -1,0 +1,81 @@
+import type { CheckedConfig } from '@millrace/server'
+import { addNodeOptions, addSourceOptions, type NodeOptions, nodeSettings } from '../options/node-options.ts'
+import { CliError } from '../program/cli-error.ts'
+import { defineCommand } from '../program/command.ts'
+import { table } from '../terminal/table.ts'
+
+interface Options extends NodeOptions {
+  readonly all?: true
+}
+
+export default defineCommand<Options>({
+  examples: [
+    'millrace config check --config server.properties',
+    'millrace config check --config millrace.yaml --all',
+  ],
+
+  configure(command) {
+    addSourceOptions(addNodeOptions(command, 'clients')).option(
+      '--all',
+      'also list the keys that have their default',
+    )
+  },
+
+  async run({ options, output }) {
+    const { checkConfig, StartupError } = await import('@millrace/server')
+    const flags = nodeSettings(options, 'text', [])
+    // Like `millrace broker`, --controllers makes the node a broker, unless any source names its roles.
+    const role = { key: 'process.roles', value: 'broker', origin: '--controllers' }
+    const defaults = options.controllers === undefined ? [] : [role]
+    let checked: CheckedConfig
+    try {
+      checked = await checkConfig({
+        configFile: options.config ?? null,
+        environment: process.env,
+        flags,
+        defaults,
+      })
+    } catch (error) {
+      if (error instanceof StartupError) throw new CliError(error.code, error.message, error.hint)
+      throw error
+    }
+    const settings = checked.settings.filter(({ origin }) => options.all === true || origin !== null)
+    const result = { ...checked, settings }
+    output.result(result, () => report(result))
+  },
+})
+
+function report({ settings, listeners, certificates, principals, warnings }: CheckedConfig): string {
+  const titled = (titles: readonly string[], rows: readonly (readonly string[])[]): string =>
+    rows.length === 0
+      ? ''
+      : table(
+          titles.map((title) => ({ title })),
+          rows,
+        )
+  return [
+    titled(
+      ['KEY', 'VALUE', 'SET IN'],
+      settings.map(({ key, value, origin }) => [key, value ?? '', origin ?? 'default']),
+    ),
+    titled(
+      ['LISTENER', 'ADDRESS', 'PROTOCOL'],
+      listeners.map(({ name, address, protocol }) => [name, address, protocol]),
+    ),
+    titled(
+      ['LISTENER', 'KIND', 'NAME', 'EXPIRES'],
+      certificates.map(({ listener, kind, name, expires }) => [listener, kind, name, expires ?? 'never']),
+    ),
+    titled(
+      ['PRINCIPAL OF THIS NODE'],
+      principals.map((principal) => [principal]),
+    ),
+    titled(
+      ['WARNING'],
+      warnings.map((warning) => [warning]),
+    ),
+    'The configuration is valid.',
+  ]
+    .filter((part) => part !== '')
+    .join('\n\n')
+}

@@ -1,0 +1,24 @@
+/** Settings from a file like Kafka's `server.properties`, each with its line. */
+import { configText } from './config-file.ts'
+import type { Setting } from './setting.ts'
+
+/** Goes by the file's name, or else by its first setting. */
+export function isPropertiesFile(path: string, bytes: Buffer): boolean {
+  if (/\.(ya?ml|json)$/i.test(path)) return false
+  if (/\.properties$/i.test(path)) return true
+  const lines = configText(bytes, path, { mayBeLatin1: true }).split('\n')
+  return /^\s*[\w.-]+\s*=/.test(lines.find((line) => /^\s*[^\s#!]/.test(line)) ?? '')
+}
+
+/** @throws StartupError CONFIG_INVALID if the file's encoding can't be read */
+export async function propertiesSettings(path: string, bytes: Buffer): Promise<Setting[]> {
+  // Spaces after a continuation backslash are invisible, and would cut the value short.
+  const text = configText(bytes, path, { mayBeLatin1: true }).replaceAll(/[^\S\n]+$/gm, '')
+  // Imported lazily, because most brokers run without such a file.
+  const { default: dotProperties } = await import('dot-properties')
+  return dotProperties.parseLines(text, true).flatMap((node) => {
+    if (!(node instanceof dotProperties.Pair)) return []
+    const origin = `${path}:${text.slice(0, node.range[0]).split('\n').length}`
+    return { key: node.key.trim(), value: node.value, origin, isProperty: true }
+  })
+}
