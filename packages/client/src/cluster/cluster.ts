@@ -391,8 +391,7 @@ export class Cluster {
       const lane = this.#pool.holdsUp(SHARED_LANE, endpoint) ? METADATA_LANE : SHARED_LANE
       const link = await this.#pool.acquire(lane, endpoint)
       const response = await link.request('Metadata', request, { timeoutMs }).catch((error: unknown) => {
-        const mayLackLogin =
-          !this.#security.hasLogin && link.wire === 'kafka' && this.metadata.brokers.length === 0
+        const mayLackLogin = !this.#security.hasLogin && this.metadata.brokers.length === 0
         if (!isTooOld(error))
           return mayLackLogin ? this.#explainHangUp(endpoint, error) : Promise.reject(error)
         // Close the connection. Otherwise the next request would prefer this address, because it is already connected.

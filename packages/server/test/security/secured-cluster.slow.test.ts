@@ -6,8 +6,9 @@ import { freePort } from '../../../../test/rig/free-port.ts'
 import { Admin, type ClientOptions } from '../../../client/src/index.ts'
 import { Consumer } from '../../../consumer-client/src/index.ts'
 import { Producer } from '../../../producer-client/src/index.ts'
-import { startServer, TEST_SETTINGS } from '../../src/embedded-server.ts'
-import type { RunningServer } from '../../src/server.ts'
+import { loadSettings, TEST_SETTINGS } from '../../src/embedded-server.ts'
+import type { RunningNode } from '../../src/node/node.ts'
+import { startConfigured } from '../../src/server.ts'
 import { CA, keptLog, principalSeen, showing, store, temporaryFolder } from './secured-node.ts'
 
 type Settings = Readonly<Record<string, string | number>>
@@ -33,7 +34,7 @@ async function threeNodes() {
   const log = keptLog()
   const addresses: string[] = []
   while (addresses.length < 6) addresses.push(`127.0.0.1:${await freePort()}`)
-  const nodes = new Map<number, RunningServer>()
+  const nodes = new Map<number, RunningNode>()
   const start = async (id: number, settings: Settings, signal?: AbortSignal): Promise<void> => {
     await nodes.get(id)?.close()
     const own = {
@@ -44,7 +45,8 @@ async function threeNodes() {
       listeners: `MAIN://${addresses[id]},QUORUM://${addresses[3 + id]}`,
       'log.dirs': join(folder.path, String(id)),
     }
-    nodes.set(id, await startServer({ settings: { ...TEST_SETTINGS, ...own, ...settings }, log, signal }))
+    const loaded = await loadSettings({ settings: { ...TEST_SETTINGS, ...own, ...settings } })
+    nodes.set(id, await startConfigured(loaded, log, { signal }))
   }
   return {
     bootstrap: addresses.slice(0, 3).join(),
