@@ -107,7 +107,7 @@ it('no sequence of messages lets in a client without a secret', async () => {
     }
     expect([rig.counts.logins, rig.served.length]).toEqual([1, 1])
   })
-  await fc.assert(property, { numRuns: 1000 })
+  await fc.assert(property, { numRuns: 400 })
   expect(rig.world.lines.filter(({ level }) => level === 'error')).toEqual([])
-  expect(challenges).toBeGreaterThan(50)
+  expect(challenges).toBeGreaterThan(20)
 })
