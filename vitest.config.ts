@@ -12,6 +12,7 @@ const systems = [
   'test/oracle/cluster-oracle.test.ts',
   'test/oracle/permissions-kafka.test.ts',
   'test/ecosystem/*.test.ts',
+  'test/integration/broker-logins.test.ts',
   'test/integration/chaos.test.ts',
   'test/integration/compaction.test.ts',
   'test/integration/empty-batches.test.ts',

@@ -27,7 +27,11 @@ type Login = (typeof LOGINS)[number]
 const USER = { username: 'ann', password: 'canary pä55 w²rd' }
 const SESSION_MS = 3000
 const PATIENCE = { timeout: 120_000, interval: 100 }
-const [kcat, python, javac] = [findTool('kcat', 'kcat'), findKafkaPython(), findTool('javac', 'default-jdk-headless')]
+const [kcat, python, javac] = [
+  findTool('kcat', 'kcat'),
+  findKafkaPython(),
+  findTool('javac', 'default-jdk-headless'),
+]
 const issuer = new TokenIssuer('one', 'RS256')
 const token = issuer.token({ exp: Math.floor(Date.now() / 1000) + 3600 })
 
@@ -43,7 +47,8 @@ function file(name: string, content: string): string {
   return join(folder, name)
 }
 
-const addressOf = (login: Login): string => (login === 'certificate' ? `127.0.0.1:${ports.mutual}` : broker.bootstrap)
+const addressOf = (login: Login): string =>
+  login === 'certificate' ? `127.0.0.1:${ports.mutual}` : broker.bootstrap
 const tlsOf = (login: Login): object => ({ ca, ...(login === 'certificate' && identity) })
 
 function ours(login: Login, user = USER): ClientOptions {
@@ -54,7 +59,9 @@ function ours(login: Login, user = USER): ClientOptions {
 
 async function counted(name: string): Promise<number> {
   const text = await (await fetch(`http://127.0.0.1:${ports.http}/metrics`)).text()
-  return Number(new RegExp(`socketservermetrics_${name}_total\\{listener="SASL_SSL"\\} (\\d+)`).exec(text)?.[1])
+  return Number(
+    new RegExp(`socketservermetrics_${name}_total\\{listener="SASL_SSL"\\} (\\d+)`).exec(text)?.[1],
+  )
 }
 
 beforeAll(async () => {
@@ -68,7 +75,8 @@ beforeAll(async () => {
   keyServer = createServer((_request, response) => response.end(TokenIssuer.keySet(issuer)))
   await once(keyServer.listen(keyPort, '127.0.0.1'), 'listening')
   broker = await BrokerProcess.start({
-    listeners: (address) => `SASL_SSL://${address},SSL://127.0.0.1:${ports.mutual},SASL_PLAINTEXT://127.0.0.1:${ports.bare}`,
+    listeners: (address) =>
+      `SASL_SSL://${address},SSL://127.0.0.1:${ports.mutual},SASL_PLAINTEXT://127.0.0.1:${ports.bare}`,
     config: {
       shards: 2,
       'http.listeners': `127.0.0.1:${ports.http}`,
@@ -113,12 +121,17 @@ describe('our clients', () => {
     await using consumers = new AsyncDisposableStack()
     for (const login of LOGINS) {
       const options = { ...ours(login), group: login, sessionTimeoutMs: 6000, heartbeatIntervalMs: 500 }
-      const records = consumers.use(new Consumer(options)).subscribe('busy', { from: 'beginning' })[Symbol.asyncIterator]()
+      const records = consumers
+        .use(new Consumer(options))
+        .subscribe('busy', { from: 'beginning' })
+        [Symbol.asyncIterator]()
       await records.next()
       await records.return?.()
     }
     const memberIds = async (): Promise<string[]> =>
-      (await admin.describeGroups([...LOGINS])).flatMap(({ members }) => members.map(({ memberId }) => memberId))
+      (await admin.describeGroups([...LOGINS])).flatMap(({ members }) =>
+        members.map(({ memberId }) => memberId),
+      )
     const before = await memberIds()
     expect(before).toHaveLength(LOGINS.length)
     // Blocks this thread as a computation does. Without a second login, the group's session would end after 10 s.
@@ -141,7 +154,8 @@ describe('our clients', () => {
 describe.each(LOGINS)('with %s', (login) => {
   test('kafkajs logs in', async () => {
     const secret = { ...USER, oauthBearerProvider: async () => ({ value: token, extensions: { pool: 'a' } }) }
-    const sasl = login === 'certificate' ? undefined : ({ mechanism: login.toLowerCase(), ...secret } as never)
+    const sasl =
+      login === 'certificate' ? undefined : ({ mechanism: login.toLowerCase(), ...secret } as never)
     const options = { brokers: [addressOf(login)], ssl: tlsOf(login), sasl, connectionTimeout: 30_000 }
     const admin = new kafkajs.Kafka({ ...options, logLevel: kafkajs.logLevel.NOTHING }).admin()
     onTestFinished(() => admin.disconnect())
@@ -151,7 +165,12 @@ describe.each(LOGINS)('with %s', (login) => {
 
   test('@platformatic/kafka logs in', async () => {
     const sasl = login === 'certificate' ? {} : { sasl: { mechanism: login, ...USER, token } }
-    const admin = new PlatformaticAdmin({ clientId: 'test', bootstrapBrokers: [addressOf(login)], tls: tlsOf(login), ...sasl })
+    const admin = new PlatformaticAdmin({
+      clientId: 'test',
+      bootstrapBrokers: [addressOf(login)],
+      tls: tlsOf(login),
+      ...sasl,
+    })
     onTestFinished(() => admin.close())
     expect((await admin.metadata({ topics: [] })).brokers.size).toBe(1)
   })
@@ -164,83 +183,129 @@ describe.each(LOGINS)('with %s', (login) => {
       ...(login === 'certificate'
         ? { 'ssl.certificate.pem': identity.cert, 'ssl.key.pem': identity.key }
         : { 'sasl.mechanism': login, 'sasl.username': USER.username, 'sasl.password': USER.password }),
-      ...(login === 'OAUTHBEARER' && { 'enable.sasl.oauthbearer.unsecure.jwt': true, 'sasl.oauthbearer.config': 'principal=ann' }),
+      ...(login === 'OAUTHBEARER' && {
+        'enable.sasl.oauthbearer.unsecure.jwt': true,
+        'sasl.oauthbearer.config': 'principal=ann',
+      }),
     }
     const flags = Object.entries(settings).flatMap(([key, value]) => ['-X', `${key}=${value}`])
-    const { code, stderr } = await runTool(kcat!, ['-P', '-t', 'kcat', '-b', addressOf(login), ...flags], Buffer.from('one'))
+    const { code, stderr } = await runTool(
+      kcat!,
+      ['-P', '-t', 'kcat', '-b', addressOf(login), ...flags],
+      Buffer.from('one'),
+    )
     if (login === 'OAUTHBEARER') expect(stderr).toContain('invalid_token')
     expect(code, stderr).toBe(login === 'OAUTHBEARER' ? 1 : 0)
   })
 })
 
-test.runIf(python !== null)('kafka-python logs in with each mechanism, without SaslAuthenticate', async () => {
-  const logins = LOGINS.map((login) => ({
-    bootstrap_servers: addressOf(login),
-    ssl_cafile: join(folder, 'ca.pem'),
-    ...(login === 'certificate'
-      ? { security_protocol: 'SSL', ssl_certfile: file('client.pem', `${identity.key}\n${identity.cert}`) }
-      : { security_protocol: 'SASL_SSL', sasl_mechanism: login, sasl_plain_username: USER.username, sasl_plain_password: USER.password, token }),
-  }))
-  const script = join(import.meta.dirname, 'broker-logins/kafka-python.py')
-  const { stdout, stderr } = await runTool(python!, [script], Buffer.from(JSON.stringify(logins)))
-  expect(String(stdout).trim(), stderr).toBe('[0, 1, 2, 3, 4]')
-  expect(await counted('successful_authentication_no_reauth')).toBeGreaterThanOrEqual(MECHANISMS.length)
-})
+test.runIf(python !== null)(
+  'kafka-python logs in with each mechanism, without SaslAuthenticate',
+  async () => {
+    const logins = LOGINS.map((login) => ({
+      bootstrap_servers: addressOf(login),
+      ssl_cafile: join(folder, 'ca.pem'),
+      ...(login === 'certificate'
+        ? { security_protocol: 'SSL', ssl_certfile: file('client.pem', `${identity.key}\n${identity.cert}`) }
+        : {
+            security_protocol: 'SASL_SSL',
+            sasl_mechanism: login,
+            sasl_plain_username: USER.username,
+            sasl_plain_password: USER.password,
+            token,
+          }),
+    }))
+    const script = join(import.meta.dirname, 'broker-logins/kafka-python.py')
+    const { stdout, stderr } = await runTool(python!, [script], Buffer.from(JSON.stringify(logins)))
+    expect(String(stdout).trim(), stderr).toBe('[0, 1, 2, 3, 4]')
+    expect(await counted('successful_authentication_no_reauth')).toBeGreaterThanOrEqual(MECHANISMS.length)
+  },
+)
 
-test.runIf(javac !== null)('Java logs in with each mechanism, renews its login, and stores a user', async () => {
-  const modules = { PLAIN: 'plain.Plain', OAUTHBEARER: 'oauthbearer.OAuthBearer' } as Record<string, string>
-  const propertiesOf = (login: Login, { username, password } = USER): string[] => [
-    `bootstrap.servers=${addressOf(login)}`,
-    `ssl.truststore.type=PEM\nssl.truststore.location=${join(folder, 'ca.pem')}`,
-    login === 'certificate'
-      ? `security.protocol=SSL\nssl.keystore.type=PEM\nssl.keystore.location=${file('client.pem', `${identity.key}\n${identity.cert}`)}`
-      : `security.protocol=SASL_SSL\nsasl.mechanism=${login}\nsasl.jaas.config=org.apache.kafka.common.security.${modules[login] ?? 'scram.Scram'}LoginModule required username="${username}" password="${password}" token="${token}";`,
-  ]
-  const files = [
-    ...LOGINS.map((login) => propertiesOf(login)),
-    ...WITH_PASSWORD.map((login) => propertiesOf(login, { username: 'java', password: 'beans' })),
-  ].map((lines, at) => file(`${at}.properties`, lines.join('\n')))
-  downloadKafka('4.2')
-  const source = join(import.meta.dirname, 'broker-logins/Logins.java')
-  const { stdout, stderr } = await runTool('java', [...SHORT_RUN_JVM, '-cp', `${kafkaJars('4.2')}/*`, source, ...files])
-  expect(String(stdout).trim().split('\n'), stderr).toEqual([
-    '[ScramCredentialInfo{mechanism=SCRAM_SHA_256, iterations=4096}]',
-    ...Array.from({ length: LOGINS.length + 2 }, () => 'brokers: 1'),
-    'SaslAuthenticationException',
-  ])
-})
+test.runIf(javac !== null)(
+  'Java logs in with each mechanism, renews its login, and stores a user',
+  async () => {
+    const modules = { PLAIN: 'plain.Plain', OAUTHBEARER: 'oauthbearer.OAuthBearer' } as Record<string, string>
+    const propertiesOf = (login: Login, { username, password } = USER): string[] => [
+      `bootstrap.servers=${addressOf(login)}`,
+      `ssl.truststore.type=PEM\nssl.truststore.location=${join(folder, 'ca.pem')}`,
+      login === 'certificate'
+        ? `security.protocol=SSL\nssl.keystore.type=PEM\nssl.keystore.location=${file('client.pem', `${identity.key}\n${identity.cert}`)}`
+        : `security.protocol=SASL_SSL\nsasl.mechanism=${login}\nsasl.jaas.config=org.apache.kafka.common.security.${modules[login] ?? 'scram.Scram'}LoginModule required username="${username}" password="${password}" token="${token}";`,
+    ]
+    const files = [
+      ...LOGINS.map((login) => propertiesOf(login)),
+      ...WITH_PASSWORD.map((login) => propertiesOf(login, { username: 'java', password: 'beans' })),
+    ].map((lines, at) => file(`${at}.properties`, lines.join('\n')))
+    downloadKafka('4.2')
+    const source = join(import.meta.dirname, 'broker-logins/Logins.java')
+    const { stdout, stderr } = await runTool('java', [
+      ...SHORT_RUN_JVM,
+      '-cp',
+      `${kafkaJars('4.2')}/*`,
+      source,
+      ...files,
+    ])
+    expect(String(stdout).trim().split('\n'), stderr).toEqual([
+      '[ScramCredentialInfo{mechanism=SCRAM_SHA_256, iterations=4096}]',
+      ...Array.from({ length: LOGINS.length + 2 }, () => 'brokers: 1'),
+      'SaslAuthenticationException',
+    ])
+  },
+)
 
-test.runIf(process.platform === 'linux')('10,000 half-open logins cost at most 300 MB, and keep nobody out', async () => {
-  const residentMb = (): number => Number(/VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${broker.pid}/status`, 'utf8'))![1]) / 1000
-  const handshake = encodeKafkaRequest('SaslHandshake', 1, { correlationId: 1, clientId: 'broker-1' }, { mechanism: 'PLAIN' })
-  const unfinished = Buffer.concat([...handshake, Buffer.from([0, 0, 0xff, 0xff]), Buffer.alloc(60_000)])
-  const sockets = new Set<Socket>()
-  onTestFinished(() => sockets.forEach((socket) => socket.destroy()))
-  const halfOpen = (): Promise<void> =>
-    new Promise((done) => {
-      const socket = connect({ host: '127.0.0.1', port: ports.bare, localAddress: '127.0.0.2' })
-      sockets.add(socket)
-      // The broker resets most of these connections.
-      socket.on('error', () => {}).on('data', () => done()).on('close', () => done()).write(unfinished)
-    })
-  const beforeMb = residentMb()
-  let peakMb = beforeMb
-  for (let round = 0; round < 100; round += 1) {
-    const flood = Promise.all(Array.from({ length: 100 }, halfOpen))
-    if (round % 10 === 9) {
-      await using admin = new Admin({ bootstrap: `127.0.0.1:${ports.bare}`, sasl: { mechanism: 'scram-sha-256', ...USER } })
-      await admin.listTopics()
+test.runIf(process.platform === 'linux')(
+  '10,000 half-open logins cost at most 300 MB, and keep nobody out',
+  async () => {
+    const residentMb = (): number =>
+      Number(/VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${broker.pid}/status`, 'utf8'))![1]) / 1000
+    const handshake = encodeKafkaRequest(
+      'SaslHandshake',
+      1,
+      { correlationId: 1, clientId: 'broker-1' },
+      { mechanism: 'PLAIN' },
+    )
+    const unfinished = Buffer.concat([...handshake, Buffer.from([0, 0, 0xff, 0xff]), Buffer.alloc(60_000)])
+    const sockets = new Set<Socket>()
+    onTestFinished(() => sockets.forEach((socket) => socket.destroy()))
+    const halfOpen = (): Promise<void> =>
+      new Promise((done) => {
+        const socket = connect({ host: '127.0.0.1', port: ports.bare, localAddress: '127.0.0.2' })
+        sockets.add(socket)
+        // The broker resets most of these connections.
+        socket
+          .on('error', () => {})
+          .on('data', () => done())
+          .on('close', () => done())
+          .write(unfinished)
+      })
+    const beforeMb = residentMb()
+    let peakMb = beforeMb
+    for (let round = 0; round < 100; round += 1) {
+      const flood = Promise.all(Array.from({ length: 100 }, halfOpen))
+      if (round % 10 === 9) {
+        await using admin = new Admin({
+          bootstrap: `127.0.0.1:${ports.bare}`,
+          sasl: { mechanism: 'scram-sha-256', ...USER },
+        })
+        await admin.listTopics()
+      }
+      await flood
+      peakMb = Math.max(peakMb, residentMb())
     }
-    await flood
-    peakMb = Math.max(peakMb, residentMb())
-  }
-  console.log(`10,000 half-open logins: ${Math.round(peakMb - beforeMb)} MB more resident memory`)
-  expect(peakMb - beforeMb).toBeLessThan(300)
-})
+    console.log(`10,000 half-open logins: ${Math.round(peakMb - beforeMb)} MB more resident memory`)
+    expect(peakMb - beforeMb).toBeLessThan(300)
+  },
+)
 
 test('no password or token is in the log or the data folder', () => {
-  const files = readdirSync(broker.data, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile())
+  const files = readdirSync(broker.data, { recursive: true, withFileTypes: true }).filter((entry) =>
+    entry.isFile(),
+  )
   expect(broker.output).toContain('a login failed')
-  for (const content of [broker.output, ...files.map(({ parentPath, name }) => readFileSync(join(parentPath, name)))])
+  for (const content of [
+    broker.output,
+    ...files.map(({ parentPath, name }) => readFileSync(join(parentPath, name))),
+  ])
     for (const secret of ['canary', token.slice(-40)]) expect(content.includes(secret)).toBe(false)
 })

@@ -22,6 +22,7 @@ import { offsets } from './scenarios/offsets.ts'
 import { producing } from './scenarios/produce.ts'
 import { quotas } from './scenarios/quotas.ts'
 import { topics } from './scenarios/topics.ts'
+import { users } from './scenarios/users.ts'
 
 const groups: Readonly<Record<string, readonly Scenario[]>> = {
   topics,
@@ -34,6 +35,7 @@ const groups: Readonly<Record<string, readonly Scenario[]>> = {
   groups: consumerGroups,
   versions: newestVersions,
   quotas,
+  users,
 }
 const keys = Object.entries(groups).flatMap(([group, scenarios]) =>
   scenarios.map(({ name }) => `${group}: ${name}`),

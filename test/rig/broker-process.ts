@@ -19,6 +19,8 @@ export interface BrokerProcessOptions {
   /** Data folder; by default a temporary one that goes away with the process. */
   readonly data?: string
   readonly flush?: 'commit' | 'interval' | 'os'
+  /** Gives the value of `--listen`, from the broker's address. Default: that address. */
+  readonly listeners?: (address: string) => string
   /** `--set key=value` for each entry. */
   readonly config?: Readonly<Record<string, string | number | boolean>>
   readonly startTimeoutMs?: number
@@ -65,7 +67,13 @@ export class BrokerProcess implements AsyncDisposable {
   /** Starts the process on the same port and folder as before, and waits until it serves. */
   async startAgain(): Promise<void> {
     const { flush, config = {}, startTimeoutMs = 100_000, openFilesMax } = this.#options
-    const args = ['broker', '--listen', this.bootstrap, '--data', this.data]
+    const args = [
+      'broker',
+      '--listen',
+      this.#options.listeners?.(this.bootstrap) ?? this.bootstrap,
+      '--data',
+      this.data,
+    ]
     if (flush !== undefined) args.push('--flush', flush)
     for (const [key, value] of Object.entries(config)) args.push('--set', `${key}=${value}`)
     const limit = openFilesMax === undefined ? '' : `ulimit -n ${openFilesMax} && `
