@@ -79,6 +79,7 @@ beforeAll(async () => {
       `SASL_SSL://${address},SSL://127.0.0.1:${ports.mutual},SASL_PLAINTEXT://127.0.0.1:${ports.bare}`,
     config: {
       shards: 2,
+      'inter.broker.listener.name': 'SASL_SSL',
       'http.listeners': `127.0.0.1:${ports.http}`,
       'offsets.topic.num.partitions': 1,
       'group.initial.rebalance.delay.ms': 0,
@@ -206,7 +207,11 @@ test.runIf(python !== null)(
       bootstrap_servers: addressOf(login),
       ssl_cafile: join(folder, 'ca.pem'),
       ...(login === 'certificate'
-        ? { security_protocol: 'SSL', ssl_certfile: file('client.pem', `${identity.key}\n${identity.cert}`) }
+        ? {
+            security_protocol: 'SSL',
+            ssl_certfile: file('cert.pem', identity.cert),
+            ssl_keyfile: file('key.pem', identity.key),
+          }
         : {
             security_protocol: 'SASL_SSL',
             sasl_mechanism: login,
@@ -246,7 +251,12 @@ test.runIf(javac !== null)(
       source,
       ...files,
     ])
-    expect(String(stdout).trim().split('\n'), stderr).toEqual([
+    // Log4j writes the failed login to the same stream.
+    const lines = String(stdout)
+      .trim()
+      .split('\n')
+      .filter((line) => !line.includes(' ERROR '))
+    expect(lines, stderr).toEqual([
       '[ScramCredentialInfo{mechanism=SCRAM_SHA_256, iterations=4096}]',
       ...Array.from({ length: LOGINS.length + 2 }, () => 'brokers: 1'),
       'SaslAuthenticationException',

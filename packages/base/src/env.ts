@@ -33,7 +33,10 @@ export type Download = (
 ) => Promise<Uint8Array>
 
 /** Clients need no disk, no job pools and no process control. */
-export interface ClientEnv extends Pick<Env, 'clock' | 'timers' | 'rng' | 'entropy' | 'net' | 'log'> {
+export interface ClientEnv extends Pick<
+  Env,
+  'clock' | 'timers' | 'rng' | 'entropy' | 'net' | 'log' | 'saltPassword'
+> {
   /** Creates a `Pulse`. Undefined if the environment has no other threads, as in the simulator. */
   readonly pulse?: (() => Pulse) | undefined
 }

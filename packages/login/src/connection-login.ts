@@ -62,8 +62,6 @@ type Reply = Answer | Promise<Answer>
 
 /** A client needs 2 ApiVersions, a handshake and 2 messages. More would only fill memory with unread answers. */
 const FRAMES_BEFORE_LOGIN_MAX = 10
-/** As in Kafka. */
-const RENEWAL_INTERVAL_MS_MIN = 1000
 const NO_BYTES = new Uint8Array(0)
 
 export class ConnectionLogin implements Login, Asker {
@@ -81,7 +79,6 @@ export class ConnectionLogin implements Login, Asker {
   #isBare = false
   #canRenew = false
   #session: Session | null = null
-  #renewedAtMs = -Infinity
   #isReported = false
   #delay: TimerId | null = null
 
@@ -160,9 +157,9 @@ export class ConnectionLogin implements Login, Asker {
     if (this.#delay !== null) this.#host.env.timers.cancel(this.#delay)
   }
 
+  /** Kafka allows one renewal a second. That breaks kafkajs, which renews a session of under 10 s before each request. */
   #mayRenew(version: number): boolean {
-    const isDue = this.#host.env.clock.monoMs() >= this.#renewedAtMs + RENEWAL_INTERVAL_MS_MIN
-    return version >= 1 && this.#session!.endMs !== Infinity && isDue
+    return version >= 1 && this.#session!.endMs !== Infinity
   }
 
   #hasExpired(): boolean {
@@ -177,7 +174,7 @@ export class ConnectionLogin implements Login, Asker {
   }
 
   #onHandshake({ body, version }: DecodedRequest): Reply {
-    const { env, settings } = this.#host
+    const { settings } = this.#host
     const wanted = (body as RequestOf<'SaslHandshake'>).mechanism
     const { nodeLogin } = this.#peer.security
     const mechanisms = [...new Set([...settings.mechanisms, ...(nodeLogin ? [nodeLogin.mechanism] : [])])]
@@ -194,7 +191,6 @@ export class ConnectionLogin implements Login, Asker {
     this.#name ??= name
     this.#isBare = version === 0 && this.#peer.wire === 'kafka'
     this.#state = 'exchanging'
-    if (this.#session !== null) this.#renewedAtMs = env.clock.monoMs()
     return { errorCode: ErrorCode.NONE, mechanisms }
   }
 

@@ -1,5 +1,5 @@
 /**
- * The answers to SASL requests that no login takes: on a listener without SASL, or in a session that can't be renewed now. They
+ * The answers to SASL requests that no login takes: on a listener without SASL, or in a session without an end. They
  * are Kafka's. Closing the connection instead would make the Java client assume a network failure, and retry until it times out.
  */
 import type { RequestContext } from '@millrace/net'

@@ -1,4 +1,4 @@
-import { requestChannel } from '@millrace/net'
+import { requestChannel, type Requester } from '@millrace/net'
 import { type ApiName, apiOf, apis, ErrorCode } from '@millrace/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -117,12 +117,11 @@ describe.each(WIRES)('a login on the %s wire', (wire) => {
   it('is renewed on its connection, also after the session has expired', async () => {
     const rig = expiring()
     const client = await rig.client(wire)
-    for (const waitMs of [8000, 8000, 20_000, 0]) {
+    for (const waitMs of [8000, 0, 20_000, 0]) {
       expect(await client.scram('ann')).toMatchObject({ errorCode: NONE, sessionLifetimeMs: 10_000 })
       expect(await client.isServed()).toBe(true)
       await rig.world.advance(waitMs)
     }
-    expect(await client.shake('SCRAM-SHA-256')).toMatchObject({ errorCode: ILLEGAL_SASL_STATE })
     await rig.world.advance(10_001)
     expect(await client.isServed()).toBe(false)
     expect(rig.counts).toMatchObject({ logins: 1, renewals: 3, expiredSessions: 1 })
@@ -263,6 +262,24 @@ describe("the nodes' user", () => {
       await (await rig.client()).scram('node', 'of-nodes', 2),
     ]
     expect(answers.map((answer) => answer?.errorCode === NONE)).toEqual([false, false, false, true, true])
+  })
+
+  it('gets a reserved connection when clients have used up theirs, and a client that poses as a node does not', async () => {
+    const isNode = ({ principal }: Requester): boolean => principal === 'User:node'
+    const rig = new LoginRig({ security: { nodeLogin }, server: { limits: { connectionsMax: 1 }, isNode } })
+    const [halfOpen, client, poser, node] = [
+      await rig.client(),
+      await rig.client(),
+      await rig.client('native'),
+      await rig.client('native'),
+    ]
+    await halfOpen.challenge('ann')
+    await client.plain('bob')
+    await poser.plain('bob')
+    await node.scram('node', 'of-nodes')
+    for (const { peer } of [client, poser, node]) peer.ping(1, 'broker-2')
+    await rig.world.settle()
+    expect([client.isClosed, poser.isClosed, node.isClosed]).toEqual([false, true, false])
   })
 
   it('may use a mechanism that is closed to others, and never has to renew', async () => {

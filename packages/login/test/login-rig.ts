@@ -10,6 +10,7 @@ import {
   type Requester,
   type SaslSettings,
   Server,
+  type ServerOptions,
 } from '@millrace/net'
 import {
   type ApiName,
@@ -42,6 +43,7 @@ export interface RigOptions {
   readonly sasl?: Partial<SaslSettings>
   readonly security?: Partial<ListenerSecurity>
   readonly secret?: string
+  readonly server?: Partial<ServerOptions>
   readonly node?: NodeSecurity
   readonly download?: Download
 }
@@ -83,7 +85,7 @@ export class LoginRig {
   /** Waits for work of the server that takes real time. */
   whenIdle = async (): Promise<void> => {}
 
-  constructor({ sasl, security, secret = 'secret', node, download }: RigOptions = {}) {
+  constructor({ sasl, security, secret = 'secret', node, download, server }: RigOptions = {}) {
     const { clock, timers, log } = this.world
     const jobs: JobRunner = {
       run: async (job, input) => {
@@ -110,7 +112,7 @@ export class LoginRig {
       this.served.push(context.requester)
       return { groups: [], responses: [] }
     }
-    this.server = new Server({ env, dispatch, logins: this.logins })
+    this.server = new Server({ env, dispatch, logins: this.logins, ...server })
     const all = { protocol: 'SASL_PLAINTEXT', sasl: { ...SETTINGS, ...sasl }, ...security } as const
     this.logins.prepare('MAIN', all)
     void this.server.listen({ ...ENDPOINT, name: 'MAIN', security: all })

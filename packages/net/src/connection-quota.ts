@@ -10,6 +10,7 @@
  * `GUESTS_MAX` guests. A new guest evicts the oldest one.
  */
 import { type DecodedRequest, NATIVE_CLIENT_NAME } from '@millrace/protocol'
+import type { Requester } from './request-context.ts'
 import type { ServerLimits } from './server-limits.ts'
 
 /** Limit on connections from other nodes; more than a large cluster's shards need. Further ones count as clients. */
@@ -28,6 +29,10 @@ export function isNodeClientId(clientId: string | null): boolean {
 /** Whether this is an ApiVersions request from our own client, which understands any error in the response. */
 export function isOwnClient({ api, body }: DecodedRequest): boolean {
   return api === 'ApiVersions' && body.clientSoftwareName === NATIVE_CLIENT_NAME
+}
+
+export function claimsToBeNode({ wire, clientId }: Requester): boolean {
+  return wire === 'native' && isNodeClientId(clientId)
 }
 
 /** One connection's entry in the quota. */

@@ -56,7 +56,7 @@ export interface ConnectionHost {
   readonly beforeReuse: () => void
   onAuthenticated(connection: ServerConnection): void
   /** Called once, on the first request after any login. */
-  mayStay(connection: ServerConnection, clientId: string | null): boolean
+  mayStay(connection: ServerConnection, requester: Requester): boolean
   /** Schedules the connection's `onTurnEnd` for the end of this turn. */
   atTurnEnd(connection: ServerConnection): void
   onConnectionClosed(connection: ServerConnection): void
@@ -431,14 +431,15 @@ export class ServerConnection implements LoginPeer, ConnEvents {
       this.clientSoftwareName = (request.body as RequestOf<'ApiVersions'>).clientSoftwareName.slice(0, 100)
       this.#requester = null
     }
-    const isServed = !this.#authenticated || (this.#hasPlace ||= this.#host.mayStay(this, request.clientId))
+    const requester = this.#requesterOf(request)
+    const isServed = !this.#authenticated || (this.#hasPlace ||= this.#host.mayStay(this, requester))
     if (!isServed && !isOwnClient(request)) {
       // Close without a response, as Kafka does. Some clients give up after an error response, but retry after a closed
       // connection.
       this.destroy()
       return
     }
-    const exchange = new Exchange(this, this.#requesterOf(request), request, nowMs)
+    const exchange = new Exchange(this, requester, request, nowMs)
     this.#inFlight.push(exchange)
     exchange.metrics = this.#host.metrics?.received(request, frame.length) ?? null
     if (request.api === 'Produce') {

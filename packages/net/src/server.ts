@@ -17,11 +17,11 @@ import {
   WaitingRoom,
 } from '@millrace/base'
 import { admit } from './admission.ts'
-import { ConnectionQuota, isNodeClientId, type Seat } from './connection-quota.ts'
+import { claimsToBeNode, ConnectionQuota, type Seat } from './connection-quota.ts'
 import { type ListenerSecurity, NO_SECURITY } from './listener-security.ts'
 import type { LoginSource } from './login.ts'
 import { RequestMemory } from './memory-budget.ts'
-import type { Dispatch } from './request-context.ts'
+import type { Dispatch, Requester } from './request-context.ts'
 import type { RequestMetrics } from './request-metrics.ts'
 import { ServerConnection, type ConnectionHost } from './server-connection.ts'
 import { type ServerLimits, serverLimitsArea } from './server-limits.ts'
@@ -43,6 +43,8 @@ export interface ServerOptions {
   readonly pool?: BufferPool
   /** Counts requests and measures their phases. Default: no metrics. */
   readonly metrics?: RequestMetrics | undefined
+  /** Whether the requester may take one of the connections that are reserved for nodes. Default: if it claims to be a node. */
+  readonly isNode?: ((requester: Requester) => boolean) | undefined
   /** Needed if a listener has SASL. */
   readonly logins?: LoginSource | undefined
   /** Whether peers must authenticate before they may send frames of full length. */
@@ -75,7 +77,7 @@ export class Server {
   #onLastClosed: (() => void) | null = null
 
   constructor(options: ServerOptions) {
-    const { env, limits, pool, dispatch, beforeReuse, metrics = null } = options
+    const { env, limits, pool, dispatch, beforeReuse, metrics = null, isNode = claimsToBeNode } = options
     const allLimits = { ...serverLimitsArea.defaults, ...limits }
     this.#env = env
     this.#authenticated = options.authentication !== 'required'
@@ -95,7 +97,7 @@ export class Server {
       dispatch,
       metrics,
       beforeReuse: beforeReuse ?? (() => {}),
-      mayStay: (connection, clientId) => this.#mayStay(connection, clientId),
+      mayStay: (connection, requester) => this.#mayStay(connection, isNode(requester)),
       onAuthenticated: (connection) => {
         if (this.#awaitingLogin.leave(connection)) this.#seat(connection)
       },
@@ -239,8 +241,7 @@ export class Server {
     this.#sweepTimer = watching ? this.#env.timers.after(SWEEP_MS, () => this.#sweep()) : null
   }
 
-  #mayStay(connection: ServerConnection, clientId: string | null): boolean {
-    const isNode = connection.wire === 'native' && isNodeClientId(clientId)
+  #mayStay(connection: ServerConnection, isNode: boolean): boolean {
     const seat = this.#connections.get(connection)
     if (seat && this.#quota.mayStay(seat, isNode)) return true
     // Only count the refusal. The sweep logs one line for all of them, so a flood of connections can't flood the log.

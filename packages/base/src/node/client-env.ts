@@ -3,6 +3,7 @@
  * thread pools or other server code.
  */
 import type { ClientEnv, Logger } from '../env.ts'
+import { saltInThreadPool } from '../scram.ts'
 import { nodeClock } from './clock.ts'
 import { silentLog } from './log.ts'
 import { nodeNet } from './net.ts'
@@ -27,5 +28,6 @@ export function nodeClientEnv({ log = silentLog }: { log?: Logger | undefined } 
     net: nodeNet(),
     log,
     pulse: nodePulse,
+    saltPassword: saltInThreadPool,
   }
 }

@@ -109,6 +109,16 @@ export function brokerHandlers(
     ...routed,
     ...transactionHandlers(coordinators, deadlines),
     DescribeGroups: withGroupOperations(routed.DescribeGroups, permissions),
+    // The request's bytes are views of receive memory, which is reused before the request is forwarded.
+    AlterUserScramCredentials: ({ deletions, upsertions }, context) => {
+      const own = (bytes: Buffer): Buffer => Buffer.from(new Uint8Array(bytes).buffer)
+      const copies = upsertions.map((one) => ({
+        ...one,
+        salt: own(one.salt),
+        saltedPassword: own(one.saltedPassword),
+      }))
+      return routed.AlterUserScramCredentials({ deletions, upsertions: copies }, context)
+    },
     ListGroups: (request, context) => routed.ListGroups(withShortFilters(request), context),
   }
 }

@@ -171,9 +171,10 @@ export class Shard implements ShardControl {
       this.#clientQuotas.step,
     ])
     this.#server = new Server({
-      logins: this.#logins,
       env,
       pool,
+      logins: this.#logins,
+      isNode: (requester) => this.#permissions.isNode(requester),
       limits: config.limits,
       dispatch: this.dispatch,
       beforeReuse: () => this.writeStaged(),

@@ -1,4 +1,5 @@
 /** The users of SCRAM logins (KIP-554). A password never leaves the client: the cluster gets a salted hash. */
+import { type ClientEnv, saltOnThisThread } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import type { RequestInputOf } from '@millrace/protocol'
 import type { Cluster } from '../cluster/cluster.ts'
@@ -11,8 +12,8 @@ import { requireSuccess } from './quorum-operations.ts'
 import { requireFields, requireList } from './require-list.ts'
 
 const MECHANISMS = {
-  'scram-sha-256': { id: 1, hash: 'sha256', keyBytes: 32 },
-  'scram-sha-512': { id: 2, hash: 'sha512', keyBytes: 64 },
+  'scram-sha-256': { id: 1, hash: 'sha256' },
+  'scram-sha-512': { id: 2, hash: 'sha512' },
 } as const
 export type ScramMechanism = keyof typeof MECHANISMS
 export const SCRAM_MECHANISMS = Object.keys(MECHANISMS) as readonly ScramMechanism[]
@@ -53,9 +54,7 @@ export async function setScramUsers(
   for (const user of users) {
     if (byName.has(user.name)) throw new ConfigError(`setScramUsers got the user ${user.name} twice`)
     scope.signal?.throwIfAborted()
-    const hashes = mechanismsOf(user.mechanisms).map((mechanism) =>
-      hashed(user, mechanism, cluster.env.entropy.bytes(SALT_BYTES)),
-    )
+    const hashes = mechanismsOf(user.mechanisms).map((mechanism) => hashed(cluster.env, user, mechanism))
     byName.set(user.name, await Promise.all(hashes))
   }
   const batch = { what: 'set passwords', keys: [...byName.keys()] }
@@ -174,15 +173,11 @@ function mechanismsOf(given: readonly ScramMechanism[] = SCRAM_MECHANISMS): Scra
   throw new ConfigError(`mechanisms must list ${SCRAM_MECHANISMS.join(', ')} or both`)
 }
 
-/** Hashes in Node's thread pool. */
-function hashed(user: ScramPassword, mechanism: ScramMechanism, salt: Uint8Array): Promise<Upsertion> {
+async function hashed(env: ClientEnv, user: ScramPassword, mechanism: ScramMechanism): Promise<Upsertion> {
   const { name, password, iterations = ITERATIONS_DEFAULT } = user
-  const { id, hash, keyBytes } = MECHANISMS[mechanism]
-  // Loaded here, so that other clients start faster.
-  const { pbkdf2 } = process.getBuiltinModule('node:crypto')
-  return new Promise((resolve, reject) =>
-    pbkdf2(password, salt, iterations, keyBytes, hash, (error, saltedPassword) =>
-      error ? reject(error) : resolve({ name, mechanism: id, iterations, salt, saltedPassword }),
-    ),
-  )
+  const { id, hash } = MECHANISMS[mechanism]
+  const { entropy, saltPassword = saltOnThisThread } = env
+  const salt = Buffer.from(entropy.bytes(SALT_BYTES))
+  const saltedPassword = await saltPassword({ hash, name, password }, salt, iterations)
+  return { name, mechanism: id, iterations, salt, saltedPassword }
 }

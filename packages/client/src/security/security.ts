@@ -1,5 +1,5 @@
 /** TLS and login of one client, for all of its connections: those that it dials, and those of the heartbeat thread. */
-import { messageOf, TlsOptionsError } from '@millrace/base'
+import { messageOf, saltOnThisThread, TlsOptionsError } from '@millrace/base'
 import type {
   ClientEnv,
   Endpoint,
@@ -86,7 +86,8 @@ export class Security {
     this.#hasBegunLogin = true
     const { connectTimeoutMs, requestTimeoutMs } = this.#timeouts
     const logInWith = async (credential: Credential, limits: RequestOptions): Promise<number> => {
-      const lifetimeMs = await logIn({ link, endpoint, entropy: this.#env.entropy, credential, limits })
+      const { entropy, saltPassword = saltOnThisThread } = this.#env
+      const lifetimeMs = await logIn({ link, endpoint, entropy, saltPassword, credential, limits })
       this.#accepted = credential.secret
       return lifetimeMs
     }

@@ -7,7 +7,7 @@
  */
 import type { Env, Uuid } from '@millrace/base'
 import { type AclEntry, AclIndex, type ListenerType, type Permit } from '@millrace/protocol'
-import { isNodeClientId } from '../connection-quota.ts'
+import { claimsToBeNode } from '../connection-quota.ts'
 import type { NodeSecurity } from '../listener-security.ts'
 import { ANONYMOUS, type Requester } from '../request-context.ts'
 import { type AccessRules, CallerAccess, ONLY_ACLS, UNRESTRICTED } from './caller-access.ts'
@@ -158,8 +158,4 @@ function anonymousListener(type: ListenerType, security: NodeSecurity | undefine
   if (security === undefined || security.controllers === null) return null
   const route = type === 'broker' ? security.brokers : security.controllers
   return route?.protocol === 'PLAINTEXT' ? route.listener : null
-}
-
-function claimsToBeNode({ wire, clientId }: Requester): boolean {
-  return wire === 'native' && isNodeClientId(clientId)
 }

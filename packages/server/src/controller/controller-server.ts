@@ -83,7 +83,8 @@ export class ControllerServer {
       },
       options.permissions === undefined ? [] : [permissionStep(options.permissions)],
     )
-    this.#server = new Server({ env, limits, logins: options.logins, dispatch })
+    const isNode = options.permissions?.isNode.bind(options.permissions)
+    this.#server = new Server({ env, limits, logins: options.logins, isNode, dispatch })
   }
 
   /** @returns where it listens. @throws NetError */
