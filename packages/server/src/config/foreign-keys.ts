@@ -8,7 +8,9 @@ import { configAliases, configTable } from './server-config.ts'
 import type { Setting } from './setting.ts'
 
 const SECURITY_KEY =
-  /(?:^|[._-])(?:ssl|tls|sasl|security|authorizer|principal|acls?|super|jaas|password|keystore|truststore|listeners?|reauth|authentication|policy\.class|initial\.user)(?:[._-]|$)/i
+  /(?:^|[._-])(?:ssl|tls|sasl|security|authorizer|principal|acls?|super|jaas|password|secret|keystore|truststore|listeners?|reauth|authentication|policy\.class|initial\.user)(?:[._-]|$)/i
+/** These only choose among Java's implementations, so ignoring them opens nothing. */
+const JAVA_TLS_KEY = /^ssl\.(?:protocol|(?:key|trust)manager\.algorithm|secure\.random\.implementation)$/
 const KEY_NAME = /^[a-z][\w-]*(?:\.[\w-]+)+$/i
 
 export interface SortedProperties {
@@ -36,7 +38,7 @@ export function sortProperties(all: readonly Setting[], hasVoters: boolean): Sor
       const remedy =
         'list the controllers in controller.quorum.voters, as ID@HOST:PORT,…, or remove the key for a single node'
       sorted.problems.push(`${origin}: Millrace has no ${key}: ${remedy}`)
-    } else if (isVital(key)) sorted.settings.push(setting)
+    } else if (isVital(key) && !JAVA_TLS_KEY.test(key)) sorted.settings.push(setting)
     else sorted.ignored.push(key)
   }
   return sorted

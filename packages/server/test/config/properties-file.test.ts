@@ -25,6 +25,7 @@ listeners=PLAINTEXT://localhost:9092,\\
 controller.listener.names=CONTROLLER
 num.io.threads=8
 log.retention.hours: 24
+ssl.keymanager.algorithm=SunX509
 `
 
 test.each(['server.properties', 'kafka.conf'])(
@@ -36,7 +37,7 @@ test.each(['server.properties', 'kafka.conf'])(
     expect(settings).toContainEqual({ key: 'log.retention.hours', value: '24', origin: `${configFile}:9` })
     expect(listeners.map(({ address }) => address)).toEqual(['localhost:9092', 'localhost:9093'])
     expect(warnings).toEqual([
-      expect.stringMatching(/ignores them: controller.quorum.bootstrap.servers, num.io.threads$/),
+      expect.stringMatching(/ignores them: controller.quorum.bootstrap.servers, num.io.threads, ssl.keymanager.algorithm$/),
     ])
   },
 )
