@@ -1,5 +1,5 @@
 /**
- * A bounded set of connections that have not yet proved who they are. When it is full, the oldest connection of the
+ * A bounded set of connections that have not yet proved their identity. When it is full, the oldest connection of the
  * address with the most connections has to leave. So a flood mainly displaces itself, and a newcomer is never refused.
  */
 

@@ -1,4 +1,4 @@
-/** Decides who a new connection is, from its listener's security and its TLS handshake. Pure. */
+/** Decides a new connection's principal, from its listener's security and its TLS handshake. Pure. */
 import type { Conn } from '@millrace/base'
 import { hasLogin, hasTls, type ListenerSecurity } from './listener-security.ts'
 import { principalOf } from './principal-rules.ts'
@@ -20,7 +20,7 @@ export function admit(listener: string, security: ListenerSecurity, tls: Conn['t
   if (lacksTls && !isInTransition) return 'the listener needs TLS'
   const isTransitional = isInTransition && (lacksTls || hasLogin(protocol))
   const authenticated = isTransitional || !hasLogin(protocol)
-  // With SASL the login decides who the peer is, even if it has shown a certificate.
+  // With SASL the login decides the principal, even if the peer has shown a certificate.
   const subject = hasLogin(protocol) ? null : (tls?.subject ?? null)
   const principal = subject === null ? ANONYMOUS : principalOf(subject, security.principalRules)
   if (principal === null) return `no rule in ssl.principal.mapping.rules matches ${JSON.stringify(subject)}`

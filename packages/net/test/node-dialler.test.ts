@@ -10,7 +10,7 @@ const DIAL = { clientId: 'broker-1', connectTimeoutMs: 1000 }
 const LIMITS = { timeoutMs: 1000 }
 const LOGIN_MS = 100
 
-/** A server whose logins take `LOGIN_MS` and last 10 s. It answers SCRAM's challenge, but can't prove anything. */
+/** A server with logins that take `LOGIN_MS` and last 10 s. It answers SCRAM's challenge, but can't prove anything. */
 async function rig(mechanism: NodeLogin['mechanism']) {
   const world = new VirtualWorld()
   const { clock, timers, log } = world

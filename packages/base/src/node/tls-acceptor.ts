@@ -3,7 +3,7 @@
  *
  * Owns: the sockets until their handshake is complete. Must not know: what is sent afterwards.
  * Invariants: handshakes are limited in number and in time. A socket gets its TLS state only when its first bytes have
- * arrived. Only a few handshakes start in each turn of the event loop, so established connections keep being served.
+ * arrived. Only one handshake starts in each turn of the event loop, so established connections keep being served.
  */
 import type { Socket } from 'node:net'
 import type { Server, TLSSocket } from 'node:tls'
@@ -33,7 +33,7 @@ export class TlsAcceptor {
   readonly #deadlines = new Map<Socket, NodeJS.Timeout>()
   /** Sockets that have sent their first bytes and wait for their turn. */
   readonly #queue = new Set<Socket>()
-  #turn: NodeJS.Immediate | null = null
+  #isTurnDue = false
   #loggedAtMs = -Infinity
   #unlogged = 0
 
@@ -76,17 +76,24 @@ export class TlsAcceptor {
       if (isOptional) this.#setDeadline(socket, handshakeTimeoutMs)
       socket.unshift(first)
       this.#queue.add(socket)
-      this.#turn ??= setImmediate(() => this.#startNext())
+      this.#planTurn()
     } else if (isOptional) {
       this.#release(socket)
       this.#onAccepted(socket, undefined, first)
     } else this.#refuse(socket, 'the peer does not speak TLS, this listener does')
   }
 
+  #planTurn(): void {
+    if (this.#isTurnDue || this.#queue.size === 0) return
+    this.#isTurnDue = true
+    setImmediate(() => this.#startNext())
+  }
+
   #startNext(): void {
+    this.#isTurnDue = false
     const [socket] = this.#queue
     if (socket !== undefined) this.#queue.delete(socket)
-    this.#turn = this.#queue.size === 0 ? null : setImmediate(() => this.#startNext())
+    this.#planTurn()
     if (socket?.destroyed === false) this.#servers.context().emit('connection', socket)
   }
 

@@ -1,4 +1,4 @@
-/** Reads the files of the configuration, and checks who else can read their secrets. */
+/** Reads the files of the configuration, and checks whether other users can read their secrets. */
 import { readFileSync, statSync } from 'node:fs'
 import { decodeText, SAVE_AS_UTF8, TextEncodingError, textEncodingOf } from '@millrace/base'
 import { StartupError } from '../startup/startup-error.ts'

@@ -1,4 +1,4 @@
-/** What the tests of secured nodes share: files, a log to look into, and a client that reports who it is. */
+/** What the tests of secured nodes share: files, a log to look into, and a client that reports its principal. */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -232,7 +232,7 @@ test('a node warns of a certificate that expires soon, or that is for another ho
     'ssl.keystore.key': key,
     'ssl.keystore.certificate.chain': cert,
   }
-  await using _server = await startEmbeddedServer({ settings, log })
+  await (await startEmbeddedServer({ settings, log })).close()
   expect(log.text()).toContain('the certificate CN=elsewhere expires at')
   expect(log.text()).toContain('is not for 127.0.0.1')
 })
