@@ -251,11 +251,7 @@ test.runIf(javac !== null)(
       source,
       ...files,
     ])
-    // Log4j writes the failed login to the same stream.
-    const lines = String(stdout)
-      .trim()
-      .split('\n')
-      .filter((line) => !line.includes(' ERROR '))
+    const lines = String(stdout).match(/(?<=^result ).*/gm)
     expect(lines, stderr).toEqual([
       '[ScramCredentialInfo{mechanism=SCRAM_SHA_256, iterations=4096}]',
       ...Array.from({ length: LOGINS.length + 2 }, () => 'brokers: 1'),

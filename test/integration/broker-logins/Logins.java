@@ -27,6 +27,11 @@ public class Logins {
     public void close() {}
   }
 
+  /** The mark tells results from Log4j's output, which has no line ends. */
+  static void report(Object result) {
+    System.out.println("\nresult " + result);
+  }
+
   static Admin admin(String file) throws Exception {
     var properties = new Properties();
     properties.load(Files.newBufferedReader(Path.of(file)));
@@ -45,7 +50,7 @@ public class Logins {
     try (var admin = admin(files[0])) {
       var info = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4096);
       admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion("java", info, "beans"))).all().get();
-      System.out.println(admin.describeUserScramCredentials().description("java").get().credentialInfos());
+      report(admin.describeUserScramCredentials().description("java").get().credentialInfos());
       while (renewals(admin) == 0) {
         admin.describeCluster().nodes().get();
         Thread.sleep(100);
@@ -53,9 +58,9 @@ public class Logins {
     }
     for (String file : files) {
       try (var admin = admin(file)) {
-        System.out.println("brokers: " + admin.describeCluster().nodes().get().size());
+        report("brokers: " + admin.describeCluster().nodes().get().size());
       } catch (ExecutionException error) {
-        System.out.println(error.getCause().getClass().getSimpleName());
+        report(error.getCause().getClass().getSimpleName());
       }
     }
   }
