@@ -70,6 +70,6 @@ export async function checkConfig(sources: ConfigSources): Promise<CheckedConfig
       return { listener, kind, name, expires: untilMs === Infinity ? null : new Date(untilMs).toISOString() }
     }),
     principals: config.security.ownPrincipals,
-    warnings: [...configWarnings(loaded, certificates), ...openDoors(config), ...expiries],
+    warnings: [...configWarnings(loaded, certificates), ...openDoors(loaded, config), ...expiries],
   }
 }

@@ -1,6 +1,7 @@
 /** The warnings about a configuration that is valid. A node logs them, and `millrace config check` prints them. */
 import { type Env, formatEndpoint, type TimerId } from '@millrace/base'
 import { anonymousNodesWarning, NO_SECURITY } from '@millrace/net'
+import { httpListeners } from '../config/http-listeners.ts'
 import { isLoopback } from '../config/listener.ts'
 import { listenersOf, type NodeConfig } from '../config/node-config.ts'
 import { isLocked, weaknessOf } from '../config/node-listeners.ts'
@@ -20,7 +21,19 @@ export function configWarnings(loaded: LoadedConfig, { config, warnings }: NodeC
 }
 
 /** The warnings about listeners that let in too much. They are repeated every hour. */
-export function openDoors(config: NodeConfig): string[] {
+export function openDoors(loaded: LoadedConfig, config: NodeConfig): string[] {
+  const http = loaded.values['allow.insecure']
+    ? httpListeners(loaded).filter(({ host }) => !isLoopback(host))
+    : []
+  return [
+    ...openListeners(config),
+    ...http.map(
+      (one) => `HTTP at ${formatEndpoint(one)} can be reached from other machines, and allow.insecure is set`,
+    ),
+  ]
+}
+
+function openListeners(config: NodeConfig): string[] {
   return listenersOf(config).flatMap((listener) => {
     const { name, host, security = NO_SECURITY } = listener
     const door = `listener ${name} at ${formatEndpoint(listener)}`

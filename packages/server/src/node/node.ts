@@ -164,7 +164,7 @@ function startWarnings(
   opened: AsyncDisposableStack,
 ): void {
   for (const warning of configWarnings(loaded, certificates)) env.log.warn({}, warning)
-  opened.defer(warnHourly(env, openDoors(certificates.config)))
+  opened.defer(warnHourly(env, openDoors(loaded, certificates.config)))
   for (const [listener, own] of certificates.tls)
     opened.adopt(new CertificateWatch(env, listener, own), (watch) => watch.stop())
 }

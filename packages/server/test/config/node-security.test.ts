@@ -24,8 +24,15 @@ test.each<[string, Settings, string | null]>([
   const settings = { listeners: `${protocol}://0.0.0.0:9092`, ...more }
   const refusal = await config(settings).then(() => null, String)
   expect(refusal).toEqual(weakness && expect.stringContaining(weakness))
-  const warnings = openDoors(await config({ ...settings, 'allow.insecure': true }))
+  const warnings = openDoors(await loadSettings({}), await config({ ...settings, 'allow.insecure': true }))
   expect(warnings).toEqual(weakness === null ? [] : [expect.stringContaining(weakness)])
+})
+
+test('an HTTP listener beyond loopback is warned of', async () => {
+  const loaded = await loadSettings({
+    settings: { 'http.listeners': '0.0.0.0:8092', 'allow.insecure': true },
+  })
+  expect(openDoors(loaded, nodeConfig(loaded))).toEqual([expect.stringContaining('HTTP at 0.0.0.0:8092')])
 })
 
 const BROKER = {
