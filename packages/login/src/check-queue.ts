@@ -19,7 +19,7 @@ const WAITING_MAX = 2048
 
 export class CheckQueue {
   readonly #timers: Timers
-  /** The address whose turn is next comes first. */
+  /** By address, in the order of their turns. */
   readonly #waiting = new Map<string, Set<() => Promise<void>>>()
   #size = 0
   #isRunning = false

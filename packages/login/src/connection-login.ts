@@ -299,7 +299,7 @@ export class ConnectionLogin implements Login, Asker {
   }
 }
 
-/** A refusal whose reason the client may know. */
+/** A refusal that tells the client its reason. */
 function openRefusal(reason: string): Refusal {
   return { ...refusal(reason), message: `Authentication failed: ${reason}` }
 }

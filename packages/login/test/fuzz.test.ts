@@ -1,4 +1,4 @@
-/** A stranger who has watched real logins, but knows no secret, sends them again: changed, mixed and out of order. */
+/** A client without a secret sends the messages of real logins again: changed, mixed and out of order. */
 import fc from 'fast-check'
 import { afterEach, expect, it, vi } from 'vitest'
 import { TokenIssuer } from '../../../test/rig/token-issuer.ts'

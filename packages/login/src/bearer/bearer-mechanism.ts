@@ -25,7 +25,7 @@ interface BearerOptions {
   readonly asker: Asker
 }
 
-/** Only signatures by a private key. With `none` or HMAC, anyone who has the key set could make tokens. */
+/** Only signatures by a private key. With `none` or HMAC, the key set would be enough to make tokens. */
 const ALGORITHMS = ['RS', 'PS', 'ES'].flatMap((family) => [256, 384, 512].map((bits) => `${family}${bits}`))
 ALGORITHMS.push('EdDSA', 'Ed25519')
 
