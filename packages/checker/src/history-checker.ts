@@ -8,6 +8,7 @@ import { assert } from '@millrace/base'
 import { AnomalyList } from './anomaly/anomaly-list.ts'
 import { findCycleAnomalies } from './anomaly/cycle-anomalies.ts'
 import { findMissingRecords, type MissingCounts, unfinishedRead } from './anomaly/missing-records.ts'
+import { findOffsetAnomalies } from './anomaly/offset-anomalies.ts'
 import { OrderAnomalies } from './anomaly/order-anomalies.ts'
 import { findDeletedRead, findPrecommittedReads, findRecordAnomalies } from './anomaly/record-anomalies.ts'
 import { type Excuses, NO_EXCUSES } from './excuses.ts'
@@ -75,7 +76,7 @@ export class HistoryChecker {
     assert(!this.#finished, 'a history is judged once')
     this.#finished = true
     const { anomalies } = (this.#judges ??= new Judges(this.#mode, 0))
-    const commitment = new Commitment(this.#mode.isolation)
+    const commitment = new Commitment(this.#mode.isolation, this.#history)
     const orders = new Map<string, VersionOrder>()
     for (const [name, key] of this.#history.keys)
       orders.set(name, new VersionOrder(key, commitment, this.#options.excuses ?? NO_EXCUSES))
@@ -88,6 +89,7 @@ export class HistoryChecker {
       findDeletedRead(order, anomalies)
     }
     findPrecommittedReads(this.#history, anomalies)
+    findOffsetAnomalies(this.#history, commitment, anomalies)
     const disorder = new OrderAnomalies(orders, commitment, this.#mode, anomalies).find(this.#history)
     findCycleAnomalies(dependencyGraph(this.#history, orders.values()), anomalies)
 

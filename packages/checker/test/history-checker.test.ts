@@ -21,7 +21,7 @@ describe('a planted anomaly is found and shown by its operations', () => {
     expect(report.records).toMatchObject({ acknowledged: 3, acknowledgedAndRead: 2, lost: 1 })
   })
 
-  it('lost-write: part of a transaction whose other part was read, though nobody knows how it ended', () => {
+  it('torn-transaction: part of a transaction whose other part was read, though nobody knows how it ended', () => {
     const report = script()
       .txn('w', 'info', [
         ['s', 'a-0', 0, 1],
@@ -30,8 +30,8 @@ describe('a planted anomaly is found and shown by its operations', () => {
       .send('w2', 'b-0', 3, 1)
       .poll('r', { 'a-0': [[0, 1]], 'b-0': [[1, 3]] })
       .check()
-    expect(wrongKinds(report)).toEqual(['lost-write'])
-    expect(groupOf(report, 'lost-write')?.examples[0]?.message).toContain('2 was stored at offset 0')
+    expect(wrongKinds(report)).toEqual(['torn-transaction'])
+    expect(groupOf(report, 'torn-transaction')?.examples[0]?.message).toContain('2 is missing')
   })
 
   it('unseen: the log ends before what was acknowledged', () => {

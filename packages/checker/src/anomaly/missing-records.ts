@@ -5,6 +5,8 @@
  * - unseen: never read and above all polls, although the final read reached the end of the log;
  * - undecided: like unseen, but the final read did not reach the end;
  * - vanished: read once, but not found by the final read.
+ *
+ * A lost or unseen record of a transaction with an unknown outcome is reported as a broken transaction instead.
  */
 import { NO_OFFSET } from '@millrace/base'
 import type { KeyLog, TrackedRecord } from '../history/history.ts'
@@ -36,10 +38,12 @@ export function findMissingRecords(
     } else if (order.mayBeGone(record, order.offsets[record.version] ?? NO_OFFSET)) counts.expired += 1
     else if (record.version >= 0 && record.version <= order.lastRead) {
       counts.lost += 1
-      addLostWrite(record, order, anomalies)
+      if (record.writer?.type === 'ok') addLostWrite(record, order, anomalies)
+      else addBrokenTransaction(record, commitment, anomalies)
     } else if (isRefuted(record)) {
       counts.lost += 1
-      addMissedByFinalRead('unseen', record, anomalies)
+      if (record.writer?.type === 'ok') addMissedByFinalRead('unseen', record, anomalies)
+      else addBrokenTransaction(record, commitment, anomalies)
     } else counts.undecided += 1
   }
 }
@@ -59,6 +63,15 @@ function isRefuted({ key, writer, version }: TrackedRecord): boolean {
   const { finalRead, logStartOffset } = key
   if (finalRead === null || finalRead.endOffset === null) return false
   return (writer?.doneLine ?? 0) < finalRead.begunAt && (version >= 0 || logStartOffset === 0)
+}
+
+function addBrokenTransaction(record: TrackedRecord, commitment: Commitment, anomalies: AnomalyList): void {
+  const writer = record.writer!
+  anomalies.add(commitment.isRead(writer) ? 'torn-transaction' : 'offsets-without-records', {}, () => ({
+    key: record.key.name,
+    message: `${shown(record.value)} is missing, although i ${commitment.knownAt(writer)} shows that its transaction is committed`,
+    operations: evidenceOf(writer, writer.sends.find(({ reader }) => reader !== null)?.reader ?? null),
+  }))
 }
 
 function addLostWrite(record: TrackedRecord, order: VersionOrder, anomalies: AnomalyList): void {

@@ -18,7 +18,7 @@ export type Value = number | string
 
 /**
  * - `send`, `poll`: records outside a transaction.
- * - `txn`: the sends and polls of one transaction.
+ * - `txn`: the sends, polls and offset commits of one transaction.
  * - `assign`, `subscribe`: what the client reads from now on.
  * - `crash`: the client has lost its state.
  * - `final`: a read of the whole log after the run.
@@ -109,7 +109,7 @@ export interface HistoryLine {
 export const MOPS: Readonly<Record<Operator, readonly Mop[0][]>> = {
   send: ['s'],
   poll: ['p'],
-  txn: ['s', 'p'],
+  txn: ['s', 'p', 'c'],
   assign: ['a'],
   subscribe: ['a'],
   crash: [],

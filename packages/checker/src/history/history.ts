@@ -7,6 +7,7 @@
  * Invariants: a value of a key has at most one writer; an operation's records and reads do not change once it is done.
  */
 import { NO_OFFSET } from '@millrace/base'
+import { GroupOffsets } from './group-offsets.ts'
 import {
   HistoryError,
   type HistoryLine,
@@ -105,6 +106,7 @@ const NO_KEYS: ReadonlySet<string> = new Set()
 export class History {
   readonly operations: Operation[] = []
   readonly keys = new Map<string, KeyLog>()
+  readonly offsets = new GroupOffsets()
   readonly #procs = new Map<number | string, Proc>()
 
   /** @throws HistoryError when the line contradicts earlier ones */
@@ -127,6 +129,12 @@ export class History {
       case 'watch':
         this.#addWatch(line)
         return
+      case 'commit':
+        this.offsets.addCommits(line, null)
+        return
+      case 'committed':
+        this.offsets.addLookups(line)
+        return
       default:
     }
   }
@@ -142,11 +150,12 @@ export class History {
 
   #begin(line: HistoryLine): void {
     // Ignore the `invoke` line of a poll. It has no result yet, and polls are ordered by the line that ends them.
-    if (!line.mops.some(isSend)) return
+    if (!line.mops.some((mop) => isSend(mop) || mop[0] === 'c')) return
     const operation = this.#operation(line)
     // `map` allocates the exact length; `push` would reserve more, and most sends hold one record.
     operation.sends = sendsOf(line).map((mop) => this.#claim(operation, mop))
     operation.proc.open.push(operation)
+    this.offsets.addCommits(line, operation)
   }
 
   #end(line: HistoryLine): void {
@@ -156,6 +165,7 @@ export class History {
     if (line.reb !== undefined && line.reb.length > 0) operation.keys = new Set(line.reb)
     this.#takeSends(operation, line)
     this.#takeReads(operation, line)
+    this.offsets.addCommits(line, operation)
   }
 
   /** The open operation that sends the same value as this line; null if there is none. */
@@ -189,13 +199,16 @@ export class History {
     // A `fail` or `info` line may list no sends: an interrupted client may not know what it has sent.
     if (count === 0 && line.type !== 'ok') return
     const sends = sendsOf(line).map((mop) => this.#record(this.key(mop[1]), mop[3]))
-    if (!begun.every((record) => sends.includes(record)))
+    const listed = new Set(sends)
+    if (!begun.every((record) => listed.has(record)))
       throw new HistoryError(`i ${line.i}: leaves out sends of its first line, i ${operation.line}`)
     operation.sends = sends
   }
 
   #sent(operation: Operation, mop: SendMop): TrackedRecord {
-    return operation.sends.find((record) => isOf(record, mop)) ?? this.#claim(operation, mop)
+    const record = this.key(mop[1]).records.get(mop[3])
+    const isAnnounced = record?.writer === operation && operation.line !== operation.doneLine
+    return isAnnounced ? record : this.#claim(operation, mop)
   }
 
   #takeReads(operation: Operation, line: HistoryLine): void {

@@ -1,15 +1,29 @@
 /**
  * Decides which records must be in the log: those that were acknowledged, and those with an unknown outcome that an ok
- * poll has read. Under read_committed, reading one record of a transaction commits all of it.
+ * poll has read. A transaction with an unknown outcome is all or nothing. It counts as committed once a read_committed
+ * poll has read one of its records, or a lookup has returned an offset that only it can have committed.
  */
+import type { OffsetSlot } from '../history/group-offsets.ts'
 import type { Mode } from '../history/history-line.ts'
-import type { Operation, TrackedRecord } from '../history/history.ts'
+import type { History, Operation, TrackedRecord } from '../history/history.ts'
 
 export class Commitment {
-  readonly #atomic: boolean
+  /** For each committed transaction, the `i` of the first line that shows it. */
+  readonly #knownAt = new Map<Operation, number>()
+  readonly #read = new Set<Operation>()
 
-  constructor(isolation: Mode['isolation']) {
-    this.#atomic = isolation === 'read_committed'
+  constructor(isolation: Mode['isolation'], history: History) {
+    for (const operation of history.operations) {
+      if (operation.f !== 'txn' || !mayBeApplied(operation)) continue
+      if (operation.type === 'ok') this.#learn(operation, operation.doneLine)
+      if (isolation !== 'read_committed') continue
+      for (const { reader } of operation.sends) {
+        if (reader === null) continue
+        this.#learn(operation, reader.doneLine)
+        this.#read.add(operation)
+      }
+    }
+    for (const slot of history.offsets.transactional()) this.#learnFromLookups(slot)
   }
 
   isCommitted(record: TrackedRecord): boolean {
@@ -17,8 +31,31 @@ export class Commitment {
     if (writer === null) return record.reader !== null
     if (writer.type === 'ok') return true
     if (writer.type === 'fail') return false
-    if (record.reader !== null) return true
-    return this.#atomic && writer.f === 'txn' && writer.sends.some(({ reader }) => reader !== null)
+    return record.reader !== null || this.#knownAt.has(writer)
+  }
+
+  /** The `i` of the first line that shows that the transaction is committed; Infinity if none does. */
+  knownAt(transaction: Operation): number {
+    return this.#knownAt.get(transaction) ?? Infinity
+  }
+
+  /** Whether a read_committed poll has read a record of the transaction. */
+  isRead(transaction: Operation): boolean {
+    return this.#read.has(transaction)
+  }
+
+  #learnFromLookups({ lookups, plainOffsets, transactions }: OffsetSlot): void {
+    const seen = new Set<number>()
+    for (const { offset, evidence } of lookups) {
+      if (offset === null || plainOffsets.has(offset) || seen.has(offset)) continue
+      seen.add(offset)
+      const candidates = [...(transactions.get(offset) ?? [])].filter(mayBeApplied)
+      if (candidates.length === 1) this.#learn(candidates[0]!, evidence.i)
+    }
+  }
+
+  #learn(transaction: Operation, line: number): void {
+    this.#knownAt.set(transaction, Math.min(this.knownAt(transaction), line))
   }
 }
 

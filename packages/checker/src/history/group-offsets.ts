@@ -1,0 +1,71 @@
+/**
+ * The facts about groups' offsets in a history: which transactions committed them, and what lookups returned.
+ * Must not know: what is an anomaly.
+ */
+import type { Evidence } from '../anomaly/anomaly.ts'
+import type { HistoryLine } from './history-line.ts'
+import type { Operation } from './history.ts'
+
+/** A lookup that was answered. */
+export interface Lookup {
+  /** Null: the group has no offset. */
+  readonly offset: number | null
+  /** The `i` of its `invoke` line; −1 if it had none. */
+  readonly begunAt: number
+  readonly evidence: Evidence
+}
+
+/** One group's offset for one key. */
+export interface OffsetSlot {
+  readonly group: string
+  readonly key: string
+  /** The transactions that tried to commit each offset. */
+  readonly transactions: Map<number, Set<Operation>>
+  /** The offsets that were sent outside transactions, with any outcome. */
+  readonly plainOffsets: Set<number>
+  readonly lookups: Lookup[]
+  /** By client: the `i` of its lookup that has no answer yet. */
+  readonly asking: Map<HistoryLine['proc'], number>
+}
+
+export class GroupOffsets {
+  readonly #slots = new Map<string, OffsetSlot>()
+
+  /** The slots that transactions have used. */
+  transactional(): OffsetSlot[] {
+    return [...this.#slots.values()].filter(({ transactions }) => transactions.size > 0)
+  }
+
+  /** @param transaction null for a `commit` line */
+  addCommits({ mops }: HistoryLine, transaction: Operation | null): void {
+    for (const mop of mops) {
+      if (mop[0] !== 'c') continue
+      const [, group, key, offset] = mop
+      const { transactions, plainOffsets } = this.#slot(group, key)
+      if (transaction === null) plainOffsets.add(offset)
+      else transactions.set(offset, (transactions.get(offset) ?? new Set<Operation>()).add(transaction))
+    }
+  }
+
+  addLookups({ i, proc, f, type, mops }: HistoryLine): void {
+    for (const mop of mops) {
+      if (mop[0] !== 'g') continue
+      const [, group, key, offset] = mop
+      const { asking, lookups } = this.#slot(group, key)
+      if (type === 'ok')
+        lookups.push({ offset, begunAt: asking.get(proc) ?? -1, evidence: { i, proc, f, type } })
+      if (type === 'invoke') asking.set(proc, i)
+      else asking.delete(proc)
+    }
+  }
+
+  #slot(group: string, key: string): OffsetSlot {
+    const name = JSON.stringify([group, key])
+    let slot = this.#slots.get(name)
+    if (slot === undefined) {
+      slot = { group, key, transactions: new Map(), plainOffsets: new Set(), lookups: [], asking: new Map() }
+      this.#slots.set(name, slot)
+    }
+    return slot
+  }
+}
