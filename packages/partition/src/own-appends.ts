@@ -102,8 +102,10 @@ export class OwnAppends {
   whenCommitted(waiter: CommitWaiter): void {
     this.#partition.writeStaged()
     const { replica, isLed } = this.#partition
-    if (replica.isLeader && isLed) this.#awaitCommit([waiter])
-    else waiter.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    if (!replica.isLeader || !isLed) waiter.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    // The replica releases waits only when its high watermark rises, which it can't do at the log's end.
+    else if (replica.highWatermark >= replica.log.logEndOffset) waiter.succeed()
+    else this.#awaitCommit([waiter])
   }
 
   #awaitCommit(waiters: readonly CommitWaiter[]): void {

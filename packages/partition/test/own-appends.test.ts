@@ -46,6 +46,15 @@ test('whoever waits for the end of the log hears when all of it is committed', (
   expect(waiter.told).toEqual(['committed'])
 })
 
+test('a waiter for a log that is committed already does not wait for the next append', () => {
+  const rig = new PartitionRig({ 'flush.policy': 'commit' })
+  rig.partition.own.append(batchOf(['a']), () => [])
+  rig.flushed()
+  const waiter = new Waiter()
+  rig.partition.own.whenCommitted(waiter)
+  expect(waiter.told).toEqual(['committed'])
+})
+
 test('nothing is written where it could not be committed, nor what is larger than a batch may be', () => {
   const few = { ...IMAGE, replicas: [NODE, OTHER], isr: [NODE] }
   const rig = new PartitionRig({ 'min.insync.replicas': '2' }, few)
