@@ -32,6 +32,8 @@ export interface KafkaClusterOptions {
   readonly nodes?: 1 | 3
   /** Default 4.2. */
   readonly version?: KafkaVersion
+  /** For benchmarks: the JVM gets its optimizing compiler and Kafka's usual heap. */
+  readonly isMeasured?: boolean
 }
 
 export class KafkaCluster implements AsyncDisposable {
@@ -56,6 +58,7 @@ export class KafkaCluster implements AsyncDisposable {
     controllerListeners = [],
     nodes = 3,
     version = '4.2',
+    isMeasured = false,
   }: KafkaClusterOptions): Promise<KafkaCluster> {
     downloadKafka(version)
     const port = await lowPort([1, 2, 3].slice(0, nodes).flatMap((id) => [offsetOf(id), offsetOf(id) + 1]))
@@ -71,8 +74,7 @@ export class KafkaCluster implements AsyncDisposable {
       ...process.env,
       KAFKA_PORT: String(port),
       KAFKA_DATA: data,
-      KAFKA_HEAP: '384M',
-      KAFKA_JVM: SHORT_RUN_JVM,
+      ...(!isMeasured && { KAFKA_HEAP: '384M', KAFKA_JVM: SHORT_RUN_JVM }),
       KAFKA_PROPERTIES: lines.join('\n'),
     }
     const cluster = new KafkaCluster(data, port, env)
@@ -88,6 +90,10 @@ export class KafkaCluster implements AsyncDisposable {
 
   port(id: number): number {
     return this.#port + offsetOf(id)
+  }
+
+  pid(id: number): number {
+    return Number(readFileSync(join(this.#data, `node${id}`, 'pid'), 'utf8'))
   }
 
   /** A file in a node's `log.dirs`. */

@@ -4,6 +4,7 @@
  */
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
+import { type ConnectionOptions, connect as connectTls } from 'node:tls'
 import {
   decodeKafkaResponse,
   decodeNativeResponse,
@@ -41,9 +42,10 @@ export class RawConnection implements Disposable {
     socket.on('error', end)
   }
 
-  static async open(port: number, wire: RawWire): Promise<RawConnection> {
-    const socket = connect({ port, host: '127.0.0.1', noDelay: true })
-    await once(socket, 'connect')
+  static async open(port: number, wire: RawWire, tls?: ConnectionOptions): Promise<RawConnection> {
+    const address = { port, host: '127.0.0.1' }
+    const socket = tls === undefined ? connect(address) : connectTls({ ...tls, ...address })
+    await once(socket.setNoDelay(), tls === undefined ? 'connect' : 'secureConnect')
     if (wire === 'native') socket.write(NATIVE_PREAMBLE)
     return new RawConnection(socket, wire)
   }

@@ -4,7 +4,7 @@
  */
 import { execFile, execFileSync, spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -60,6 +60,13 @@ export function usageOf(pid: number): Usage {
     privateMb: mb('RssAnon'),
     peakMb: mb('VmHWM'),
   }
+}
+
+/** The CPU time of a process's living threads. `usageOf` counts in ticks of 10 ms, which is too coarse for short loads. */
+export function cpuNanosecondsOf(pid: number): number {
+  return readdirSync(`/proc/${pid}/task`)
+    .map((thread) => Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8')))
+    .reduce((sum, nanoseconds) => sum + nanoseconds, 0)
 }
 
 export function used(before: Usage, after: Usage): { userSeconds: number; systemSeconds: number } {

@@ -1,0 +1,56 @@
+/**
+ * What security costs. Exits with 1 if a goal is missed.
+ *
+ *   node --conditions=source test/bench/security.ts [--only PART] [--rounds N] [--scale 1] [--against COMMIT]
+ *
+ *   tls           librdkafka over TLS, beside a warm Apache Kafka; goal: 1.2 times its rate
+ *   acls          a produce request with 10,000 ACLs, with one, and without an authorizer; goal: at most 3 % more CPU
+ *   open          a broker without security, beside the one of `--against`; goal: at most 3 % more CPU
+ *   half-open     10,000 logins that never finish; goals: at most 300 MB, and 3 times the p99 of another client
+ *   certificates  the certificate changes under load; goal: no error
+ *
+ * `--against` defaults to the commit in test/bench/baseline.txt. `--scale` multiplies the sizes of the loads.
+ */
+import { readFileSync } from 'node:fs'
+import { cpus, loadavg } from 'node:os'
+import { join } from 'node:path'
+import { hashOf } from '../rig/installed-main.ts'
+import { refuseArguments, scriptArguments } from '../rig/script-arguments.ts'
+import { requireLinux } from '../rig/system.ts'
+import { changeCertificates } from './security/changing-certificates.ts'
+import { floodWithLogins } from './security/login-flood.ts'
+import { compareAcls, compareOpen } from './security/request-costs.ts'
+import { compareTls } from './security/tls-rates.ts'
+
+const { values: flags } = scriptArguments(import.meta.filename, {
+  options: {
+    only: { type: 'string' },
+    rounds: { type: 'string' },
+    scale: { type: 'string', default: '1' },
+    against: { type: 'string' },
+  },
+})
+
+const scale = Number(flags.scale)
+const rounds = (usual: number): number => Number(flags.rounds ?? usual)
+const baseline = (): string => readFileSync(join(import.meta.dirname, 'baseline.txt'), 'utf8').trim()
+const parts: Record<string, () => Promise<void>> = {
+  tls: () => compareTls(rounds(5), scale),
+  acls: () => compareAcls(rounds(5), scale),
+  open: () => compareOpen(rounds(5), scale, hashOf(flags.against ?? baseline()).slice(0, 10)),
+  'half-open': () => floodWithLogins(rounds(3), scale),
+  certificates: () => changeCertificates(rounds(8)),
+}
+
+requireLinux()
+if (!(scale > 0))
+  refuseArguments(import.meta.filename, `--scale takes a number above 0, not '${flags.scale}'`)
+if (flags.only !== undefined && !Object.hasOwn(parts, flags.only))
+  refuseArguments(import.meta.filename, `--only takes one of ${Object.keys(parts).join(', ')}`)
+for (const [name, measure] of Object.entries(parts)) {
+  if (flags.only !== undefined && flags.only !== name) continue
+  const startedMs = performance.now()
+  console.log(`\n== ${name}: ${cpus().length} cores, load average ${loadavg()[0]!.toFixed(1)}`)
+  await measure()
+  console.log(`  (${((performance.now() - startedMs) / 1000).toFixed(0)} s)`)
+}
