@@ -12,22 +12,13 @@
  * takes 10,000 records/s for a minute: Kafka's code is slow until it is compiled, and so is ours. All stay up and take
  * turns. Prints medians with their range, then ratios to the first system.
  */
-import { execFile } from 'node:child_process'
-import { readFileSync, rmSync } from 'node:fs'
 import { cpus } from 'node:os'
-import { join } from 'node:path'
-import { promisify } from 'node:util'
-import { Admin, type ClientOptions } from '@millrace/client'
-import { root } from '../rig/broker-process.ts'
-import { Cluster } from '../rig/cluster.ts'
-import { installedMain } from '../rig/installed-main.ts'
-import { compiled, jsonOf, requireLinux, touchFreeMemory, usageOf, used, type Usage } from '../rig/system.ts'
+import { compiled, jsonOf, requireLinux, touchFreeMemory, usageOf } from '../rig/system.ts'
 import { scriptArguments } from '../rig/script-arguments.ts'
+import { newTopic, startTarget, type Target, usedSince } from './cluster-target.ts'
 import { Samples, short } from './samples.ts'
 
-const run = promisify(execFile)
 const PARTITIONS = 3
-const KAFKA_PORT = 19892
 const CLIENTS = { librdkafka: 'load', light: 'light' } as const
 const LOADS = [
   { bytes: 1024, records: 400_000 },
@@ -45,13 +36,6 @@ const { values: flags } = scriptArguments(import.meta.filename, {
   },
 })
 
-/** A running cluster, seen from outside. */
-interface Target extends AsyncDisposable {
-  readonly client: ClientOptions & { readonly bootstrap: string }
-  /** Process ids of all nodes, including controllers. */
-  readonly pids: readonly number[]
-}
-
 interface LoadResult {
   readonly records: number
   readonly seconds: number
@@ -60,70 +44,6 @@ interface LoadResult {
 interface PacedResult {
   readonly p50Ms: number
   readonly p99Ms: number
-}
-
-async function millrace(flush: 'os' | 'commit', commit?: string): Promise<Target> {
-  const cluster = await Cluster.start({
-    main: installedMain(commit),
-    settings: { 'log.flush.policy': flush },
-  })
-  return {
-    client: { bootstrap: cluster.bootstrap },
-    pids: cluster.nodes.map(({ pid }) => pid),
-    [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
-  }
-}
-
-async function kafka(): Promise<Target> {
-  const data = join(root, '.cache/kafka-cluster')
-  const env = { ...process.env, KAFKA_PORT: String(KAFKA_PORT), KAFKA_DATA: data }
-  const script = join(root, 'scripts/kafka')
-  const { stdout } = await run(script, ['up', '--nodes', '3'], { env })
-  return {
-    client: { bootstrap: stdout.trim(), wire: 'kafka' },
-    pids: [1, 2, 3].map((node) => Number(readFileSync(join(data, `node${node}/pid`), 'utf8'))),
-    async [Symbol.asyncDispose]() {
-      await run(script, ['down'], { env })
-      rmSync(data, { recursive: true, force: true })
-    },
-  }
-}
-
-const systems = new Map<string, () => Promise<Target>>([
-  ['kafka', kafka],
-  ['millrace', () => millrace('os')],
-  ['millrace-commit', () => millrace('commit')],
-])
-
-function start(name: string): Promise<Target> {
-  if (name.startsWith('millrace@')) return millrace('os', name.slice('millrace@'.length))
-  const system = systems.get(name)
-  if (system !== undefined) return system()
-  throw new Error(`no system '${name}'; there are: ${[...systems.keys()].join(', ')}, millrace@COMMIT`)
-}
-
-/** A topic that the brokers lead in turn. It is deleted afterwards, so that no later load waits for its pages to be written. */
-async function newTopic({ client }: Target, name: string): Promise<AsyncDisposable> {
-  const admin = new Admin(client)
-  const configs = { 'min.insync.replicas': '2', 'file.delete.delay.ms': '0' }
-  const assignments = [0, 1, 2].map((partition) => [0, 1, 2].map((step) => 1 + ((partition + step) % 3)))
-  await admin.createTopics([{ name, assignments, configs }])
-  return {
-    async [Symbol.asyncDispose]() {
-      await admin.deleteTopics([name])
-      await admin.close()
-    },
-  }
-}
-
-/** @returns CPU seconds of all nodes together, and the memory of the largest, since `before` */
-function usedSince(before: readonly Usage[], pids: readonly number[]) {
-  const now = pids.map(usageOf)
-  const spent = now.map((usage, index) => used(before[index]!, usage))
-  const userSeconds = spent.reduce((sum, usage) => sum + usage.userSeconds, 0)
-  const systemSeconds = spent.reduce((sum, usage) => sum + usage.systemSeconds, 0)
-  const rssMb = Math.max(...now.map((usage) => usage.rssMb))
-  return { userSeconds, cpuSeconds: userSeconds + systemSeconds, rssMb }
 }
 
 interface Measurement {
@@ -207,7 +127,7 @@ async function main(): Promise<void> {
   await using running = new AsyncDisposableStack()
   const targets = new Map<string, Target>()
   for (const name of names) {
-    const target = running.use(await start(name))
+    const target = running.use(await startTarget(name))
     targets.set(name, target)
     await pace(target, 'warm-up', Math.max(...RATES), Number(flags['warm-up-seconds']))
   }
