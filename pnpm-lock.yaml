@@ -130,6 +130,9 @@ importers:
       piscina:
         specifier: 5.3.2
         version: 5.3.2
+      selfsigned:
+        specifier: 5.5.0
+        version: 5.5.0
       yaml:
         specifier: 2.9.1
         version: 2.9.1
@@ -230,9 +233,6 @@ importers:
       rolldown-plugin-dts:
         specifier: 'catalog:'
         version: 0.31.0(rolldown@1.5.1)(typescript@7.0.2)
-      selfsigned:
-        specifier: 'catalog:'
-        version: 5.5.0
       tsx:
         specifier: 'catalog:'
         version: 4.23.15
@@ -324,6 +324,9 @@ importers:
       piscina:
         specifier: 'catalog:'
         version: 5.3.2
+      selfsigned:
+        specifier: 'catalog:'
+        version: 5.5.0
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
@@ -636,6 +639,9 @@ importers:
       pino:
         specifier: 'catalog:'
         version: 10.4.0
+      selfsigned:
+        specifier: 'catalog:'
+        version: 5.5.0
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
@@ -679,6 +685,9 @@ importers:
       '@millrace/sim':
         specifier: workspace:*
         version: link:../sim
+      selfsigned:
+        specifier: 'catalog:'
+        version: 5.5.0
 
 packages:
 

@@ -3,6 +3,8 @@
  * line and by a Kafka client, its containers killed. Prints how long each took. Skipped, with the reason, if no Docker
  * engine is available.
  */
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { VerdictCode } from '@millrace/checker'
 import { Admin } from '@millrace/client'
@@ -10,6 +12,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { root } from '../rig/broker-process.ts'
 import { ComposeCluster } from '../rig/compose-cluster.ts'
 import { DockerEngine } from '../rig/docker.ts'
+import { labelledText, paste } from '../rig/pasted-lines.ts'
 import { RecordStream } from '../rig/record-stream.ts'
 import { findTool, runTool } from '../rig/tool.ts'
 import { TopicLedger } from '../rig/topic-ledger.ts'
@@ -25,6 +28,7 @@ let missing: string | null = null
 let engine: DockerEngine | null = null
 let cluster: ComposeCluster
 let upMs: number
+let imageTag: string
 
 beforeAll(async () => {
   const found = await DockerEngine.open()
@@ -34,6 +38,7 @@ beforeAll(async () => {
   const image = await engine.image()
   if (typeof image === 'string') return notTested(image)
   const builtMs = performance.now()
+  imageTag = image.tag
   cluster = await ComposeCluster.up(engine, image.tag)
   upMs = performance.now() - builtMs
   const bytes = Number(await engine.docker('image', 'inspect', '--format', '{{.Size}}', image.tag))
@@ -89,6 +94,20 @@ describe('three controllers and three brokers in containers', () => {
     await survives('broker-killed', 'broker-2')
     expect(await consumed('native')).toEqual(values('native', 60))
   })
+})
+
+it('compose.secure.yaml prints lines that work on the host, and lets nobody else in', async ({ onTestFinished }) => {
+  const checkout = mkdtempSync(join(tmpdir(), 'millrace-compose-'))
+  onTestFinished(() => rmSync(checkout, { recursive: true }))
+  const clientFolder = join(checkout, 'docker/secrets')
+  mkdirSync(clientFolder, { recursive: true })
+  await using secured = await ComposeCluster.upSecured(engine!, imageTag, clientFolder)
+  const printed = await secured.outputOf('secrets')
+  expect(await paste(labelledText(printed, 'shell'), checkout)).toMatch(/^flights +6 +3/m)
+  if (kcat !== null) expect(await paste(labelledText(printed, 'kcat'), checkout)).toContain('3 brokers')
+  expect(await secured.exec('broker-1', 'millrace', 'topic', 'list')).toContain('flights')
+  await using stranger = new Admin({ bootstrap: secured.bootstrap, tls: { ca: join(clientFolder, 'ca.pem') } })
+  await expect(stranger.listTopics()).rejects.toThrow('this port wants a login')
 })
 
 function notTested(reason: string): void {

@@ -16,6 +16,7 @@ const run = promisify(execFile)
 
 const FILE = join(root, 'docker/compose.yaml')
 const CHAOS_FILE = join(root, 'docker/compose.chaos.yaml')
+const SECURE_FILE = join(root, 'docker/compose.secure.yaml')
 /** Attempts to pause one container. */
 const PAUSE_ATTEMPTS = 5
 const CONTROLLERS = [101, 102, 103].map((id) => `controller-${id}`)
@@ -70,7 +71,21 @@ export class ComposeCluster implements AsyncDisposable {
    *
    * @param isChaotic with disks of brokers that can be filled, and clocks that can be set
    */
-  static async up(engine: DockerEngine, image: string, isChaotic = false): Promise<ComposeCluster> {
+  static up(engine: DockerEngine, image: string, isChaotic = false): Promise<ComposeCluster> {
+    return ComposeCluster.#up(engine, image, isChaotic, {})
+  }
+
+  /** The same for compose.secure.yaml. It can run beside the open cluster. @param clientFolder stands for docker/secrets */
+  static upSecured(engine: DockerEngine, image: string, clientFolder: string): Promise<ComposeCluster> {
+    return ComposeCluster.#up(engine, image, false, {
+      COMPOSE_FILE: SECURE_FILE,
+      COMPOSE_PROJECT_NAME: `millrace-test-secure-${process.pid}`,
+      CLUSTER_NET: `10.215.${process.pid % 256}`,
+      CLIENT_FOLDER: clientFolder,
+    })
+  }
+
+  static async #up(engine: DockerEngine, image: string, isChaotic: boolean, overrides: Readonly<Record<string, string>>): Promise<ComposeCluster> {
     const ports = await Promise.all(BROKERS.map(() => freePort()))
     const variables = {
       COMPOSE_FILE: [FILE, ...(isChaotic ? [CHAOS_FILE] : [])].join(delimiter),
@@ -79,6 +94,7 @@ export class ComposeCluster implements AsyncDisposable {
       // Networks of one engine must not overlap.
       CLUSTER_NET: `10.214.${process.pid % 256}`,
       ...Object.fromEntries(ports.map((port, i) => [`BROKER_${i + 1}_PORT`, String(port)])),
+      ...overrides,
     }
     const cluster = new ComposeCluster(engine, variables, ports)
     try {
@@ -110,6 +126,16 @@ export class ComposeCluster implements AsyncDisposable {
   async activeController(): Promise<string> {
     await using admin = new Admin({ bootstrap: this.bootstrap })
     return `controller-${(await admin.describeQuorum()).leaderId}`
+  }
+
+  /** All that a service has printed. */
+  outputOf(service: string): Promise<string> {
+    return this.#compose('logs', '--no-color', '--no-log-prefix', service)
+  }
+
+  /** Runs a command in a container. @returns its output */
+  exec(service: string, ...command: readonly string[]): Promise<string> {
+    return this.#engine.docker('exec', this.#container(service), ...command)
   }
 
   /** With SIGKILL. Its name and address are gone afterwards, its volume stays. */
@@ -271,7 +297,7 @@ export class ComposeCluster implements AsyncDisposable {
   }
 
   async #inKeeper(...command: readonly string[]): Promise<void> {
-    await this.#engine.docker('exec', this.#container(KEEPER), ...command)
+    await this.exec(KEEPER, ...command)
   }
 
   /** The host's pid of the container's first process. */

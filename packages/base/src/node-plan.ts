@@ -50,15 +50,33 @@ export function bootstrapOf(plan: readonly ListeningRole[]): string {
   return plan.flatMap(({ role, listen }) => (role === 'broker' ? listen : [])).join(',')
 }
 
-/** The settings that place one node in its cluster. A broker without controllers is its own quorum. */
-export function nodeSettings(plan: readonly ListeningRole[], id: number): Record<string, string> {
+/** A node's entry in `listeners`. A broker's listener is named if the settings choose one for other brokers. */
+export function listenerOf(
+  { role, listen }: Omit<ListeningRole, 'id'>,
+  settings: Readonly<Record<string, unknown>>,
+): string {
+  const name = settings['inter.broker.listener.name']
+  return role === 'broker' && typeof name === 'string' ? `${name}://${listen}` : listen
+}
+
+/**
+ * The settings that place one node in its cluster. A broker without controllers is its own quorum.
+ * @param shared the settings of all nodes
+ */
+export function nodeSettings(
+  plan: readonly ListeningRole[],
+  id: number,
+  shared: Readonly<Record<string, unknown>> = {},
+): Record<string, string> {
   const own = plan.filter((entry) => entry.id === id).toSorted((a, b) => (a.role < b.role ? -1 : 1))
   const voters = votersOf(plan)
-  const listenerOf = ({ role, listen }: ListeningRole): string =>
-    own.length === 1 ? listen : `${role === 'broker' ? 'PLAINTEXT' : 'CONTROLLER'}://${listen}`
+  const entryOf = ({ role, listen }: ListeningRole): string =>
+    own.length === 1
+      ? listenerOf({ role, listen }, shared)
+      : `${role === 'broker' ? 'PLAINTEXT' : 'CONTROLLER'}://${listen}`
   return {
     'node.id': String(id),
-    listeners: own.map(listenerOf).join(','),
+    listeners: own.map(entryOf).join(','),
     ...(voters !== '' && {
       'process.roles': own.map(({ role }) => role).join(','),
       'controller.quorum.voters': voters,

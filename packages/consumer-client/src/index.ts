@@ -24,6 +24,7 @@ export type {
   RedrivePlan,
   RedriveResult,
 } from './failures/dead-letter-types.ts'
+export { aclPresets } from './failures/acl-presets.ts'
 export { DeadLetters } from './failures/dead-letters.ts'
 export { CorruptBatchError, HandlerError, OffsetOutOfRangeError, UnreadableBatchError } from './errors.ts'
 export { readFailure } from './failures/failure-headers.ts'

@@ -99,7 +99,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
       // Always set the role. In a cluster without controllers, a broker then refuses to start instead of running
       // standalone.
       'process.roles': role,
-      ...nodeSettings(plan, id),
+      ...nodeSettings(plan, id, settings),
       'cluster.id': clusterId,
       'log.dirs': nodeData,
     })

@@ -6,6 +6,7 @@ import { type DevCluster, type NodeEvents, ProcessCluster } from '../dev/dev-clu
 import { DevFolder } from '../dev/dev-folder.ts'
 import {
   BASE_PORT_MAX,
+  bootstrapText,
   choosePorts,
   DEFAULT_BASE_PORT,
   DEFAULT_NODES,
@@ -17,7 +18,9 @@ import {
 } from '../dev/dev-plan.ts'
 import { firstSettings } from '../dev/node-command.ts'
 import type { DevScreen } from '../dev/dev-screen.ts'
+import type { DevSecurity } from '../dev/dev-security.ts'
 import { freePort, isPortFree } from '../dev/free-port.ts'
+import type { Readiness } from '../dev/readiness.ts'
 import { integer, keyValue } from '../options/options.ts'
 
 interface Options {
@@ -26,6 +29,7 @@ interface Options {
   readonly data?: string | true
   readonly basePort?: number
   readonly inProcess?: true
+  readonly secure?: boolean
   readonly set?: ReadonlyMap<string, string>
 }
 
@@ -37,6 +41,7 @@ const NODES_MAX = 99
 export default defineCommand<Options>({
   examples: [
     'millrace dev',
+    'millrace dev --secure',
     'millrace dev --controllers 1 --brokers 1 --data',
     'millrace dev --data ./cluster',
   ],
@@ -55,6 +60,11 @@ export default defineCommand<Options>({
         `port of broker 1; broker 2 gets the next one, and controller 101 this port + 100 (default: ${DEFAULT_BASE_PORT})`,
         integer(1024, BASE_PORT_MAX),
       )
+      .option(
+        '--secure',
+        'use TLS, logins and ACLs, with secrets that are made now; the data folder remembers this',
+      )
+      .option('--no-secure', 'open a cluster that last ran with --secure')
       .option('--in-process', 'run all nodes in this process instead of one for each')
       .option('--set <key=value>', 'set any config key on every node; repeatable', keyValue)
       .addHelpText(
@@ -73,7 +83,7 @@ export default defineCommand<Options>({
     // the command clean up after the terminal has closed.
     process.stdout.removeAllListeners('error').on('error', () => {})
     using folder = await DevFolder.claim(options.data === true ? DEFAULT_FOLDER : (options.data ?? null))
-    const { state, moved, settings } = await prepare(folder, options)
+    const { state, moved, settings, security, isOpened } = await prepare(folder, options)
     const startedMs = performance.now()
     let screen: DevScreen | null = null
     const failed = new AbortController()
@@ -100,10 +110,14 @@ export default defineCommand<Options>({
       ])
       screen = new Screen(output, folder, cluster)
       for (const port of moved) screen.portMoved(port)
+      for (const file of security?.replaced ?? []) screen.secretReplaced(file)
+      if (isOpened) screen.opened()
       const end = AbortSignal.any([signal, failed.signal])
-      await untilReady(whenReady, cluster, end)
-      screen.ready(state.clusterId, performance.now() - startedMs)
-      await watchCluster(cluster.bootstrap, end, (report) => screen?.show(report))
+      const { bootstrap } = cluster
+      const { isAdminRestored } = await untilReady(end, (...rest) => whenReady(bootstrap, security, ...rest))
+      if (isAdminRestored) screen.adminRestored(security!.admin.username)
+      screen.ready(state.clusterId, performance.now() - startedMs, security?.access ?? null)
+      await watchCluster({ bootstrap, ...security?.client }, end, (report) => screen?.show(report))
       failed.signal.throwIfAborted()
     } finally {
       screen?.stopping()
@@ -120,6 +134,10 @@ interface Preparation {
   readonly moved: readonly MovedNode[]
   /** Settings for every node. They override our defaults. */
   readonly settings: ReadonlyMap<string, string>
+  /** Null for an open cluster. */
+  readonly security: DevSecurity | null
+  /** Whether the cluster was secured until this run. */
+  readonly isOpened: boolean
 }
 
 /** Chooses the nodes and their ports, and writes them into the folder before anything starts. */
@@ -133,8 +151,17 @@ async function prepare(folder: DevFolder, options: Options): Promise<Preparation
   const state = identified(known, nodes, newId)
   folder.writeState(state)
   await folder.adopt(state)
-  const settings = new Map([...(known === null ? firstSettings(state) : []), ...(options.set ?? [])])
-  return { state, moved, settings }
+  const wasSecured = folder.isSecured
+  folder.markSecured(options.secure ?? wasSecured)
+  const security = folder.isSecured ? await secure(folder, state) : null
+  const own = Object.fromEntries([...(known === null ? firstSettings(state) : []), ...(options.set ?? [])])
+  const settings = new Map(Object.entries(security?.settings(own) ?? own))
+  return { state, moved, settings, security, isOpened: wasSecured && security === null }
+}
+
+async function secure(folder: DevFolder, { nodes }: DevState): Promise<DevSecurity> {
+  const { prepareSecurity } = await import('../dev/dev-security.ts')
+  return await prepareSecurity(folder.secrets, bootstrapText(nodes))
 }
 
 async function start(
@@ -150,19 +177,19 @@ async function start(
 }
 
 async function untilReady(
-  whenReady: (bootstrap: string, signal: AbortSignal) => Promise<void>,
-  { bootstrap }: DevCluster,
   signal: AbortSignal,
-): Promise<void> {
+  whenReady: (signal: AbortSignal, onFailure: (error: Error) => void) => Promise<Readiness>,
+): Promise<Readiness> {
+  let lastFailure = ''
   const limit = AbortSignal.timeout(START_TIMEOUT_MS)
   try {
-    await whenReady(bootstrap, AbortSignal.any([signal, limit]))
+    return await whenReady(AbortSignal.any([signal, limit]), ({ message }) => (lastFailure = `: ${message}`))
   } catch (error) {
     signal.throwIfAborted()
     if (!limit.aborted) throw error
     throw new CliError(
       'DEV_NOT_READY',
-      `not all brokers were ready after ${START_TIMEOUT_MS / 1000} s`,
+      `not all brokers were ready after ${START_TIMEOUT_MS / 1000} s${lastFailure}`,
       'The logs of the nodes are in DIR/logs. If ports had to change since the last run, free the old ones and start again.',
     )
   }

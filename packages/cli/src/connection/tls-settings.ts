@@ -1,5 +1,6 @@
 /** The clients' `tls` option from `ssl.*`. librdkafka's keys win over Java's stores, so one file can serve both kinds of tools. */
 import type { TlsMaterial, TlsOptions } from '@millrace/client'
+import { shellWord } from '../terminal/shell-word.ts'
 import { type ClientProperties, configError, oneOf, readNamedFile } from './client-properties.ts'
 
 /**
@@ -32,7 +33,7 @@ function authorities(properties: ClientProperties): TlsMaterial | undefined {
   if (store === undefined || isPem(readNamedFile(store))) return store?.value
   throw configError(
     `${store.origin} names a Java store (JKS or PKCS#12), but the CA certificates must be PEM`,
-    `Run \`keytool -list -rfc -keystore ${quoted(store.value)} > ca.pem\`, and add ssl.ca.location=ca.pem. Kafka's tools can go on using the same settings.`,
+    `Run \`keytool -list -rfc -keystore ${shellWord(store.value)} > ca.pem\`, and add ssl.ca.location=ca.pem. Kafka's tools can go on using the same settings.`,
   )
 }
 
@@ -53,7 +54,7 @@ function identity(properties: ClientProperties): Pick<TlsOptions, 'cert' | 'key'
     return { pfx: store.value, passphrase: properties.value('ssl.keystore.password') ?? passphrase }
   throw configError(
     `${store.origin} names a JKS store, but the key must be PKCS#12 or PEM`,
-    `Run \`keytool -importkeystore -srckeystore ${quoted(store.value)} -destkeystore client.p12 -deststoretype PKCS12\`, and set ssl.keystore.location=client.p12. Kafka's tools read that file, too.`,
+    `Run \`keytool -importkeystore -srckeystore ${shellWord(store.value)} -destkeystore client.p12 -deststoretype PKCS12\`, and set ssl.keystore.location=client.p12. Kafka's tools read that file, too.`,
   )
 }
 
@@ -69,8 +70,4 @@ function pathOrPem(properties: ClientProperties, ...keys: readonly string[]): st
 
 function isPem(bytes: Buffer): boolean {
   return bytes.includes('-----BEGIN') || bytes.includes('-----BEGIN', 0, 'utf16le')
-}
-
-function quoted(path: string): string {
-  return /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", String.raw`'\''`)}'`
 }

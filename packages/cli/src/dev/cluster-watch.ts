@@ -1,6 +1,6 @@
 /** Polls a cluster's state about once a second. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { Admin, MillraceError } from '@millrace/client'
+import { Admin, type ClientOptions, MillraceError } from '@millrace/client'
 import { describeAllTopics, partitionCounts } from '../cluster/hosted-partitions.ts'
 import type { ClusterReport } from './cluster-view.ts'
 
@@ -9,12 +9,12 @@ const CALL_TIMEOUT_MS = 900
 
 /** Calls `onReport` until the signal aborts; resolves then. */
 export async function watchCluster(
-  bootstrap: string,
+  client: ClientOptions,
   signal: AbortSignal,
   onReport: (report: ClusterReport) => void,
 ): Promise<void> {
   await using admin = new Admin({
-    bootstrap,
+    ...client,
     clientId: 'millrace-dev',
     retryBackoffMs: 50,
     reconnectBackoffMs: 50,

@@ -1,17 +1,55 @@
 /** The text that tells users how to connect to a development cluster. Pure. */
+import { shellWord } from '../terminal/shell-word.ts'
 import { paint } from '../terminal/output.ts'
+import type { ClientAccess } from './client-files.ts'
 
-/** @param bootstrap `host:port,…` */
-export function connectLines(bootstrap: string): string[] {
-  const list = bootstrap
-    .split(',')
-    .map((address) => `'${address}'`)
-    .join(', ')
+const FIRST_COMMANDS = '          millrace topic create flights --partitions 6 && millrace topic list'
+
+/** @param bootstrap `host:port,…` @param access null for an open cluster */
+export function connectLines(bootstrap: string, access: ClientAccess | null = null): string[] {
+  const brokers = `brokers: [${bootstrap.split(',').map(literal).join(', ')}]`
+  if (access === null) {
+    return [
+      labelled('shell', `export MILLRACE_BOOTSTRAP=${bootstrap}`),
+      FIRST_COMMANDS,
+      labelled('clients', `new Producer({ bootstrap: '${bootstrap}' })   // and Consumer, Admin`),
+      labelled('kcat', `kcat -b ${bootstrap} -L`),
+      labelled('kafkajs', `new Kafka({ ${brokers} })`),
+    ]
+  }
+  const { mechanism, username, password } = access
+  const sasl = `sasl: { mechanism: '${mechanism}', username: '${username}', password: '${password}' }`
+  const [ca, config] = [literal(access.ca), shellWord(access.commandConfig)]
   return [
-    `${paint('bold', 'shell')}     export MILLRACE_BOOTSTRAP=${bootstrap}`,
-    '          millrace topic create flights --partitions 6 && millrace topic list',
-    `${paint('bold', 'clients')}   new Producer({ bootstrap: '${bootstrap}' })   // and Consumer, Admin`,
-    `${paint('bold', 'kcat')}      kcat -b ${bootstrap} -L`,
-    `${paint('bold', 'kafkajs')}   new Kafka({ brokers: [${list}] })`,
+    labelled('login', `user ${username}, password ${password}; this user may do everything`),
+    labelled('shell', `export MILLRACE_COMMAND_CONFIG=${config}`),
+    FIRST_COMMANDS,
+    labelled(
+      'clients',
+      `new Producer({ bootstrap: '${bootstrap}', tls: { ca: ${ca} }, ${sasl} })   // and Consumer, Admin`,
+    ),
+    labelled('kcat', `kcat -F ${shellWord(access.kcatConfig)} -L`),
+    labelled(
+      'kafkajs',
+      `new Kafka({ ${brokers}, ssl: { ca: readFileSync(${ca}) }, ${sasl} })   // readFileSync is in node:fs`,
+    ),
+    labelled('Java', `kafka-topics.sh --bootstrap-server ${bootstrap} --command-config ${config} --list`),
   ]
+}
+
+/** Says what became of a secret file that could not be used any more. */
+export function replacedLine(name: string): string {
+  if (name === 'authority.pem') return `${name} had expired or was damaged: clients need the new ca.pem`
+  return name === 'node.pem' ? `${name} is renewed` : `${name} had no usable password, and has a new one`
+}
+
+function labelled(label: string, text: string): string {
+  return paint('bold', label) + ' '.repeat(10 - label.length) + text
+}
+
+/** A string in JavaScript. */
+function literal(text: string): string {
+  return `'${JSON.stringify(text)
+    .slice(1, -1)
+    .replaceAll("'", String.raw`\'`)}'`
 }

@@ -1,6 +1,7 @@
 /**
  * The folder of a development cluster: `cluster.json`, a data folder for each node such as `broker-1`, and the node's
- * output in `logs/broker-1.log`. Locked while the cluster runs. A temporary one goes away with the cluster.
+ * output in `logs/broker-1.log`. A secured cluster also has `secrets/`, and the empty file `secured`. Locked while the
+ * cluster runs. A temporary one goes away with the cluster.
  */
 import {
   existsSync,
@@ -19,6 +20,8 @@ import { type DevState, formatState, nodeName, parseState, type PlannedNode } fr
 
 const STATE_FILE = 'cluster.json'
 const LOG_FOLDER = 'logs'
+const SECRETS_FOLDER = 'secrets'
+const SECURED_MARK = 'secured'
 
 export class DevFolder implements Disposable {
   readonly path: string
@@ -81,6 +84,20 @@ export class DevFolder implements Disposable {
   /** Whether the folder was removed while the cluster runs. */
   get isGone(): boolean {
     return !existsSync(join(this.path, STATE_FILE))
+  }
+
+  /** Whether the cluster last ran with `--secure`. */
+  get isSecured(): boolean {
+    return existsSync(join(this.path, SECURED_MARK))
+  }
+
+  markSecured(isSecured: boolean): void {
+    if (isSecured) writeFileSync(join(this.path, SECURED_MARK), '')
+    else rmSync(join(this.path, SECURED_MARK), { force: true })
+  }
+
+  get secrets(): string {
+    return join(this.path, SECRETS_FOLDER)
   }
 
   dataOf(node: Pick<PlannedNode, 'role' | 'id'>): string {

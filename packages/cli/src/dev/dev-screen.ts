@@ -6,7 +6,8 @@ import type { NodeRole } from '@millrace/base'
 import type { Output } from '../terminal/output.ts'
 import { paint } from '../terminal/output.ts'
 import { type ClusterReport, reportSummary, type RunningNode } from './cluster-view.ts'
-import { connectLines } from './connect-text.ts'
+import type { ClientAccess } from './client-files.ts'
+import { connectLines, replacedLine } from './connect-text.ts'
 import type { DevCluster, DevNode } from './dev-cluster.ts'
 import type { DevFolder } from './dev-folder.ts'
 import { type MovedNode, nodeName, type PlannedNode } from './dev-plan.ts'
@@ -46,21 +47,41 @@ export class DevScreen {
     this.#event({ event: 'node-exited', id: node.id, ...exit }, exitLines(node, exit))
   }
 
-  ready(clusterId: string, startupMs: number): void {
+  secretReplaced(file: string): void {
+    this.#event({ event: 'secret-replaced', file }, [replacedLine(file)])
+  }
+
+  adminRestored(user: string): void {
+    const line = `user ${user} was missing or had another password: it has the password below now`
+    this.#event({ event: 'user-restored', user }, [line])
+  }
+
+  opened(): void {
+    this.#event({ event: 'security-off' }, [
+      'this cluster is open again: its users and ACLs are kept, but have no effect',
+      'in shells that used it with a login, run: unset MILLRACE_COMMAND_CONFIG',
+    ])
+  }
+
+  /** @param access null for an open cluster */
+  ready(clusterId: string, startupMs: number, access: ClientAccess | null): void {
     this.#isReady = true
     const { bootstrap } = this.#cluster
     const nodes = this.#cluster.nodes()
-    this.#output.result({ bootstrap, nodes: nodes.map(resultNode) }, () =>
-      [
-        `${paint('bold', 'Millrace')}  ${countsText(nodes)}, ready after ${(startupMs / 1000).toFixed(1)} s`,
-        `cluster   ${clusterId}`,
-        `data      ${this.#folder.path}${this.#folder.isTemporary ? ', deleted when this ends (--data keeps it)' : ''}`,
-        ...httpLine(nodes),
-        '',
-        ...connectLines(bootstrap),
-        '',
-        ...(this.#block === null ? nodes.map(nodeLine) : []),
-      ].join('\n'),
+    this.#output.result(
+      { bootstrap, nodes: nodes.map(resultNode), ...(access !== null && { security: access }) },
+      () =>
+        [
+          `${paint('bold', 'Millrace')}  ${countsText(nodes)}, ready after ${(startupMs / 1000).toFixed(1)} s`,
+          `cluster   ${clusterId}`,
+          `data      ${this.#folder.path}${this.#folder.isTemporary ? ', deleted when this ends (--data keeps it)' : ''}`,
+          ...httpLine(nodes),
+          ...(access === null ? [] : ['security  TLS, logins and ACLs (--no-secure turns them off)']),
+          '',
+          ...connectLines(bootstrap, access),
+          '',
+          ...(this.#block === null ? nodes.map(nodeLine) : []),
+        ].join('\n'),
     )
   }
 

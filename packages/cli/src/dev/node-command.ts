@@ -1,5 +1,5 @@
 /** The command line that starts a node of a development cluster, with settings that suit a laptop. Pure. */
-import { listenersAtPlace, ONE_THREAD_SETTINGS } from '@millrace/base'
+import { listenerOf, listenersAtPlace, ONE_THREAD_SETTINGS } from '@millrace/base'
 import { DEV_HOST, type DevState, type PlannedNode, votersText } from './dev-plan.ts'
 
 /**
@@ -65,7 +65,10 @@ export function nodeArguments({ node, state, data, settings }: NodePlace): strin
     node.role,
     '--stop-with-parent',
     ...['--node-id', String(node.id)],
-    ...['--listen', `${DEV_HOST}:${node.port}`],
+    ...[
+      '--listen',
+      listenerOf({ role: node.role, listen: `${DEV_HOST}:${node.port}` }, Object.fromEntries(set)),
+    ],
     ...['--data', data],
     ...['--controllers', votersText(state.nodes)],
     ...['--cluster-id', state.clusterId],

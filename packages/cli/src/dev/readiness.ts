@@ -1,34 +1,69 @@
-/** Waits until a cluster is ready, which is when every broker lists all brokers. */
+/** Waits until a cluster is ready: every broker lists all brokers, and lets the administrator in. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { Admin, MillraceError } from '@millrace/client'
+import { Admin, type ClientOptions, MillraceError } from '@millrace/client'
+import type { DevSecurity } from './dev-security.ts'
 
 const PAUSE_MS = 50
 const ATTEMPT_TIMEOUT_MS = 1000
 
+export interface Readiness {
+  /** Whether the administrator was missing or had another password, and so was stored again. */
+  readonly isAdminRestored: boolean
+}
+
 /**
  * @param bootstrap `host:port,…` of all brokers
+ * @param onFailure gets the error of each failed attempt
  * @throws the signal's reason
  */
-export async function whenReady(bootstrap: string, signal: AbortSignal): Promise<void> {
+export async function whenReady(
+  bootstrap: string,
+  security: DevSecurity | null,
+  signal: AbortSignal,
+  onFailure: (error: MillraceError) => void,
+): Promise<Readiness> {
   const addresses = bootstrap.split(',')
-  await Promise.all(addresses.map((address) => untilBrokersSeen(address, addresses.length, signal)))
-}
-
-async function untilBrokersSeen(address: string, count: number, signal: AbortSignal): Promise<void> {
-  while ((await brokersSeen(address, signal)) < count) await delay(PAUSE_MS, undefined, { signal })
-}
-
-/** @returns 0 while the broker does not answer */
-async function brokersSeen(address: string, signal: AbortSignal): Promise<number> {
-  // Use a new client each time: one that already knows the cluster might ask another broker.
-  await using admin = new Admin({ bootstrap: address, clientId: 'millrace-dev', retryBackoffMs: PAUSE_MS })
-  try {
-    const { brokers } = await admin.describeCluster({ timeoutMs: ATTEMPT_TIMEOUT_MS, signal })
-    return brokers.length
-  } catch (error) {
-    signal.throwIfAborted()
-    // The broker is not listening or not ready yet.
-    if (error instanceof MillraceError) return 0
-    throw error
+  const call = { timeoutMs: ATTEMPT_TIMEOUT_MS, signal }
+  /** @returns the error if the broker is not listening, is not ready yet, or refuses */
+  const attempt = async <Result>(
+    options: ClientOptions,
+    work: (admin: Admin) => Promise<Result>,
+  ): Promise<Result | MillraceError> => {
+    // Use a new client each time: one that already knows the cluster might ask another broker.
+    await using admin = new Admin({ ...options, clientId: 'millrace-dev', retryBackoffMs: PAUSE_MS })
+    try {
+      return await work(admin)
+    } catch (error) {
+      signal.throwIfAborted()
+      if (!(error instanceof MillraceError)) throw error
+      onFailure(error)
+      return error
+    }
   }
+  const seesAll = async (admin: Admin): Promise<boolean> =>
+    (await admin.describeCluster(call)).brokers.length >= addresses.length
+  await Promise.all(
+    addresses.map(async (address) => {
+      while ((await attempt({ bootstrap: address, ...security?.client }, seesAll)) !== true)
+        await delay(PAUSE_MS, undefined, { signal })
+    }),
+  )
+  if (security === null) return { isAdminRestored: false }
+
+  // Controllers store their first user only once. Since then, the user may have been changed or deleted.
+  const { client, admin: sasl } = security
+  const user = { name: sasl.username, password: sasl.password }
+  let isAdminRestored = false
+  for (const address of addresses) {
+    for (;;) {
+      const outcome = await attempt({ bootstrap: address, ...client, sasl }, seesAll)
+      if (outcome === true) break
+      if (outcome !== false && outcome.code === 'SASL') {
+        await attempt({ bootstrap: address, ...client }, (admin) => admin.setScramUsers([user], { signal }))
+        isAdminRestored = true
+      }
+      await delay(PAUSE_MS, undefined, { signal })
+    }
+  }
+  return { isAdminRestored }
 }

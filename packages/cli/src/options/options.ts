@@ -1,4 +1,6 @@
 /** Options that several commands share, and parsers of option values. */
+import { existsSync } from 'node:fs'
+import { CliError, ExitCode } from '../program/cli-error.ts'
 import type { ClientOptions } from '@millrace/client'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 
@@ -51,6 +53,14 @@ async function applySettings(command: Command): Promise<void> {
     SECURITY_VARIABLE.test(name) && value ? [[name, value] as const] : [],
   )
   if (file === undefined && variables.length === 0) return
+  if (file !== undefined && file === process.env['MILLRACE_COMMAND_CONFIG'] && !existsSync(file)) {
+    throw new CliError(
+      'CONFIG',
+      `MILLRACE_COMMAND_CONFIG: ${file} does not exist`,
+      'If its cluster is gone, run `unset MILLRACE_COMMAND_CONFIG`.',
+      ExitCode.usage,
+    )
+  }
   const { connectionSettings } = await import('../connection/connection-settings.ts')
   const { bootstrap, tls, sasl } = connectionSettings(file, variables)
   command.setOptionValue('tls', tls).setOptionValue('sasl', sasl)

@@ -318,6 +318,11 @@ export const commandTable: readonly (CommandEntry | CommandGroup | CommandFamily
         summary: 'every key with type, bounds, default and meaning',
         load: () => import('../commands/config-docs.ts'),
       },
+      {
+        name: 'secrets',
+        summary: 'make certificates and passwords for trying out a secured cluster',
+        load: () => import('../commands/config-secrets.ts'),
+      },
     ],
   },
 ]

@@ -14,6 +14,7 @@ import {
   type GroupDescription,
   type GroupMemberDescription,
   MillraceError,
+  type NewAcl,
   nullable,
   partitionName,
   string,
@@ -98,6 +99,13 @@ export class ClusterView {
     const creating = (this.#creating.get(name) ?? Promise.resolve()).then(create, create)
     this.#creating.set(name, creating)
     await creating
+  }
+
+  /** Stores a user's password, and replaces the user's ACLs. */
+  async setUser(name: string, password: string, acls: readonly NewAcl[]): Promise<void> {
+    await this.#admin.setScramUsers([{ name, password }])
+    await this.#admin.deleteAcls([{ principal: `User:${name}` }])
+    if (acls.length > 0) await this.#admin.createAcls(acls)
   }
 
   /** @throws Error when there is no such topic */

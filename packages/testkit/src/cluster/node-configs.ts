@@ -69,7 +69,7 @@ export function nodeConfigs(
   }
   return plan.map((node) => ({
     ...node,
-    settings: { ...shared, ...nodeSettings(plan, node.id), 'log.dirs': `${folder}/${node.id}` },
+    settings: { ...shared, ...nodeSettings(plan, node.id, shared), 'log.dirs': `${folder}/${node.id}` },
   }))
 }
 

@@ -4,13 +4,15 @@
  * Owns: the nodes, their ports and their folder. Invariants: a node keeps its port and its data over restarts; after `close`
  * nothing of it is left.
  */
+import { randomBytes } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { bootstrapOf } from '@millrace/base'
 import { nodeEnv, silentLog } from '@millrace/base/node'
 import { nodeClientEnv } from '@millrace/base/node/client'
-import { type ClaimedPort, claimPort } from '@millrace/net'
+import { claimPort } from '@millrace/net'
+import { type DevSecrets, prepareDevSecrets } from '@millrace/server/dev-secrets'
 import type { ClusterHelpers } from './cluster-helpers.ts'
 import type { ClusterOptions } from './cluster-options.ts'
 import {
@@ -25,6 +27,12 @@ import { idsOf, nodeConfigs, rolesOf } from './node-configs.ts'
 import { ReadingMembers } from './reading-members.ts'
 import { TestNode } from './test-node.ts'
 import type { TestRecord } from './test-record.ts'
+import { aclsOf, type UserOptions, type UserRights } from './test-user.ts'
+
+export interface StartOptions extends ClusterOptions {
+  /** Whether the cluster uses TLS, logins and ACLs. Default false. */
+  readonly secure?: boolean | undefined
+}
 
 export interface TestCluster extends ClusterHelpers, AsyncDisposable {
   /** Ends a node as `kill -9` does. What it has written stays. */
@@ -39,6 +47,19 @@ export interface TestCluster extends ClusterHelpers, AsyncDisposable {
   close(): Promise<void>
 }
 
+export interface SecureTestCluster extends TestCluster {
+  /** Client options of the user `admin`, who may do everything. */
+  readonly admin: UserOptions
+  /** The file with the authority's certificate, for clients that need a path. */
+  readonly caFile: string
+  /**
+   * Makes a user with these rights and no others. A second call for the name replaces the rights, and keeps the password.
+   * @returns the user's client options
+   */
+  addUser(name: string, rights?: UserRights): Promise<UserOptions>
+}
+
+const PASSWORD_BYTES = 16
 const HOST = '127.0.0.1'
 /** The timeout is below 5 seconds, after which test runners fail a test without saying what it waited for. */
 const PACE: Pace = { timeoutMs: 4000, lookMs: 5 }
@@ -53,16 +74,30 @@ const PACE: Pace = { timeoutMs: 4000, lookMs: 5 }
  * ```
  * @throws StartupError for a configuration that can't work
  */
-export async function startCluster(options: ClusterOptions = {}): Promise<TestCluster> {
+export function startCluster(options: StartOptions & { readonly secure: true }): Promise<SecureTestCluster>
+export function startCluster(options?: StartOptions): Promise<TestCluster>
+export async function startCluster(options: StartOptions = {}): Promise<TestCluster> {
   const roles = rolesOf(options)
+  const { secure = false } = options
+  if (typeof secure !== 'boolean') throw new TypeError('secure must be true or false')
   const { net } = nodeEnv()
   const claims = await Promise.all(roles.map(() => claimPort(net, { host: HOST, port: 0 })))
   const folder = await mkdtemp(join(tmpdir(), 'millrace-test-'))
   const plan = roles.map((role, i) => ({ ...role, listen: `${HOST}:${claims[i]!.port}` }))
-  const nodes = nodeConfigs(plan, options.config, folder).map(
+  const release = async (): Promise<void> => {
+    for (const claim of claims) claim.release()
+    await rm(folder, { recursive: true, force: true })
+  }
+  const secrets = secure
+    ? await prepareDevSecrets(join(folder, 'secrets')).catch(async (error: unknown) => {
+        await release()
+        throw error
+      })
+    : null
+  const nodes = nodeConfigs(plan, secrets?.settings(options.config) ?? options.config, folder).map(
     (config) => new TestNode(config, options.log ?? silentLog),
   )
-  const cluster = new Cluster(nodes, claims, folder)
+  const cluster = secrets === null ? new Cluster(nodes, release) : new SecureCluster(nodes, release, secrets)
   try {
     await Promise.all(nodes.map((node) => node.start()))
     return cluster
@@ -77,31 +112,33 @@ class Cluster implements TestCluster {
   readonly brokers: readonly number[]
   readonly controllers: readonly number[]
   readonly #nodes: readonly TestNode[]
-  /** The nodes' ports stay claimed until `close`, so that no other process takes the port of a node that is down. */
-  readonly #claims: readonly ClaimedPort[]
-  readonly #folder: string
+  /** Frees the folder and the ports. Until `close`, no other process can take the port of a node that is down. */
+  readonly #release: () => Promise<void>
   readonly #reading: ReadingMembers
-  readonly #view: ClusterView
+  protected readonly view: ClusterView
   #closing: Promise<void> | null = null
 
-  constructor(nodes: readonly TestNode[], claims: readonly ClaimedPort[], folder: string) {
+  constructor(nodes: readonly TestNode[], release: () => Promise<void>, login: Partial<UserOptions> = {}) {
     const plan = nodes.map(({ config }) => config)
     this.bootstrap = bootstrapOf(plan)
     this.brokers = idsOf(plan, 'broker')
     this.controllers = idsOf(plan, 'controller')
     this.#nodes = nodes
-    this.#claims = claims
-    this.#folder = folder
+    this.#release = release
     this.#reading = new ReadingMembers(this.bootstrap)
-    this.#view = new ClusterView({ bootstrap: this.bootstrap, env: nodeClientEnv() }, this.#reading, PACE)
+    this.view = new ClusterView(
+      { ...login, bootstrap: this.bootstrap, env: nodeClientEnv() },
+      this.#reading,
+      PACE,
+    )
   }
 
   createTopic(name: string, options?: NewTestTopic): Promise<void> {
-    return this.#view.createTopic(name, options)
+    return this.view.createTopic(name, options)
   }
 
   records<Key, Value>(topic: string | ReadTopic<Key, Value>): Promise<TestRecord<Key, Value>[]> {
-    return this.#view.records(topic)
+    return this.view.records(topic)
   }
 
   waitForRecords<Key, Value>(
@@ -109,11 +146,11 @@ class Cluster implements TestCluster {
     count: number,
     options: WaitOptions = {},
   ): Promise<TestRecord<Key, Value>[]> {
-    return this.#view.waitForRecords(topic, count, options)
+    return this.view.waitForRecords(topic, count, options)
   }
 
   consumerReady(group: string, options: ReadyOptions = {}): Promise<void> {
-    return this.#view.consumerReady(group, options)
+    return this.view.consumerReady(group, options)
   }
 
   async kill(node: number): Promise<void> {
@@ -144,9 +181,8 @@ class Cluster implements TestCluster {
 
   async #close(): Promise<void> {
     this.#reading.close()
-    await Promise.all([this.#view.close(), ...this.#nodes.map((node) => node.kill())])
-    for (const claim of this.#claims) claim.release()
-    await rm(this.#folder, { recursive: true, force: true })
+    await Promise.all([this.view.close(), ...this.#nodes.map((node) => node.kill())])
+    await this.#release()
   }
 
   #node(id: number): TestNode {
@@ -154,5 +190,32 @@ class Cluster implements TestCluster {
     if (found !== undefined) return found
     const ids = this.#nodes.map(({ config }) => config.id).join(', ')
     throw new RangeError(`there is no node ${id}; there are: ${ids}`)
+  }
+}
+
+class SecureCluster extends Cluster implements SecureTestCluster {
+  readonly admin: UserOptions
+  readonly caFile: string
+  readonly #ownNames: readonly string[]
+  readonly #passwords = new Map<string, string>()
+
+  constructor(nodes: readonly TestNode[], release: () => Promise<void>, secrets: DevSecrets) {
+    const tls = { ca: secrets.ca }
+    // The helpers use the nodes' login, so they keep working if a test changes `admin`.
+    super(nodes, release, { tls, sasl: secrets.node })
+    this.admin = { bootstrap: this.bootstrap, tls, sasl: secrets.admin }
+    this.caFile = secrets.caFile
+    this.#ownNames = [secrets.admin.username, secrets.node.username]
+  }
+
+  async addUser(username: string, rights: UserRights = {}): Promise<UserOptions> {
+    if (this.#ownNames.includes(username))
+      throw new RangeError(
+        `the user ${username} is the testkit's own, and may do everything: choose another name`,
+      )
+    const password = this.#passwords.get(username) ?? randomBytes(PASSWORD_BYTES).toString('hex')
+    this.#passwords.set(username, password)
+    await this.view.setUser(username, password, aclsOf(username, rights))
+    return { ...this.admin, sasl: { ...this.admin.sasl, username, password } }
   }
 }

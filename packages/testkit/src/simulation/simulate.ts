@@ -54,6 +54,12 @@ export async function simulate(options: SimulateOptions, test: (sim: Simulation)
   if (typeof options !== 'object' || typeof test !== 'function')
     throw new TypeError('simulate takes options and a function: simulate({ seed: 7 }, async (sim) => { … })')
   if (isSimulating()) throw new Error("a simulation can't start inside another one")
+  if ('secure' in options && options.secure !== false && options.secure !== undefined) {
+    throw new TypeError(
+      "simulate can't run a secured cluster, because TLS does not run in virtual time. " +
+        'Test logins and permissions with startCluster({ secure: true })',
+    )
+  }
   const { seed = randomInt(SEEDS), runs = 1, timeLimitMs = 600_000 } = options
   requireWhole('seed', seed, 0, SEEDS - 1)
   requireWhole('runs', runs, 1, SEEDS)

@@ -1,0 +1,53 @@
+/** Writes the files with which clients reach a secured development cluster. */
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { type DevLogin, type DevSecrets, writeSecret } from '@millrace/server/dev-secrets'
+
+/** The administrator's login, and the paths of the files. */
+export interface ClientAccess extends DevLogin {
+  /** The authority's certificate. */
+  readonly ca: string
+  /** Properties for Java and for our command line. */
+  readonly commandConfig: string
+  /** Properties for kcat and librdkafka. */
+  readonly kcatConfig: string
+}
+
+/** @param folder if it is relative, so are all paths in the files and in the result */
+export function writeClientFiles(folder: string, bootstrap: string, { ca, admin }: DevSecrets): ClientAccess {
+  const access = {
+    ...admin,
+    ca: join(folder, 'ca.pem'),
+    commandConfig: join(folder, 'client.properties'),
+    kcatConfig: join(folder, 'kcat.properties'),
+  }
+  const { username, password } = admin
+  const text = (...own: string[]): string =>
+    [
+      `bootstrap.servers=${bootstrap}`,
+      'security.protocol=SASL_SSL',
+      `sasl.mechanism=${admin.mechanism.toUpperCase()}`,
+      ...own,
+      '',
+    ].join('\n')
+  mkdirSync(folder, { recursive: true, mode: 0o700 })
+  writeSecret(access.ca, ca, 0o644)
+  writeSecret(
+    access.commandConfig,
+    text(
+      `sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="${username}" password="${password}";`,
+      'ssl.truststore.type=PEM',
+      `ssl.truststore.location=${escapedForJava(access.ca)}`,
+    ),
+  )
+  writeSecret(
+    access.kcatConfig,
+    text(`sasl.username=${username}`, `sasl.password=${password}`, `ssl.ca.location=${access.ca}`),
+  )
+  return access
+}
+
+/** Java reads properties as Latin-1, with backslash escapes. */
+function escapedForJava(value: string): string {
+  return value.replaceAll(/[^ -[\]-~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
+}

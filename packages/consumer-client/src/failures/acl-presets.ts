@@ -1,0 +1,77 @@
+/** The rights that producers and consumers need, for `millrace acl` and the testkit. Pure. */
+import type { Acl, AclOperation, AclResourceType } from '@millrace/client'
+import { deadLetterTopic, redrivenTopic, retryTopic } from './topic-names.ts'
+
+type AclResource = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>
+type Right = AclResource & Pick<Acl, 'operation'>
+type Operations = Readonly<Partial<Record<AclResourceType, readonly AclOperation[]>>>
+
+interface Rights {
+  readonly rights: readonly Right[]
+  /** Where the rights cover more or less than the group's name suggests. */
+  readonly warnings: readonly string[]
+}
+
+/** What `millrace acl add` allows with `--producer` and `--consumer`. */
+export const aclPresets: {
+  /** The same operations as `kafka-acls --producer` gives. */
+  readonly producer: Operations
+  /** A run reads a topic's configuration, so that its retry topics are as durable and take records as large. */
+  readonly consumer: Operations
+  /** What `consumer.run` and a redrive need on the retry and dead-letter topics of a group, or of several. */
+  readonly retries: (group: AclResource) => Rights
+} = {
+  producer: { topic: ['write', 'describe', 'create'], 'transactional-id': ['write', 'describe'] },
+  consumer: { topic: ['read', 'describe', 'describe-configs'], group: ['read'] },
+  retries: copyRights,
+}
+
+/** Reading and writing imply `describe`. */
+const COPIES: readonly AclOperation[] = ['read', 'write', 'create']
+const TOPIC_CHARACTERS = /^[A-Za-z0-9._-]+$/
+
+function copyRights({ resourceName: group, patternType }: AclResource): Rights {
+  const isAll = group === '*' && patternType === 'literal'
+  if (!isAll && !TOPIC_CHARACTERS.test(group))
+    return {
+      rights: [],
+      warnings: [
+        `group ${group} gets no retry and dead-letter topics, because its name is not legal in a topic's name`,
+      ],
+    }
+  // A redrive reads the configuration of the dead-letter topic, to make its notes as durable.
+  const letters = [...COPIES, 'describe-configs' as const]
+  if (isAll || patternType === 'prefixed') {
+    const prefix = isAll ? '' : group
+    // The prefix `a.` leaves out the group `a`, but `retry.a.` covers that group's retry topics.
+    const [, shorter] = /^(.+)\.\d*$/.exec(prefix) ?? []
+    return {
+      rights: [...on(topics(`retry.${prefix}`), COPIES), ...on(topics(deadLetterTopic(prefix)), letters)],
+      warnings: shorter === undefined ? [] : [`this also covers retry topics of the group ${shorter}`],
+    }
+  }
+  // One prefix for each first digit of a delay. The prefix `retry.a.` would also cover the topics of the group `a.b`.
+  const delayed = Array.from({ length: 9 }, (_, at) => topics(retryTopic(group, at + 1)))
+  const retries = [topic(retryTopic(group, 0)), ...delayed, topic(redrivenTopic(group))]
+  return {
+    rights: [
+      ...retries.flatMap((resource) => on(resource, COPIES)),
+      ...on(topic(deadLetterTopic(group)), letters),
+    ],
+    warnings: [
+      `this also covers the retry topics of groups whose name starts with "${group}." and a digit from 1 to 9`,
+    ],
+  }
+}
+
+function topic(resourceName: string): AclResource {
+  return { resourceType: 'topic', resourceName, patternType: 'literal' }
+}
+
+function topics(prefix: string): AclResource {
+  return { ...topic(prefix), patternType: 'prefixed' }
+}
+
+function on(resource: AclResource, operations: readonly AclOperation[]): Right[] {
+  return operations.map((operation) => ({ ...resource, operation }))
+}

@@ -1,0 +1,91 @@
+/** Makes and checks the certificates of a development cluster. The library for them loads at the first use. */
+import { createPrivateKey, X509Certificate } from 'node:crypto'
+import { isIP } from 'node:net'
+
+/** A certificate and its private key, as PEM. */
+export interface Identity {
+  readonly cert: string
+  readonly key: string
+}
+
+const DAY_MS = 86_400_000
+const AUTHORITY_DAYS = 3650
+const NODE_DAYS = 365
+/** A certificate with less time left is renewed, so that it does not expire while the cluster runs. */
+const MARGIN_DAYS = 30
+/** The kinds of names in a certificate (RFC 5280, section 4.2.1.6). */
+const DNS_NAME = 2
+const IP_ADDRESS = 7
+
+export async function newAuthority(nowMs: number): Promise<Identity> {
+  const { generate } = await import('selfsigned')
+  const made = await generate([{ name: 'commonName', value: 'Millrace development authority' }], {
+    ...signing(nowMs, AUTHORITY_DAYS),
+    extensions: [
+      { name: 'basicConstraints', cA: true, critical: true },
+      { name: 'keyUsage', keyCertSign: true, cRLSign: true, critical: true },
+    ],
+  })
+  return { cert: made.cert, key: made.private }
+}
+
+/** @param hosts the names and addresses at which the nodes are dialled */
+export async function newNodeIdentity(
+  authority: Identity,
+  hosts: readonly string[],
+  nowMs: number,
+): Promise<Identity> {
+  const { generate } = await import('selfsigned')
+  const altNames = hosts.map((host) =>
+    isIP(host) === 0 ? ({ type: DNS_NAME, value: host } as const) : ({ type: IP_ADDRESS, ip: host } as const),
+  )
+  const made = await generate([{ name: 'commonName', value: 'Millrace development node' }], {
+    ...signing(nowMs, NODE_DAYS),
+    ca: authority,
+    extensions: [
+      { name: 'basicConstraints', cA: false },
+      { name: 'keyUsage', digitalSignature: true, critical: true },
+      { name: 'extKeyUsage', serverAuth: true, clientAuth: true },
+      { name: 'subjectAltName', altNames },
+    ],
+  })
+  return { cert: made.cert, key: made.private }
+}
+
+function signing(nowMs: number, days: number) {
+  return {
+    keyType: 'ec',
+    algorithm: 'sha256',
+    // A container's or a client's clock may be behind.
+    notBeforeDate: new Date(nowMs - DAY_MS),
+    notAfterDate: new Date(nowMs + days * DAY_MS),
+  } as const
+}
+
+export function identityText({ key, cert }: Identity): string {
+  return `${key.trim()}\n${cert.trim()}\n`
+}
+
+/** @returns null unless the text has a certificate that stays valid for a while, and its key */
+export function validIdentity(text: string, nowMs: number): Identity | null {
+  try {
+    const certificate = new X509Certificate(text)
+    const key = createPrivateKey(text)
+    const isCurrent =
+      certificate.validFromDate.getTime() <= nowMs &&
+      certificate.validToDate.getTime() > nowMs + MARGIN_DAYS * DAY_MS
+    if (!isCurrent || !certificate.checkPrivateKey(key)) return null
+    return { cert: certificate.toString(), key: key.export({ type: 'pkcs8', format: 'pem' }).toString() }
+  } catch {
+    // The file was cut short or edited. The caller replaces it, and says so.
+    return null
+  }
+}
+
+/** Whether the authority has signed this certificate, for all of these hosts. */
+export function isIssuedFor({ cert }: Identity, authority: Identity, hosts: readonly string[]): boolean {
+  const certificate = new X509Certificate(cert)
+  const isNamed = (host: string): boolean =>
+    (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined
+  return certificate.verify(new X509Certificate(authority.cert).publicKey) && hosts.every(isNamed)
+}

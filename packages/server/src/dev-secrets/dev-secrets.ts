@@ -1,0 +1,148 @@
+/**
+ * The secrets of a cluster for development or tests, in one folder: an authority, one certificate for all nodes, and the
+ * passwords of the nodes and of the administrator.
+ *
+ * Invariants: only the folder's owner can read a secret; a file is replaced in one step, and only if it can't be used.
+ */
+import { randomBytes } from 'node:crypto'
+import { chmodSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import {
+  identityText,
+  isIssuedFor,
+  newAuthority,
+  newNodeIdentity,
+  validIdentity,
+} from './dev-certificates.ts'
+
+export interface DevLogin {
+  readonly mechanism: 'scram-sha-512'
+  readonly username: string
+  readonly password: string
+}
+
+export interface DevSecrets {
+  /** The authority's certificate, as PEM. */
+  readonly ca: string
+  /** The file with `ca`. */
+  readonly caFile: string
+  /** A super user, for people and their programs. */
+  readonly admin: DevLogin
+  /** The nodes' own login. It works even if somebody has deleted `admin`. */
+  readonly node: DevLogin
+  /**
+   * The settings of every node. They refer to the files, and so contain no secret.
+   * @param own override ours, except that their super users join the administrator
+   */
+  readonly settings: (own?: Readonly<Record<string, string | number | boolean>>) => Record<string, string>
+  /** The names of the files that existed, but had to be replaced. */
+  readonly replaced: readonly string[]
+}
+
+const FILES = {
+  authority: 'authority.pem',
+  ca: 'ca.pem',
+  node: 'node.pem',
+  nodePassword: 'node.password',
+  adminPassword: 'admin.password',
+} as const
+const ADMIN = 'admin'
+const NODE = 'node'
+const PASSWORD_BYTES = 16
+/** Such a password needs no quoting in a shell, in code or in a properties file. */
+const PLAIN_PASSWORD = /^[\w.-]+$/
+const LOOPBACK = ['localhost', '127.0.0.1', '::1']
+
+/**
+ * Makes the secrets that the folder lacks, and renews certificates that expire within a month.
+ * @param hosts names and addresses of the nodes, besides loopback
+ */
+export async function prepareDevSecrets(
+  path: string,
+  { hosts = [], nowMs = Date.now() }: { readonly hosts?: readonly string[]; readonly nowMs?: number } = {},
+): Promise<DevSecrets> {
+  const folder = resolve(path)
+  mkdirSync(folder, { recursive: true, mode: 0o700 })
+  const replaced: string[] = []
+  /** @param parse returns null for a text that can't be used */
+  const kept = async <Value>(
+    name: string,
+    parse: (text: string) => Value | null,
+    make: () => string | Promise<string>,
+  ): Promise<Value> => {
+    const file = join(folder, name)
+    if (existsSync(file)) {
+      // A copy of the folder may have lost the modes.
+      chmodSync(file, 0o600)
+      const value = parse(readFileSync(file, 'utf8'))
+      if (value !== null) return value
+      replaced.push(name)
+    }
+    const text = await make()
+    writeSecret(file, text)
+    return parse(text)!
+  }
+  const login = async (username: string, name: string): Promise<DevLogin> => ({
+    mechanism: 'scram-sha-512',
+    username,
+    password: await kept(
+      name,
+      (text) => (PLAIN_PASSWORD.test(text.trim()) ? text.trim() : null),
+      () => `${randomBytes(PASSWORD_BYTES).toString('hex')}\n`,
+    ),
+  })
+
+  const names = [...new Set([...LOOPBACK, ...hosts])]
+  const authority = await kept(
+    FILES.authority,
+    (text) => validIdentity(text, nowMs),
+    async () => identityText(await newAuthority(nowMs)),
+  )
+  await kept(
+    FILES.node,
+    (text) => {
+      const identity = validIdentity(text, nowMs)
+      return identity !== null && isIssuedFor(identity, authority, names) ? identity : null
+    },
+    async () => identityText(await newNodeIdentity(authority, names, nowMs)),
+  )
+  const caFile = join(folder, FILES.ca)
+  writeSecret(caFile, authority.cert, 0o644)
+  return {
+    ca: authority.cert,
+    caFile,
+    admin: await login(ADMIN, FILES.adminPassword),
+    node: await login(NODE, FILES.nodePassword),
+    settings: (own = {}) => settingsOf(folder, own),
+    replaced,
+  }
+}
+
+/** Replaces the file in one step. Its contents are never readable with a wider mode. */
+export function writeSecret(file: string, text: string, mode = 0o600): void {
+  const temporary = `${file}.new`
+  rmSync(temporary, { force: true })
+  writeFileSync(temporary, text, { mode, flag: 'wx', flush: true })
+  renameSync(temporary, file)
+}
+
+function settingsOf(
+  folder: string,
+  own: Readonly<Record<string, string | number | boolean>>,
+): Record<string, string> {
+  return {
+    'inter.broker.listener.name': 'SASL_SSL',
+    'listener.security.protocol.map': 'SASL_SSL:SASL_SSL,CONTROLLER:SASL_SSL',
+    'ssl.keystore.location': join(folder, FILES.node),
+    'ssl.truststore.location': join(folder, FILES.ca),
+    'sasl.enabled.mechanisms': 'SCRAM-SHA-256,SCRAM-SHA-512,PLAIN',
+    'sasl.mechanism.inter.broker.protocol': 'SCRAM-SHA-512',
+    'sasl.node.username': NODE,
+    'sasl.node.password': `\${file:${join(folder, FILES.nodePassword)}}`,
+    'initial.user.name': ADMIN,
+    'initial.user.password': `\${file:${join(folder, FILES.adminPassword)}}`,
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    ...Object.fromEntries(Object.entries(own).map(([key, value]) => [key, String(value)])),
+    'super.users': [`User:${ADMIN}`, own['super.users'] ?? []].flat().join(';'),
+  }
+}

@@ -1,0 +1,56 @@
+/** Turns the rights of a test's user into ACLs. Pure. */
+import type { Acl, AclResourceType, NewAcl } from '@millrace/client'
+import { aclPresets } from '@millrace/consumer-client'
+
+/** What a user may do. A name that ends with `*` is a prefix, and `*` alone is every name. */
+export interface UserRights {
+  /** Topics to write and create, as with `millrace acl add --producer`. */
+  readonly produce?: readonly string[] | undefined
+  /** Topics to read, as with `millrace acl add --consumer`. */
+  readonly consume?: readonly string[] | undefined
+  /** Groups to join, with their retry and dead-letter topics. */
+  readonly groups?: readonly string[] | undefined
+  readonly transactionalIds?: readonly string[] | undefined
+  /** Any other rules, as for `admin.createAcls`. */
+  readonly acls?: readonly Omit<NewAcl, 'principal'>[] | undefined
+}
+
+/** Options for Millrace's clients. kafkajs takes the same `sasl`, and `tls` as its `ssl`. */
+export interface UserOptions {
+  readonly bootstrap: string
+  /** `ca` is PEM text. */
+  readonly tls: { readonly ca: string }
+  readonly sasl: { readonly mechanism: 'scram-sha-512'; readonly username: string; readonly password: string }
+}
+
+type Resource = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>
+
+const KEYS = ['produce', 'consume', 'groups', 'transactionalIds', 'acls']
+
+/** @throws TypeError, which names the wrong option */
+export function aclsOf(name: string, rights: UserRights): NewAcl[] {
+  for (const [key, value] of Object.entries(rights)) {
+    if (!KEYS.includes(key)) throw new TypeError(`a user has no right ${key}; there are: ${KEYS.join(', ')}`)
+    if (value !== undefined && !Array.isArray(value)) throw new TypeError(`${key} must be an array`)
+  }
+  const groups = resources('group', rights.groups)
+  const on = (preset: 'producer' | 'consumer', some: readonly Resource[]): Omit<NewAcl, 'principal'>[] =>
+    some.flatMap((resource) =>
+      aclPresets[preset][resource.resourceType]!.map((operation) => ({ ...resource, operation })),
+    )
+  return [
+    ...on('producer', resources('topic', rights.produce)),
+    ...on('producer', resources('transactional-id', rights.transactionalIds)),
+    ...on('consumer', [...resources('topic', rights.consume), ...groups]),
+    ...groups.flatMap((group) => aclPresets.retries(group).rights),
+    ...(rights.acls ?? []),
+  ].map((acl) => ({ ...acl, principal: `User:${name}` }))
+}
+
+function resources(resourceType: AclResourceType, names: readonly string[] = []): Resource[] {
+  return names.map((name) =>
+    name !== '*' && name.endsWith('*')
+      ? { resourceType, resourceName: name.slice(0, -1), patternType: 'prefixed' }
+      : { resourceType, resourceName: name, patternType: 'literal' },
+  )
+}
