@@ -28,6 +28,7 @@ const systems = [
   'test/integration/postgres-recipe.test.ts',
   'test/integration/recreated-topic.test.ts',
   'test/integration/released.test.ts',
+  'test/integration/secure-dev.test.ts',
   'test/integration/testkit.test.ts',
   'test/integration/update.test.ts',
   'test/kafka-versions/kafka-versions.test.ts',

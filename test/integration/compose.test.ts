@@ -96,7 +96,9 @@ describe('three controllers and three brokers in containers', () => {
   })
 })
 
-it('compose.secure.yaml prints lines that work on the host, and lets nobody else in', async ({ onTestFinished }) => {
+it('compose.secure.yaml prints lines that work on the host, and lets nobody else in', async ({
+  onTestFinished,
+}) => {
   const checkout = mkdtempSync(join(tmpdir(), 'millrace-compose-'))
   onTestFinished(() => rmSync(checkout, { recursive: true }))
   const clientFolder = join(checkout, 'docker/secrets')
@@ -106,7 +108,10 @@ it('compose.secure.yaml prints lines that work on the host, and lets nobody else
   expect(await paste(labelledText(printed, 'shell'), checkout)).toMatch(/^flights +6 +3/m)
   if (kcat !== null) expect(await paste(labelledText(printed, 'kcat'), checkout)).toContain('3 brokers')
   expect(await secured.exec('broker-1', 'millrace', 'topic', 'list')).toContain('flights')
-  await using stranger = new Admin({ bootstrap: secured.bootstrap, tls: { ca: join(clientFolder, 'ca.pem') } })
+  await using stranger = new Admin({
+    bootstrap: secured.bootstrap,
+    tls: { ca: join(clientFolder, 'ca.pem') },
+  })
   await expect(stranger.listTopics()).rejects.toThrow('this port wants a login')
 })
 

@@ -85,7 +85,12 @@ export class ComposeCluster implements AsyncDisposable {
     })
   }
 
-  static async #up(engine: DockerEngine, image: string, isChaotic: boolean, overrides: Readonly<Record<string, string>>): Promise<ComposeCluster> {
+  static async #up(
+    engine: DockerEngine,
+    image: string,
+    isChaotic: boolean,
+    overrides: Readonly<Record<string, string>>,
+  ): Promise<ComposeCluster> {
     const ports = await Promise.all(BROKERS.map(() => freePort()))
     const variables = {
       COMPOSE_FILE: [FILE, ...(isChaotic ? [CHAOS_FILE] : [])].join(delimiter),

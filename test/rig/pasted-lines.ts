@@ -19,7 +19,12 @@ export async function paste(
   cwd: string,
   variables: Readonly<Record<string, string>> = {},
 ): Promise<string> {
-  const env = { ...process.env, NODE: process.execPath, MAIN: join(root, 'packages/cli/dist/main.js'), ...variables }
+  const env = {
+    ...process.env,
+    NODE: process.execPath,
+    MAIN: join(root, 'packages/cli/dist/main.js'),
+    ...variables,
+  }
   const script = `millrace() { "$NODE" "$MAIN" "$@"; }\n${commands}`
   return (await promisify(execFile)('bash', ['-ec', script], { cwd, env })).stdout
 }

@@ -8,7 +8,9 @@ import { temporaryFolder } from '../security/secured-node.ts'
 const DAY_MS = 86_400_000
 
 function filesIn(folder: string): Record<string, string> {
-  return Object.fromEntries(readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'utf8')]))
+  return Object.fromEntries(
+    readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'utf8')]),
+  )
 }
 
 test('secrets are made once, are for their owner alone, and appear in no setting', async () => {

@@ -17,7 +17,11 @@ test('a user of a secured cluster has the rights that the test gave it, and no o
   await expect(shop.send('cards', { value: '1' })).rejects.toThrow('TOPIC_AUTHORIZATION_FAILED')
 
   const rights = { consume: ['shop.orders'], groups: ['billing'] }
-  await using billing = new Consumer({ ...(await cluster.addUser('billing', rights)), group: 'billing', offsetReset: 'earliest' })
+  await using billing = new Consumer({
+    ...(await cluster.addUser('billing', rights)),
+    group: 'billing',
+    offsetReset: 'earliest',
+  })
   const options = { retry: { attempts: 1 }, onFailure: 'dead-letter' } as const
   await using _run = billing.run('shop.orders', () => Promise.reject(new Error('no tea')), options)
   expect(await cluster.waitForRecords('dlq.billing', 1, WAIT)).toMatchObject([{ value: 'tea' }])
@@ -53,5 +57,7 @@ test('the nodes of a secured cluster can be killed, cut off and restarted', asyn
 }, 60_000)
 
 test('a simulation refuses to be secured, and names the alternative', async () => {
-  await expect(simulate({ secure: true } as never, () => {})).rejects.toThrow('startCluster({ secure: true })')
+  await expect(simulate({ secure: true } as never, () => {})).rejects.toThrow(
+    'startCluster({ secure: true })',
+  )
 })
