@@ -7,22 +7,24 @@
  *   pnpm sim --replay FILE [--chart]   a saved scenario
  *   pnpm sim --scripted [ID…]          scenarios written by hand
  *   pnpm sim --known                   for the check: saved and scripted scenarios, known seeds of applications, and the first seeds
- *   pnpm sim --check --seeds 1..500    for the long check: 50 seeds twice, planted bugs, handlers, and then these seeds
+ *   pnpm sim --check --seeds 1..500    for the long check: 50 seeds twice, planted bugs, handlers, transactions, and then these seeds
  *   with --rude                        runs misbehaving applications against the consumer (with --seed, --seeds or --minutes)
  *   with --handlers                    the same for applications that use run and runBatches
+ *   with --transactions                whole clusters with transactional clients (with --seed, --seeds or --minutes)
  *   with --workers N (2)               worker processes for many seeds
  *   with --keep DIR, --no-shrink       where to save the first violation's shrunken scenario; skip shrinking
  *
  * Exit code: 0 without violations, 1 with some, 2 for invalid arguments.
  */
 import { drawScenario } from '../test/sim/run/draw-scenario.ts'
-import { type RunResult, runScenario } from '../test/sim/run/run-scenario.ts'
+import { runScenario } from '../test/sim/run/run-scenario.ts'
 import { runScripted } from '../test/sim/scripted/scripted-cluster.ts'
 import type { Scenario } from '../test/sim/run/scenario.ts'
 import { scriptedScenarios } from '../test/sim/scripted/scenarios.ts'
+import { drawTransactionScenario } from '../test/sim/transactions/transaction-load.ts'
 import { scriptArguments } from '../test/rig/script-arguments.ts'
 import { countOf, durationOf, seedOf, type SeedRange, seedRangeOf, usageError } from './sim/arguments.ts'
-import { combinedHash, runBatch, type SeedLine, summary } from './sim/batch.ts'
+import { combinedHash, lineOf, runBatch, type SeedLine, summary } from './sim/batch.ts'
 import { checkKnown, checkRepeatable } from './sim/check-parts.ts'
 import { huntSample } from './sim/hunt.ts'
 import { keepShrunk, printViolation, readScenario, REGRESSIONS } from './sim/report.ts'
@@ -31,6 +33,10 @@ import { type Cast, huntRude, KNOWN_HANDLER_SEEDS, KNOWN_RUDE_SEEDS, seedsOf } f
 const SEED_LIMIT = 2 ** 31
 const KNOWN_SEEDS: SeedRange = { from: 6000, to: 6029 }
 const CHECKED_HANDLER_SEEDS: SeedRange = { from: 100, to: 129 }
+const KNOWN_TRANSACTION_SEEDS: SeedRange = { from: 1, to: 3 }
+const CHECKED_TRANSACTION_SEEDS: SeedRange = { from: 4, to: 24 }
+const DRAWS = { seeds: drawScenario, transactions: drawTransactionScenario }
+type SeedKind = keyof typeof DRAWS
 const monoMs = performance.now.bind(performance)
 
 const { values, positionals } = scriptArguments(import.meta.filename, {
@@ -47,6 +53,7 @@ const { values, positionals } = scriptArguments(import.meta.filename, {
     scripted: { type: 'boolean', default: false },
     rude: { type: 'boolean', default: false },
     handlers: { type: 'boolean', default: false },
+    transactions: { type: 'boolean', default: false },
     'no-shrink': { type: 'boolean', default: false },
     keep: { type: 'string', default: REGRESSIONS },
   },
@@ -62,22 +69,25 @@ async function main(): Promise<boolean> {
     usageError(`only one of ${asked.map((mode) => `--${mode}`).join(' and ')} can be done`)
   if (positionals.length > 0 && !values.scripted) usageError(`what is ${positionals.join(' ')}?`)
   const range = values.seeds === undefined ? null : seedRangeOf('--seeds', values.seeds)
-  if (values.rude && values.handlers) usageError('only one of --rude and --handlers can be done')
+  const casts = (['rude', 'handlers', 'transactions'] as const).filter((cast) => values[cast])
+  if (casts.length > 1)
+    usageError(`only one of ${casts.map((cast) => `--${cast}`).join(' and ')} can be done`)
+  if (casts.length > 0 && (values.check || values.known || values.scripted || values.replay !== undefined))
+    usageError(`--${casts[0]} goes with --seed, --seeds or --minutes`)
+  const kind = values.transactions ? 'transactions' : 'seeds'
   if (values.rude || values.handlers) return await rude(values.rude ? 'rude' : 'handlers', range)
   if (values.check) return await check(range ?? usageError('--check needs --seeds'))
   if (values.known) return await checkAllKnown()
   if (values.scripted) return await runWritten(positionals)
   if (values.replay !== undefined) return await runOne(readScenario(values.replay), false)
-  if (range !== null) return await batch(range)
+  if (range !== null) return await batch(kind, range)
   const minutes = values.minutes === undefined ? null : durationOf('--minutes', values.minutes)
-  if (minutes !== null) return await batch({ from: freshSeed(), seconds: minutes * 60 })
+  if (minutes !== null) return await batch(kind, { from: freshSeed(), seconds: minutes * 60 })
   const seed = values.seed === undefined ? freshSeed() : seedOf('--seed', values.seed)
-  return await runOne(drawScenario(seed), !values['no-shrink'])
+  return await runOne(DRAWS[kind](seed), !values['no-shrink'])
 }
 
 function rude(cast: Cast, range: SeedRange | null): Promise<boolean> {
-  if (values.check || values.known || values.scripted || values.replay !== undefined)
-    usageError(`--${cast} goes with --seed, --seeds or --minutes`)
   if (range !== null) return huntRude(cast, seedsOf(cast, range))
   if (values.minutes !== undefined)
     return huntRude(
@@ -97,19 +107,22 @@ async function runOne(scenario: Scenario, shrink: boolean): Promise<boolean> {
   if (recording) console.log(result.chart)
   console.log(`faults ${JSON.stringify(result.faults)} operations ${JSON.stringify(result.outcomes)}`)
   if (result.violation !== null && recording) console.log(result.log)
-  const again = values.replay === undefined ? `--seed ${seed}` : `--replay ${values.replay}`
+  const again = values.replay === undefined ? argumentsOf(scenario) : `--replay ${values.replay}`
   printViolation(scenario, result, again)
   if (result.violation !== null && shrink) await keepShrunk(scenario, result, values.keep)
   console.log(`trace ${result.hash}`)
-  console.log(summary([lineOf(seed, result)]))
+  console.log(summary([lineOf(scenario, result)]))
   return result.violation === null
 }
 
-function lineOf(seed: number, { hash, events, virtualMs, faults, violation }: RunResult): SeedLine {
-  return { seed, hash, events, virtualMs, faults, violation }
+function argumentsOf({ seed, config }: Scenario): string {
+  return `${config.transactions === undefined ? '' : '--transactions '}--seed ${seed}`
 }
 
-async function batch(range: Partial<SeedRange> & { readonly from: number; readonly seconds?: number }) {
+async function batch(
+  kind: SeedKind,
+  range: Partial<SeedRange> & { readonly from: number; readonly seconds?: number },
+) {
   console.log(`start seed ${range.from}, ${workers} workers`)
   const startedMs = monoMs()
   const stopping = new AbortController()
@@ -117,7 +130,7 @@ async function batch(range: Partial<SeedRange> & { readonly from: number; readon
   // A package manager passes on the signal that the terminal has sent already.
   process.on('SIGINT', stop).on('SIGTERM', stop)
   let [done, minutesTold] = [0, 0]
-  const lines = await runBatch({ ...range, stop: stopping.signal }, workers, (line) => {
+  const lines = await runBatch({ ...range, kind, stop: stopping.signal }, workers, (line) => {
     if (line.violation !== null) console.log(`seed ${line.seed}: ${line.violation.message.split('\n')[0]}`)
     done += 1
     const minutes = Math.floor((monoMs() - startedMs) / 60_000)
@@ -125,7 +138,7 @@ async function batch(range: Partial<SeedRange> & { readonly from: number; readon
     minutesTold = minutes
   })
   process.off('SIGINT', stop).off('SIGTERM', stop)
-  await explainFirst(lines)
+  await explainFirst(kind, lines)
   const seconds = (monoMs() - startedMs) / 1000
   const virtualSeconds = lines.reduce((sum, { virtualMs }) => sum + virtualMs, 0) / 1000
   const events = lines.reduce((sum, line) => sum + line.events, 0)
@@ -137,12 +150,12 @@ async function batch(range: Partial<SeedRange> & { readonly from: number; readon
   return lines.every(({ violation }) => violation === null)
 }
 
-async function explainFirst(lines: readonly SeedLine[]): Promise<void> {
+async function explainFirst(kind: SeedKind, lines: readonly SeedLine[]): Promise<void> {
   const first = lines.find(({ violation }) => violation !== null)
   if (first === undefined) return
-  const scenario = drawScenario(first.seed)
+  const scenario = DRAWS[kind](first.seed)
   const result = await runScenario(scenario, { stackTraces: true })
-  printViolation(scenario, result, `--seed ${first.seed}`)
+  printViolation(scenario, result, argumentsOf(scenario))
   if (result.violation !== null && !values['no-shrink']) await keepShrunk(scenario, result, values.keep)
 }
 
@@ -175,12 +188,20 @@ async function checkAllKnown(): Promise<boolean> {
     await huntRude('rude', KNOWN_RUDE_SEEDS),
     await huntRude('handlers', KNOWN_HANDLER_SEEDS),
   ]
-  return [...known, ...applications, await batch(KNOWN_SEEDS)].every(Boolean)
+  const transactions = await checkKnown('transactions', 'transactions', KNOWN_TRANSACTION_SEEDS)
+  return [...known, ...applications, transactions, await batch('seeds', KNOWN_SEEDS)].every(Boolean)
 }
 
 async function check(range: SeedRange): Promise<boolean> {
   const handlers = await huntRude('handlers', seedsOf('handlers', CHECKED_HANDLER_SEEDS))
-  return [handlers, await checkRepeatable(), await huntSample(workers), await batch(range)].every(Boolean)
+  const transactions = await batch('transactions', CHECKED_TRANSACTION_SEEDS)
+  return [
+    handlers,
+    transactions,
+    await checkRepeatable(),
+    await huntSample(workers),
+    await batch('seeds', range),
+  ].every(Boolean)
 }
 
 function freshSeed(): number {

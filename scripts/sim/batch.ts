@@ -2,6 +2,8 @@
 import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { createInterface } from 'node:readline'
+import type { RunResult } from '../../test/sim/run/run-scenario.ts'
+import type { Scenario } from '../../test/sim/run/scenario.ts'
 import type { CoreName } from './core-run.ts'
 
 export interface SeedLine {
@@ -13,6 +15,8 @@ export interface SeedLine {
   readonly events: number
   readonly virtualMs: number
   readonly faults: Readonly<Record<string, number>>
+  /** How the transactions ended; only for such runs. */
+  readonly transactions?: Readonly<Record<string, number>>
   readonly violation: {
     readonly message: string
     readonly invariant: string
@@ -27,9 +31,16 @@ export interface SeedLine {
  * - `regressions`: whole clusters in saved scenarios.
  * - `rude`: applications that misbehave, by seed.
  * - `handlers`: the same with `run` and `runBatches`.
+ * - `transactions`: whole clusters with transactional clients, by seed.
  * - A core's name: that core alone, in text scenarios and by seed.
  */
-export type RunKind = 'seeds' | 'scripted' | 'regressions' | 'rude' | 'handlers' | CoreName
+export type RunKind = 'seeds' | 'scripted' | 'regressions' | 'rude' | 'handlers' | 'transactions' | CoreName
+
+export function lineOf({ seed, config }: Scenario, result: RunResult): SeedLine {
+  const { hash, events, virtualMs, faults, violation, outcomes } = result
+  const line = { seed, hash, events, virtualMs, faults, violation }
+  return config.transactions === undefined ? line : { ...line, transactions: outcomes }
+}
 
 export interface WorkerRange {
   readonly from: number
@@ -105,12 +116,17 @@ export function summary(lines: readonly SeedLine[]): string {
     virtualMs += line.virtualMs
     for (const [kind, count] of Object.entries(line.faults)) faults.set(kind, (faults.get(kind) ?? 0) + count)
   }
+  const total = (name: string): number =>
+    lines.reduce((sum, line) => sum + (line.transactions?.[name] ?? 0), 0)
+  const transactions = lines.some((line) => line.transactions !== undefined)
+    ? `${total('ok')} commits, ${total('fail')} aborts, ${total('info')} unknown, ${total('judged')} histories judged, `
+    : ''
   const failed = lines.filter(({ violation }) => violation !== null).map(({ seed }) => seed)
   const byKind = [...faults]
     .toSorted(([a], [b]) => a.localeCompare(b))
     .map(([kind, count]) => `${kind} ${count}`)
   return (
-    `${lines.length} seeds, ${events} events, ${(virtualMs / 3_600_000).toFixed(2)} virtual hours, ` +
+    `${lines.length} seeds, ${events} events, ${(virtualMs / 3_600_000).toFixed(2)} virtual hours, ${transactions}` +
     `faults: ${byKind.join(', ') || 'none'}; ${failed.length} violations` +
     (failed.length > 0 ? ` (seeds ${failed.join(', ')})` : '')
   )

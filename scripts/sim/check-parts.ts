@@ -1,12 +1,13 @@
 /** Parts of the check that are the same every time; each prints one line, and one more for each violation. */
+import type { SeedRange } from './arguments.ts'
 import { combinedHash, runBatch, type RunKind, runWorker, type SeedLine } from './batch.ts'
 
 const REPEATED_SEEDS = 50
 
-/** Runs saved or scripted scenarios. @returns whether all passed */
-export async function checkKnown(kind: RunKind, label: string): Promise<boolean> {
+/** Runs saved or scripted scenarios, or a few seeds, in one worker. @returns whether all passed */
+export async function checkKnown(kind: RunKind, label: string, seeds?: SeedRange): Promise<boolean> {
   const lines: SeedLine[] = []
-  const code = await runWorker({ kind, from: 0, step: 1 }, (line) => lines.push(line))
+  const code = await runWorker({ kind, from: 0, step: 1, ...seeds }, (line) => lines.push(line))
   const failed = violationsOf(lines)
   const broken = code === 0 ? '' : `, and the worker ended with code ${code}`
   console.log(`${label}: ${lines.length} scenarios, ${failed} violations${broken}`)

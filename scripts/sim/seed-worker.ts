@@ -9,7 +9,7 @@ import { basename } from 'node:path'
 import { parseArgs } from 'node:util'
 import { installMutant, MUTANT_VARIABLE } from '../../test/sim/mutants/mutant-hook.ts'
 import { catalogue } from '../../test/sim/mutants/catalogue.ts'
-import type { SeedLine } from './batch.ts'
+import { lineOf, type SeedLine } from './batch.ts'
 import { type CoreFailure, type CoreName, CORES } from './core-run.ts'
 import type { Cast } from './rude.ts'
 
@@ -64,14 +64,16 @@ function* seeds(): Generator<number> {
 async function runSeeds(): Promise<void> {
   const { drawScenario } = await import('../../test/sim/run/draw-scenario.ts')
   const { runScenario } = await import('../../test/sim/run/run-scenario.ts')
+  const { drawTransactionScenario } = await import('../../test/sim/transactions/transaction-load.ts')
+  const draw = values.kind === 'transactions' ? drawTransactionScenario : drawScenario
   let isStopped = false
   // Ctrl-C reaches the workers, too. They finish the current seed first.
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => (isStopped = true))
   for (const seed of seeds()) {
     if (isStopped) return
     const line = await orBrokenHarness(seed, async () => {
-      const { hash, events, virtualMs, faults, violation } = await runScenario(drawScenario(seed))
-      return { seed, hash, events, virtualMs, faults, violation }
+      const scenario = draw(seed)
+      return lineOf(scenario, await runScenario(scenario))
     })
     if (!tell(line)) return
   }
@@ -109,10 +111,9 @@ async function runRegressions(): Promise<void> {
   const { readScenario, regressions } = await import('./report.ts')
   for (const path of regressions()) {
     const scenario = readScenario(path)
-    const line = await orBrokenHarness(scenario.seed, async () => {
-      const { hash, events, virtualMs, faults, violation } = await runScenario(scenario)
-      return { seed: scenario.seed, hash, events, virtualMs, faults, violation }
-    })
+    const line = await orBrokenHarness(scenario.seed, async () =>
+      lineOf(scenario, await runScenario(scenario)),
+    )
     if (!tell({ ...line, name: basename(path) })) return
   }
 }

@@ -4,6 +4,7 @@
  */
 import { assert } from '@millrace/base'
 import { readRecords } from '@millrace/record'
+import { loggedTransactions } from './logged-transactions.ts'
 
 export interface ReplicaRecords {
   readonly node: number
@@ -50,11 +51,16 @@ function recordsOf(batches: ReadonlyMap<number, Buffer>): {
 } {
   const records = new Map<number, Found>()
   let endOffset = 0
-  for (const [, bytes] of [...batches].toSorted(([a], [b]) => a - b)) {
+  const uncommitted = new Set(
+    loggedTransactions(batches)
+      .filter(({ isAborted, markerOffset }) => isAborted || markerOffset === Infinity)
+      .flatMap(({ batchOffsets }) => batchOffsets),
+  )
+  for (const [baseOffset, bytes] of [...batches].toSorted(([a], [b]) => a - b)) {
     const reader = readRecords(bytes, { maxDecompressedBytes: DECOMPRESSED_BYTES_MAX })
     assert(!('kind' in reader), 'a batch on the disk of a sound replica can be read')
     endOffset = reader.batch.lastOffset + 1
-    if (reader.batch.isControl) continue
+    if (reader.batch.isControl || uncommitted.has(baseOffset)) continue
     for (const record of reader)
       records.set(record.offset, { key: record.keyText() ?? '', value: record.valueText() })
   }

@@ -29,9 +29,10 @@ export function producerDivergence(disk: DiskContent, folder: string, mayForget:
   for (const path of disk.files()) {
     const [, log, digits] = SNAPSHOT.exec(path) ?? []
     if (log === undefined || !log.startsWith(`${folder}/`)) continue
-    const { firstOffset, replayed } = replay(disk, log, Number(digits))
+    const { firstOffset, replayed, transactional } = replay(disk, log, Number(digits))
     const told = entriesOf(disk.contentOf(path))
     for (const [id, entry] of told) {
+      if (transactional.has(id)) continue
       const known = replayed.get(id)
       // Its batches may have been dropped by retention.
       if (known === undefined && entry.lastOffset < firstOffset) continue
@@ -54,12 +55,9 @@ function difference(
   return `${path} has ${words(told)} for producer ${id}, but its batches give ${words(replayed)}`
 }
 
-/** Each producer's last batch below `endOffset`. */
-function replay(
-  disk: DiskContent,
-  log: string,
-  endOffset: number,
-): { readonly firstOffset: number; readonly replayed: ReadonlyMap<number, LastBatch> } {
+/** Each producer's last batch below `endOffset`. Transactional producers are only listed: `ReplicaWatch` checks their state. */
+function replay(disk: DiskContent, log: string, endOffset: number) {
+  const transactional = new Set<number>()
   const replayed = new Map<number, LastBatch>()
   let firstOffset = endOffset
   for (const path of disk.files().toSorted()) {
@@ -69,11 +67,12 @@ function replay(
     for (const { position, baseOffset, lastOffset, isControl } of readBatches(bytes, 0, false).batches) {
       firstOffset = Math.min(firstOffset, baseOffset)
       const { producerId, producerEpoch, baseSequence, lastOffsetDelta } = view.at(bytes, position)
-      if (producerId < 0 || isControl || lastOffset >= endOffset) continue
+      if (view.isTransactional) transactional.add(producerId)
+      if (producerId < 0 || view.isTransactional || isControl || lastOffset >= endOffset) continue
       replayed.set(producerId, { producerEpoch, lastSequence: baseSequence + lastOffsetDelta, lastOffset })
     }
   }
-  return { firstOffset, replayed }
+  return { firstOffset, replayed, transactional }
 }
 
 function entriesOf(bytes: Buffer): ReadonlyMap<number, LastBatch> {

@@ -55,7 +55,7 @@ export function hasRecords(disk: DiskContent, name: string): boolean {
 }
 
 /** Bytes of each batch that has records at `from` or later, by base offset. */
-function batchesOf(disk: DiskContent, name: string, from: number): Map<number, Buffer> {
+export function batchesOf(disk: DiskContent, name: string, from: number): Map<number, Buffer> {
   const folder = `${DATA_FOLDER}/${name}`
   const found = new Map<number, Buffer>()
   for (const path of disk.files()) {

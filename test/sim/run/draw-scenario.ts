@@ -10,7 +10,11 @@ import { type SwarmConfig, swarmConfig } from './swarm-config.ts'
 const FAULTS_FROM_MS = 300
 
 export function drawScenario(seed: number): Scenario {
-  const config = swarmConfig(seed)
+  return scenarioOf(seed, swarmConfig(seed))
+}
+
+/** Draws the operations and faults for this configuration. */
+export function scenarioOf(seed: number, config: SwarmConfig): Scenario {
   const plans = nodePlans(config)
   const voters = plans.filter(({ isController }) => isController)
   // No bit flips on voters: a damaged voter does not start, and the first election needs all of them.

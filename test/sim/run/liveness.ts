@@ -64,8 +64,8 @@ function unsynced(cluster: SimCluster, image: MetadataImage): string | null {
   return null
 }
 
-/** @throws Violation when something does not come to rest, or the cluster does not work */
-export function requireLiveness(cluster: SimCluster, history: History, client: SimClient): void {
+/** @throws Violation when something does not come to rest */
+export function awaitRest(cluster: SimCluster, history: History): void {
   const { world } = cluster
   const endMs = world.nowMs + LIVENESS_MS
   // The cluster may not have noticed the last fault yet.
@@ -76,6 +76,12 @@ export function requireLiveness(cluster: SimCluster, history: History, client: S
       throw world.violate('stuck', `[liveness] not at rest after ${LIVENESS_MS} ms: ${reason}`)
     }
   }
+}
+
+/** @throws Violation when something does not come to rest, or the cluster does not work */
+export function requireLiveness(cluster: SimCluster, history: History, client: SimClient): void {
+  const { world } = cluster
+  awaitRest(cluster, history)
   world.perform(client.machine, () => probe(cluster, client), LIVENESS_MS)
   // The new topic's records are on their way.
   world.runUntil(() => restlessness(cluster, history) === null, LIVENESS_MS, 'rest after the probe')

@@ -3,6 +3,7 @@ import { EventKind, simulate, Violation, type World } from '@millrace/sim'
 import { type LoadedPlans, loadPlans, SimCluster } from '../cluster/sim-cluster.ts'
 import { clusterTarget, markLosses, settleMachines } from '../cluster/cluster-target.ts'
 import { Nemesis } from '../fault/nemesis.ts'
+import { TransactionRun } from '../transactions/transaction-run.ts'
 import { GroupHistory } from '../workload/group-history.ts'
 import { GroupMembers } from '../workload/group-members.ts'
 import { History } from '../workload/history.ts'
@@ -13,7 +14,7 @@ import { adminNames, consumerNames, dataTopic, producerNames } from '../workload
 import { chart } from './chart.ts'
 import { requireProcessed } from './group-checks.ts'
 import { checkDropped, checkEnd, checkProducers, checkRemade, checkReplicas } from './end-checks.ts'
-import { chooseCore, requireLiveness } from './liveness.ts'
+import { awaitRest, chooseCore, requireLiveness } from './liveness.ts'
 import { checkMemberships } from './membership-checks.ts'
 import type { Scenario } from './scenario.ts'
 
@@ -87,6 +88,7 @@ class Run {
   readonly cluster: SimCluster
   readonly history: History
   readonly nemesis: Nemesis
+  transactions: TransactionRun | null = null
   readonly #world: World
   readonly #scenario: Scenario
   readonly #clients = new Map<string, SimClient>()
@@ -137,6 +139,7 @@ class Run {
 
   toTheEnd(): void {
     const { config, operations, faults } = this.#scenario
+    using transactions = this.#startTransactions()
     this.cluster.start()
     for (const client of this.#clients.values()) client.start()
     for (const operation of operations) {
@@ -147,10 +150,12 @@ class Run {
     this.#members.start()
     this.#world.runFor(config.chaosMs)
     this.nemesis.stop()
+    transactions?.stopWriting()
     settleMachines(this.cluster, config.shortOneIn)
     this.#heal()
     const reader = this.#clients.get(READER)!
     requireLiveness(this.cluster, this.history, reader)
+    transactions?.check()
     requireProcessed(this.cluster, this.history, this.#members)
     checkMemberships({
       cluster: this.cluster,
@@ -161,9 +166,25 @@ class Run {
     })
     checkEnd(this.cluster, this.history, reader)
     checkRemade(this.cluster, this.history, reader)
-    checkDropped(this.cluster, this.history)
+    const hasWallJumps = config.faults.kinds.includes('wall-jump')
+    // Markers carry the broker's time. After a jump they may lie in the future, and keep their segments.
+    if (transactions === null || !hasWallJumps) checkDropped(this.cluster, this.history)
     checkReplicas(this.cluster, this.history, (topic, partition) => this.#isKept(topic, partition))
-    checkProducers(this.cluster, config.faults.kinds.includes('wall-jump'))
+    checkProducers(this.cluster, hasWallJumps)
+  }
+
+  #startTransactions(): TransactionRun | null {
+    const { config } = this.#scenario
+    if (config.transactions === undefined) return null
+    this.transactions = new TransactionRun({
+      cluster: this.cluster,
+      config,
+      load: config.transactions,
+      nemesis: this.nemesis,
+      isKept: (topic, partition) => this.#isKept(topic, partition),
+      awaitRest: () => awaitRest(this.cluster, this.history),
+    })
+    return this.transactions
   }
 
   #perform(operation: Operation): void {
@@ -182,8 +203,8 @@ class Run {
     const order = this.cluster.nodes.map(({ id }) => ({ id, rank: rng.fork(`rank/${id}`).u32() }))
     order.sort((a, b) => a.rank - b.rank)
     const ids = order.map(({ id }) => id)
-    // A pending change of voters may make any node necessary.
-    const all = this.#scenario.config.load.voterChanges || rng.below(2) === 0
+    // A pending change of voters may make any node necessary, and so may a transaction's partitions.
+    const all = this.#scenario.config.load.voterChanges || this.transactions !== null || rng.below(2) === 0
     const core = chooseCore(this.cluster, ids, all)
     for (const node of this.cluster.nodes) {
       // After a disk failure, partitions stay offline until the process restarts.
@@ -227,7 +248,7 @@ function result(world: World, run: Run | null, violation: Violation | null): Run
     events: world.scheduler.steps,
     virtualMs: world.nowMs,
     faults: Object.fromEntries(run?.nemesis.counts ?? []),
-    outcomes: { ...run?.history.outcomes },
+    outcomes: { ...(run?.transactions?.outcomes ?? run?.history.outcomes) },
     elections: run?.cluster.checks.quorum.elections ?? 0,
     violation: violation === null ? null : report(violation, world),
     log: violation === null ? '' : world.logText(),

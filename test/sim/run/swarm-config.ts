@@ -5,6 +5,7 @@
 import { type Rng, seededRng } from '@millrace/base'
 import type { FaultKind } from '../fault/fault-event.ts'
 import { swarmKinds } from '../fault/fault-plan.ts'
+import type { TransactionLoad } from '../transactions/transaction-load.ts'
 
 /** See `log.flush.policy`. */
 export type FlushPolicy = 'commit' | 'interval' | 'os'
@@ -38,6 +39,8 @@ export interface SwarmConfig {
   /** `log.cleaner.backoff.ms`; default: the broker's own. */
   readonly cleanerMs?: number
   readonly load: LoadConfig
+  /** Only in the runs of `--transactions`. */
+  readonly transactions?: TransactionLoad
   readonly faults: FaultConfig
   /** Length of the first phase. */
   readonly chaosMs: number
