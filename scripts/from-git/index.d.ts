@@ -115,7 +115,7 @@ type Download = (url: string, limits: {
   readonly signal: AbortSignal;
 }) => Promise<Uint8Array>;
 /** Clients need no disk, no job pools and no process control. */
-interface ClientEnv extends Pick<Env, 'clock' | 'timers' | 'rng' | 'entropy' | 'net' | 'log'> {
+interface ClientEnv extends Pick<Env, 'clock' | 'timers' | 'rng' | 'entropy' | 'net' | 'log' | 'saltPassword'> {
   /** Creates a `Pulse`. Undefined if the environment has no other threads, as in the simulator. */
   readonly pulse?: (() => Pulse) | undefined;
 }
@@ -219,9 +219,12 @@ interface Net {
   withTls?(options: TlsOptions): TlsDialler;
   /**
    * Loads a node's key stores, and keeps following their files. Undefined for clients and in the simulator.
+   * @param options with `isAnonymous`, dials never show the node's certificate
    * @throws TlsOptionsError
    */
-  withNodeTls?(settings: TlsSettings): NodeTls;
+  withNodeTls?(settings: TlsSettings, options?: {
+    readonly isAnonymous: boolean;
+  }): NodeTls;
 }
 interface NodeTls extends Dialler {
   /** Reads the files again, and describes the certificates that are in use. */
@@ -4166,12 +4169,10 @@ declare const MECHANISMS: {
   readonly 'scram-sha-256': {
     readonly id: 1;
     readonly hash: 'sha256';
-    readonly keyBytes: 32;
   };
   readonly 'scram-sha-512': {
     readonly id: 2;
     readonly hash: 'sha512';
-    readonly keyBytes: 64;
   };
 };
 type ScramMechanism = keyof typeof MECHANISMS;
@@ -7770,6 +7771,8 @@ interface RunningNode extends AsyncDisposable {
   readonly controllerListener: string | null;
   /** Where it serves HTTP, as `host:port`; null if it does not. */
   readonly httpListener: string | null;
+  /** The same with `http://` or `https://`. */
+  readonly httpUrl: string | null;
   /** Number of worker threads; 0 if everything runs on the main thread. */
   readonly shards: number;
   readonly quorum: MetadataQuorum;

@@ -150,9 +150,10 @@ export interface Net {
   withTls?(options: TlsOptions): TlsDialler
   /**
    * Loads a node's key stores, and keeps following their files. Undefined for clients and in the simulator.
+   * @param options with `isAnonymous`, dials never show the node's certificate
    * @throws TlsOptionsError
    */
-  withNodeTls?(settings: TlsSettings): NodeTls
+  withNodeTls?(settings: TlsSettings, options?: { readonly isAnonymous: boolean }): NodeTls
 }
 
 export interface NodeTls extends Dialler {

@@ -1,5 +1,6 @@
 /** A broker: the part of a process that serves partitions. */
 import type { Endpoint, Env } from '@millrace/base'
+import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { BrokerConfig } from './config.ts'
 import type { BrokerConnections } from './connections.ts'
 import { PooledJobs } from './node/pooled-jobs.ts'
@@ -12,6 +13,8 @@ export interface Broker {
   readonly obstacle: string | null
   /** Metrics by shard number; empty while no shard is serving. */
   metrics(): Promise<ReadonlyMap<number, ShardMetrics>>
+  /** Asks this broker without a connection, which a single secured node may be unable to open. Null unless it serves. */
+  listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'> | null>
   /**
    * Registers with the controller, recovers the partitions, listens, and starts leading. Waits for a controller without a
    * time limit.
@@ -34,6 +37,9 @@ export function createBroker(env: Env, config: BrokerConfig, connections: Broker
     },
     async metrics() {
       return supervisor === null ? new Map<number, ShardMetrics>() : await supervisor.metrics()
+    },
+    async listOffsets(request) {
+      return supervisor === null ? null : await supervisor.listOffsets(request)
     },
     async start() {
       loading = shardLauncher(env, config, jobs).then(

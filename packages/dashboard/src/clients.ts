@@ -1,5 +1,5 @@
 /** The dashboard's cluster clients: opened on demand, and closed after they have been idle for a while. */
-import { Admin } from '@millrace/client'
+import { Admin, type ClientOptions, Cluster } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 
@@ -9,16 +9,31 @@ const CLIENT_ID = 'millrace-dashboard'
 const FETCHED_AHEAD_BYTES = 1024 * 1024
 export const RECORD_BYTES_MAX = 8 * 1024 * 1024
 
+/** How to reach the cluster, and as whom. */
+export type Connection = Pick<ClientOptions, 'bootstrap' | 'tls' | 'sasl' | 'env'>
+
+/** The caller closes it. */
+export function newCluster(connection: Connection): Cluster {
+  return new Cluster({ ...connection, clientId: CLIENT_ID, allowAutoTopicCreation: false })
+}
+
 export class Clients {
-  readonly #bootstrap: string | readonly string[]
+  readonly #connection: Connection
+  #cluster: Cluster | null = null
   #admin: Admin | null = null
   #consumer: Consumer | null = null
   #producer: Producer | null = null
   #users = 0
   #idle: NodeJS.Timeout | null = null
 
-  constructor(bootstrap: string | readonly string[]) {
-    this.#bootstrap = bootstrap
+  constructor(connection: Connection) {
+    this.#connection = connection
+  }
+
+  /** For requests that the admin client has no call for. */
+  get cluster(): Cluster {
+    this.#cluster ??= newCluster(this.#connection)
+    return this.#cluster
   }
 
   get admin(): Admin {
@@ -67,11 +82,12 @@ export class Clients {
   async close(): Promise<void> {
     if (this.#idle !== null) clearTimeout(this.#idle)
     const clients = [this.#admin, this.#consumer, this.#producer]
-    this.#admin = this.#consumer = this.#producer = null
+    this.#cluster?.close()
+    this.#cluster = this.#admin = this.#consumer = this.#producer = null
     await Promise.all(clients.map(async (client) => await client?.close()))
   }
 
   get #options() {
-    return { bootstrap: this.#bootstrap, clientId: CLIENT_ID, apiTimeoutMs: 15_000 }
+    return { ...this.#connection, clientId: CLIENT_ID, apiTimeoutMs: 15_000 }
   }
 }

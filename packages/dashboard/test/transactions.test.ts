@@ -17,7 +17,7 @@ import { transactionProblems } from '../src/watch/transaction-problems.ts'
 
 const server = await startEmbeddedServer()
 const { bootstrap } = server
-const clients = new Clients(bootstrap)
+const clients = new Clients({ bootstrap })
 const { signal } = new AbortController()
 await transactionalTopic(bootstrap, 'paid')
 const commit = await openTransaction(bootstrap, 'worker 1', 'paid')

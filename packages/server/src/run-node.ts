@@ -97,11 +97,11 @@ function reportReady(node: RunningNode, { explicit }: LoadedConfig, log: Logger)
     dataDirectory: data,
     bootstrap,
     controllerListener,
-    httpListener,
+    httpUrl,
     shards,
   } = node
   const address = bootstrap ?? controllerListener
-  const http = httpListener === null ? {} : { http: `http://${httpListener}` }
+  const http = httpUrl === null ? {} : { http: httpUrl }
   const facts = { address, ...http, nodeId, clusterId, roles, data, openFilesMax: openFilesMax() }
   const startedMs = Math.round(performance.now())
   if (bootstrap === null) log.info({ ...facts, startedMs }, 'controller is ready')

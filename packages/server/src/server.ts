@@ -2,6 +2,7 @@
 import type { Env, Logger } from '@millrace/base'
 import { nodeEnv } from '@millrace/base/node'
 import { dataDirectory } from './config/broker-config.ts'
+import { httpAccess } from './config/http-access.ts'
 import { type HttpListenerConfig, httpListeners } from './config/http-listeners.ts'
 import type { LoadedConfig } from './config/load-config.ts'
 import { nodeConfig } from './config/node-config.ts'
@@ -17,8 +18,8 @@ export interface RunningServer extends RunningNode {
 }
 
 export interface ProcessOptions extends StartOptions {
-  /** Called with the HTTP address, as `host:port`, as soon as it is served. That is before the node starts. */
-  readonly onHttp?: ((address: string) => void) | undefined
+  /** Called with the HTTP address, as `host:port` and as a URL, as soon as it is served. That is before the node starts. */
+  readonly onHttp?: ((address: string, url: string) => void) | undefined
 }
 
 /** @throws StartupError if the configuration, data folder, address or cluster prevents it; the signal's reason */
@@ -43,8 +44,8 @@ export async function startConfigured(
     requireOwnFolder(folder)
     // Open HTTP first: the start may take long, and health checks need an answer meanwhile.
     const env = nodeEnv({ log })
-    http = await openHttp(listeners, env, loaded.values['dashboard.read.only'])
-    if (http !== null) options.onHttp?.(http.addresses[0]!)
+    http = await openHttp(listeners, env, loaded)
+    if (http !== null) options.onHttp?.(http.addresses[0]!, http.urls[0]!)
     const onParts = (view: NodeView): void => {
       http?.watch(view)
       options.onParts?.(view)
@@ -60,7 +61,7 @@ export async function startConfigured(
       }
     }
     const httpListener = http?.addresses[0] ?? null
-    return { ...node, httpListener, close, [Symbol.asyncDispose]: close }
+    return { ...node, httpListener, httpUrl: http?.urls[0] ?? null, close, [Symbol.asyncDispose]: close }
   } catch (error) {
     await release()
     throw error
@@ -70,11 +71,11 @@ export async function startConfigured(
 async function openHttp(
   listeners: readonly HttpListenerConfig[],
   env: Env,
-  isReadOnly: boolean,
+  loaded: LoadedConfig,
 ): Promise<NodeHttp | null> {
   if (listeners.length === 0) return null
   const { NodeHttp } = await import('./http/node-http.ts')
-  return await NodeHttp.open(listeners, env, isReadOnly)
+  return await NodeHttp.open(listeners, env, httpAccess(loaded))
 }
 
 export function isServer(node: RunningNode): node is RunningServer {

@@ -47,9 +47,11 @@ export function serverNet(log: Logger): Net {
         },
       }
     },
-    withNodeTls(settings) {
+    withNodeTls(settings, { isAnonymous } = { isAnonymous: false }) {
       const tls = process.getBuiltinModule('node:tls')
-      const contexts = new ReloadingTls(settings, tls.createSecureContext)
+      const contexts = new ReloadingTls(settings, ({ key, cert, ...trust }) =>
+        tls.createSecureContext(isAnonymous ? trust : { ...trust, key, cert }),
+      )
       const check = { checkHostname: settings.checksHostname }
       const dial = dialWith(receiveBuffer, 'secureConnect', (options): Socket =>
         tls.connect({ ...options, secureContext: contexts.context(), ...serverCheck(check, options.host) }),

@@ -16,6 +16,7 @@ import type {
   ShardStopped,
   ShardUpdate,
 } from '../shard/shard-control.ts'
+import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { AnnouncedPorts, BrokerStanding } from '../view/cluster-view.ts'
 import type { TopicPartition } from '@millrace/storage'
 import type { DirtyLog, LeaderLoss, PartitionCheckpoint, SupervisorCalls } from '../shard/shard-control.ts'
@@ -112,6 +113,10 @@ export class ShardThread implements LaunchedShard {
 
   checkpoints(): Promise<readonly PartitionCheckpoint[]> {
     return this.#calls.call('checkpoints', undefined)
+  }
+
+  listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'>> {
+    return this.#calls.call('listOffsets', request)
   }
 
   metrics(): Promise<ShardMetrics> {

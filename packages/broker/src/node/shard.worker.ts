@@ -36,6 +36,7 @@ const channel: SupervisorChannel = new Calls<SupervisorThreadCalls, WorkerCalls>
       const { used_heap_size: usedBytes, heap_size_limit: maxBytes } = getHeapStatistics()
       return { ...(await running().metrics()), heap: { usedBytes, maxBytes } }
     },
+    listOffsets: (request) => running().listOffsets(request),
     applyRetention: () => running().applyRetention(),
     dirtiestLog: () => running().dirtiestLog(),
     cleanLog: (partition) => running().cleanLog(partition),

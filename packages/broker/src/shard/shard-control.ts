@@ -119,6 +119,8 @@ export interface ShardControl {
   publish(update: ShardUpdate): Promise<void>
   checkpoints(): Promise<readonly PartitionCheckpoint[]>
   metrics(): Promise<ShardMetrics>
+  /** Answers for all shards of this broker, with the node's own rights. */
+  listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'>>
   /** Drops what retention allows, and rolls old segments. */
   applyRetention(): Promise<void>
   /** The log that has most to gain from compaction; null if none is due. */

@@ -12,6 +12,7 @@ import { dispatchOn, routeDialler, Permissions, permissionStep, RequestMetrics, 
 import type { DialNode, Dispatch } from '@millrace/net'
 import { Logins } from '@millrace/login'
 import { isAvailable, MetadataDelta } from '@millrace/metadata'
+import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { ListenerConfig, ShardConfig } from '../config.ts'
 import type { ControllerChannel, ForwardedApi } from '../controller-channel.ts'
 import {
@@ -274,6 +275,10 @@ export class Shard implements ShardControl {
         this.#config.transactions.coordinator.maxTimeoutMs,
       ),
     }
+  }
+
+  listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'>> {
+    return this.#brokerRequests.send(this.#config.nodeId, 'ListOffsets', request, 0)
   }
 
   async applyRetention(): Promise<void> {

@@ -139,6 +139,12 @@ export class Supervisor {
     return away.length === 0 ? null : `shard ${away.join(', ')} died and is being started again`
   }
 
+  /** @returns null while no shard is serving */
+  async listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'> | null> {
+    const slot = this.#slots.find(({ isServing }) => isServing)
+    return slot === undefined ? null : await slot.askAside((shard) => shard.listOffsets(request))
+  }
+
   /** Metrics of the shards that answer, by shard number. */
   async metrics(): Promise<ReadonlyMap<number, ShardMetrics>> {
     const serving = this.#slots.filter(({ isServing }) => isServing)

@@ -11,8 +11,8 @@ import { apiOf, LateAnswer } from '@millrace/protocol'
 import type { Handler, HandlersOf, RequestInputOf, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { SliceContext } from '../forwarding/slice-context.ts'
 
-/** The APIs that the parts of a transaction call on each other. */
-type TransactionApi = 'AddPartitionsToTxn' | 'WriteTxnMarkers'
+/** The APIs that the parts of a transaction call on each other, and the one that the metrics need. */
+type OwnApi = 'AddPartitionsToTxn' | 'WriteTxnMarkers' | 'ListOffsets'
 
 export interface BrokerRequestsOptions {
   readonly nodeId: NodeId
@@ -20,7 +20,7 @@ export interface BrokerRequestsOptions {
   readonly dialNode: DialNode
   image(): MetadataImage
   /** The handlers that reach every shard of this broker. */
-  handlers(): Partial<HandlersOf<TransactionApi, RequestContext>>
+  handlers(): Partial<HandlersOf<OwnApi, RequestContext>>
 }
 
 const CONNECT_TIMEOUT_MS = 1000
@@ -45,7 +45,7 @@ export class BrokerRequests {
    * @param timeoutMs applies only to other brokers
    * @throws as `BrokerChannel.request`
    */
-  async send<N extends TransactionApi>(
+  async send<N extends OwnApi>(
     broker: NodeId,
     api: N,
     request: RequestOf<N>,

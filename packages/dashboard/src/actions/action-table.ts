@@ -3,7 +3,9 @@
  *
  * Invariant: no other route writes, and no action runs before `requireAllowed` has passed.
  */
+import { messageOf } from '@millrace/base'
 import { HttpError, type HttpRoute } from '@millrace/base/node/http-routes'
+import type { Logger } from '@millrace/client'
 import type { Clients } from '../clients.ts'
 import { answerJson } from '../http/answer.ts'
 import { parseJsonBody, REQUEST_BYTES_MAX } from '../http/page-request.ts'
@@ -24,9 +26,14 @@ export const ACTIONS: { readonly [Name in ActionName]: Action<ActionRequests[Nam
   redrive,
 }
 
+/** An error may quote a name from the request, which can be long. */
+const LOGGED_CHARACTERS = 500
+
 export interface ActionOptions {
   readonly clients: Clients
   readonly isReadOnly: boolean
+  /** Gets a line for each action that was tried, with its principal. */
+  readonly log: Logger
   /** Called after each action that succeeded. The answer waits for it. */
   onDone(text: string): Promise<void>
 }
@@ -42,8 +49,15 @@ function actionRoute<Name extends ActionName>(name: Name, options: ActionOptions
     path: actionPath(name),
     bodyBytesMax: action.bodyBytesMax ?? REQUEST_BYTES_MAX,
     check: () => requireAllowed(options),
-    answer: async ({ response }, body) => {
-      const text = await action.run(options.clients, action.parse(parseJsonBody(body)))
+    answer: async ({ response, requester }, body) => {
+      const request = action.parse(parseJsonBody(body))
+      const fields = { ...requester, action: name }
+      const text = await action.run(options.clients, request).catch((error: unknown) => {
+        const reason = messageOf(error).slice(0, LOGGED_CHARACTERS)
+        options.log.warn({ ...fields, reason }, 'an action of the dashboard failed')
+        throw error
+      })
+      options.log.info({ ...fields, outcome: text }, 'the dashboard made a change')
       await options.onDone(text)
       answerJson(response, 200, { text } satisfies ActionAnswer)
     },

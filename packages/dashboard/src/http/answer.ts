@@ -2,6 +2,8 @@
 import { createHash } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { gzipSync } from 'node:zlib'
+import { type HttpCall, HttpError } from '@millrace/base/node/http-routes'
+import { isForbidden } from '../watch/rights.ts'
 
 /**
  * Scripts, styles and data may come only from this server, and the page can't be framed. No text can become markup,
@@ -70,6 +72,12 @@ export function answerJson(response: ServerResponse, status: number, body: objec
   const bytes = Buffer.from(JSON.stringify(body))
   response.writeHead(status, { ...jsonHeaders('application/json'), 'Content-Length': bytes.length })
   response.end(bytes)
+}
+
+/** Any error but a refusal comes from the cluster, so it is reported as a bad gateway. */
+export function answerError({ response }: HttpCall, error: unknown): void {
+  const status = error instanceof HttpError ? error.status : isForbidden(error) ? 403 : 502
+  answerJson(response, status, { error: (error as Error).message })
 }
 
 export function jsonHeaders(type: string): Record<string, string> {

@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import { HttpError } from '@millrace/base/node/http-routes'
 
 /** Pages of other sites can't send a custom header without CORS permission, which is never granted. */
-const PAGE_HEADER = 'x-millrace-dashboard'
+export const PAGE_HEADER = 'x-millrace-dashboard'
 
 /** The limit for a request that carries no record. */
 export const REQUEST_BYTES_MAX = 1024 * 1024

@@ -59,6 +59,15 @@ section > header > input { margin-left: auto; width: 220px; }
 .none, .hint, .help, .note { color: var(--soft); }
 .more { color: var(--soft); font-size: 13px; }
 
+.account { display: flex; flex-wrap: wrap; align-items: center; gap: 4px 12px; margin: -12px 0 20px; font-size: 13px; overflow-wrap: anywhere; }
+.account .hint { flex: 1 1 260px; }
+.account button { padding: 2px 10px; }
+main.login { max-width: 428px; padding-top: 16vh; }
+.login form { display: grid; gap: 14px; padding: 28px; border: 1px solid var(--line); border-radius: 10px; background: var(--card); overflow-wrap: anywhere; }
+.login h1 { font-size: 20px; font-weight: 600; }
+.login :is(input, button.main) { padding: 8px 10px; }
+.login .error { color: var(--bad); }
+
 .verdict { overflow-wrap: anywhere; }
 .verdict .sentence { display: flex; gap: 12px; font-size: 22px; line-height: 1.3; font-weight: 600; letter-spacing: -0.01em; }
 .verdict .mark {

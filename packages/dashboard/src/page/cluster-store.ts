@@ -5,6 +5,7 @@ import {
   type EventView,
   type ReadingView,
   readingKey,
+  type TopicOperation,
   type TopicView,
   topicKey,
 } from '../shared/cluster-view.ts'
@@ -32,6 +33,7 @@ export class ClusterStore {
   #abort: AbortController | null = null
   #hiding = 0
   #silence = 0
+  #isClosed = false
 
   constructor(onChange: () => void) {
     this.#onChange = onChange
@@ -42,9 +44,10 @@ export class ClusterStore {
     return Date.now() + this.#aheadMs
   }
 
-  /** Where commands connect. */
+  /** Where commands connect. With the protocol in front, a command that lacks its login says so. */
   get addresses(): readonly string[] {
-    return this.cluster?.addresses ?? []
+    const { addresses = [], security = null } = this.cluster ?? {}
+    return security === null ? addresses : addresses.map((address) => `${security.protocol}://${address}`)
   }
 
   /** Whether to offer actions. The server decides whether they run. */
@@ -52,8 +55,13 @@ export class ClusterStore {
     return this.cluster?.isReadOnly === false
   }
 
-  canChange(topic: string): boolean {
-    return this.canAct && this.topics.get(topicKey(topic))?.isInternal === false
+  canChange(topic: string, operation: TopicOperation): boolean {
+    return this.canAct && this.topics.get(topicKey(topic))?.isInternal === false && this.may(topic, operation)
+  }
+
+  /** False only if the user is known to lack the permission. */
+  may(topic: string, operation: TopicOperation): boolean {
+    return this.topics.get(topicKey(topic))?.forbidden?.includes(operation) !== true
   }
 
   /** The retry and dead-letter topics of a group. */
@@ -70,6 +78,11 @@ export class ClusterStore {
     this.#follow()
   }
 
+  close(): void {
+    this.#isClosed = true
+    this.#stop()
+  }
+
   #stop(): void {
     this.#abort?.abort()
     this.#abort = null
@@ -77,7 +90,7 @@ export class ClusterStore {
   }
 
   #follow(): void {
-    if (this.#abort !== null) return
+    if (this.#abort !== null || this.#isClosed) return
     const abort = (this.#abort = new AbortController())
     let isFirst = true
     const onLine = (update: ClusterUpdate): void => {

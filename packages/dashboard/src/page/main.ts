@@ -5,7 +5,9 @@ import { act, OpenDialog, reasonOf } from './dialog.ts'
 import { h, render } from './element.ts'
 import { Focus } from './focus.ts'
 import { LetterBrowser } from './letter-browser.ts'
+import { LoginPage } from './login-page.ts'
 import type { Draft, PageContext } from './page-context.ts'
+import { account } from './parts/account.ts'
 import { brokers } from './parts/brokers.ts'
 import { connect } from './parts/connect.ts'
 import { letters } from './parts/letters.ts'
@@ -16,7 +18,8 @@ import { verdict } from './parts/verdict.ts'
 import { OVERVIEW, parsePlace, type Place, placeAddress } from './place.ts'
 import { RecordSearch } from './record-search.ts'
 import type { RecordView, SearchRequest } from '../shared/record-view.ts'
-import { ask } from './server.ts'
+import type { LoginForm } from '../shared/login-view.ts'
+import { ask, whenLoginNeeded } from './server.ts'
 
 /** Wait this long after typing, or each letter of a filter would start a new search. */
 const TYPING_MS = 300
@@ -41,6 +44,7 @@ class Page implements PageContext {
   #hiding = 0
   #isAsleep = false
   #noticing = 0
+  #login: LoginPage | null = null
 
   start(): void {
     addEventListener('popstate', () => {
@@ -49,6 +53,7 @@ class Page implements PageContext {
     })
     addEventListener('keydown', (event) => this.#onKey(event))
     document.addEventListener('visibilitychange', () => this.#onVisibility())
+    whenLoginNeeded((form) => this.#askForLogin(form))
     this.store.start()
     this.#arrive(this.place, true)
   }
@@ -115,8 +120,17 @@ class Page implements PageContext {
     this.#isDrawing = true
     requestAnimationFrame(() => {
       this.#isDrawing = false
-      this.#focus.follow(this, () => this.#render())
+      if (this.#login === null) this.#focus.follow(this, () => this.#render())
     })
+  }
+
+  #askForLogin(form: LoginForm): void {
+    if (this.#login !== null) return
+    this.store.close()
+    this.search?.close()
+    this.#dialog?.close()
+    this.#login = new LoginPage(this.#root, form)
+    this.#login.show()
   }
 
   #arrive(place: Place, isFirst = false): void {
@@ -169,7 +183,7 @@ class Page implements PageContext {
   }
 
   #onKey(event: KeyboardEvent): void {
-    if (this.#dialog !== null) return
+    if (this.#dialog !== null || this.#login !== null) return
     const isTyping = (event.target as HTMLElement).matches('input, textarea, select')
     if (event.key === 'Escape' && this.draft !== null) this.edit(null)
     else if (event.key === 'Escape' && this.place.record !== null) this.go({ record: null })
@@ -195,6 +209,7 @@ class Page implements PageContext {
           'div',
           { class: 'overview' },
           h('h1', { class: 'unseen', tabindex: -1 }, 'Millrace'),
+          account(this),
           verdict(this),
           isEmpty && connect(this, true),
           !isEmpty && topics(this),

@@ -1,7 +1,33 @@
 /** Requests to the server. Each carries the header that pages of other sites can't send. */
+import {
+  LOGIN_PATH,
+  type LoginAnswer,
+  type LoginForm,
+  type LoginRequest,
+  LOGOUT_PATH,
+} from '../shared/login-view.ts'
 import type { Refusal } from '../shared/record-view.ts'
 
-const HEADERS = { 'x-millrace-dashboard': '1' }
+/** Where the session's key is stored. Unlike a cookie, this storage belongs to one port. */
+const KEY_ITEM = 'millrace-session-key'
+
+let onLoginNeeded: (form: LoginForm) => void = () => {}
+
+/** Calls the listener whenever the server refuses a request for lack of a session. */
+export function whenLoginNeeded(listener: (form: LoginForm) => void): void {
+  onLoginNeeded = listener
+}
+
+/** @throws Error with the server's message */
+export async function logIn(request: LoginRequest): Promise<void> {
+  localStorage.setItem(KEY_ITEM, (await ask<LoginAnswer>(LOGIN_PATH, request)).key)
+}
+
+/** @throws Error with the server's message */
+export async function logOut(): Promise<void> {
+  await ask(LOGOUT_PATH, {})
+  localStorage.removeItem(KEY_ITEM)
+}
 
 /** @throws Error with the server's message */
 export async function ask<Answer>(path: string, body?: object, signal?: AbortSignal): Promise<Answer> {
@@ -29,6 +55,15 @@ export async function follow<Line>(
   }
 }
 
+function sessionKey(): string | null {
+  try {
+    return localStorage.getItem(KEY_ITEM)
+  } catch {
+    // The browser blocks storage. A dashboard without logins needs none.
+    return null
+  }
+}
+
 async function send(
   path: string,
   body: object | undefined,
@@ -36,11 +71,14 @@ async function send(
 ): Promise<Response> {
   const response = await fetch(path, {
     method: body === undefined ? 'GET' : 'POST',
-    headers: HEADERS,
+    headers: { 'x-millrace-dashboard': sessionKey() ?? '1' },
     ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     ...(signal === undefined ? {} : { signal }),
   })
   if (response.ok) return response
-  const refusal = (await response.json().catch(() => null)) as Refusal | null
+  const refusal = (await response.json().catch(() => null)) as
+    | (Refusal & { readonly login?: LoginForm })
+    | null
+  if (refusal?.login !== undefined) onLoginNeeded(refusal.login)
   throw new Error(refusal?.error ?? `the server answered ${response.status}`)
 }

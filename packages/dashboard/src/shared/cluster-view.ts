@@ -24,6 +24,10 @@ export interface ClusterView {
   /** The brokers' advertised addresses, as `host:port`. */
   readonly addresses: readonly string[]
   readonly isReadOnly: boolean
+  /** Null if the dashboard connects without TLS and without a login. */
+  readonly security: SecurityView | null
+  /** What the page leaves out for lack of a permission, one sentence each. */
+  readonly leftOut: readonly string[]
   readonly level: Level
   /** The cluster's state in one sentence. */
   readonly sentence: string
@@ -36,6 +40,17 @@ export interface ClusterView {
   /** Whether topics and groups have been looked at yet. */
   readonly isComplete: boolean
 }
+
+/** How the dashboard connects. It never holds a secret. */
+export interface SecurityView {
+  readonly protocol: 'SSL' | 'SASL_PLAINTEXT' | 'SASL_SSL'
+  /** As Kafka writes it; null without a login. */
+  readonly mechanism: string | null
+  /** The user who has logged in to the dashboard; null if it has no logins. */
+  readonly user: string | null
+}
+
+export type TopicOperation = 'Read' | 'Write' | 'Delete' | 'DescribeConfigs' | 'AlterConfigs'
 
 export interface ProblemView {
   readonly id: string
@@ -90,6 +105,8 @@ export interface TopicView {
   readonly name: string
   readonly isInternal: boolean
   readonly owner: TopicOwner | null
+  /** What the user may not do with this topic; missing if that is nothing. */
+  readonly forbidden?: readonly TopicOperation[]
   readonly partitions: readonly PartitionView[]
   /** Null: not known yet. */
   readonly recordsPerSecond: number | null

@@ -18,6 +18,7 @@ import type {
   EventView,
   TopicOwner,
   ReadingView,
+  SecurityView,
   TopicView,
 } from '../shared/cluster-view.ts'
 import { readingKey } from '../shared/cluster-view.ts'
@@ -27,6 +28,7 @@ import { topicOwners } from './group-topics.ts'
 import { ProblemDates } from './problem-dates.ts'
 import { type Facts, problemsOf, silentControllers } from './problems.ts'
 import { NOTHING_SKIPPED, type Reading, readingsOf, type SkippedSeen } from './readings.ts'
+import { Rights } from './rights.ts'
 import { Series } from './series.ts'
 import { Standstills } from './standstills.ts'
 import { verdictOf } from './verdict.ts'
@@ -44,10 +46,12 @@ export interface MemoryOptions {
   /** The configured bootstrap addresses. */
   readonly bootstrap: readonly string[]
   readonly isReadOnly: boolean
+  readonly security?: SecurityView | null
 }
 
 export class ClusterMemory {
   readonly #options: MemoryOptions
+  readonly #rights: Rights
   #cluster: ClusterDescription | null = null
   #unreachable: string | null = null
   #quorum: QuorumDescription | null = null
@@ -88,7 +92,8 @@ export class ClusterMemory {
   #lookingSince = 0
   #lastLook = 0
 
-  constructor(options: MemoryOptions) {
+  constructor(options: MemoryOptions, rights = new Rights(null)) {
+    this.#rights = rights
     this.#options = options
   }
 
@@ -139,6 +144,11 @@ export class ClusterMemory {
     if (quorum === null) return
     if (this.#quorum !== null) this.#happened(now, controllerChange(this.#quorum.leaderId, quorum.leaderId))
     this.#quorum = quorum
+  }
+
+  forgetQuorum(): void {
+    this.#quorum = null
+    this.#isQuorumLost = false
   }
 
   seeTopics(
@@ -271,6 +281,7 @@ export class ClusterMemory {
       groupFailures: this.#groupFailures,
       faults: this.#sizes?.faults ?? new Map(),
       transactions: this.#transactions,
+      isRestricted: !this.#rights.onCluster('Alter'),
     })
     const isComplete =
       this.#cluster !== null && this.#topics !== null && this.#ends !== null && this.#groups !== null
@@ -280,12 +291,15 @@ export class ClusterMemory {
     const numbers = {
       brokers: addresses.length,
       topics,
+      isRestricted: !this.#rights.onCluster('Alter'),
       groups: new Set(readings.map(({ group }) => group)).size,
     }
     return {
       clusterId: this.#cluster?.clusterId ?? null,
       addresses: addresses.length > 0 ? addresses : this.#options.bootstrap,
       isReadOnly: this.#options.isReadOnly,
+      security: this.#options.security ?? null,
+      leftOut: this.#leftOut(),
       ...verdictOf(problems, isComplete ? numbers : null),
       problems: this.#dates.date(problems, now, this.#lookingSince),
       brokers,
@@ -309,10 +323,12 @@ export class ClusterMemory {
       )
       const lastRecordAt = this.#lastTimes.get(name) ?? -1
       const series = this.#written.get(name)
+      const forbidden = this.#rights.forbiddenOn(name)
       return {
         name,
         isInternal,
         owner: this.#owners.get(name) ?? null,
+        ...(forbidden.length > 0 && { forbidden }),
         partitions: views,
         recordsPerSecond: series?.perSecond() ?? null,
         rates: series?.rates() ?? [],
@@ -340,6 +356,15 @@ export class ClusterMemory {
         lagPerSecond: this.#trendOf(reading),
         standstill: this.#standstills.of(reading, this.#starts, this.#skipped.beforeEnd),
       }))
+  }
+
+  #leftOut(): string[] {
+    if (this.#rights.onCluster('Alter')) return []
+    const ofCluster = 'Controllers and sizes need the permission Describe on the cluster.'
+    return [
+      'You see only the topics and groups that you may describe.',
+      ...(this.#rights.onCluster('Describe') ? [] : [ofCluster]),
+    ]
   }
 
   #trendOf(reading: Reading): number | null {

@@ -2,6 +2,7 @@
 import { PartialFailureError } from '@millrace/client'
 import type {
   Admin,
+  Cluster,
   ClusterDescription,
   FoundOffset,
   GroupDescription,
@@ -13,6 +14,7 @@ import type {
   TopicDescription,
 } from '@millrace/client'
 import type { Consumer } from '@millrace/consumer-client'
+import { Rights } from './rights.ts'
 
 /** A broker that does not answer must not delay the page. */
 const TIMEOUT_MS = 3000
@@ -28,6 +30,7 @@ const MINIMUM_KEY = 'min.insync.replicas'
 export interface WatchClients {
   readonly admin: Admin
   readonly consumer: Consumer
+  readonly cluster: Cluster
 }
 
 export interface GroupSeen extends GroupDescription {
@@ -80,9 +83,11 @@ export function commitsOf(groups: readonly GroupSeen[]): Commits {
 
 export class ClusterReader {
   readonly #clients: WatchClients
+  readonly #rights: Rights
 
-  constructor(clients: WatchClients) {
+  constructor(clients: WatchClients, rights = new Rights(null)) {
     this.#clients = clients
+    this.#rights = rights
   }
 
   describeCluster(signal: AbortSignal): Promise<ClusterDescription> {
@@ -100,6 +105,7 @@ export class ClusterReader {
       listed.map(({ name }) => name),
       options,
     )
+    await this.#rights.refresh(topics.map(({ name }) => name))
     return new Map(topics.map((topic) => [topic.name, topic]))
   }
 
@@ -154,9 +160,12 @@ export class ClusterReader {
 
   /** @returns null if they can't be counted. The list of the group's letters then shows the reason. */
   async waitingLetters(group: string, signal: AbortSignal): Promise<number | null> {
-    const counting = this.#clients.consumer.deadLetters({ group }).count({ timeoutMs: TIMEOUT_MS, signal })
+    const counting = this.#rights.unlessRefused(`letters ${group}`, async () => {
+      const letters = this.#clients.consumer.deadLetters({ group })
+      return (await letters.count({ timeoutMs: TIMEOUT_MS, signal }))?.waiting ?? 0
+    })
     const [counted] = await answered([counting], signal, () => {})
-    return counted === undefined ? null : (counted?.waiting ?? 0)
+    return counted ?? null
   }
 
   /** The timestamp of each topic's newest record. Topics without records are left out. */
@@ -173,13 +182,15 @@ export class ClusterReader {
 
   /** How many replicas have to be in sync for writes, by topic. */
   async minimums(names: readonly string[], signal: AbortSignal): Promise<ReadonlyMap<string, number>> {
-    const resources = names.map((name) => ({ type: 'topic' as const, name }))
+    const allowed = names.filter((name) => this.#rights.onTopic('DescribeConfigs', name))
+    if (allowed.length === 0) return new Map()
+    const resources = allowed.map((name) => ({ type: 'topic' as const, name }))
     const options = { names: [MINIMUM_KEY], timeoutMs: TIMEOUT_MS, signal }
     const described = await this.#clients.admin.describeConfigs(resources, options)
     return new Map(described.map(({ name, configs }) => [name, Number(configs[0]?.value ?? 1)]))
   }
 
-  /** Groups are left out when their coordinator does not answer. */
+  /** Groups are left out when their coordinator does not answer, or the user may not describe them. */
   async groups(signal: AbortSignal, onUnanswered: OnUnanswered): Promise<GroupSeen[]> {
     const options = { timeoutMs: TIMEOUT_MS, signal }
     const { brokers } = await this.#clients.admin.describeCluster(options)
@@ -190,7 +201,10 @@ export class ClusterReader {
     const listed = [...byName.keys()].toSorted().map((name) => byName.get(name)!)
     const seen: GroupSeen[] = []
     for (let at = 0; at < listed.length; at += GROUPS_AT_ONCE) {
-      const some = listed.slice(at, at + GROUPS_AT_ONCE).map((listing) => this.#group(listing, signal))
+      const some = listed.slice(at, at + GROUPS_AT_ONCE).map((listing) =>
+        // Describe on the cluster lists all groups, but does not allow more.
+        this.#rights.unlessRefused(`group ${listing.group}`, () => this.#group(listing, signal)),
+      )
       seen.push(...(await answered(some, signal, onUnanswered)).filter((answer) => answer !== null))
     }
     return seen
@@ -207,7 +221,8 @@ export class ClusterReader {
   ): Promise<OpenTransaction[]> {
     const { admin } = this.#clients
     const options = { timeoutMs: TIMEOUT_MS, signal }
-    const asked = queriesByLeader(topics, 'end', new Map()).map(async (queries) => {
+    const readable = [...topics].filter(({ name }) => this.#rights.onTopic('Read', name))
+    const asked = queriesByLeader(readable, 'end', new Map()).map(async (queries) => {
       const resting = queries.filter(({ topic, partition }) => ends.has(placeKey(topic, partition)))
       const written = await admin.listOffsets(resting, { ...options, isolationLevel: 'read_uncommitted' })
       return written.filter(({ topic, partition, offset }) => offset > ends.get(placeKey(topic, partition))!)
@@ -217,6 +232,9 @@ export class ClusterReader {
   }
 
   async sizes(signal: AbortSignal): Promise<SizesSeen> {
+    await this.#rights.refresh()
+    if (!this.#rights.onCluster('Describe'))
+      return { ofBrokers: new Map(), ofTopics: new Map(), faults: new Map() }
     const { replicas } = await this.#clients.admin.describeReplicas(null, {
       timeoutMs: SIZES_TIMEOUT_MS,
       signal,

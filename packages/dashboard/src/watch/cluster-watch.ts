@@ -5,12 +5,19 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { TopicDescription } from '@millrace/client'
-import type { ClusterUpdate, ReadingView, TopicOwner, TopicView } from '../shared/cluster-view.ts'
+import type {
+  ClusterUpdate,
+  DeadLettersView,
+  ReadingView,
+  TopicOwner,
+  TopicView,
+} from '../shared/cluster-view.ts'
 import { readingKey, topicKey } from '../shared/cluster-view.ts'
 import { ClusterMemory, type MemoryOptions } from './cluster-memory.ts'
 import { ClusterReader, commitsOf, type Offsets, placeKey, type WatchClients } from './cluster-reader.ts'
 import { topicOwners } from './group-topics.ts'
 import { Poll } from './poll.ts'
+import { isForbidden, Rights } from './rights.ts'
 import { SharedViews } from './shared-views.ts'
 
 export type Viewer = (update: ClusterUpdate) => void
@@ -34,7 +41,13 @@ interface Told {
   event: number
 }
 
+export interface WatchOptions extends MemoryOptions {
+  /** Called with the error of each poll that fails. */
+  readonly onFailure?: (error: unknown) => void
+}
+
 export class ClusterWatch {
+  readonly #rights: Rights
   readonly #reader: ClusterReader
   readonly #memory: ClusterMemory
   readonly #views = new SharedViews<TopicView | ReadingView>()
@@ -45,9 +58,10 @@ export class ClusterWatch {
   #timer: NodeJS.Timeout | null = null
   #isSoon = false
 
-  constructor(clients: WatchClients, options: MemoryOptions) {
-    this.#reader = new ClusterReader(clients)
-    this.#memory = new ClusterMemory(options)
+  constructor(clients: WatchClients, options: WatchOptions) {
+    this.#rights = new Rights(options.security ? () => clients.cluster : null)
+    this.#reader = new ClusterReader(clients, this.#rights)
+    this.#memory = new ClusterMemory(options, this.#rights)
     this.#polls = this.#questions().map(
       ([everyMs, run, onFailure = () => undefined]) =>
         new Poll({
@@ -59,6 +73,7 @@ export class ClusterWatch {
           },
           onFailure: (error) => {
             onFailure(error)
+            options.onFailure?.(error)
             this.#tellSoon()
           },
         }),
@@ -117,13 +132,16 @@ export class ClusterWatch {
       [
         4000,
         async (signal) => {
-          memory.seeQuorum(Date.now(), await reader.describeQuorum(signal))
+          await this.#rights.refresh()
+          if (!this.#rights.onCluster('Describe')) memory.forgetQuorum()
+          else memory.seeQuorum(Date.now(), await reader.describeQuorum(signal))
           return 1
         },
         (error) => {
           // Kafka with ZooKeeper has no quorum.
-          if ((error as { readonly code?: string }).code !== 'UNSUPPORTED_VERSION')
-            memory.seeQuorum(Date.now(), null)
+          if (isForbidden(error) || (error as { readonly code?: string }).code === 'UNSUPPORTED_VERSION')
+            memory.forgetQuorum()
+          else if (this.#rights.onCluster('Describe')) memory.seeQuorum(Date.now(), null)
         },
       ],
       [2000, (signal) => this.#lookAtTopics(signal)],
@@ -198,12 +216,13 @@ export class ClusterWatch {
     signal: AbortSignal,
   ): Promise<number> {
     let answers = 0
-    const counts = topics.flatMap(({ name: topic, partitions }) => {
+    const counts = topics.flatMap(({ name: topic, partitions }): Promise<DeadLettersView>[] => {
       const owner = owners.get(topic)
       if (owner?.role !== 'dead-letters') return []
       const { group } = owner
       if (partitions.every(({ partition }) => ends.get(placeKey(topic, partition)) === 0))
         return [Promise.resolve({ group, topic, waiting: 0 })]
+      if (!this.#rights.onTopic('Read', topic)) return [Promise.resolve({ group, topic, waiting: null })]
       answers += ANSWERS_PER_COUNT
       return [this.#reader.waitingLetters(group, signal).then((waiting) => ({ group, topic, waiting }))]
     })

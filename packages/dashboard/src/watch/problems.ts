@@ -30,6 +30,8 @@ export interface Facts {
   /** Why replicas can't be compacted. */
   readonly faults: ReadonlyMap<string, string>
   readonly transactions: readonly OpenTransaction[]
+  /** Whether the user is no administrator, so that brokers may hide transactional ids. */
+  readonly isRestricted: boolean
 }
 
 export interface Problem extends Omit<ProblemView, 'since' | 'isSinceExact'> {
@@ -55,7 +57,7 @@ export function problemsOf(facts: Facts): Problem[] {
     ...(facts.isQuorumLost ? [noController()] : []),
     ...partitionProblems(facts, away),
     ...controllerProblems(facts),
-    ...transactionProblems(facts.transactions, facts.now),
+    ...transactionProblems(facts.transactions, facts.now, facts.isRestricted),
     ...faultProblems(facts.faults),
     ...unseenGroups(facts.groupFailures),
     ...facts.readings

@@ -8,10 +8,15 @@ import { shellWord } from '../shared/shell-word.ts'
 /** Most transactions end within a second. Clients' default timeouts are 10 to 60 seconds. */
 const OPEN_MS_MIN = 30_000
 
-/** One problem for each producer, oldest first. */
-export function transactionProblems(open: readonly OpenTransaction[], now: number): ProblemView[] {
+/** One problem for each producer, oldest first. @param isRestricted whether brokers may hide transactional ids */
+export function transactionProblems(
+  open: readonly OpenTransaction[],
+  now: number,
+  isRestricted = false,
+): ProblemView[] {
   return [...Map.groupBy(open, ({ producerId }) => producerId).values()]
     .map((places) => {
+      if (isRestricted && places[0]!.owner === null) return hiddenProblem(places, now)
       const hanging = places.filter(({ isHanging }) => isHanging)
       return hanging.length > 0 ? hangingProblem(hanging, now) : openProblem(places, now)
     })
@@ -50,6 +55,17 @@ function hangingProblem(places: readonly OpenTransaction[], now: number): Proble
     isSinceExact: false,
     help: `${stopText(places)} No coordinator reports this transaction. If all brokers run, it won’t end by itself:`,
     command: `millrace transaction abort --producer ${producerId}`,
+  }
+}
+
+/** To this user, a healthy transaction looks just like one that hangs. */
+function hiddenProblem(places: readonly OpenTransaction[], now: number): ProblemView {
+  return {
+    ...hangingProblem(places, now),
+    level: 'warning',
+    what: `A transaction of producer ${places[0]!.producerId} holds up the readers of ${placesText(places)}`,
+    help: `${stopText(places)} To see more, you need the permission Describe on its transactional id.`,
+    command: null,
   }
 }
 

@@ -13,6 +13,8 @@ export interface Numbers {
   /** Not counting internal topics. */
   readonly topics: number
   readonly groups: number
+  /** Whether there may be topics that the user can't see. */
+  readonly isRestricted: boolean
 }
 
 /** @param numbers null until everything has been polled once */
@@ -21,7 +23,8 @@ export function verdictOf(problems: readonly Problem[], numbers: Numbers | null)
   if (worst !== undefined) return { level: worst.level, sentence: `${worst.what}.` }
   if (numbers === null) return { level: 'unknown', sentence: 'Looking at the cluster…' }
   const brokers = plural(numbers.brokers, 'broker')
-  if (numbers.topics === 0) return { level: 'good', sentence: `All is well: ${brokers}, and no topic yet.` }
+  const none = numbers.isRestricted ? 'no topic that you may see' : 'no topic yet'
+  if (numbers.topics === 0) return { level: 'good', sentence: `All is well: ${brokers}, and ${none}.` }
   const readers = numbers.groups === 0 ? '' : ', and no group falls behind'
   return { level: 'good', sentence: `All is well: ${brokers}, ${plural(numbers.topics, 'topic')}${readers}.` }
 }

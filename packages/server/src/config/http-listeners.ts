@@ -1,8 +1,12 @@
 /** Parses `http.listeners`: the addresses where a node serves HTTP. */
 import { hostname } from 'node:os'
-import { isWildcard, parseListener } from './listener.ts'
+import type { TlsSettings } from '@millrace/base'
+import { StartupError } from '../startup/startup-error.ts'
+import { httpAccess } from './http-access.ts'
+import { HTTPS, isLoopback, isWildcard, parseListener } from './listener.ts'
+import { tlsSettings } from './listener-security.ts'
+import { listenerValues } from './listener-values.ts'
 import { invalidConfig, type LoadedConfig } from './load-config.ts'
-import { requireSecure } from './node-listeners.ts'
 
 export interface HttpListenerConfig {
   readonly host: string
@@ -11,6 +15,8 @@ export interface HttpListenerConfig {
   readonly portMax: number
   /** Lower-case host names that a browser may use for this node, besides IP addresses and `localhost`. */
   readonly names: ReadonlySet<string>
+  /** Null for plain HTTP. */
+  readonly tls: TlsSettings | null
 }
 
 /** The default `http.listeners` of `millrace broker` and `millrace dev`. */
@@ -18,6 +24,7 @@ export const DEFAULT_HTTP_LISTENERS = '127.0.0.1:8092-8191'
 
 /** @throws StartupError CONFIG_INVALID, LISTENER_INSECURE */
 export function httpListeners(loaded: LoadedConfig): HttpListenerConfig[] {
+  const { isSecured, allowsInsecure } = httpAccess(loaded)
   const advertised = loaded.values['advertised.listeners'].map(parseListener)
   const known = advertised.flatMap((listener) => ('problem' in listener ? [] : [listener.host]))
   return loaded.values['http.listeners'].map((text) => {
@@ -25,14 +32,36 @@ export function httpListeners(loaded: LoadedConfig): HttpListenerConfig[] {
     const parsed = parseListener(first)
     if ('problem' in parsed) throw invalid(loaded, `"${text}" is not HOST:PORT or HOST:PORT-PORT`)
     const { name, host, port } = parsed
-    if (name !== null && name !== 'HTTP') throw invalid(loaded, `"${text}": only HTTP is supported`)
+    if (name !== null && name !== 'HTTP' && name !== HTTPS)
+      throw invalid(loaded, `"${text}": only HTTP and HTTPS are supported`)
     const portMax = last === undefined ? port : Number(last)
     if (portMax < port || portMax > 0xffff)
       throw invalid(loaded, `"${text}": ${last} is not a valid end of the port range`)
-    requireSecure({ host, port }, loaded)
+    // As on a SASL_SSL listener, `ssl.client.auth` counts only with the listener's prefix.
+    const tls = name === HTTPS ? tlsSettings(listenerValues(loaded, HTTPS), 'SASL_SSL') : null
+    const weakness = httpWeakness({ host, tls }, isSecured)
+    if (weakness !== null && !allowsInsecure) throw insecure(`listener ${host}:${port} ${weakness}`)
     const names = [host, ...known, ...(isWildcard(host) ? [hostname()] : [])]
-    return { host, port, portMax, names: new Set(names.map((each) => each.toLowerCase())) }
+    return { host, port, portMax, tls, names: new Set(names.map((each) => each.toLowerCase())) }
   })
+}
+
+/** Why the listener needs `allow.insecure`; null if it does not. */
+export function httpWeakness(
+  { host, tls }: Pick<HttpListenerConfig, 'host' | 'tls'>,
+  isSecured: boolean,
+): string | null {
+  if (isLoopback(host) || (tls !== null && (isSecured || tls.clientAuth === 'required'))) return null
+  const lacks = [tls === null && 'nothing is encrypted', !isSecured && 'nobody has to log in']
+  return `can be reached from other machines, but ${lacks.filter(Boolean).join(' and ')}`
+}
+
+function insecure(problem: string): Error {
+  return new StartupError(
+    'LISTENER_INSECURE',
+    problem,
+    'Put 127.0.0.1 into http.listeners, use HTTPS://HOST:PORT on a secured cluster, or accept the risk in a network you trust with --allow-insecure (allow.insecure=true).',
+  )
 }
 
 function invalid({ origins }: LoadedConfig, problem: string): Error {

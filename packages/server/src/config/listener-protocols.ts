@@ -1,7 +1,7 @@
 /** The names of the listeners for nodes, and the security protocol of each listener. */
 import { parseListenerKey, scopeName } from '@millrace/metadata'
 import { SECURITY_PROTOCOLS, type SecurityProtocol } from '@millrace/net'
-import { CONTROLLER } from './listener.ts'
+import { CONTROLLER, HTTPS } from './listener.ts'
 import { invalidConfig, invalidValue, type LoadedConfig } from './load-config.ts'
 import { configTable } from './server-config.ts'
 
@@ -57,7 +57,7 @@ export function protocolOf(listener: string, loaded: LoadedConfig): SecurityProt
  */
 export function requireKnownScopes(loaded: LoadedConfig, bound: Iterable<string>): void {
   const names = [...new Set([...bound, controllerListenerName(loaded), ...mappedProtocols(loaded).keys()])]
-  const ofListeners = names.map(scopeName)
+  const ofListeners = [...names, HTTPS].map(scopeName)
   const ofMechanisms = names.flatMap((name) =>
     MECHANISMS.map((mechanism) => scopeName(`${name}.${mechanism}`)),
   )

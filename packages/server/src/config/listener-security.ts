@@ -40,7 +40,8 @@ export function mechanismKey(
   return peers === 'brokers' ? 'sasl.mechanism.inter.broker.protocol' : 'sasl.mechanism.controller.protocol'
 }
 
-function tlsSettings(own: ListenerValues, protocol: SecurityProtocol): TlsSettings {
+/** @throws StartupError CONFIG_INVALID */
+export function tlsSettings(own: ListenerValues, protocol: SecurityProtocol): TlsSettings {
   const { values, overridden } = own
   const versions = (['TLSv1.2', 'TLSv1.3'] as const).filter((version) =>
     values['ssl.enabled.protocols'].includes(version),

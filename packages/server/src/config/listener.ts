@@ -6,6 +6,9 @@ export const CONTROLLER = 'CONTROLLER'
 /** Default name of a broker's listener. */
 export const PLAINTEXT = 'PLAINTEXT'
 
+/** The name of the HTTP listeners that have TLS. */
+export const HTTPS = 'HTTPS'
+
 export interface ParsedListener extends Endpoint {
   /** Upper case; null if the text has no name, so that the process's roles decide. */
   readonly name: string | null

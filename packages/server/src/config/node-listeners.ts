@@ -2,7 +2,7 @@
 import { hostname } from 'node:os'
 import { type Endpoint, formatEndpoint } from '@millrace/base'
 import type { ListenerConfig } from '@millrace/broker'
-import { type ListenerSecurity, NO_SECURITY } from '@millrace/net'
+import type { ListenerSecurity } from '@millrace/net'
 import { isLoopback, isWildcard, parseListener, PLAINTEXT } from './listener.ts'
 import { controllerListenerName, protocolOf, requireKnownScopes } from './listener-protocols.ts'
 import { type ListenerPeers, listenerSecurity } from './listener-security.ts'
@@ -172,11 +172,7 @@ export function weaknessOf({ protocol, isInTransition }: ListenerSecurity): stri
 }
 
 /** @throws StartupError LISTENER_INSECURE */
-export function requireSecure(
-  { host, port }: Endpoint,
-  { values }: LoadedConfig,
-  security = NO_SECURITY,
-): void {
+function requireSecure({ host, port }: Endpoint, { values }: LoadedConfig, security: ListenerSecurity): void {
   if (values['allow.insecure'] || isLoopback(host) || isLocked(security)) return
   throw new StartupError(
     'LISTENER_INSECURE',

@@ -4,6 +4,7 @@ import { controllerArea } from '@millrace/controller'
 import { ConfigTable, replicationThrottleKeys, topicDefaultKeys } from '@millrace/metadata'
 import { quorumArea } from '@millrace/metadata-log'
 import { clusterWaitsArea, leaderBalanceArea } from './cluster-keys.ts'
+import { httpKeys } from './http-keys.ts'
 import { bearerKeys, loginKeys } from './sasl-keys.ts'
 import { betweenNodesKeys, tlsKeys } from './security-keys.ts'
 import { identityKeys, listenerKeys, loggingKeys, roleKeys, shardKeys } from './server-keys.ts'
@@ -15,6 +16,7 @@ const serverKeys = {
   ...clusterWaitsArea.keys,
   ...leaderBalanceArea.keys,
   ...listenerKeys,
+  ...httpKeys,
   ...tlsKeys,
   ...loginKeys,
   ...bearerKeys,
@@ -56,6 +58,7 @@ export const configSections: readonly ConfigSection[] = [
     listenerKeys,
     brokerKeys.network,
   ),
+  section('HTTP', 'The dashboard, the metrics and the health checks.', httpKeys),
   section('TLS', 'Certificates and keys of the listeners SSL and SASL_SSL.', tlsKeys),
   section(
     'Logins',

@@ -63,14 +63,6 @@ export const listenerKeys = {
     default: false,
     text: 'Allows `listeners` that other machines can reach although they lack TLS, or need neither a login nor a client certificate. The node then logs a warning every hour. (ours)',
   }),
-  'http.listeners': listKey({
-    default: [],
-    text: 'Where this node serves the dashboard, `/metrics` for Prometheus and the health checks, as `HOST:PORT`. `/healthz` succeeds while the process lives. `/readyz` succeeds while the node serves, and otherwise answers 503 with the reason. `HOST:PORT-PORT` takes the first free port. If it is not set, `millrace broker` and the brokers of `millrace dev` use `127.0.0.1:8092-8191`; controllers and embedded servers serve no HTTP. An empty value turns HTTP off. To let other machines connect, use a host that is not loopback and set `allow.insecure`. (ours)',
-  }),
-  'dashboard.read.only': booleanKey({
-    default: false,
-    text: 'Whether the dashboard of `http.listeners` only shows the cluster. It then refuses all actions, such as sending a record, deleting a topic or resetting offsets. (ours)',
-  }),
 }
 
 export const shardKeys = {

@@ -7,7 +7,7 @@
  */
 import { once } from 'node:events'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import type { AddressInfo, Socket } from 'node:net'
 import { type Endpoint, formatEndpoint, type Logger } from '@millrace/base'
 import {
   anonymousRequester,
@@ -20,7 +20,8 @@ import {
 } from '@millrace/base/node/http-routes'
 import type { HttpListenerConfig } from '../config/http-listeners.ts'
 import { StartupError } from '../startup/startup-error.ts'
-import { crossSiteRefusalOf, refusalOf } from './request-guard.ts'
+import { httpsServer } from './https-server.ts'
+import { crossSiteRefusalOf, type HostNames, refusalOf } from './request-guard.ts'
 
 // An `import` would evaluate every export of `node:http`. Its `WebSocket` export loads Node's whole HTTP client, which
 // costs 14 MB and 50 ms at each start.
@@ -42,8 +43,8 @@ export interface HttpPages {
 
 export interface HttpServerOptions {
   readonly log: Logger
-  /** The node's own routes, served under any host name. */
-  readonly routes: readonly HttpRoute[]
+  /** The node's own routes on a listener, served under any host name. */
+  readonly routes: (listener: HttpListenerConfig) => readonly HttpRoute[]
   /**
    * Loads the pages that serve all other paths. It is called on the first request for such a path, and resolves to null
    * if the pages are not available yet.
@@ -55,23 +56,24 @@ const CONNECTIONS_MAX = 256
 
 export class HttpServer {
   readonly #options: HttpServerOptions
-  readonly #routes: HttpRoutes
   readonly #servers: Server[] = []
+  /** Includes those that are still in their TLS handshake, which a server does not close by itself. */
+  readonly #sockets = new Set<Socket>()
   #pages: Promise<HttpPages | null> | null = null
 
   constructor(options: HttpServerOptions) {
     this.#options = options
-    this.#routes = new HttpRoutes(options.routes, ({ response }, error) => this.#onFailure(response, error))
   }
 
   /** @returns the address with the port that was bound. @throws StartupError */
   async listen(listener: HttpListenerConfig): Promise<Endpoint> {
-    const { host, port, portMax, names } = listener
-    const server = createServer((request, response) => {
-      this.#answer(request, response, names).catch((error: unknown) => this.#onFailure(response, error))
-    })
+    const { host, port, portMax } = listener
+    const server = this.#newServer(listener)
     server.maxConnections = CONNECTIONS_MAX
-    server.on('connection', (socket) => socket.unref())
+    server.on('connection', (socket: Socket) => {
+      this.#sockets.add(socket.unref())
+      socket.on('close', () => this.#sockets.delete(socket))
+    })
     for (let next = port; ; next++) {
       server.listen({ host, port: next, exclusive: true })
       try {
@@ -95,33 +97,53 @@ export class HttpServer {
       server.closeAllConnections()
       await isClosed
     })
+    for (const socket of this.#sockets) socket.destroy()
     await Promise.all(closed)
     await (await this.#pages)?.close()
+  }
+
+  #newServer(listener: HttpListenerConfig): Server {
+    const routes = new HttpRoutes(this.#options.routes(listener), ({ response }, error) =>
+      this.#onFailure(response, error),
+    )
+    const names: HostNames = { has: (name) => listener.names.has(name) || secure?.isFor(name) === true }
+    const onRequest = (request: IncomingMessage, response: ServerResponse): void => {
+      this.#answer(request, response, routes, names).catch((error: unknown) =>
+        this.#onFailure(response, error),
+      )
+    }
+    const secure = listener.tls === null ? null : httpsServer(listener.tls, onRequest)
+    return secure?.server ?? createServer(onRequest)
   }
 
   async #answer(
     request: IncomingMessage,
     response: ServerResponse,
-    names: ReadonlySet<string>,
+    routes: HttpRoutes,
+    names: HostNames,
   ): Promise<void> {
     response.setHeader('X-Content-Type-Options', 'nosniff')
     response.setHeader('X-Frame-Options', 'DENY')
     const path = pathOf(request)
-    const methods = this.#routes.methodsAt(path)
+    const methods = routes.methodsAt(path)
     const call = { request, response, requester: admit(request, methods.length > 0 ? null : names) }
-    if (methods.length === 0) return await this.#answerPage(call, path)
-    if (await this.#routes.handle(call)) return
+    if (methods.length === 0) return await this.#answerPage(call, path, routes)
+    if (await routes.handle(call)) return
     response.setHeader('Allow', methods.join(', '))
     send(response, { status: 405, body: `${path} can only be read` })
   }
 
-  async #answerPage({ request, response, requester }: HttpCall, path: string): Promise<void> {
+  async #answerPage(
+    { request, response, requester }: HttpCall,
+    path: string,
+    routes: HttpRoutes,
+  ): Promise<void> {
     this.#pages ??= this.#options.pages()
     const pages = await this.#pages
     // There are no pages yet, so let a later request try again.
     if (pages === null) this.#pages = null
     else if (await pages.handle(request, response, requester)) return
-    const list = this.#routes.paths.join(' ')
+    const list = routes.paths.join(' ')
     const isRoot = path === '/'
     send(response, { status: isRoot ? 200 : 404, body: isRoot ? list : `no such path; there are ${list}` })
   }
@@ -140,11 +162,11 @@ export function textRoute(path: string, answer: () => HttpAnswer | Promise<HttpA
 }
 
 /**
- * The one place that decides whether a request is served, and identifies its sender. There is no login yet.
+ * Refuses requests from other sites. Logins are the dashboard's own, and `/metrics` checks its token itself.
  * @param names the host names that the request may use; null for any
  * @throws HttpError
  */
-function admit(request: IncomingMessage, names: ReadonlySet<string> | null): HttpRequester {
+function admit(request: IncomingMessage, names: HostNames | null): HttpRequester {
   const refusal = names === null ? crossSiteRefusalOf(request) : refusalOf(request, names)
   if (refusal !== null) throw new HttpError(403, refusal)
   return anonymousRequester(request)

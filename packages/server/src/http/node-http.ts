@@ -2,47 +2,57 @@
  * A node's HTTP endpoints, served from before it starts until it has stopped. Loaded only if `http.listeners` is set.
  */
 import { type Env, formatEndpoint } from '@millrace/base'
+import { HttpError, type HttpRoute } from '@millrace/base/node/http-routes'
+import type { HttpAccess } from '../config/http-access.ts'
 import type { HttpListenerConfig } from '../config/http-listeners.ts'
-import { isWildcard, parseEndpoint } from '../config/listener.ts'
+import { HTTPS } from '../config/listener.ts'
+import { CertificateWatch } from '../node/certificate-watch.ts'
+import { loadTls } from '../node/node-certificates.ts'
 import type { NodeView } from '../node/node.ts'
-import { type HttpAnswer, type HttpPages, HttpServer, textRoute } from './http-server.ts'
+import { type HttpAnswer, HttpServer, textRoute } from './http-server.ts'
+import { closesMetrics, METRICS_CLOSED, requireToken } from './metrics-guard.ts'
 import { EXPOSITION_TYPE } from './metrics/exposition.ts'
 import { NodeMetrics } from './metrics/node-metrics.ts'
+import { isSecured, nodeDashboard } from './node-dashboard.ts'
 
 export class NodeHttp {
   /** `host:port` of each listener. */
-  readonly addresses: readonly string[]
+  readonly addresses: string[] = []
+  /** The same with `http://` or `https://`. */
+  readonly urls: string[] = []
   readonly #server: HttpServer
-  readonly #state: NodeState
+  readonly #state: NodeState = { node: null, metrics: null, bootstrap: null, isStopping: false }
   readonly #env: Env
+  readonly #watches = new DisposableStack()
 
-  private constructor(server: HttpServer, state: NodeState, addresses: readonly string[], env: Env) {
+  private constructor(env: Env, access: HttpAccess) {
+    const state = this.#state
     this.#env = env
-    this.#server = server
-    this.#state = state
-    this.addresses = addresses
+    this.#server = new HttpServer({
+      log: env.log,
+      routes: ({ host }) => [
+        textRoute('/healthz', () => ({ status: 200, body: 'alive' })),
+        textRoute('/readyz', () => readiness(state)),
+        metricsRoute(state, access, host),
+      ],
+      pages: async () => state.node && (await nodeDashboard(env, access, state.node, state.bootstrap)),
+    })
   }
 
   /** @throws StartupError if it can't listen */
   static async open(
     listeners: readonly HttpListenerConfig[],
     env: Env,
-    isReadOnly = false,
+    access: HttpAccess,
   ): Promise<NodeHttp> {
-    const { log } = env
-    const state: NodeState = { node: null, metrics: null, bootstrap: null, isStopping: false }
-    const routes = [
-      textRoute('/healthz', () => ({ status: 200, body: 'alive' })),
-      textRoute('/readyz', () => readiness(state)),
-      textRoute('/metrics', () => metrics(state)),
-    ]
-    const server = new HttpServer({ log, routes, pages: () => dashboard(state, isReadOnly) })
+    const http = new NodeHttp(env, access)
     try {
-      const addresses: string[] = []
-      for (const listener of listeners) addresses.push(formatEndpoint(await server.listen(listener)))
-      return new NodeHttp(server, state, addresses, env)
+      await http.#listen(listeners)
+      if (access.isSecured && listeners.some(({ host }) => closesMetrics(access, host)))
+        env.log.warn({}, METRICS_CLOSED)
+      return http
     } catch (error) {
-      await server.close()
+      await http.close()
       throw error
     }
   }
@@ -63,7 +73,23 @@ export class NodeHttp {
 
   close(): Promise<void> {
     this.#state.metrics?.close()
+    this.#watches.dispose()
     return this.#server.close()
+  }
+
+  async #listen(listeners: readonly HttpListenerConfig[]): Promise<void> {
+    const env = this.#env
+    // All HTTPS listeners have the same settings.
+    const [tls] = listeners.flatMap((listener) => listener.tls ?? [])
+    if (tls !== undefined)
+      this.#watches.adopt(new CertificateWatch(env, HTTPS, loadTls(env.net, HTTPS, tls)), (watch) =>
+        watch.stop(),
+      )
+    for (const listener of listeners) {
+      const address = formatEndpoint(await this.#server.listen(listener))
+      this.addresses.push(address)
+      this.urls.push(`${listener.tls === null ? 'http' : 'https'}://${address}`)
+    }
   }
 }
 
@@ -75,24 +101,15 @@ interface NodeState {
   isStopping: boolean
 }
 
-/** Loads the dashboard on first use. Null if there are no brokers to ask yet. */
-async function dashboard({ node, bootstrap }: NodeState, isReadOnly: boolean): Promise<HttpPages | null> {
-  const brokers = bootstrap === null ? brokersOf(node) : [dialable(bootstrap)]
-  if (brokers.length === 0) return null
-  const { createDashboard } = await import('@millrace/dashboard')
-  return createDashboard({ bootstrap: brokers, readOnly: isReadOnly })
-}
-
-/** The brokers that a pure controller knows from the metadata. */
-function brokersOf(node: NodeView | null): string[] {
-  if (node === null || node.isBroker) return []
-  const brokers = [...node.quorum.image.brokers.values()].filter(({ fenced }) => !fenced)
-  return brokers.flatMap(({ endpoints: [first] }) => (first === undefined ? [] : [formatEndpoint(first)]))
-}
-
-function dialable(bootstrap: string): string {
-  const { host, port } = parseEndpoint(bootstrap)!
-  return isWildcard(host) ? formatEndpoint({ host: 'localhost', port }) : bootstrap
+function metricsRoute(state: NodeState, access: HttpAccess, host: string): HttpRoute {
+  return {
+    ...textRoute('/metrics', () => metrics(state)),
+    check(call) {
+      if (access.metricsToken !== null) requireToken(call, access.metricsToken)
+      if (closesMetrics(access, host) && isSecured(access, state.node))
+        throw new HttpError(403, METRICS_CLOSED)
+    },
+  }
 }
 
 async function metrics({ metrics }: NodeState): Promise<HttpAnswer> {

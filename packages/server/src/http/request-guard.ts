@@ -1,6 +1,8 @@
 /** Refuses requests that a page of another site makes through a visitor's browser. Pure. */
 import { isIP } from 'node:net'
 
+export type HostNames = Pick<ReadonlySet<string>, 'has'>
+
 export interface RequestHead {
   readonly method?: string | undefined
   /** Header names are in lower case. */
@@ -12,7 +14,7 @@ export interface RequestHead {
  * @param names the host names that a request may use for this node, in lower case
  * @returns why the request is refused, in one line; null when it is not
  */
-export function refusalOf(request: RequestHead, names: ReadonlySet<string>): string | null {
+export function refusalOf(request: RequestHead, names: HostNames): string | null {
   const called = calledHost(request)
   if (called === null) return 'the Host header is missing or malformed'
   // A request to an IP address is safe, because DNS rebinding needs a host name that the other site controls.

@@ -7,6 +7,7 @@ import { type BrokerConfig, type ControllerChannel, createBroker, type ShardMetr
 import type { MetadataQuorum } from '@millrace/metadata-log'
 import type { DialNode } from '@millrace/net'
 import type { SpaceWatch } from '@millrace/storage'
+import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { NodeFolder } from '../data-folder/node-folder.ts'
 import { StartupError } from '../startup/startup-error.ts'
 
@@ -51,6 +52,10 @@ export class BrokerRole {
   /** One line that says why the broker is not serving; null while it serves. */
   get obstacle(): string | null {
     return this.#broker.obstacle
+  }
+
+  listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'> | null> {
+    return this.#broker.listOffsets(request)
   }
 
   /** The metrics of each shard, by shard number. */

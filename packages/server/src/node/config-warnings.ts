@@ -1,7 +1,8 @@
 /** The warnings about a configuration that is valid. A node logs them, and `millrace config check` prints them. */
 import { type Env, formatEndpoint, type TimerId } from '@millrace/base'
 import { anonymousNodesWarning, NO_SECURITY } from '@millrace/net'
-import { httpListeners } from '../config/http-listeners.ts'
+import { httpAccess } from '../config/http-access.ts'
+import { httpListeners, httpWeakness } from '../config/http-listeners.ts'
 import { isLoopback } from '../config/listener.ts'
 import { listenersOf, type NodeConfig } from '../config/node-config.ts'
 import { isLocked, weaknessOf } from '../config/node-listeners.ts'
@@ -22,15 +23,15 @@ export function configWarnings(loaded: LoadedConfig, { config, warnings }: NodeC
 
 /** The warnings about listeners that let in too much. They are repeated every hour. */
 export function openDoors(loaded: LoadedConfig, config: NodeConfig): string[] {
-  const http = loaded.values['allow.insecure']
-    ? httpListeners(loaded).filter(({ host }) => !isLoopback(host))
-    : []
-  return [
-    ...openListeners(config),
-    ...http.map(
-      (one) => `HTTP at ${formatEndpoint(one)} can be reached from other machines, and allow.insecure is set`,
-    ),
-  ]
+  return [...openListeners(config), ...(loaded.values['allow.insecure'] ? openHttp(loaded) : [])]
+}
+
+function openHttp(loaded: LoadedConfig): string[] {
+  const { isSecured } = httpAccess(loaded)
+  return httpListeners(loaded).flatMap((listener) => {
+    const weakness = httpWeakness(listener, isSecured)
+    return weakness === null ? [] : `HTTP at ${formatEndpoint(listener)} ${weakness}`
+  })
 }
 
 function openListeners(config: NodeConfig): string[] {

@@ -22,7 +22,7 @@ export function nodeCertificates(net: Net, loaded: LoadedConfig, config: NodeCon
   const warnings: string[] = []
   for (const listener of listenersOf(config)) {
     if (listener.security?.tls === undefined) continue
-    const own = load(net, listener.name, listener.security.tls)
+    const own = loadTls(net, listener.name, listener.security.tls)
     tls.set(listener.name, own)
     warnings.push(...hostWarnings(listener, own.certificates()))
   }
@@ -32,7 +32,7 @@ export function nodeCertificates(net: Net, loaded: LoadedConfig, config: NodeCon
     const { listener, protocol } = route
     const { tls: settings, principalRules } = listenerSecurity(loaded, listener, null)
     if (settings === undefined) return route
-    if (!tls.has(listener)) tls.set(listener, load(net, listener, settings))
+    if (!tls.has(listener)) tls.set(listener, loadTls(net, listener, settings))
     if (settings.clientAuth === 'none') return route
     const { subject, suitsClients } = tls.get(listener)!.certificates()
     const principal = principalOf(subject, principalRules)
@@ -76,7 +76,8 @@ export function nodeCertificates(net: Net, loaded: LoadedConfig, config: NodeCon
   }
 }
 
-function load(net: Net, listener: string, settings: TlsSettings): NodeTls {
+/** @throws StartupError CONFIG_INVALID */
+export function loadTls(net: Net, listener: string, settings: TlsSettings): NodeTls {
   if (net.withNodeTls === undefined)
     throw refusal(listener, 'this network has no TLS: use SASL_PLAINTEXT or PLAINTEXT')
   try {

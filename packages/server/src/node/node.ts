@@ -6,6 +6,7 @@ import { type Endpoint, type Env, formatEndpoint, type NodeId } from '@millrace/
 import type { ListenerConfig, ShardMetrics } from '@millrace/broker'
 import { MetadataQuorum } from '@millrace/metadata-log'
 import { type DialNode, routeDialler } from '@millrace/net'
+import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { BrokerRole } from './broker-role.ts'
 import type { LoadedConfig } from '../config/load-config.ts'
 import { type NodeConfig, nodeConfig } from '../config/node-config.ts'
@@ -35,6 +36,8 @@ export interface RunningNode extends AsyncDisposable {
   readonly controllerListener: string | null
   /** Where it serves HTTP, as `host:port`; null if it does not. */
   readonly httpListener: string | null
+  /** The same with `http://` or `https://`. */
+  readonly httpUrl: string | null
   /** Number of worker threads; 0 if everything runs on the main thread. */
   readonly shards: number
   readonly quorum: MetadataQuorum
@@ -70,6 +73,8 @@ export interface NodeView {
   obstacle(): string | null
   /** The metrics of each shard, by shard number. */
   shardMetrics(): Promise<ReadonlyMap<number, ShardMetrics>>
+  /** Asks this node's broker without a connection. Null unless it has one that serves. */
+  readonly listOffsets: (request: RequestOf<'ListOffsets'>) => Promise<ResponseInputOf<'ListOffsets'> | null>
   /** Number of unclean elections that this node made as the active controller. */
   uncleanElections(): number
   /** Number of permissions that this node refused as a controller. */
@@ -137,6 +142,7 @@ export async function startNode(
       staticEntries: loaded.explicit,
       obstacle: () => space.obstacle ?? broker?.obstacle ?? null,
       shardMetrics: async () => (await broker?.metrics()) ?? new Map<number, ShardMetrics>(),
+      listOffsets: async (request) => (await broker?.listOffsets(request)) ?? null,
       uncleanElections: () => controller?.active.uncleanElections ?? 0,
       controllerRefusals: () => controller?.guard.permissions.refusalCount ?? 0,
     })
@@ -296,6 +302,7 @@ function runningNode(env: Env, parts: NodeParts, opened: AsyncDisposableStack): 
     bootstrap: brokerEndpoint === null ? null : formatEndpoint(brokerEndpoint),
     controllerListener: controllerEndpoint === null ? null : formatEndpoint(controllerEndpoint),
     httpListener: null,
+    httpUrl: null,
     shards: config.broker?.shards ?? 0,
     quorum,
     refused,

@@ -7,6 +7,7 @@ import { startEmbeddedServer } from '../../src/embedded-server.ts'
 import { nodeId } from '@millrace/base'
 import { nodeEnv, silentLog } from '@millrace/base/node'
 import type { MetadataQuorum } from '@millrace/metadata-log'
+import { httpAccess } from '../../src/config/http-access.ts'
 import { httpListeners } from '../../src/config/http-listeners.ts'
 import { loadConfig } from '../../src/config/load-config.ts'
 import { NodeHttp } from '../../src/http/node-http.ts'
@@ -24,6 +25,8 @@ function configured(value: string, more: Record<string, string> = {}) {
   const entries = Object.entries({ 'http.listeners': value, ...more })
   return loadConfig({ flags: entries.map(([key, text]) => ({ key, value: text, origin: '--set' })) })
 }
+
+const OPEN = httpAccess(await configured(''))
 
 describe('the HTTP listener', () => {
   test('says that the node serves, lists what there is, and ends with it', async () => {
@@ -62,7 +65,7 @@ describe('the HTTP listener', () => {
   })
 
   test('says why a node does not serve, from before its start to its end', async () => {
-    const http = await NodeHttp.open(httpListeners(await configured('127.0.0.1:0')), ENV)
+    const http = await NodeHttp.open(httpListeners(await configured('127.0.0.1:0')), ENV, OPEN)
     const [address] = http.addresses as [string]
     expect(await get(address, '/readyz')).toEqual([503, 'starting'])
     let obstacle: string | null = 'fenced'
@@ -92,11 +95,11 @@ describe('the HTTP listener', () => {
     await once(other, 'listening')
     const { port } = other.address() as AddressInfo
     const [range] = httpListeners(await configured(`127.0.0.1:${port}-65535`))
-    const http = await NodeHttp.open([range!], ENV)
+    const http = await NodeHttp.open([range!], ENV, OPEN)
     expect(Number(http.addresses[0]!.split(':')[1])).toBeGreaterThan(port)
     await http.close()
     const only = httpListeners(await configured(`127.0.0.1:${port}`))
-    await expect(NodeHttp.open(only, ENV)).rejects.toMatchObject({ code: 'ADDRESS_IN_USE' })
+    await expect(NodeHttp.open(only, ENV, OPEN)).rejects.toMatchObject({ code: 'ADDRESS_IN_USE' })
     other.close()
   })
 

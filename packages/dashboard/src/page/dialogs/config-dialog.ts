@@ -71,7 +71,7 @@ class ConfigEditor {
   }
 
   get #isEditable(): boolean {
-    return this.#context.store.canChange(this.#topic)
+    return this.#context.store.canChange(this.#topic, 'AlterConfigs')
   }
 
   #review(isReviewing: boolean): null {

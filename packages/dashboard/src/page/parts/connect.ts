@@ -1,14 +1,15 @@
 /** Lines to paste, for each client, with this cluster's address. */
-import { recipes } from '../commands.ts'
+import type { SecurityView } from '../../shared/cluster-view.ts'
 import { createTopicDialog } from '../dialogs/topic-dialogs.ts'
 import { type Description, h } from '../element.ts'
 import { button, copyButton, type PageContext } from '../page-context.ts'
+import { recipes } from '../recipes.ts'
 
 /** @param isOpen true while the cluster has no topics to show */
 export function connect(context: PageContext, isOpen: boolean): Description | null {
   const { cluster } = context.store
   if (cluster === null || !cluster.isComplete) return null
-  const items = recipes(cluster.addresses).map(({ client, text }) =>
+  const items = recipes(cluster.addresses, cluster.security).map(({ client, text }) =>
     h(
       'li',
       { key: client },
@@ -16,7 +17,10 @@ export function connect(context: PageContext, isOpen: boolean): Description | nu
       h('pre', { tabindex: 0 }, text),
     ),
   )
-  const list = h('ul', null, items)
+  const list = [
+    cluster.security !== null && h('p', { class: 'hint' }, securityHint(cluster.security)),
+    h('ul', null, items),
+  ]
   if (isOpen)
     return h(
       'section',
@@ -31,4 +35,15 @@ export function connect(context: PageContext, isOpen: boolean): Description | nu
       list,
     )
   return h('details', { class: 'connect' }, h('summary', null, 'Connect a client'), list)
+}
+
+function securityHint({ protocol, mechanism }: SecurityView): string {
+  const secret =
+    mechanism === 'OAUTHBEARER' ? 'token into the variable TOKEN' : 'password into the variable PASSWORD'
+  return [
+    mechanism !== null && `First put your ${secret}, and export it.`,
+    protocol.endsWith('SSL') && 'The file ca.pem holds the authority that vouches for the brokers.',
+  ]
+    .filter(Boolean)
+    .join(' ')
 }

@@ -61,7 +61,7 @@ export function recordFields({ draw }: PageContext, record: RecordView): Descrip
 function view(context: PageContext, topic: string, record: RecordView): Child {
   const { store } = context
   const { timestamp, key, value, headers, partition } = record
-  const canWrite = store.canChange(topic)
+  const canWrite = store.canChange(topic, 'Write')
   const copy = (isElsewhere: boolean) => () => context.open(copyDialog(context, topic, record, isElsewhere))
   return [
     h(

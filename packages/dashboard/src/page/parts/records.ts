@@ -17,6 +17,8 @@ import { recordDetail } from './record-detail.ts'
 const HOUR_MS = 3_600_000
 const NEW_RECORD: Draft = { partition: null, key: null, value: '', headers: [] }
 
+const UNKNOWN_OR_HIDDEN = 'There is no such topic, or you lack the permission Describe on it.'
+
 export function records(context: PageContext, name: string): Description {
   const { store, place, search, draft } = context
   const topic = store.topics.get(topicKey(name))
@@ -30,12 +32,25 @@ export function records(context: PageContext, name: string): Description {
       link(context, topicPlace(null), { class: 'close', 'aria-label': 'Close the topic' }, '×'),
     ),
     topic === undefined && store.cluster?.isComplete === true
-      ? h('p', { class: 'none' }, 'There is no such topic.')
+      ? h(
+          'p',
+          { class: 'none' },
+          store.cluster.leftOut.length > 0 ? UNKNOWN_OR_HIDDEN : 'There is no such topic.',
+        )
       : [
           topicActions(context, name),
-          controls(context, topic),
-          search !== null && progress(context, search),
-          search !== null && (isEmpty(topic, search) ? firstRecord(context, name) : list(context, search)),
+          store.may(name, 'Read')
+            ? [
+                controls(context, topic),
+                search !== null && progress(context, search),
+                search !== null &&
+                  (isEmpty(topic, search) ? firstRecord(context, name) : list(context, search)),
+              ]
+            : h(
+                'p',
+                { key: 'forbidden', class: 'none' },
+                'To see its records, you need the permission Read on this topic.',
+              ),
         ],
     place.record !== null && recordDetail(context, name),
     place.record === null && draft !== null && newRecord(context, name, draft),
@@ -43,13 +58,15 @@ export function records(context: PageContext, name: string): Description {
 }
 
 function topicActions(context: PageContext, name: string): Description {
-  const canChange = context.store.canChange(name)
+  const { store } = context
   return h(
     'p',
     { key: 'actions', class: 'actions tools' },
-    canChange && button('New record', () => writeRecord(context), 'quiet'),
-    button('Configs', () => context.open(configDialog(context, name)), 'quiet'),
-    canChange && button('Delete topic', () => context.open(deleteTopicDialog(context, name)), 'quiet'),
+    store.canChange(name, 'Write') && button('New record', () => writeRecord(context), 'quiet'),
+    store.may(name, 'DescribeConfigs') &&
+      button('Configs', () => context.open(configDialog(context, name)), 'quiet'),
+    store.canChange(name, 'Delete') &&
+      button('Delete topic', () => context.open(deleteTopicDialog(context, name)), 'quiet'),
   )
 }
 
@@ -68,7 +85,8 @@ function firstRecord(context: PageContext, name: string): Description | null {
     'p',
     { key: 'empty', class: 'empty' },
     'This topic has no records.',
-    context.store.canChange(name) && button('Send the first record', () => writeRecord(context), 'main'),
+    context.store.canChange(name, 'Write') &&
+      button('Send the first record', () => writeRecord(context), 'main'),
   )
 }
 

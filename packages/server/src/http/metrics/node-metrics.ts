@@ -44,10 +44,10 @@ export class NodeMetrics {
   #answer: Promise<string> | null = null
 
   constructor(node: NodeView, log: Logger) {
-    const { dialNode, nodeId, quorum } = node
+    const { dialNode, listOffsets, nodeId, quorum } = node
     this.#node = node
     this.#events = new MetadataEvents(nodeId, quorum)
-    this.#ranges = new ReadableRanges({ log, dialNode, nodeId, image: () => quorum.image })
+    this.#ranges = new ReadableRanges({ log, dialNode, listOffsets, nodeId, image: () => quorum.image })
   }
 
   close(): void {

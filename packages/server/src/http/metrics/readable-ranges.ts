@@ -5,14 +5,17 @@
  * Owns: a connection to each of those leaders.
  * Invariant: connecting and asking each take at most `TIMEOUT_MS`.
  */
-import type { Logger, NodeId, Offset } from '@millrace/base'
+import { setTimeout as delay } from 'node:timers/promises'
+import { type Logger, NO_NODE, type NodeId, type Offset } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
 import { BrokerChannel, type DialNode } from '@millrace/net'
-import { ErrorCode } from '@millrace/protocol'
+import { ErrorCode, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
+import type { NodeView } from '../../node/node.ts'
 
 export interface ReadableRangesOptions {
   readonly log: Logger
   readonly dialNode: DialNode
+  readonly listOffsets: NodeView['listOffsets']
   readonly nodeId: NodeId
   readonly image: () => MetadataImage
 }
@@ -30,6 +33,8 @@ export interface ReadableRange {
 
 /** The committed offsets in each partition. */
 export type Commits = PartitionTable<ReadonlySet<number>>
+
+type Send = (request: RequestOf<'ListOffsets'>) => Promise<ResponseInputOf<'ListOffsets'> | null>
 
 interface Found {
   readonly offset: number
@@ -77,11 +82,20 @@ export class ReadableRanges {
     this.#brokers.close()
   }
 
+  /** A single node with logins may have none of its own, so it does not dial itself. */
+  #askOwn(request: RequestOf<'ListOffsets'>): ReturnType<Send> {
+    return Promise.race([this.#options.listOffsets(request), delay(TIMEOUT_MS, null, { ref: false })])
+  }
+
   async #ask(leader: NodeId, topics: Commits, known: PartitionTable<ReadableRange>): Promise<void> {
+    const send: Send = (request) =>
+      leader === this.#options.nodeId
+        ? this.#askOwn(request)
+        : this.#brokers.request(leader, 'ListOffsets', request, { timeoutMs: TIMEOUT_MS })
     try {
       const [starts, ends] = await Promise.all([
-        listOffsets(this.#brokers, leader, topics, EARLIEST),
-        listOffsets(this.#brokers, leader, topics, LATEST),
+        listOffsets(send, topics, EARLIEST),
+        listOffsets(send, topics, LATEST),
       ])
       for (const [topic, partitions] of ends) {
         for (const [partition, { offset: endOffset, skipped }] of partitions) {
@@ -99,8 +113,7 @@ export class ReadableRanges {
 
 /** Partitions that are answered with an error are left out. */
 async function listOffsets(
-  brokers: BrokerChannel,
-  leader: NodeId,
+  send: Send,
   topics: Commits,
   timestamp: typeof EARLIEST | typeof LATEST,
 ): Promise<PartitionTable<Found>> {
@@ -108,15 +121,17 @@ async function listOffsets(
     name,
     partitions: [...partitions].map(([partitionIndex, offsets]) => ({
       partitionIndex,
+      currentLeaderEpoch: -1 as never,
       timestamp: timestamp as never,
+      maxNumOffsets: 1,
       skippedFrom: timestamp === LATEST ? ([...offsets] as Offset[]) : [],
     })),
   }))
-  const answer = await brokers.request(leader, 'ListOffsets', { topics: asked }, { timeoutMs: TIMEOUT_MS })
+  const answer = await send({ replicaId: NO_NODE, isolationLevel: 0, topics: asked, timeoutMs: TIMEOUT_MS })
   const found: PartitionTable<Found> = new Map()
-  for (const { name, partitions } of answer.topics) {
-    for (const { partitionIndex, errorCode, offset, skipped } of partitions) {
-      if (errorCode !== ErrorCode.NONE) continue
+  for (const { name, partitions } of answer?.topics ?? []) {
+    for (const { partitionIndex, errorCode, offset, skipped = [] } of partitions) {
+      if (errorCode !== ErrorCode.NONE || offset === undefined) continue
       const offsets = [...(topics.get(name)?.get(partitionIndex) ?? [])]
       setPartition(found, name, partitionIndex, {
         offset,

@@ -1,0 +1,29 @@
+/** Reads and writes a session's cookie. */
+import type { IncomingMessage } from 'node:http'
+import { PAGE_HEADER } from '../http/page-request.ts'
+import type { Ticket } from './sessions.ts'
+
+/** Missing parts are empty. */
+export function ticketOf(request: IncomingMessage): Ticket {
+  const prefix = `${cookieName(request)}=`
+  const pairs = (request.headers.cookie ?? '').split(';').map((pair) => pair.trim())
+  const cookie = pairs.find((pair) => pair.startsWith(prefix))?.slice(prefix.length) ?? ''
+  return { cookie, key: String(request.headers[PAGE_HEADER] ?? '') }
+}
+
+/** The value of `Set-Cookie`. A lifetime of 0 removes the cookie. */
+export function cookieHeader(request: IncomingMessage, value: string, lifetimeMs: number): string {
+  // The origin shows whether a proxy has terminated HTTPS for us.
+  const isSecure = isEncrypted(request) || request.headers.origin?.startsWith('https:') === true
+  const flags = `Path=/dashboard; HttpOnly; SameSite=Strict${isSecure ? '; Secure' : ''}`
+  return `${cookieName(request)}=${value}; Max-Age=${Math.ceil(lifetimeMs / 1000)}; ${flags}`
+}
+
+export function isEncrypted({ socket }: IncomingMessage): boolean {
+  return 'encrypted' in socket
+}
+
+/** Cookies ignore ports, so the name has the port that the browser uses. Containers may all listen on the same one. */
+function cookieName({ headers }: IncomingMessage): string {
+  return `millrace-session${/:(\d+)$/.exec(headers.host ?? '')?.[1]?.replace(/^/, '-') ?? ''}`
+}

@@ -1,0 +1,173 @@
+/**
+ * The sessions of logged-in users. Each has its own workspace, and its password or token stays in memory until it ends.
+ *
+ * Invariants: there are at most `SESSIONS_MAX`. A session that is in use has logged in anew within `CHECK_MS`, unless no
+ * broker could decide. No timer runs without sessions.
+ */
+import { hash, randomBytes } from 'node:crypto'
+import type { SaslOptions } from '@millrace/client'
+import { Workspace, type WorkspaceOptions } from '../workspace.ts'
+import { isAccepted } from './broker-login.ts'
+import type { DashboardLogin } from './login-options.ts'
+
+const SESSIONS_MAX = 64
+const SESSIONS_PER_USER_MAX = 8
+const CHECK_MS = 10_000
+const SWEEP_MS = 1000
+const IDLE_MS = 1_800_000
+const LIFETIME_MS = 43_200_000
+
+export type SharedOptions = Pick<WorkspaceOptions, 'connection' | 'isReadOnly' | 'log'>
+
+/** The two secrets of a session. A request needs both. */
+export interface Ticket {
+  readonly cookie: string
+  readonly key: string
+}
+
+export interface Session {
+  readonly id: string
+  readonly principal: string
+  readonly workspace: Workspace
+}
+
+/** Times are by the wall clock, so that a session also ages while the machine sleeps. */
+interface OpenSession extends Session {
+  readonly sasl: SaslOptions
+  readonly startedAt: number
+  usedAt: number
+  checkedAt: number
+  checking: Promise<void> | null
+}
+
+export class Sessions {
+  readonly #login: DashboardLogin
+  readonly #shared: SharedOptions
+  readonly #open = new Map<string, OpenSession>()
+  /** Why the latest sessions ended, for their pages. Oldest first. */
+  readonly #ended = new Map<string, string>()
+  readonly #closing = new Set<Promise<void>>()
+  #timer: NodeJS.Timeout | null = null
+
+  constructor(login: DashboardLogin, shared: SharedOptions) {
+    this.#login = login
+    this.#shared = shared
+  }
+
+  get lifetimeMs(): number {
+    return this.#login.maxMs ?? LIFETIME_MS
+  }
+
+  start(user: string, sasl: SaslOptions): Ticket {
+    const ticket = {
+      cookie: randomBytes(32).toString('base64url'),
+      key: randomBytes(32).toString('base64url'),
+    }
+    const principal = `User:${user}`
+    const connection = { ...this.#shared.connection, sasl }
+    const onRefused = (): void => void (session.checkedAt = 0)
+    const now = Date.now()
+    const session: OpenSession = {
+      id: idOf(ticket),
+      principal,
+      workspace: new Workspace({ ...this.#shared, connection, user, onRefused }),
+      sasl,
+      startedAt: now,
+      usedAt: now,
+      checkedAt: now,
+      checking: null,
+    }
+    this.#makeRoom(principal)
+    this.#open.set(session.id, session)
+    this.#timer ??= setInterval(() => this.#sweep(), SWEEP_MS).unref()
+    return ticket
+  }
+
+  /** The session, without any check. */
+  find(ticket: Ticket): Session | undefined {
+    return this.#open.get(idOf(ticket))
+  }
+
+  /** Checks the ticket's session for a request, and ends it if it is no longer valid. */
+  async check(ticket: Ticket): Promise<void> {
+    const session = this.#open.get(idOf(ticket))
+    if (session === undefined || this.#endIfOver(session)) return
+    session.usedAt = Date.now()
+    await this.#maybeLogInAgain(session)
+  }
+
+  /** Why the ticket's session has ended; null if that is not known. */
+  endOf(ticket: Ticket): string | null {
+    return this.#ended.get(idOf(ticket)) ?? null
+  }
+
+  end({ id, principal, workspace }: Session, reason: string): void {
+    if (!this.#open.delete(id)) return
+    const { log } = this.#shared
+    log.info({ principal, reason }, 'a session of the dashboard ended')
+    this.#ended.set(id, reason)
+    if (this.#ended.size > SESSIONS_MAX) this.#ended.delete(this.#ended.keys().next().value!)
+    const closing = workspace
+      .close()
+      .catch((error: unknown) => log.warn({ principal, error }, "a session's clients did not close cleanly"))
+      .finally(() => this.#closing.delete(closing))
+    this.#closing.add(closing)
+    if (this.#open.size > 0 || this.#timer === null) return
+    clearInterval(this.#timer)
+    this.#timer = null
+  }
+
+  async close(): Promise<void> {
+    for (const session of this.#open.values()) this.end(session, 'The dashboard has stopped.')
+    await Promise.all(this.#closing)
+  }
+
+  /** The user with the most sessions loses one, so that nobody can push the others out by logging in often. */
+  #makeRoom(principal: string): void {
+    const byUse = [...this.#open.values()].toSorted((one, other) => one.usedAt - other.usedAt)
+    const byUser = Map.groupBy(byUse, (session) => session.principal)
+    const own = byUser.get(principal) ?? []
+    if (own.length < SESSIONS_PER_USER_MAX && byUse.length < SESSIONS_MAX) return
+    const [most] = [own, ...byUser.values()].toSorted((one, other) => other.length - one.length)
+    this.end(most![0]!, 'Your session made room for a newer one.')
+  }
+
+  #sweep(): void {
+    for (const session of this.#open.values()) {
+      const { isInUse } = session.workspace
+      if (isInUse) session.usedAt = Date.now()
+      if (!this.#endIfOver(session) && isInUse) void this.#maybeLogInAgain(session)
+    }
+  }
+
+  #endIfOver(session: OpenSession): boolean {
+    const { idleMs = IDLE_MS, refusal } = this.#login
+    const now = Date.now()
+    const isIdle = !session.workspace.isInUse && now - session.usedAt >= idleMs
+    const isOld = now - session.startedAt >= this.lifetimeMs
+    const reason = isIdle || isOld ? 'Your session has expired.' : (refusal?.(session.principal) ?? null)
+    if (reason !== null) this.end(session, reason)
+    return reason !== null
+  }
+
+  async #maybeLogInAgain(session: OpenSession): Promise<void> {
+    if (Math.abs(Date.now() - session.checkedAt) < CHECK_MS) return
+    session.checking ??= this.#logInAgain(session)
+    await session.checking
+  }
+
+  async #logInAgain(session: OpenSession): Promise<void> {
+    const { sasl } = session
+    // If no broker decides, the session goes on: the page is needed most while the cluster is in trouble.
+    const isValid = await isAccepted({ ...this.#shared.connection, sasl }).catch(() => true)
+    session.checking = null
+    session.checkedAt = Date.now()
+    const secret = sasl.mechanism === 'oauthbearer' ? 'token' : 'password'
+    if (!isValid) this.end(session, `The cluster no longer accepts your ${secret}.`)
+  }
+}
+
+/** Looking up a hash takes a time that says nothing about the secrets. */
+function idOf({ cookie, key }: Ticket): string {
+  return hash('sha256', `${cookie} ${key}`)
+}

@@ -1,0 +1,25 @@
+/** Who is logged in, and what the page leaves out for that user. */
+import { plainText } from '../../shared/plain-text.ts'
+import { type Description, h } from '../element.ts'
+import { button, type PageContext } from '../page-context.ts'
+import { logOut } from '../server.ts'
+
+export function account({ store, tell }: PageContext): Description | null {
+  const user = store.cluster?.security?.user ?? null
+  const leftOut = store.cluster?.leftOut ?? []
+  if (user === null && leftOut.length === 0) return null
+  const leave = (): void =>
+    void logOut().then(
+      () => location.assign('/'),
+      (error: unknown) => tell(`Not logged out: ${(error as Error).message}`),
+    )
+  return h(
+    'header',
+    { key: 'account', class: 'account' },
+    h('p', { class: 'hint' }, leftOut.join(' ')),
+    user !== null && [
+      h('p', null, 'Logged in as ', h('strong', null, h('bdi', null, plainText(user)))),
+      button('Log out', leave),
+    ],
+  )
+}

@@ -1,0 +1,96 @@
+/**
+ * What the dashboard's user may do, so that polls don't ask for what would be refused. Brokers log each refusal.
+ *
+ * Invariant: this only saves requests and hides buttons. The brokers decide.
+ */
+import { type Cluster, PartialFailureError } from '@millrace/client'
+import type { TopicOperation } from '../shared/cluster-view.ts'
+
+/** Kafka's numbers of the operations, which are the bits of `authorizedOperations` (KIP-430). */
+const BITS = { Read: 3, Write: 4, Delete: 6, Alter: 7, Describe: 8, DescribeConfigs: 10, AlterConfigs: 11 }
+const TOPIC_OPERATIONS = ['Read', 'Write', 'Delete', 'DescribeConfigs', 'AlterConfigs'] as const
+const FRESH_MS = 10_000
+const TIMEOUT_MS = 3000
+/** What brokers don't report is tried again this long after a refusal. */
+const RETRY_MS = 300_000
+
+/** A negative number means that nothing is known, so everything is tried. */
+export class Rights {
+  readonly #cluster: (() => Cluster) | null
+  #ofCluster = -1
+  #ofTopics: ReadonlyMap<string, number> = new Map()
+  #readAt = 0
+  #reading: Promise<void> | null = null
+  readonly #refusedAt = new Map<string, number>()
+
+  /** @param cluster null if the cluster is open, so that everything is allowed */
+  constructor(cluster: (() => Cluster) | null) {
+    this.#cluster = cluster
+  }
+
+  /** Asks the cluster, if the last answer is old or lacks one of these topics. */
+  async refresh(topics: readonly string[] = []): Promise<void> {
+    const isFresh = Math.abs(Date.now() - this.#readAt) < FRESH_MS
+    if (this.#cluster === null || (isFresh && topics.every((topic) => this.#ofTopics.has(topic)))) return
+    this.#reading ??= this.#read(this.#cluster()).finally(() => (this.#reading = null))
+    await this.#reading
+  }
+
+  onCluster(operation: 'Describe' | 'Alter'): boolean {
+    return allows(this.#ofCluster, operation)
+  }
+
+  onTopic(operation: TopicOperation, topic: string): boolean {
+    return allows(this.#ofTopics.get(topic) ?? -1, operation)
+  }
+
+  forbiddenOn(topic: string): TopicOperation[] {
+    return TOPIC_OPERATIONS.filter((operation) => !this.onTopic(operation, topic))
+  }
+
+  /** Makes a call, unless one with this key was refused lately. @returns null if it was refused, now or then */
+  async unlessRefused<T>(key: string, call: () => Promise<T>): Promise<T | null> {
+    if (Date.now() - (this.#refusedAt.get(key) ?? -Infinity) < RETRY_MS) return null
+    try {
+      return await call()
+    } catch (error) {
+      if (!isForbidden(error)) throw error
+      this.#refusedAt.set(key, Date.now())
+      return null
+    }
+  }
+
+  async #read(cluster: Cluster): Promise<void> {
+    for (const [key, at] of this.#refusedAt) if (Date.now() - at >= RETRY_MS) this.#refusedAt.delete(key)
+    const options = { signal: AbortSignal.timeout(TIMEOUT_MS) }
+    const [{ clusterAuthorizedOperations }, { topics }] = await Promise.all([
+      cluster.requestAny('DescribeCluster', { includeClusterAuthorizedOperations: true }, options),
+      cluster.requestAny(
+        'Metadata',
+        { topics: null, allowAutoTopicCreation: false, includeTopicAuthorizedOperations: true },
+        options,
+      ),
+    ]).catch((error: unknown) => {
+      // Kafka before 2.8 can't tell.
+      if (codeOf(error) !== 'UNSUPPORTED_VERSION') throw error
+      return [{ clusterAuthorizedOperations: -1 }, { topics: [] }] as const
+    })
+    this.#ofCluster = clusterAuthorizedOperations
+    this.#ofTopics = new Map(topics.map((topic) => [topic.name ?? '', topic.topicAuthorizedOperations]))
+    this.#readAt = Date.now()
+  }
+}
+
+/** Whether a call failed only because its user lacks a permission. */
+export function isForbidden(error: unknown): boolean {
+  const failures = error instanceof PartialFailureError ? [...error.failures.values()] : [error]
+  return failures.every((failure) => codeOf(failure).endsWith('_AUTHORIZATION_FAILED'))
+}
+
+function codeOf(error: unknown): string {
+  return String((error as { readonly code?: unknown } | null)?.code)
+}
+
+function allows(bits: number, operation: keyof typeof BITS): boolean {
+  return bits < 0 || (bits & (1 << BITS[operation])) !== 0
+}

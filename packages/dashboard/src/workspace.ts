@@ -1,0 +1,134 @@
+/**
+ * Everything that the dashboard knows and does as one identity: its clients, its watch and the routes that use them. An
+ * open dashboard has one workspace. With logins, each session has its own.
+ *
+ * Invariant: workspaces share nothing that came from the cluster.
+ */
+import type { ServerResponse } from 'node:http'
+import { type HttpCall, HttpError, type HttpRoute, HttpRoutes } from '@millrace/base/node/http-routes'
+import { AuthenticationError, formatEndpoint, type Logger, parseBootstrap } from '@millrace/client'
+import { actionRoutes } from './actions/action-table.ts'
+import { Clients, type Connection } from './clients.ts'
+import { answerError } from './http/answer.ts'
+import { LineStream } from './http/line-stream.ts'
+import { parseJsonBody, REQUEST_BYTES_MAX, requirePage } from './http/page-request.ts'
+import { questionRoutes } from './questions.ts'
+import { parseFilter } from './records/filter.ts'
+import { parseSearchRequest } from './records/search-request.ts'
+import { search } from './records/search.ts'
+import type { SecurityView } from './shared/cluster-view.ts'
+import { ClusterWatch } from './watch/cluster-watch.ts'
+
+export interface WorkspaceOptions {
+  readonly connection: Connection
+  readonly isReadOnly: boolean
+  readonly log: Logger
+  /** The user who has logged in; null on a dashboard without logins. */
+  readonly user: string | null
+  /** Called when a broker refuses the connection's login. */
+  readonly onRefused?: () => void
+}
+
+export class Workspace {
+  readonly #clients: Clients
+  readonly #watch: ClusterWatch
+  readonly #routes: HttpRoutes
+  readonly #responses = new Set<ServerResponse>()
+
+  constructor(options: WorkspaceOptions) {
+    const { connection, isReadOnly, onRefused } = options
+    const onFailure = (error: unknown): void => {
+      if (error instanceof AuthenticationError) onRefused?.()
+    }
+    this.#clients = new Clients(connection)
+    const bootstrap = parseBootstrap(connection.bootstrap).map(formatEndpoint)
+    const security = securityOf(options)
+    this.#watch = new ClusterWatch(this.#clients, { bootstrap, isReadOnly, security, onFailure })
+    this.#routes = new HttpRoutes(this.#dataRoutes(options), (call, error) => {
+      answerError(call, error)
+      onFailure(error)
+    })
+  }
+
+  /** Whether a page is waiting for an answer, or following a stream. */
+  get isInUse(): boolean {
+    return this.#responses.size > 0
+  }
+
+  /** @returns false, without answering, if the path is not one of its own */
+  handle(call: HttpCall): Promise<boolean> {
+    return this.#routes.handle(call)
+  }
+
+  /** Breaks off the unfinished answers, and closes the clients. */
+  async close(): Promise<void> {
+    for (const response of this.#responses) response.destroy()
+    await this.#watch.close()
+    await this.#clients.close()
+  }
+
+  /** Only the page may use these, and each holds the cluster clients open while it answers. */
+  #dataRoutes({ isReadOnly, log }: WorkspaceOptions): HttpRoute[] {
+    const routes: HttpRoute[] = [
+      { methods: ['GET'], path: '/dashboard/cluster', answer: (call) => this.#tellCluster(call) },
+      {
+        methods: ['POST'],
+        path: '/dashboard/search',
+        bodyBytesMax: REQUEST_BYTES_MAX,
+        answer: (call, body) => this.#search(call, body),
+      },
+      ...questionRoutes(this.#clients),
+      ...actionRoutes({
+        clients: this.#clients,
+        isReadOnly,
+        log,
+        onDone: (text) => this.#watch.showAction(text),
+      }),
+    ]
+    return routes.map((route) => ({
+      ...route,
+      check: (call) => {
+        requirePage(call.request)
+        route.check?.(call)
+        const { response } = call
+        this.#responses.add(response.on('close', () => this.#responses.delete(response)))
+      },
+      answer: async (call, body) => {
+        const release = this.#clients.hold()
+        try {
+          await route.answer(call, body)
+        } finally {
+          release()
+        }
+      },
+    }))
+  }
+
+  async #tellCluster({ response }: HttpCall): Promise<void> {
+    const stream = new LineStream(response)
+    const leave = this.#watch.join((update) => stream.write(update))
+    await aborted(stream.closed)
+    leave()
+  }
+
+  async #search({ response }: HttpCall, body: Buffer): Promise<void> {
+    const asked = parseSearchRequest(parseJsonBody(body))
+    try {
+      parseFilter(asked.filter)
+    } catch (error) {
+      throw new HttpError(400, (error as Error).message)
+    }
+    await search(this.#clients, asked, new LineStream(response))
+  }
+}
+
+function securityOf({ connection: { bootstrap, tls, sasl }, user }: WorkspaceOptions): SecurityView | null {
+  const hasTls = Boolean(tls ?? /^\s*(SASL_)?SSL:/i.test(String(bootstrap)))
+  if (sasl === undefined) return hasTls ? { protocol: 'SSL', mechanism: null, user } : null
+  return { protocol: hasTls ? 'SASL_SSL' : 'SASL_PLAINTEXT', mechanism: sasl.mechanism.toUpperCase(), user }
+}
+
+async function aborted(signal: AbortSignal): Promise<void> {
+  if (signal.aborted) return
+  await new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }))
+}

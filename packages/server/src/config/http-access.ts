@@ -1,0 +1,68 @@
+/** Works out who may use the dashboard and the metrics. */
+import type { ListenerConfig } from '@millrace/broker'
+import type { PermissionConfig } from '@millrace/net'
+import { invalidValue, type LoadedConfig } from './load-config.ts'
+import { nodeConfig } from './node-config.ts'
+
+export interface HttpAccess {
+  /** Whether this node's configuration shows a secured cluster. A controller also looks at the registered brokers. */
+  readonly isSecured: boolean
+  readonly allowsInsecure: boolean
+  readonly metricsToken: string | null
+  readonly areMetricsPublic: boolean
+  readonly isReadOnly: boolean
+  /** The listener that the dashboard dials. Null on a pure controller, and on a secured broker without a usable one. */
+  readonly listener: ListenerConfig | null
+  readonly permissions: PermissionConfig
+  readonly idleMs: number
+  readonly maxMs: number
+}
+
+const LISTENER_KEY = 'dashboard.listener.name'
+const TOKEN = /^[!-~]{16,}$/
+
+/** @throws StartupError CONFIG_INVALID */
+export function httpAccess(loaded: LoadedConfig): HttpAccess {
+  const { values } = loaded
+  const { broker, permissions, security } = nodeConfig(loaded)
+  const listeners = broker === null ? [] : [...(broker.clientListeners ?? []), broker.listener]
+  const isSecured =
+    permissions.hasAuthorizer || (broker === null ? security.isSecured : listeners.some(identifiesClients))
+  const metricsToken = values['http.metrics.token']
+  if (metricsToken !== null && !TOKEN.test(metricsToken)) {
+    const problem = 'use at least 16 ASCII characters and no spaces, such as those of `openssl rand -hex 24`'
+    throw invalidValue('http.metrics.token', loaded, problem)
+  }
+  const withLogin = broker === null ? null : loginListener(loaded, listeners)
+  return {
+    isSecured,
+    allowsInsecure: values['allow.insecure'],
+    metricsToken,
+    areMetricsPublic: values['http.metrics.public'],
+    isReadOnly: values['dashboard.read.only'],
+    listener: isSecured ? withLogin : (broker?.listener ?? null),
+    permissions,
+    idleMs: values['dashboard.session.idle.ms'],
+    maxMs: values['dashboard.session.max.ms'],
+  }
+}
+
+function identifiesClients({ security }: ListenerConfig): boolean {
+  return security?.sasl !== undefined || (security?.tls?.clientAuth ?? 'none') !== 'none'
+}
+
+/** The dashboard has no certificate of its user, so it can't use a listener that requires one. */
+function loginListener(loaded: LoadedConfig, listeners: readonly ListenerConfig[]): ListenerConfig | null {
+  const usable = listeners.filter(
+    ({ security }) => security?.sasl !== undefined && security.tls?.clientAuth !== 'required',
+  )
+  const wanted = loaded.values[LISTENER_KEY]?.toUpperCase()
+  const found = usable.find(({ name }) => name === (wanted ?? name)) ?? null
+  if (found !== null || wanted === undefined) return found
+  const remedy = usable.length === 0 ? 'add one' : `choose from ${usable.map(({ name }) => name).join(', ')}`
+  throw invalidValue(
+    LISTENER_KEY,
+    loaded,
+    `it needs a listener with a login and no client certificate: ${remedy}`,
+  )
+}

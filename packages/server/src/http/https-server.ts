@@ -1,0 +1,33 @@
+/** An HTTPS server that follows its certificate files, as the other listeners do. */
+import type { RequestListener, Server } from 'node:http'
+import type { TlsSettings } from '@millrace/base'
+import { ReloadingTls } from '@millrace/base/node'
+
+const HANDSHAKE_TIMEOUT_MS = 10_000
+
+export interface HttpsServer {
+  readonly server: Server
+  /** Whether the certificate in use names this host. */
+  readonly isFor: (host: string) => boolean
+}
+
+/** @throws TlsOptionsError */
+export function httpsServer(settings: TlsSettings, onRequest: RequestListener): HttpsServer {
+  const tls = new ReloadingTls(settings, (options) => {
+    // Unusable files must fail here, so that the earlier ones stay in use.
+    process.getBuiltinModule('node:tls').createSecureContext(options)
+    return options
+  })
+  let certificates = tls.certificates()
+  let inUse = tls.context()
+  const requestCert = settings.clientAuth === 'required'
+  const options = { ...inUse, requestCert, handshakeTimeout: HANDSHAKE_TIMEOUT_MS }
+  const server = process.getBuiltinModule('node:https').createServer(options, onRequest)
+  server.prependListener('connection', () => {
+    if (tls.context() === inUse) return
+    certificates = tls.certificates()
+    inUse = tls.context()
+    server.setSecureContext(inUse)
+  })
+  return { server, isFor: (host) => certificates.isFor(host) }
+}

@@ -1,0 +1,21 @@
+/** Decides who may read `/metrics`, which names every topic and group. */
+import { hash, timingSafeEqual } from 'node:crypto'
+import { type HttpCall, HttpError } from '@millrace/base/node/http-routes'
+import type { HttpAccess } from '../config/http-access.ts'
+import { isLoopback } from '../config/listener.ts'
+
+export const METRICS_CLOSED =
+  'a secured cluster serves /metrics to other machines only with http.metrics.token, or with http.metrics.public=true'
+
+/** Whether a secured cluster refuses `/metrics` to everybody on a listener with this host. */
+export function closesMetrics({ metricsToken, areMetricsPublic }: HttpAccess, host: string): boolean {
+  return metricsToken === null && !areMetricsPublic && !isLoopback(host)
+}
+
+/** @throws HttpError unless the request has the token. The time taken says nothing about the token. */
+export function requireToken({ request, response }: HttpCall, token: string): void {
+  const given = /^Bearer +(\S+)$/i.exec(request.headers.authorization ?? '')?.[1] ?? ''
+  if (timingSafeEqual(hash('sha256', given, 'buffer'), hash('sha256', token, 'buffer'))) return
+  response.setHeader('WWW-Authenticate', 'Bearer')
+  throw new HttpError(401, 'send the value of http.metrics.token in the header Authorization: Bearer TOKEN')
+}

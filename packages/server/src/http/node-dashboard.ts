@@ -1,0 +1,135 @@
+/**
+ * Sets up the dashboard that a node serves: which listener it dials, and who may log in.
+ *
+ * Invariants: the dashboard never gets the node's login or certificate. On a secured cluster it dials only a listener
+ * with a login.
+ */
+import { type ClientEnv, type Env, formatEndpoint, type TlsSettings } from '@millrace/base'
+import type { DashboardLogin } from '@millrace/dashboard'
+import type { MetadataImage } from '@millrace/metadata'
+import { type PermissionConfig, type SaslSettings, SECURITY_PROTOCOLS } from '@millrace/net'
+import { EVERY_PRINCIPAL, WILDCARD } from '@millrace/protocol'
+import type { HttpAccess } from '../config/http-access.ts'
+import { isWildcard, parseEndpoint } from '../config/listener.ts'
+import type { NodeView } from '../node/node.ts'
+import type { HttpPages } from './http-server.ts'
+
+const NO_LOGIN =
+  'This cluster is secured, so the dashboard needs a listener at which it can log its users in with a password or a token. ' +
+  'It can’t use your client certificate. Add a SASL_SSL listener that needs no client certificate to this broker’s listeners. ' +
+  'It may be one that only the brokers can reach.'
+const NOT_A_BROKER =
+  'This node is a controller of a secured cluster, so it can’t log you in. Open the dashboard of a broker.'
+
+/** A controller has none of the brokers' listener keys, so it also goes by the protocols that brokers register. */
+export function isSecured(access: HttpAccess, node: NodeView | null): boolean {
+  if (access.isSecured || node === null || node.isBroker) return access.isSecured
+  return [...node.quorum.image.brokers.values()].some(({ endpoints }) =>
+    endpoints.some(({ securityProtocol }) => SECURITY_PROTOCOLS[securityProtocol] !== 'PLAINTEXT'),
+  )
+}
+
+/**
+ * @param bootstrap where this broker listens; null on a controller, and before the broker has started
+ * @returns null if there are no brokers to ask yet
+ */
+export async function nodeDashboard(
+  env: Env,
+  access: HttpAccess,
+  node: NodeView,
+  bootstrap: string | null,
+): Promise<HttpPages | null> {
+  const { closedDashboard, createDashboard } = await import('@millrace/dashboard')
+  const { listener, isReadOnly: readOnly } = access
+  if (listener === null && isSecured(access, node))
+    return closedDashboard(node.isBroker ? NO_LOGIN : NOT_A_BROKER)
+  const { log } = env
+  if (listener === null) {
+    const brokers = brokersOf(node.quorum.image)
+    if (brokers.length === 0) return null
+    const open = createDashboard({ bootstrap: brokers, readOnly, log })
+    return switching(() => isSecured(access, node), open, closedDashboard(NOT_A_BROKER))
+  }
+  if (bootstrap === null) return null
+  if (listener.security === undefined)
+    return createDashboard({ bootstrap: dialable(bootstrap), readOnly, log })
+  // Certificates name the registered address.
+  const own = node.quorum.image.brokers.get(node.nodeId)?.endpoints.find(({ name }) => name === listener.name)
+  if (own === undefined) return null
+  const { tls, sasl } = listener.security
+  return createDashboard({
+    bootstrap: formatEndpoint(own),
+    readOnly,
+    log,
+    ...(tls !== undefined && { tls: true, env: trusting(env, tls) }),
+    login: sasl && loginOf(access, sasl, node, listener.name),
+  })
+}
+
+function loginOf(access: HttpAccess, sasl: SaslSettings, node: NodeView, listener: string): DashboardLogin {
+  return {
+    mechanisms: sasl.mechanisms,
+    userClaim: sasl.bearer?.userClaim,
+    allowInsecure: access.allowsInsecure,
+    idleMs: access.idleMs,
+    maxMs: access.maxMs,
+    refusal: hostRefusals(access.permissions, () => node.quorum.image),
+    unreachableHint:
+      `The broker must reach the advertised address of its listener ${listener}, and ssl.truststore.location must vouch ` +
+      'for it. dashboard.listener.name chooses another listener.',
+  }
+}
+
+/**
+ * Brokers see the dashboard's address instead of the browser's, so they would apply the wrong ACLs to a user whose ACLs
+ * name a host. Comparing the browser's address here would not do, because a proxy hides it.
+ */
+function hostRefusals(
+  { hasAuthorizer, superUsers }: PermissionConfig,
+  image: () => MetadataImage,
+): (principal: string) => string | null {
+  let seen: MetadataImage['security']['acls'] | null = null
+  let bound: ReadonlySet<string> = new Set()
+  return (principal) => {
+    if (!hasAuthorizer || superUsers.includes(principal)) return null
+    const { acls } = image().security
+    if (acls !== seen)
+      bound = new Set([...acls.values()].flatMap((acl) => (acl.host === WILDCARD ? [] : acl.principal)))
+    seen = acls
+    const named = [principal, EVERY_PRINCIPAL].find((each) => bound.has(each))
+    if (named === undefined) return null
+    return (
+      `An ACL of ${named} names a host. Brokers would see the dashboard’s address instead of yours, ` +
+      'so you can’t use the dashboard. Ask for a user whose ACLs are for all hosts.'
+    )
+  }
+}
+
+/** An env whose TLS trusts what the listener trusts, and shows no certificate. */
+function trusting({ clock, timers, rng, entropy, log, net }: Env, settings: TlsSettings): ClientEnv {
+  const tls = net.withNodeTls!(settings, { isAnonymous: true })
+  const withTls = () => ({ dial: tls.dial, options: () => ({}) })
+  return { clock, timers, rng, entropy, log, net: { ...net, withTls } }
+}
+
+/** A cluster can be secured while its controllers keep running. */
+function switching(isClosed: () => boolean, open: HttpPages, closed: HttpPages): HttpPages {
+  return {
+    async handle(...call) {
+      if (!isClosed()) return await open.handle(...call)
+      await open.close()
+      return await closed.handle(...call)
+    },
+    close: () => open.close(),
+  }
+}
+
+function brokersOf(image: MetadataImage): string[] {
+  const brokers = [...image.brokers.values()].filter(({ fenced }) => !fenced)
+  return brokers.flatMap(({ endpoints: [first] }) => (first === undefined ? [] : [formatEndpoint(first)]))
+}
+
+function dialable(bootstrap: string): string {
+  const { host, port } = parseEndpoint(bootstrap)!
+  return isWildcard(host) ? formatEndpoint({ host: 'localhost', port }) : bootstrap
+}
