@@ -7,10 +7,18 @@ import { noLoginHandlers } from '@millrace/login'
 import { describeAcls, describeClientQuotas, describeCredentials } from '@millrace/metadata'
 import type { Permissions, RequestContext } from '@millrace/net'
 import type { Deadlines } from '@millrace/partition'
-import { type ApiNameOn, type Handler, type Handlers, type HandlersOf, mapApisOn } from '@millrace/protocol'
+import {
+  type ApiNameOn,
+  apiOf,
+  type Handler,
+  type Handlers,
+  type HandlersOf,
+  mapApisOn,
+} from '@millrace/protocol'
 import type { ShardConfig } from '../config.ts'
 import type { ControllerChannel, ForwardedApi } from '../controller-channel.ts'
 import type { ShardCoordinators } from '../coordinator/shard-coordinators.ts'
+import { hasBytes, withOwnBytes } from '../forwarding/own-bytes.ts'
 import { shardedHandlers, type Shards } from '../forwarding/sharded-handler.ts'
 import { alterReplicaLogDirsHandler } from './alter-replica-log-dirs.ts'
 import { apiVersionsHandler } from './api-versions.ts'
@@ -98,7 +106,7 @@ export function brokerHandlers(
   const forwarded =
     <N extends ForwardedApi>(api: N): Handler<N, RequestContext> =>
     (request, { requester }) =>
-      controller.request(api, request, requester)
+      controller.request(api, hasBytes(apiOf(api).request) ? withOwnBytes(request) : request, requester)
   const routed = {
     ...mapApisOn('broker', 'group-coordinator', (api) => coordinators.groups.handler(api)),
     ...mapApisOn('broker', 'active-controller', forwarded),

@@ -4,9 +4,9 @@
  *
  * Must not know: what the keys stand for.
  */
-import { ownedCopy } from '@millrace/base'
 import type { Connection, RequestContext } from '@millrace/net'
 import { type Handler, LateAnswer, type RequestOf, type ResponseInputOf, routeOf } from '@millrace/protocol'
+import { withOwnBytes } from '../../forwarding/own-bytes.ts'
 import type { TopicTable } from '../../view/topic-table.ts'
 import type { CoordinatorTypes } from './coordinator-kind.ts'
 import type { CoordinatorRuntime } from './coordinator-runtime.ts'
@@ -109,12 +109,4 @@ export class CoordinatorRouter<T extends CoordinatorTypes> {
 
 export function given<Response>(answer: Answer<Response>): Promise<Response> {
   return answer instanceof LateAnswer ? new Promise((resolve) => answer.whenGiven(resolve)) : answer
-}
-
-/** Copies all byte fields, because the connection reuses its memory before the request leaves for another thread. */
-function withOwnBytes<T>(value: T): T {
-  if (value instanceof Uint8Array) return ownedCopy(value) as unknown as T
-  if (Array.isArray(value)) return value.map(withOwnBytes) as T
-  if (value === null || typeof value !== 'object') return value
-  return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, withOwnBytes(inner)])) as T
 }
