@@ -5,6 +5,7 @@
  */
 import { isOfKind, KIND, messageOf } from '@millrace/base'
 import { errorInfo } from '@millrace/protocol'
+import { missingAclText, type Needs } from './missing-acl.ts'
 import type { SchemaIssue } from './serde/standard-schema.ts'
 
 /** The common class: `catch (error) { if (error instanceof MillraceError && error.retriable) … }`. */
@@ -39,10 +40,15 @@ export class BrokerError extends MillraceError {
   /**
    * @param what the operation and its object, such as `produce to flights-3`
    * @param detail the broker's own message, when it sent one
+   * @param needs the permissions that the request needs, so that a refusal can name the missing ACL
    */
-  constructor(errorCode: number, what: string, detail?: string | null) {
+  constructor(errorCode: number, what: string, detail?: string | null, needs?: Needs) {
     const info = errorInfo(errorCode)
-    super(info.name, `${what}: ${detail || info.text} (${info.name})`, info.retriable)
+    super(
+      info.name,
+      `${what}: ${detail || info.text} (${info.name})${missingAclText(errorCode, needs)}`,
+      info.retriable,
+    )
     this.errorCode = errorCode
     this.refreshMetadata = info.refreshMetadata
   }

@@ -213,7 +213,11 @@ export class Commits {
         partition.settle(due, true)
         stored.push({ ...placeOf(partition), offset: due.offset })
       } else if (partition.state !== 'gone') {
-        const problem = this.#outbox.refusal(errorCode, `commit the offset of ${nameOf(partition)}`)
+        const problem = this.#outbox.refusal(
+          errorCode,
+          `commit the offset of ${nameOf(partition)}`,
+          partition.topic,
+        )
         if (this.#mayPass(partition, errorCode, sentAs)) passing = problem
         else this.#fail(partition, due, problem)
       }

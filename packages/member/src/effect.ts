@@ -102,7 +102,14 @@ export interface Ending {
 
 /** Why something failed. The driver makes an error of it. */
 export type Problem =
-  | { readonly kind: 'refused'; readonly errorCode: number; readonly what: string; readonly advice?: string }
+  | {
+      readonly kind: 'refused'
+      readonly errorCode: number
+      readonly what: string
+      readonly advice?: string
+      /** The group and the topic of the request, for an error about a permission. */
+      readonly reads?: { readonly group?: string; readonly topic?: string | undefined }
+    }
   /** An error of the driver or the application, passed on as it is. */
   | { readonly kind: 'thrown'; readonly error: unknown }
   /** `cause` is set if the commit had failed for good before the partition was lost. */

@@ -103,10 +103,11 @@ export class Outbox {
    * Turns the coordinator's error into a problem. If that broker is no longer the coordinator, the next request looks
    * for the new one.
    */
-  refusal(errorCode: number, what: string): Problem {
+  refusal(errorCode: number, what: string, topic?: string): Problem {
     if (errorCode === ErrorCode.NOT_COORDINATOR || errorCode === ErrorCode.COORDINATOR_NOT_AVAILABLE)
       this.emit({ kind: 'forget-coordinator', distrust: false })
-    return { kind: 'refused', errorCode, what: `${what} of group ${this.config.group}` }
+    const { group } = this.config
+    return { kind: 'refused', errorCode, what: `${what} of group ${group}`, reads: { group, topic } }
   }
 
   /** Ends a step. */

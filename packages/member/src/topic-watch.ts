@@ -161,7 +161,7 @@ export class TopicWatch {
   #checkNamed(topic: string): void {
     const errorCode = this.#states.get(topic)?.errorCode ?? ErrorCode.NONE
     if (errorCode !== ErrorCode.NONE && !isRetriableCode(errorCode))
-      return this.#onFatal({ kind: 'refused', errorCode, what: `topic ${topic}` })
+      return this.#onFatal({ kind: 'refused', errorCode, what: `topic ${topic}`, reads: { topic } })
     if (this.partitionCount(topic) > 0) this.#onPresent(topic)
     else this.#onMissing(topic, `topic ${topic} does not exist`)
   }

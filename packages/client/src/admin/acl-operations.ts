@@ -20,7 +20,7 @@ export async function createAcls(cluster: Cluster, acls: readonly NewAcl[], scop
     return new Map(
       results.map(({ errorCode, errorMessage }, at) => [
         pending[at]!,
-        outcomeOf(errorCode, pending[at]!, errorMessage, () => true),
+        outcomeOf(errorCode, pending[at]!, errorMessage, () => true, cluster.needs('alter')),
       ]),
     )
   })
@@ -31,7 +31,7 @@ export async function describeAcls(cluster: Cluster, filter: AclFilter, scope: C
   const request = encodeAclFilter(filter)
   const { resources } = await cluster.retrying(what, scope, async (signal) => {
     const answer = await cluster.requestController('DescribeAcls', request, signal)
-    requireSuccess(answer, what)
+    requireSuccess(answer, what, cluster.needs('describe'))
     return answer
   })
   return sorted(resources.flatMap(({ acls, ...of }) => acls.map((acl) => decodeAcl({ ...of, ...acl }))))
@@ -53,7 +53,10 @@ export async function deleteAcls(
         const { matchingAcls } = result
         const { errorCode, errorMessage } = matchingAcls.find((acl) => acl.errorCode !== 0) ?? result
         const what = `delete the ACLs that match ${pending[at]!}`
-        return [pending[at]!, outcomeOf(errorCode, what, errorMessage, () => matchingAcls.map(decodeAcl))]
+        return [
+          pending[at]!,
+          outcomeOf(errorCode, what, errorMessage, () => matchingAcls.map(decodeAcl), cluster.needs('alter')),
+        ]
       }),
     )
   })

@@ -95,6 +95,6 @@ export async function unregisterBroker(cluster: Cluster, id: number, scope: Call
   await retryingChange(cluster, what, scope, async (signal, isRepeated) => {
     const answer = await cluster.requestController('UnregisterBroker', { brokerId: nodeId(id) }, signal)
     if (answer.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED && isRepeated) return
-    requireSuccess(answer, what)
+    requireSuccess(answer, what, cluster.needs('alter'))
   })
 }

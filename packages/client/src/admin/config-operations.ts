@@ -4,6 +4,7 @@ import type { RequestInputOf, ResponseOf } from '@millrace/protocol'
 import type { Cluster } from '../cluster/cluster.ts'
 import { unlessTooOld } from '../cluster/older-brokers.ts'
 import { ConfigError } from '../errors.ts'
+import type { Needs } from '../missing-acl.ts'
 import type { CallScope } from '../retry/call-scope.ts'
 import { outcomeOf, settle } from '../cluster/settle.ts'
 import type { Outcome } from '../cluster/settle.ts'
@@ -103,7 +104,13 @@ export async function describeConfigs(
           const what = `describe configs of ${resourceKey(resource)}`
           outcomes.set(
             resourceKey(resource),
-            outcomeOf(result.errorCode, what, result.errorMessage, () => description(resource, result)),
+            outcomeOf(
+              result.errorCode,
+              what,
+              result.errorMessage,
+              () => description(resource, result),
+              configNeeds(cluster, 'describe-configs', resource),
+            ),
           )
         }
       }
@@ -150,7 +157,13 @@ export async function alterConfigs(
           const what = `alter configs of ${key}`
           outcomes.set(
             key,
-            outcomeOf(response.errorCode, what, response.errorMessage, () => true),
+            outcomeOf(
+              response.errorCode,
+              what,
+              response.errorMessage,
+              () => true,
+              configNeeds(cluster, 'alter-configs', resourceOf(response)),
+            ),
           )
         }
       }
@@ -280,4 +293,8 @@ function resourceOf(answer: {
 
 function resourceKey({ type, name }: ConfigResource): string {
   return `${type} ${name}`
+}
+
+function configNeeds(cluster: Cluster, operation: string, { type, name }: ConfigResource): Needs {
+  return cluster.needs(operation, type === 'topic' ? { topic: name } : undefined)
 }

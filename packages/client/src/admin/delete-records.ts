@@ -46,7 +46,16 @@ export async function deleteRecords(
         partitions.map(({ partitionIndex: partition, lowWatermark, errorCode }) => {
           const name = partitionName({ topic, partition })
           const deleted = { topic, partition, logStartOffset: lowWatermark }
-          return [name, outcomeOf(errorCode, `delete records of ${name}`, null, () => deleted)] as const
+          return [
+            name,
+            outcomeOf(
+              errorCode,
+              `delete records of ${name}`,
+              null,
+              () => deleted,
+              cluster.needs('delete', { topic }),
+            ),
+          ] as const
         }),
       ),
     )

@@ -94,7 +94,7 @@ async function askPartitions(
     requireProgress(cursor, answer.nextCursor)
     cursor = answer.nextCursor
   } while (cursor !== null)
-  return new Map([...pages].map(([name, parts]) => [name, description(name, parts)]))
+  return new Map([...pages].map(([name, parts]) => [name, description(cluster, name, parts)]))
 }
 
 /** Guards against an endless loop if a broker returns the same page again. */
@@ -109,9 +109,19 @@ function requireProgress(cursor: Answer['nextCursor'] | undefined, next: Answer[
   )
 }
 
-function description(name: string, parts: readonly AnsweredTopic[]): TopicDescription | BrokerError {
+function description(
+  cluster: Cluster,
+  name: string,
+  parts: readonly AnsweredTopic[],
+): TopicDescription | BrokerError {
   const { errorCode, topicId, isInternal } = parts[0]!
-  if (errorCode !== ErrorCode.NONE) return new BrokerError(errorCode, `describe topic ${name}`)
+  if (errorCode !== ErrorCode.NONE)
+    return new BrokerError(
+      errorCode,
+      `describe topic ${name}`,
+      null,
+      cluster.needs('describe', { topic: name }),
+    )
   const partitions = parts
     .flatMap((part) => part.partitions)
     .map((partition) => ({
@@ -146,7 +156,15 @@ async function askMetadata(
   for (const name of names) {
     const topic = answer.topic(name)
     if (topic === undefined) {
-      described.set(name, new BrokerError(answer.topicError(name), `describe topic ${name}`))
+      described.set(
+        name,
+        new BrokerError(
+          answer.topicError(name),
+          `describe topic ${name}`,
+          null,
+          cluster.needs('describe', { topic: name }),
+        ),
+      )
       continue
     }
     const partitions = topic.partitions.map(({ partition, leader, leaderEpoch, replicas, isr }) => ({

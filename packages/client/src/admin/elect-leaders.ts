@@ -8,6 +8,7 @@ import type { Cluster } from '../cluster/cluster.ts'
 import { requestParts } from '../cluster/request-parts.ts'
 import { PartialFailureError } from '../cluster/settle.ts'
 import { BrokerError } from '../errors.ts'
+import type { Needs } from '../missing-acl.ts'
 import type { CallScope } from '../retry/call-scope.ts'
 
 /**
@@ -64,7 +65,7 @@ async function elect(
   }
   const answer = await cluster.retrying(what, scope, async (signal) => {
     const response = await cluster.requestController('ElectLeaders', request, signal)
-    throwIfUndecided(response, what)
+    throwIfUndecided(response, what, cluster.needs('alter'))
     return response
   })
   return answer.replicaElectionResults
@@ -74,8 +75,9 @@ async function elect(
 function throwIfUndecided(
   { errorCode, replicaElectionResults }: ResponseOf<'ElectLeaders'>,
   what: string,
+  needs: Needs,
 ): void {
-  if (errorCode !== ErrorCode.NONE) throw new BrokerError(errorCode, what)
+  if (errorCode !== ErrorCode.NONE) throw new BrokerError(errorCode, what, null, needs)
   for (const { partitionResult } of replicaElectionResults) {
     // Version 0 reports NOT_CONTROLLER per partition.
     const undecided = partitionResult.find((result) => result.errorCode === ErrorCode.NOT_CONTROLLER)

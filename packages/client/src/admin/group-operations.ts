@@ -9,6 +9,7 @@ import type { Cluster } from '../cluster/cluster.ts'
 import { findCoordinator } from '../cluster/find-coordinator.ts'
 import { outcomeOf, settle } from '../cluster/settle.ts'
 import { BrokerError } from '../errors.ts'
+import type { Needs } from '../missing-acl.ts'
 import type { CallScope } from '../retry/call-scope.ts'
 import { requireList } from './require-list.ts'
 
@@ -81,7 +82,16 @@ export async function describeGroups(
           const isMissing = found.errorCode === ErrorCode.NONE && found.groupState === 'Dead'
           const errorCode = isMissing ? ErrorCode.GROUP_ID_NOT_FOUND : found.errorCode
           const what = `describe group ${found.groupId}`
-          return [found.groupId, outcomeOf(errorCode, what, null, () => descriptionOf(found))] as const
+          return [
+            found.groupId,
+            outcomeOf(
+              errorCode,
+              what,
+              null,
+              () => descriptionOf(found),
+              cluster.needs('describe', { group: found.groupId }),
+            ),
+          ] as const
         }),
       ),
     )
@@ -125,7 +135,7 @@ export async function listGroupOffsets(
     const response = await askCoordinator(cluster, group, 'OffsetFetch', request, signal)
     // From version 8 on, the answer is a list of groups.
     const answer = response.groups[0] ?? response
-    requireNone(answer.errorCode, what)
+    requireNone(answer.errorCode, what, cluster.needs('describe', { group }))
     const names = await topicNames(cluster, answer.topics, signal)
     const found = answer.topics.flatMap(({ partitions, ...topic }) =>
       partitions.map(({ partitionIndex: partition, committedOffset: offset, metadata, errorCode }) => {
@@ -172,7 +182,10 @@ export async function alterGroupOffsets(
         return partitions.map(({ partitionIndex: partition, errorCode }) => {
           const key = partitionName({ topic, partition })
           const what = `set the offset of ${key} in group ${group}`
-          return [key, outcomeOf(errorCode, what, hint(errorCode), () => null)] as const
+          return [
+            key,
+            outcomeOf(errorCode, what, hint(errorCode), () => null, cluster.needs('read', { group, topic })),
+          ] as const
         })
       }),
     )
@@ -198,12 +211,21 @@ export async function deleteGroupOffsets(
       partitions: places.map(({ partition }) => ({ partitionIndex: partition })),
     }))
     const response = await askCoordinator(cluster, group, 'OffsetDelete', { groupId: group, topics }, signal)
-    requireNone(response.errorCode, batch.what)
+    requireNone(response.errorCode, batch.what, cluster.needs('delete', { group }))
     return new Map(
       response.topics.flatMap(({ name: topic, partitions: answers }) =>
         answers.map(({ partitionIndex: partition, errorCode }) => {
           const key = partitionName({ topic, partition })
-          return [key, outcomeOf(errorCode, `delete the offset of ${key}`, null, () => null)] as const
+          return [
+            key,
+            outcomeOf(
+              errorCode,
+              `delete the offset of ${key}`,
+              null,
+              () => null,
+              cluster.needs('read', { topic }),
+            ),
+          ] as const
         }),
       ),
     )
@@ -227,7 +249,16 @@ export async function deleteGroups(
       answers.flatMap(({ results }) =>
         results.map(({ groupId, errorCode }) => {
           const what = `delete group ${groupId}`
-          return [groupId, outcomeOf(errorCode, what, hint(errorCode), () => null)] as const
+          return [
+            groupId,
+            outcomeOf(
+              errorCode,
+              what,
+              hint(errorCode),
+              () => null,
+              cluster.needs('delete', { group: groupId }),
+            ),
+          ] as const
         }),
       ),
     )
@@ -245,8 +276,8 @@ async function askCoordinator<Name extends ApiName>(
   return await cluster.request(coordinator, api, request, { signal })
 }
 
-function requireNone(errorCode: number, what: string): void {
-  if (errorCode !== ErrorCode.NONE) throw new BrokerError(errorCode, what)
+function requireNone(errorCode: number, what: string, needs?: Needs): void {
+  if (errorCode !== ErrorCode.NONE) throw new BrokerError(errorCode, what, null, needs)
 }
 
 /** Explains an error code to the group's operator. */

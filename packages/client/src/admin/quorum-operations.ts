@@ -6,6 +6,7 @@ import type { ResponseOf } from '@millrace/protocol'
 import { brokerTimeoutMs } from '../client-options.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { BrokerError, ConfigError, MillraceError } from '../errors.ts'
+import type { Needs } from '../missing-acl.ts'
 import type { CallScope } from '../retry/call-scope.ts'
 import { mayBeDone } from '../retry/retry-policy.ts'
 
@@ -75,7 +76,7 @@ async function askQuorum(cluster: Cluster, signal: AbortSignal): Promise<QuorumD
     topics: [{ topicName: METADATA_TOPIC, partitions: [{ partitionIndex: METADATA_PARTITION }] }],
   }
   const answer = await cluster.requestController('DescribeQuorum', request, signal)
-  requireSuccess(answer, what)
+  requireSuccess(answer, what, cluster.needs('describe'))
   const partition = answer.topics[0]?.partitions[0]
   if (partition === undefined) {
     throw new MillraceError('BAD_ANSWER', `${what}: the broker's answer lacks ${METADATA_TOPIC}`)
@@ -112,7 +113,7 @@ export async function addVoter(cluster: Cluster, voter: NewVoter, scope: CallSco
     const answer = await cluster.requestController('AddRaftVoter', request, signal)
     const isThere = answer.errorCode === ErrorCode.DUPLICATE_VOTER && isRepeated
     if (isThere && (await isVoter(cluster, voter, signal))) return
-    requireSuccess(answer, what)
+    requireSuccess(answer, what, cluster.needs('alter'))
   })
 }
 
@@ -127,7 +128,7 @@ export async function removeVoter(cluster: Cluster, voter: VoterKey, scope: Call
     }
     const answer = await cluster.requestController('RemoveRaftVoter', request, signal)
     if (answer.errorCode === ErrorCode.VOTER_NOT_FOUND && isRepeated) return
-    requireSuccess(answer, what)
+    requireSuccess(answer, what, cluster.needs('alter'))
   })
 }
 
@@ -156,8 +157,9 @@ export async function retryingChange(
 export function requireSuccess(
   { errorCode, errorMessage }: { readonly errorCode: number; readonly errorMessage: string | null },
   what: string,
+  needs?: Needs,
 ): void {
-  if (errorCode !== 0) throw new BrokerError(errorCode, what, errorMessage)
+  if (errorCode !== 0) throw new BrokerError(errorCode, what, errorMessage, needs)
 }
 
 /** The cluster id to send with a change. If another cluster now has this address, the id makes it refuse the change. */

@@ -89,7 +89,16 @@ export async function alterClientQuotas(
       return new Map(
         answer.entries.map(({ entity, errorCode, errorMessage }) => {
           const text = quotaEntityText(entityOf(entity))
-          return [text, outcomeOf(errorCode, `alter the quotas of ${text}`, errorMessage, () => true)]
+          return [
+            text,
+            outcomeOf(
+              errorCode,
+              `alter the quotas of ${text}`,
+              errorMessage,
+              () => true,
+              cluster.needs('alter-configs'),
+            ),
+          ]
         }),
       )
     },
@@ -110,7 +119,7 @@ export async function describeClientQuotas(
   }))
   const { entries } = await cluster.retrying(what, scope, async (signal) => {
     const answer = await cluster.requestController('DescribeClientQuotas', { components, strict }, signal)
-    requireSuccess(answer, what)
+    requireSuccess(answer, what, cluster.needs('describe-configs'))
     return answer
   })
   return (entries ?? [])

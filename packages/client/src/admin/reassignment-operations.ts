@@ -56,7 +56,7 @@ export async function alterPartitionReassignments(
     let answer: ResponseOf<'AlterPartitionReassignments'>
     try {
       answer = await cluster.requestController('AlterPartitionReassignments', request, signal)
-      requireSuccess(answer, what)
+      requireSuccess(answer, what, cluster.needs('alter'))
     } catch (error) {
       if (mayBeDone(error)) for (const name of pending) tried.add(name)
       throw error
@@ -99,7 +99,7 @@ export async function listPartitionReassignments(
     const answer = await cluster.retrying(what, scope, async (signal) => {
       const request = { timeoutMs: brokerTimeoutMs(cluster.options.requestTimeoutMs), topics }
       const response = await cluster.requestController('ListPartitionReassignments', request, signal)
-      requireSuccess(response, what)
+      requireSuccess(response, what, cluster.needs('describe'))
       return response
     })
     answered.push(answer.topics)

@@ -146,7 +146,16 @@ export async function createTopics(
         if (ifNotExists && errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) return [name, null]
         const message = explained(answer, unsure, created)
         const value = { name, topicId, partitions: numPartitions, replicationFactor }
-        return [name, outcomeOf(errorCode, `create topic ${name}`, message, () => value)]
+        return [
+          name,
+          outcomeOf(
+            errorCode,
+            `create topic ${name}`,
+            message,
+            () => value,
+            cluster.needs('create', { topic: name }),
+          ),
+        ]
       }),
     )
   })
@@ -206,7 +215,16 @@ export async function deleteTopics(
       responses.map((answer) => {
         const { name, errorCode } = answer
         const message = explained(answer, unsure, deleted)
-        return [name ?? '', outcomeOf(errorCode, `delete topic ${name}`, message, () => true)]
+        return [
+          name ?? '',
+          outcomeOf(
+            errorCode,
+            `delete topic ${name}`,
+            message,
+            () => true,
+            cluster.needs('delete', { topic: name ?? undefined }),
+          ),
+        ]
       }),
     )
   })
@@ -236,7 +254,16 @@ export async function createPartitions(
       results.map((answer) => {
         const { name, errorCode } = answer
         const message = explained(answer, unsure, grown)
-        return [name, outcomeOf(errorCode, `create partitions of ${name}`, message, () => true)]
+        return [
+          name,
+          outcomeOf(
+            errorCode,
+            `create partitions of ${name}`,
+            message,
+            () => true,
+            cluster.needs('alter', { topic: name }),
+          ),
+        ]
       }),
     )
   })

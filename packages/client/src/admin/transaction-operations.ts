@@ -108,8 +108,12 @@ export async function describeTransactions(
     const answer = await cluster.request(coordinator, 'DescribeTransactions', request, { signal })
     const [found] = answer.transactionStates
     const errorCode = found?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR
-    return outcomeOf(errorCode, `describe transactional id ${id}`, null, () =>
-      descriptionOf(found!, coordinator.nodeId),
+    return outcomeOf(
+      errorCode,
+      `describe transactional id ${id}`,
+      null,
+      () => descriptionOf(found!, coordinator.nodeId),
+      cluster.needs('describe', { transactionalId: id }),
     )
   })
 }
@@ -147,7 +151,13 @@ export async function fenceProducers(
     const answer = await cluster.request(coordinator, 'InitProducerId', request, { signal })
     const { errorCode, producerId, producerEpoch } = answer
     const fenced = { transactionalId: id, producerId, producerEpoch }
-    return outcomeOf(errorCode, `fence transactional id ${id}`, null, () => fenced)
+    return outcomeOf(
+      errorCode,
+      `fence transactional id ${id}`,
+      null,
+      () => fenced,
+      cluster.needs('write', { transactionalId: id }),
+    )
   })
 }
 
@@ -197,7 +207,16 @@ export async function describeProducers(
               ...producer,
               transactionStartOffset: start < 0 ? null : start,
             }))
-          return [name, outcomeOf(errorCode, `${what} of ${name}`, errorMessage, () => producers)] as const
+          return [
+            name,
+            outcomeOf(
+              errorCode,
+              `${what} of ${name}`,
+              errorMessage,
+              () => producers,
+              cluster.needs('read', { topic }),
+            ),
+          ] as const
         }),
       ),
     )
@@ -230,6 +249,8 @@ export async function abortTransaction(
   await requestByLeader(cluster, what, scope, [target], async (leader, _asked, signal) => {
     const { markers } = await cluster.request(leader, 'WriteTxnMarkers', { markers: [marker] }, { signal })
     const errorCode = markers[0]?.topics[0]?.partitions[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR
-    return new Map([[name, outcomeOf(errorCode, `${what} in ${name}`, null, () => null)]])
+    return new Map([
+      [name, outcomeOf(errorCode, `${what} in ${name}`, null, () => null, cluster.needs('alter'))],
+    ])
   })
 }

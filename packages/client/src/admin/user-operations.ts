@@ -69,7 +69,13 @@ export async function setScramUsers(
       const request = { deletions: [], upsertions }
       const { results } = await cluster.requestController('AlterUserScramCredentials', request, signal)
       for (const { user, errorCode, errorMessage } of results) {
-        const outcome = outcomeOf<true>(errorCode, `set the password of ${user}`, errorMessage, () => true)
+        const outcome = outcomeOf<true>(
+          errorCode,
+          `set the password of ${user}`,
+          errorMessage,
+          () => true,
+          cluster.needs('alter'),
+        )
         outcomes.set(user, outcome)
       }
     }
@@ -112,7 +118,10 @@ export async function deleteScramUsers(
           errorCode: found.has(name) ? ErrorCode.NONE : ErrorCode.RESOURCE_NOT_FOUND,
           errorMessage: 'there is no such user',
         }
-        return [name, outcomeOf(errorCode, `delete user ${name}`, errorMessage, () => true)]
+        return [
+          name,
+          outcomeOf(errorCode, `delete user ${name}`, errorMessage, () => true, cluster.needs('alter')),
+        ]
       }),
     )
   })
@@ -131,7 +140,7 @@ export async function describeScramUsers(
   ): Promise<Map<string, Outcome<ScramUser>>> => {
     const request = { users: asked?.map((name) => ({ name })) ?? null }
     const answer = await cluster.requestController('DescribeUserScramCredentials', request, signal)
-    requireSuccess(answer, what)
+    requireSuccess(answer, what, cluster.needs('describe'))
     return new Map(
       answer.results.map(({ user: name, errorCode, errorMessage, credentialInfos }) => {
         const credentials = SCRAM_MECHANISMS.flatMap((mechanism) =>

@@ -11,6 +11,7 @@ import { parseBootstrap } from '../bootstrap.ts'
 import { resolveClientOptions } from '../client-options.ts'
 import type { ClientOptions, ResolvedClientOptions } from '../client-options.ts'
 import { AuthenticationError, BrokerError, ClosedError, ConfigError, ConnectionError } from '../errors.ts'
+import type { Needs } from '../missing-acl.ts'
 import type { ClientIdentity } from '../observe/client-event.ts'
 import { ClientEvents } from '../observe/client-events.ts'
 import { isLogger, logOf } from '../observe/logger.ts'
@@ -75,6 +76,7 @@ const STALL_MS = 500
 export class Cluster {
   readonly env: ClientEnv
   readonly options: ResolvedClientOptions
+  readonly kind: NonNullable<ClusterOptions['kind']>
   readonly metadata = new MetadataCache()
   readonly events: ClientEvents
   readonly warnings: Warnings
@@ -84,6 +86,8 @@ export class Cluster {
   /** Direct ports of broker threads that could not be reached, with the end and the length of their backoff. */
   readonly #avoided = new Map<string, { readonly untilMs: number; readonly forMs: number }>()
   readonly #security: Security
+  /** What this kind of client does to the topics that it looks up. */
+  readonly #topicOperation: string
   readonly #closing = new AbortController()
   #closed = false
 
@@ -100,7 +104,10 @@ export class Cluster {
     this.#security = new Security(env, options, this.options, this.warnings)
     this.env = this.#security.securedEnv()
     const { clientId, wire, connectTimeoutMs } = this.options
-    this.events = new ClientEvents({ kind: options.kind ?? 'admin', clientId })
+    this.kind = options.kind ?? 'admin'
+    const ofProducer = options.allowAutoTopicCreation ? 'write,create' : 'write'
+    this.#topicOperation = { producer: ofProducer, consumer: 'read', admin: 'describe' }[this.kind]
+    this.events = new ClientEvents({ kind: this.kind, clientId })
     this.#pool = new ConnectionPool({
       events: this.events,
       env: this.env,
@@ -458,6 +465,20 @@ export class Cluster {
     return avoided !== undefined && this.env.clock.monoMs() < avoided.untilMs
   }
 
+  /**
+   * The permissions that a request needs, for its `BrokerError`.
+   * @param names the resources of the operation; without them, it is an operation on the cluster
+   */
+  needs(
+    operation: string,
+    names?: { topic?: string | undefined; group?: string | undefined; transactionalId?: string },
+  ): Needs {
+    const user = this.#security.username
+    if (names === undefined) return { user, cluster: operation }
+    const named = Object.entries(names).filter(([, name]) => name !== undefined)
+    return { user, ...Object.fromEntries(named.map(([type, name]) => [type, [operation, name]])) }
+  }
+
   #missingTopic(name: string): BrokerError {
     const errorCode = this.metadata.topicError(name) || ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     const unknown = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
@@ -465,6 +486,7 @@ export class Cluster {
       errorCode,
       `topic ${name}`,
       unknown ? `it does not exist: create it first, or check the name` : null,
+      this.needs(this.#topicOperation, { topic: name }),
     )
   }
 }

@@ -23,7 +23,12 @@ export async function findCoordinator(
   // From version 4 on, the answer is a list.
   const found = response.coordinators[0] ?? response
   const what = `find the coordinator of ${kind === 'group' ? 'group' : 'transactional id'} ${key}`
-  if (found.errorCode !== ErrorCode.NONE) throw new BrokerError(found.errorCode, what, found.errorMessage)
+  if (found.errorCode !== ErrorCode.NONE) {
+    // Name the permission that the following requests need. It includes Describe, which this request needs.
+    const operation = cluster.kind === 'admin' ? 'describe' : kind === 'group' ? 'read' : 'write'
+    const needs = cluster.needs(operation, { group: key, transactionalId: key })
+    throw new BrokerError(found.errorCode, what, found.errorMessage, needs)
+  }
   if (found.host === '') throw new MillraceError('BAD_ANSWER', `${what}: the answer names no address`, true)
   return { host: found.host, port: found.port, nodeId: found.nodeId }
 }

@@ -144,7 +144,16 @@ async function listOnce(
           ({ partitionIndex: partition, errorCode, offset, timestamp, leaderEpoch: epoch, skipped }) => {
             const name = partitionName({ topic, partition })
             const found = { topic, partition, offset, timestamp, leaderEpoch: epoch, skipped }
-            return [name, outcomeOf(errorCode, `list offsets of ${name}`, null, () => found)] as const
+            return [
+              name,
+              outcomeOf(
+                errorCode,
+                `list offsets of ${name}`,
+                null,
+                () => found,
+                cluster.needs('describe', { topic }),
+              ),
+            ] as const
           },
         ),
       ),

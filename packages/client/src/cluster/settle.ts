@@ -7,6 +7,7 @@ import { ErrorCode } from '@millrace/protocol'
 import type { Cluster } from './cluster.ts'
 import { requestParts } from './request-parts.ts'
 import { BrokerError, MillraceError } from '../errors.ts'
+import type { Needs } from '../missing-acl.ts'
 import type { CallScope } from '../retry/call-scope.ts'
 
 /** Some items of a batch operation failed; the others are done. */
@@ -97,6 +98,7 @@ export function outcomeOf<Result>(
   what: string,
   message: string | null | undefined,
   result: () => Result,
+  needs?: Needs,
 ): Outcome<Result> {
-  return errorCode === 0 ? result() : new BrokerError(errorCode, what, message)
+  return errorCode === 0 ? result() : new BrokerError(errorCode, what, message, needs)
 }

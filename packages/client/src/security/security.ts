@@ -29,6 +29,8 @@ export class Security {
   readonly dial: Dial
   readonly hasTls: boolean
   readonly hasLogin: boolean
+  /** Null without a login, or with a token. */
+  readonly username: string | null
   readonly #env: ClientEnv
   readonly #warnings: Warnings
   readonly #timeouts: Timeouts
@@ -53,6 +55,8 @@ export class Security {
     this.#timeouts = timeouts
     this.hasTls = tls !== false
     this.hasLogin = sasl !== undefined
+    this.username =
+      sasl !== undefined && 'username' in sasl && typeof sasl.username === 'string' ? sasl.username : null
     this.#hasOwnDial = options.dial !== undefined
     this.#tls = tls === false || this.#hasOwnDial ? undefined : tlsDialler(env, tls === true ? {} : tls)
     const dial = options.dial ?? netDial(env, this.#tls)

@@ -484,7 +484,12 @@ export class Fetcher {
   }
 
   #onError(cursor: PartitionCursor, errorCode: number): void {
-    const error = new BrokerError(errorCode, fetchFrom(cursor))
+    const error = new BrokerError(
+      errorCode,
+      fetchFrom(cursor),
+      null,
+      this.#cluster.needs('read', { topic: cursor.topic }),
+    )
     if (error.refreshMetadata) this.#refresh()
     if (cursor.readReplica.isFollower) this.#leaveFollower(cursor, error)
     else this.#onFailed(cursor, error)

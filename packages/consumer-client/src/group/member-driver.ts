@@ -334,14 +334,16 @@ export class MemberDriver implements PartitionSource {
       case 'pulse':
         return effect.identity === null ? this.#pulse.end() : this.#pulse.onAlive(effect.identity)
       case 'throw':
-        return this.#throw(errorOf(effect.problem), effect.isFinal)
+        return this.#throw(errorOf(effect.problem, this.#cluster), effect.isFinal)
       case 'closed':
         this.#link.close()
-        return effect.thrown === null ? this.#closed.resolve() : this.#closed.reject(errorOf(effect.thrown))
+        return effect.thrown === null
+          ? this.#closed.resolve()
+          : this.#closed.reject(errorOf(effect.thrown, this.#cluster))
       case 'warn': {
         const fields = {
           group: this.#options.group.group,
-          error: effect.problem ? errorOf(effect.problem) : undefined,
+          error: effect.problem ? errorOf(effect.problem, this.#cluster) : undefined,
         }
         return cluster.warnings.warn(effect.cause, withCause(effect.message, effect.problem), fields)
       }
@@ -436,7 +438,7 @@ export class MemberDriver implements PartitionSource {
     const settled = this.#commits.get(commitId)!
     this.#commits.delete(commitId)
     if (problem === null) settled.resolve()
-    else settled.reject(errorOf(problem))
+    else settled.reject(errorOf(problem, this.#cluster))
   }
 
   #throw(error: Error, isFinal: boolean): void {
@@ -451,10 +453,10 @@ export class MemberDriver implements PartitionSource {
     if (!events.hasSubscribers(notice.name)) return
     const { group } = this.#options.group
     if (notice.name === 'commit-error')
-      return events.publish(notice.name, { group, error: errorOf(notice.problem) })
+      return events.publish(notice.name, { group, error: errorOf(notice.problem, this.#cluster) })
     if (notice.name !== 'retry') return events.publish(notice.name, { group, ...notice })
     const { problem, ...retry } = notice
-    events.publish('retry', { ...retry, error: errorOf(problem) })
+    events.publish('retry', { ...retry, error: errorOf(problem, this.#cluster) })
   }
 }
 

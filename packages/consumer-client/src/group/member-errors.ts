@@ -1,12 +1,18 @@
 /** Makes the errors that applications see from the problems that a member reports. */
 import { messageOf } from '@millrace/base'
-import { BrokerError, MillraceError, partitionName, TimeoutError } from '@millrace/client'
+import { BrokerError, type Cluster, MillraceError, partitionName, TimeoutError } from '@millrace/client'
 import type { Problem } from '@millrace/member'
 
-export function errorOf(problem: Problem): Error {
+/** @param cluster lets the error name a missing ACL */
+export function errorOf(problem: Problem, cluster?: Cluster): Error {
   switch (problem.kind) {
     case 'refused':
-      return new BrokerError(problem.errorCode, problem.what, problem.advice)
+      return new BrokerError(
+        problem.errorCode,
+        problem.what,
+        problem.advice,
+        cluster?.needs('read', problem.reads ?? {}),
+      )
     case 'thrown':
       return problem.error as Error
     case 'partition-lost': {

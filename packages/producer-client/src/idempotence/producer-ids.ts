@@ -114,7 +114,14 @@ export class ProducerIds {
     )
     if (errorCode !== ErrorCode.NONE) {
       this.#options.cluster.doubtLastAnswer()
-      throw new BrokerError(errorCode, 'get a producer id')
+      const isRefused = errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED
+      const detail = isRefused ? 'no permission to write to any topic' : null
+      throw new BrokerError(
+        errorCode,
+        'get a producer id',
+        detail,
+        this.#options.cluster.needs('idempotent-write'),
+      )
     }
     return { producerId, producerEpoch }
   }

@@ -383,7 +383,12 @@ export class Sender {
     } else if (verdict.kind === 'split') {
       this.#settle(queue, batch, () => this.#accumulator.split(queue, batch))
     } else {
-      const error = new BrokerError(answer.errorCode, produceTo(batch), answer.errorMessage)
+      const error = new BrokerError(
+        answer.errorCode,
+        produceTo(batch),
+        answer.errorMessage,
+        this.#cluster.needs('write', { topic: batch.topic }),
+      )
       const hint = leaderHint(batch, answer)
       if (hint !== null) this.#cluster.metadata.applyLeaderHint(hint)
       if (error.refreshMetadata) this.#refresh()

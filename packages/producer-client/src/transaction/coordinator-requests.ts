@@ -16,6 +16,8 @@ export interface CoordinatorRequest<Name extends ApiName> {
   readonly finalError?: number
   /** The error that stands for the whole answer. */
   readonly errorOf: (response: ResponseOf<Name>) => number
+  /** The permissions on groups and topics, for the error of a refusal. */
+  readonly needsOf?: (response: ResponseOf<Name>) => ReturnType<Cluster['needs']>
 }
 
 /** On Kafka's wire, a request that waits for the previous transaction's end would hold up others on its connection. */

@@ -95,14 +95,30 @@ export class TransactionalSession {
         firstError(
           results.flatMap((topic) => topic.resultsByPartition.map((each) => each.partitionErrorCode)),
         ),
+      needsOf: ({ resultsByTopicV3AndBelow: results }) => {
+        const refused = results.find((topic) =>
+          topic.resultsByPartition.some(
+            (each) => each.partitionErrorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+          ),
+        )
+        return this.#cluster.needs('write', { topic: refused?.name })
+      },
     })
   }
 
   async sendOffsets({ group: groupId, offsets, ...member }: GroupOffsets, scope: CallScope): Promise<void> {
     const producer = { ...this.#producer, groupId }
     const what = `commit the offsets of group ${groupId} in the transaction of ${this.transactionalId}`
+    const needsOf = (topic?: string) => this.#cluster.needs('read', { group: groupId, topic })
     if (this.raisesEpoch) this.onOpening()
-    else await this.#add(scope, { what, api: 'AddOffsetsToTxn', body: producer, errorOf: codeOf })
+    else
+      await this.#add(scope, {
+        what,
+        api: 'AddOffsetsToTxn',
+        body: producer,
+        errorOf: codeOf,
+        needsOf: () => needsOf(),
+      })
     const topics = [...Map.groupBy(offsets, ({ topic }) => topic)].map(([name, places]) => ({
       name,
       partitions: places.map(({ partition, offset, leaderEpoch = -1, metadata = '' }) => ({
@@ -120,6 +136,12 @@ export class TransactionalSession {
       body: { ...producer, ...member, topics },
       versionMax: this.raisesEpoch ? undefined : OLD_PROTOCOL.TxnOffsetCommit,
       errorOf: (response) => firstError(response.topics.flatMap(({ partitions }) => partitions.map(codeOf))),
+      needsOf: (response) =>
+        needsOf(
+          response.topics.find(({ partitions }) =>
+            partitions.map(codeOf).includes(ErrorCode.TOPIC_AUTHORIZATION_FAILED),
+          )?.name,
+        ),
     })
   }
 
@@ -199,7 +221,12 @@ export class TransactionalSession {
     const response = await coordinator.ask(request, scope)
     if (coordinator.strayCount !== strayCount) this.#isEpochSpent = true
     const errorCode = request.errorOf(response)
-    if (errorCode !== ErrorCode.NONE) throw new BrokerError(errorCode, request.what)
+    if (errorCode !== ErrorCode.NONE)
+      throw new BrokerError(errorCode, request.what, null, { ...this.#needs, ...request.needsOf?.(response) })
+  }
+
+  get #needs(): ReturnType<Cluster['needs']> {
+    return this.#cluster.needs('write', { transactionalId: this.transactionalId })
   }
 
   async #settleIfPossible(scope: CallScope): Promise<void> {
@@ -240,6 +267,7 @@ export class TransactionalSession {
       errorCode,
       what,
       errorCode === ErrorCode.INVALID_TRANSACTION_TIMEOUT ? advice : null,
+      this.#needs,
     )
     // Without an identity, the producer has only lost a race with another instance's start.
     if (identity === null || !isSuperseded(errorCode)) throw error
@@ -268,7 +296,7 @@ export class TransactionalSession {
     const isRepeated = this.#isEndRepeated
     const hasStrays = isRepeated || this.#isEpochSpent
     const { outcome, next } = judgeEnd({ errorCode, isCommit, raisesEpoch, isRepeated, hasStrays })
-    const error = errorCode === ErrorCode.NONE ? null : new BrokerError(errorCode, what)
+    const error = errorCode === ErrorCode.NONE ? null : new BrokerError(errorCode, what, null, this.#needs)
     if (outcome === 'unknown') this.#isEndRepeated = true
     if (next === 'superseded') await this.#onSuperseded(error, scope)
     else this.#owed = next

@@ -1,0 +1,47 @@
+/**
+ * Names the ACL that a refused request lacks. Apache Kafka's errors say only the type of the resource, so the client adds
+ * what it knows about its own request.
+ */
+import { ErrorCode } from '@millrace/protocol'
+
+/** The resources of a request, each with the operation in the words of `millrace acl`. */
+export interface Needs {
+  /** The name that the client logs in with; null if it has a certificate, a token or no login. */
+  readonly user: string | null
+  readonly topic?: Need
+  readonly group?: Need
+  readonly transactionalId?: Need
+  /** The operation on the cluster. */
+  readonly cluster?: string
+}
+
+type Need = readonly [operation: string, name: string]
+
+/** @returns a sentence to append to the error's message; empty if the error is not about a permission */
+export function missingAclText(errorCode: number, needs: Needs | undefined): string {
+  if (needs === undefined) return ''
+  const { user, topic, group, transactionalId, cluster } = needs
+  const text = (operation: string, resource: string, option: string): string =>
+    `. ${user === null ? 'This client' : `User:${user}`} needs ${operation} on ${resource}. ` +
+    `To allow it: millrace acl add ${user === null ? 'USER' : shellWord(`User:${user}`)} --operation ${operation} ${option}`
+  const named = (type: string, need: Need | undefined): string =>
+    need === undefined
+      ? ''
+      : text(need[0], `${type} ${JSON.stringify(need[1])}`, `--${type}=${shellWord(need[1])}`)
+  switch (errorCode) {
+    case ErrorCode.TOPIC_AUTHORIZATION_FAILED:
+      return named('topic', topic)
+    case ErrorCode.GROUP_AUTHORIZATION_FAILED:
+      return named('group', group)
+    case ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED:
+      return named('transactional-id', transactionalId)
+    case ErrorCode.CLUSTER_AUTHORIZATION_FAILED:
+      return cluster === undefined ? '' : text(cluster, 'the cluster', '--cluster')
+    default:
+      return ''
+  }
+}
+
+function shellWord(text: string): string {
+  return /^[\w.:@-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`
+}
