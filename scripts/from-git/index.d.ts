@@ -3560,6 +3560,17 @@ interface TopicPartition {
 }
 /** `topic-partition`, as Kafka writes it. */
 export declare function partitionName({ topic, partition }: TopicPartition): string;
+/** The resources of a request, each with the operation in the words of `millrace acl`. */
+interface Needs {
+  /** The name that the client logs in with; null if it has a certificate, a token or no login. */
+  readonly user: string | null;
+  readonly topic?: Need;
+  readonly group?: Need;
+  readonly transactionalId?: Need;
+  /** The operation on the cluster. */
+  readonly cluster?: string;
+}
+type Need = readonly [operation: string, name: string];
 /** All events of a client carry the same object, so it can be the key of a `WeakMap`. */
 interface ClientIdentity {
   readonly kind: 'producer' | 'consumer' | 'admin';
@@ -3805,6 +3816,7 @@ declare class Cluster {
   #private;
   readonly env: ClientEnv;
   readonly options: ResolvedClientOptions;
+  readonly kind: NonNullable<ClusterOptions$1['kind']>;
   readonly metadata: MetadataCache;
   readonly events: ClientEvents;
   readonly warnings: Warnings;
@@ -3856,6 +3868,15 @@ declare class Cluster {
   disconnect(): void;
   /** Closes all connections; requests in flight reject. */
   close(): void;
+  /**
+   * The permissions that a request needs, for its `BrokerError`.
+   * @param names the resources of the operation; without them, it is an operation on the cluster
+   */
+  needs(operation: string, names?: {
+    topic?: string | undefined;
+    group?: string | undefined;
+    transactionalId?: string;
+  }): Needs;
 }
 /**
  * `read_committed` ignores the records of open and aborted transactions. The log then ends at its last stable offset,
@@ -4541,8 +4562,9 @@ export declare class BrokerError extends MillraceError {
   /**
    * @param what the operation and its object, such as `produce to flights-3`
    * @param detail the broker's own message, when it sent one
+   * @param needs the permissions that the request needs, so that a refusal can name the missing ACL
    */
-  constructor(errorCode: number, what: string, detail?: string | null);
+  constructor(errorCode: number, what: string, detail?: string | null, needs?: Needs);
 }
 /** No connection could be made, or the one in use broke. */
 export declare class ConnectionError extends MillraceError {
@@ -4802,6 +4824,11 @@ type Problem = {
   readonly errorCode: number;
   readonly what: string;
   readonly advice?: string;
+  /** The group and the topic of the request, for an error about a permission. */
+  readonly reads?: {
+    readonly group?: string;
+    readonly topic?: string | undefined;
+  };
 } |
 /** An error of the driver or the application, passed on as it is. */
 {

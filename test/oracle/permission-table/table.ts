@@ -1,8 +1,8 @@
 /** The permission table: every row is sent by every caller, to each kind of listener that serves its API. */
-import { randomUUID } from 'node:crypto'
-import { scram, type Uuid } from '@millrace/base'
+import type { Uuid } from '@millrace/base'
 import { decodeKafkaResponse, encodeKafkaResponse, isServedOn, type ListenerType } from '@millrace/protocol'
 import { RawConnection, type RawWire } from '../../rig/raw-connection.ts'
+import { logIn } from '../../rig/raw-login.ts'
 import { PASSWORD, type Prepared, USERS } from './callers.ts'
 import { clientRows } from './client-rows.ts'
 import { clusterRows } from './cluster-rows.ts'
@@ -90,13 +90,4 @@ export class Callers implements Disposable {
     if (user !== NO_LOGIN) await logIn(connection, user, PASSWORD)
     return connection
   }
-}
-
-export async function logIn(connection: RawConnection, name: string, password: string): Promise<void> {
-  await connection.request('SaslHandshake', 1, { mechanism: 'SCRAM-SHA-256' })
-  await scram({ hash: 'sha256', name, password }, randomUUID(), async (message) => {
-    const answer = await connection.request('SaslAuthenticate', 2, { authBytes: Buffer.from(message) })
-    if (answer.errorCode !== 0) throw new Error(`${name} can't log in: ${answer.errorMessage}`)
-    return answer.authBytes.toString()
-  })
 }

@@ -18,7 +18,7 @@ export function authorizedOperations(permit: Permit, type: keyof typeof OPERATIO
   return bits
 }
 
-/** A caller who may not describe the cluster learns nothing, as in Kafka. */
+/** Without Describe on the cluster, the caller gets no operations, as in Kafka. */
 export function clusterOperations(permit: Permit): number {
   return permit.allows(clusterUse('Describe')) ? authorizedOperations(permit, 'cluster', CLUSTER_NAME) : 0
 }

@@ -67,3 +67,20 @@ test('one change in a large map costs microseconds', () => {
   expect(process.threadCpuUsage(before).user / 1000).toBeLessThan(1000)
   expect(map.get('topic-999')).toBe(-1)
 })
+
+test('lists the values that another map lacks, also if the number of buckets has changed', () => {
+  const filled = (base: PersistentMap<number>, from: number, to: number): PersistentMap<number> => {
+    const editor = base.edit()
+    for (let value = from; value < to; value++) editor.set(`k${value}`, value)
+    editor.delete('k0')
+    editor.set('k1', -to)
+    return editor.done()
+  }
+  const before = filled(PersistentMap.empty(), 0, 100)
+  for (const end of [101, 1000]) {
+    const after = filled(before, 100, end)
+    const added = Array.from({ length: end - 100 }, (_, at) => 100 + at)
+    expect(new Set(after.valuesNotIn(before))).toEqual(new Set([-end, ...added]))
+    expect([...before.valuesNotIn(after)]).toEqual([-100])
+  }
+})

@@ -1,4 +1,4 @@
-/** Config keys that turn ACLs on, and that say who needs none. */
+/** Config keys that turn ACLs on, and that exempt principals from them. */
 import { booleanKey, type ConfigOf, configArea, enumKey, optionalStringKey } from '@millrace/base'
 
 const AUTHORIZERS = [

@@ -89,7 +89,7 @@ function missingUse(uses: readonly ResourceUse[], permit: Permit): ResourceUse |
   return undefined
 }
 
-/** The message leaves out the resource's name, which a caller who gave a topic's id must not learn. */
+/** The message leaves out the resource's name, because the caller may know only the topic's id. */
 function refusalFor(use: ResourceUse, permit: Permit, principal: string): Refusal {
   const errorCode = permit.errorFor(use)
   const isUnknown =

@@ -1,5 +1,5 @@
 /**
- * Who may do what on one thread's listeners: which requesters are nodes or super users, and what the ACLs allow the rest.
+ * The permissions on one thread's listeners: which requesters are nodes or super users, and what the ACLs allow the rest.
  *
  * Owns: the thread's index of the ACLs, the remembered decisions, the log of refusals. Must not know: requests.
  * Invariants: every answer follows the metadata image of that moment. The anonymous principal is a super user only if
@@ -21,7 +21,7 @@ export interface AclSet {
 }
 
 /** The parts of a metadata image that permissions depend on. */
-export interface PermissionImage {
+interface PermissionImage {
   readonly security: { readonly acls: AclSet }
   readonly topics: { byId(id: Uuid): { readonly name: string } | undefined }
 }
@@ -139,7 +139,7 @@ export class Permissions {
   }
 }
 
-/** What an operator should know at the start if the nodes can't prove who they are; otherwise null. */
+/** The warning at the start if the nodes can't prove their identity; otherwise null. */
 export function anonymousNodesWarning(config: PermissionConfig, security: NodeSecurity): string | null {
   const names = (['broker', 'controller'] as const).flatMap((type) => anonymousListener(type, security) ?? [])
   if (!isEnforcing(config, security) || names.length === 0) return null

@@ -9,7 +9,7 @@ import {
   encodeNativeRequest,
 } from '@millrace/protocol'
 import type { DecodedRequest, RequestInputOf, ResourceUse } from '@millrace/protocol'
-import { localRequester, permissionArea, Permissions, permissionStep } from '../../src/index.ts'
+import { permissionArea, Permissions, permissionStep } from '../../src/index.ts'
 import type { NodeRoute, Requester } from '../../src/index.ts'
 import type { AclSet, PermissionsOptions } from '../../src/permission/permissions.ts'
 
@@ -30,7 +30,8 @@ export function route(listener: string, principal: string | null): NodeRoute {
   }
 }
 
-const { isOwn: _isOwn, ...PLACE } = localRequester('app', 0)
+const HERE = { host: '127.0.0.1', port: 1 }
+const PLACE = { clientId: 'app', apiVersion: 0, wire: 'native', local: HERE, remote: HERE } as const
 export const ANN: Requester = { ...PLACE, listener: 'CLIENTS', principal: 'User:ann' }
 
 export function allow(

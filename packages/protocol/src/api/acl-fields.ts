@@ -1,7 +1,7 @@
 /** Fields that the APIs of ACLs share. Pattern type 3 is literal, the only one of version 0. */
 import { int8, string } from '../schema/field.ts'
 
-/** Who may or may not do what. */
+/** The principal, and what it may or may not do. */
 export const aclFields = () => ({
   principal: string(),
   host: string(),

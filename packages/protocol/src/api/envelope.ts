@@ -1,5 +1,5 @@
 /**
- * Envelope: a broker passes a client's request to the controller, and says who sent it (KIP-590). The fields are Kafka's,
+ * Envelope: a broker passes a client's request to the controller, and names that client (KIP-590). The fields are Kafka's,
  * but their contents are ours, because only our nodes send this API (`net/src/permission/envelope.ts`).
  */
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'

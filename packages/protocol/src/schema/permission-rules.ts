@@ -1,5 +1,5 @@
 /**
- * How an API is served to a caller who lacks some of its `resources`. Without such rules, one missing permission refuses
+ * How an API is served if the caller lacks some of its `resources`. Without such rules, one missing permission refuses
  * the whole request. So an API that forgets them is too strict, never too lax.
  */
 import type { Permit } from './resource.ts'

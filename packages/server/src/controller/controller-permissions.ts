@@ -21,7 +21,7 @@ export interface ControllerPermissionsOptions {
   readonly env: Pick<Env, 'clock' | 'log'>
   readonly config: Pick<NodeConfig, 'permissions' | 'security'>
   readonly quorum: Pick<MetadataQuorum, 'image' | 'isActive' | 'latestImage'>
-  /** False while the image is still that of the snapshot, whose ACLs may be long out of date. */
+  /** False while the image is still that of the snapshot. Its ACLs may be long out of date. */
   readonly isImageCurrent: () => boolean
   /** Serves the requests that a broker of this process makes for itself. */
   readonly active: ControllerChannel
