@@ -23,7 +23,7 @@ export interface WorkspaceOptions {
   readonly connection: Connection
   readonly isReadOnly: boolean
   readonly log: Logger
-  /** The user who has logged in; null on a dashboard without logins. */
+  /** The logged-in user; null on a dashboard without logins. */
   readonly user: string | null
   /** Called when a broker refuses the connection's login. */
   readonly onRefused?: () => void

@@ -8,7 +8,7 @@ import { type NodeExit, NodeProcess } from './node-process.ts'
 export interface DevNode extends RunningNode {
   /** Its data folder. */
   readonly data: string
-  /** Its HTTP address as `host:port`; null if it has none. */
+  /** Its HTTP address as a URL; null if it has none. */
   readonly http: string | null
 }
 

@@ -132,13 +132,13 @@ function countsText(nodes: readonly RunningNode[]): string {
 }
 
 function resultNode({ id, role, pid, listen, data, http }: DevNode) {
-  return { id, role, pid, listen, data, ...(http !== null && { http: `http://${http}` }) }
+  return { id, role, pid, listen, data, ...(http !== null && { http }) }
 }
 
 /** Shows the dashboard address of any one broker. */
 function httpLine(nodes: readonly DevNode[]): string[] {
   const http = nodes.find(({ role, http: address }) => role === 'broker' && address !== null)?.http
-  return http === undefined ? [] : [`dashboard http://${http}`]
+  return http === undefined ? [] : [`dashboard ${http}`]
 }
 
 function nodeLine({ role, id, listen, pid }: RunningNode): string {

@@ -31,7 +31,7 @@ export async function startInProcess(
       listen,
       data,
       pid: process.pid,
-      http: server?.httpListener ?? null,
+      http: server?.httpUrl ?? null,
     }))
     return {
       bootstrap: cluster.bootstrap,

@@ -58,7 +58,7 @@ export class NodeProcess {
     return this.#child?.pid ?? null
   }
 
-  /** Its HTTP address as `host:port`; null if it has none, or none yet. */
+  /** Its HTTP address as a URL; null if it has none, or none yet. */
   get http(): string | null {
     return this.#http
   }

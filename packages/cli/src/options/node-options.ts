@@ -105,7 +105,7 @@ export function nodeSettings(
 
 /** What a node tells the `millrace dev` that started it. */
 export interface NodeMessage {
-  /** Its HTTP address, as `host:port`. */
+  /** Its HTTP address, as a URL. */
   readonly http: string
 }
 
@@ -127,7 +127,7 @@ export async function serveNode(
     const http = { key: 'http.listeners', value: DEFAULT_HTTP_LISTENERS, origin: 'default' }
     const defaults = answersHttp ? [http] : []
     const sources = { configFile: config ?? null, environment: process.env, flags, defaults }
-    await runNode(sources, { onHttp: (address) => process.send?.({ http: address } satisfies NodeMessage) })
+    await runNode(sources, { onHttp: (_address, url) => process.send?.({ http: url } satisfies NodeMessage) })
   } catch (error) {
     if (error instanceof StartupError) throw new CliError(error.code, error.message, error.hint)
     throw error

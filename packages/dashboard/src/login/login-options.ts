@@ -12,7 +12,7 @@ export interface DashboardLogin {
   readonly maxMs?: number | undefined
   /**
    * Says why a principal, such as `User:ann`, may not use the dashboard; null if it may. It is asked at the login, at
-   * each request, and every second. Brokers see the dashboard's address, so refuse users whose ACLs name a host.
+   * each request, and every second. Brokers see the dashboard's address, so refuse a user if an ACL of theirs names a host.
    */
   readonly refusal?: ((principal: string) => string | null) | undefined
   /** Advice that is shown if a login can't reach the brokers. */

@@ -46,7 +46,7 @@ export interface SecurityView {
   readonly protocol: 'SSL' | 'SASL_PLAINTEXT' | 'SASL_SSL'
   /** As Kafka writes it; null without a login. */
   readonly mechanism: string | null
-  /** The user who has logged in to the dashboard; null if it has no logins. */
+  /** The logged-in user; null on a dashboard without logins. */
   readonly user: string | null
 }
 

@@ -1,4 +1,4 @@
-/** Works out who may use the dashboard and the metrics. */
+/** Works out how the dashboard and the metrics are protected. */
 import type { ListenerConfig } from '@millrace/broker'
 import type { PermissionConfig } from '@millrace/net'
 import { invalidValue, type LoadedConfig } from './load-config.ts'

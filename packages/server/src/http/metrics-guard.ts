@@ -1,4 +1,4 @@
-/** Decides who may read `/metrics`, which names every topic and group. */
+/** Guards `/metrics`, which names every topic and group. */
 import { hash, timingSafeEqual } from 'node:crypto'
 import { type HttpCall, HttpError } from '@millrace/base/node/http-routes'
 import type { HttpAccess } from '../config/http-access.ts'

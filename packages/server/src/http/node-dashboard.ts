@@ -1,5 +1,5 @@
 /**
- * Sets up the dashboard that a node serves: which listener it dials, and who may log in.
+ * Sets up the dashboard that a node serves: which listener it dials, and which users it refuses.
  *
  * Invariants: the dashboard never gets the node's login or certificate. On a secured cluster it dials only a listener
  * with a login.
@@ -81,7 +81,7 @@ function loginOf(access: HttpAccess, sasl: SaslSettings, node: NodeView, listene
 }
 
 /**
- * Brokers see the dashboard's address instead of the browser's, so they would apply the wrong ACLs to a user whose ACLs
+ * Brokers see the dashboard's address instead of the browser's, so they would decide wrongly if a user's ACLs
  * name a host. Comparing the browser's address here would not do, because a proxy hides it.
  */
 function hostRefusals(
@@ -105,7 +105,7 @@ function hostRefusals(
   }
 }
 
-/** An env whose TLS trusts what the listener trusts, and shows no certificate. */
+/** An env with TLS that trusts what the listener trusts, and shows no certificate. */
 function trusting({ clock, timers, rng, entropy, log, net }: Env, settings: TlsSettings): ClientEnv {
   const tls = net.withNodeTls!(settings, { isAnonymous: true })
   const withTls = () => ({ dial: tls.dial, options: () => ({}) })

@@ -1,4 +1,4 @@
-/** Who is logged in, and what the page leaves out for that user. */
+/** The logged-in user, and what the page leaves out for lack of a permission. */
 import { plainText } from '../../shared/plain-text.ts'
 import { type Description, h } from '../element.ts'
 import { button, type PageContext } from '../page-context.ts'
