@@ -31,6 +31,14 @@ describe('a request that is refused as a whole', () => {
     )
   })
 
+  it('gives a fetch empty records, because librdkafka takes null for a corrupt answer and fetches again at once', () => {
+    const request = { topics: [{ topic: 'a', partitions: [{ partition: 0 }] }] }
+    const { responses } = refuse('Fetch', request as never, {
+      errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+    })
+    expect(responses[0]!.partitions[0]!.records).toEqual(Buffer.alloc(0))
+  })
+
   it('names every topic and resource that was asked about', () => {
     const topics = [{ name: 'a', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }]
     expect(refuse('CreateTopics', { topics, timeoutMs: 1, validateOnly: false }, refusal)).toEqual({

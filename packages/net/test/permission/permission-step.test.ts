@@ -69,7 +69,10 @@ it('a parked fetch delivers no records once its permission is revoked', () => {
   parked.give({ responses: topics.map((topic) => ({ ...topic, topic: '', partitions })) })
   expect(answers).toMatchObject([
     {
-      responses: [{ partitions }, { partitions: [{ errorCode: TOPIC_AUTHORIZATION_FAILED, records: null }] }],
+      responses: [
+        { partitions },
+        { partitions: [{ errorCode: TOPIC_AUTHORIZATION_FAILED, records: Buffer.alloc(0) }] },
+      ],
     },
   ])
 })

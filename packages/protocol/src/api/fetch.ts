@@ -31,8 +31,11 @@ function namesReplica(request: { replicaId: number; replicaState: { replicaId: n
   return request.replicaId !== NO_NODE || request.replicaState.replicaId !== NO_NODE
 }
 
+/** Not null, which librdkafka takes for a corrupt answer. */
+const NO_RECORDS = Buffer.alloc(0)
+
 function refused(partitionIndex: number, errorCode: number) {
-  return { partitionIndex, errorCode, highWatermark: NO_OFFSET, records: null }
+  return { partitionIndex, errorCode, highWatermark: NO_OFFSET, records: NO_RECORDS }
 }
 
 export const fetch = defineApi({
