@@ -4,6 +4,7 @@
  */
 export interface AcceptedDifference {
   readonly reason: string
+  /** The response, or a function that makes it from Kafka's. */
   readonly millrace: unknown
 }
 

@@ -29,9 +29,11 @@ export class Comparison {
 
   millrace(key: string, answer: unknown): void {
     const accepted = this.#accepted.get(key)
-    expect(answer).toEqual(accepted === undefined ? this.#recorded.get(key) : accepted.millrace)
+    const recorded = this.#recorded.get(key)
+    const expected = accepted === undefined ? recorded : accepted.millrace
+    expect(answer).toEqual(typeof expected === 'function' ? expected(recorded) : expected)
     if (accepted !== undefined)
-      expect(answer, 'no difference any more: take it off the list').not.toEqual(this.#recorded.get(key))
+      expect(answer, 'no difference any more: take it off the list').not.toEqual(recorded)
   }
 
   /** Nothing is accepted or recorded for a scenario that does not exist. */

@@ -22,7 +22,9 @@ import { offsets } from './scenarios/offsets.ts'
 import { producing } from './scenarios/produce.ts'
 import { quotas } from './scenarios/quotas.ts'
 import { topics } from './scenarios/topics.ts'
+import { KAFKA_TRANSACTION_SETTINGS, TRANSACTION_SETTINGS, transactions } from './scenarios/transactions.ts'
 import { users } from './scenarios/users.ts'
+import { transactionDifferences } from './transaction-differences.ts'
 
 const groups: Readonly<Record<string, readonly Scenario[]>> = {
   topics,
@@ -34,17 +36,21 @@ const groups: Readonly<Record<string, readonly Scenario[]>> = {
   compaction,
   groups: consumerGroups,
   versions: newestVersions,
+  transactions,
   quotas,
   users,
 }
 const keys = Object.entries(groups).flatMap(([group, scenarios]) =>
   scenarios.map(({ name }) => `${group}: ${name}`),
 )
-const comparison = new Comparison('kafka-4.2.0.json', acceptedDifferences)
+const comparison = new Comparison(
+  'kafka-4.2.0.json',
+  new Map([...acceptedDifferences, ...transactionDifferences]),
+)
 const script = join(root, 'scripts/kafka')
 
 /** Compacted topics are looked at all the time. */
-const SETTINGS = { 'log.cleaner.backoff.ms': 100, ...GROUP_SETTINGS }
+const SETTINGS = { 'log.cleaner.backoff.ms': 100, ...GROUP_SETTINGS, ...TRANSACTION_SETTINGS }
 
 let broker: BrokerProcess
 let kafkaPort: number | null = null
@@ -60,7 +66,7 @@ beforeAll(async () => {
     ...process.env,
     KAFKA_PORT: String(port),
     KAFKA_DATA: join(root, '.cache/kafka-oracle'),
-    KAFKA_PROPERTIES: Object.entries(SETTINGS)
+    KAFKA_PROPERTIES: Object.entries({ ...SETTINGS, ...KAFKA_TRANSACTION_SETTINGS })
       .map(([key, value]) => `${key}=${value}`)
       .join('\n'),
   }

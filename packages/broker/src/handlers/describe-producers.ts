@@ -4,11 +4,12 @@
  * - Followers answer too, so that an operator can compare replicas.
  * - A partition that is named several times is answered once, because each answer may list 100,000 producers.
  */
+import { invalidTopicName } from '@millrace/metadata'
 import type { RequestContext } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
 import type { Handler, ResponseInputOf } from '@millrace/protocol'
 import { NO_SEQUENCE } from '@millrace/record'
-import { appendedPartition, type TopicEntry, type TopicTable } from '../view/topic-table.ts'
+import { appendedPartition, type TopicTable } from '../view/topic-table.ts'
 
 type PartitionResponse = ResponseInputOf<'DescribeProducers'>['topics'][number]['partitions'][number]
 
@@ -20,13 +21,16 @@ export function describeProducersHandler({
   return (request) => ({
     topics: [...Map.groupBy(request.topics, ({ name }) => name)].map(([name, entries]) => {
       const indexes = new Set(entries.flatMap(({ partitionIndexes }) => partitionIndexes))
-      return { name, partitions: [...indexes].map((index) => describe(topics.byName(name), index)) }
+      return { name, partitions: [...indexes].map((index) => describe(topics, name, index)) }
     }),
   })
 }
 
-function describe(topic: TopicEntry | undefined, partitionIndex: number): PartitionResponse {
-  const partition = appendedPartition(topic, partitionIndex)
+function describe(topics: TopicTable, name: string, partitionIndex: number): PartitionResponse {
+  const partition =
+    invalidTopicName(name) === null
+      ? appendedPartition(topics.byName(name), partitionIndex)
+      : ErrorCode.INVALID_TOPIC_EXCEPTION
   if (typeof partition === 'number') return { partitionIndex, errorCode: partition, activeProducers: [] }
   const activeProducers = partition.log.producers.map((entry) => ({
     producerId: entry.producerId,

@@ -24,7 +24,7 @@ import { appendedPartition } from '../view/topic-table.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import type { TopicEntry, TopicTable } from '../view/topic-table.ts'
 import { LeaderHints } from './leader-hints.ts'
-import { verifyBatch } from './produce-verification.ts'
+import { transactionalBatchError, verifyBatch } from './produce-verification.ts'
 
 type ProduceResponse = ResponseInputOf<'Produce'>
 type PartitionResponse = ProduceResponse['responses'][number]['partitionResponses'][number]
@@ -126,6 +126,7 @@ class ProduceProgress {
   readonly #acks: RequiredAcks
   readonly #cluster: ClusterView
   readonly #listener: string
+  readonly #apiVersion: number
   readonly #resendsFrom: Endpoint | null
   readonly #topics: {
     readonly name: string
@@ -144,6 +145,7 @@ class ProduceProgress {
     this.#acks = acks
     this.#cluster = cluster
     this.#listener = requester.listener
+    this.#apiVersion = requester.apiVersion
     // Only librdkafka needs to resume, and is known to resend in order. See `ResumedProducers`.
     this.#resendsFrom = isLibrdkafka(requester.clientSoftwareName) ? requester.remote : null
   }
@@ -191,7 +193,7 @@ class ProduceProgress {
       name,
       topicId,
       partitionResponses: partitions.map((partition) => {
-        const response = partitionResponse(partition)
+        const response = partitionResponse(partition, this.#apiVersion)
         if (hints === null) return response
         return { ...response, ...hints.of(response.errorCode, name, topicId, response.index) }
       }),
@@ -206,11 +208,14 @@ interface PartitionProgress {
   readonly append: Append
 }
 
-function partitionResponse({ index, partition, append }: PartitionProgress): PartitionResponse {
+function partitionResponse(
+  { index, partition, append }: PartitionProgress,
+  apiVersion: number,
+): PartitionResponse {
   const { errorCode, baseOffset, logAppendTimeMs, errorMessage, refusedRecords } = append
   return {
     index,
-    errorCode,
+    errorCode: append.transaction === null ? errorCode : transactionalBatchError(errorCode, apiVersion),
     baseOffset,
     logAppendTimeMs,
     logStartOffset:

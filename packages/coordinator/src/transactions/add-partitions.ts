@@ -1,4 +1,4 @@
-/** AddPartitionsToTxn and AddOffsetsToTxn. The first partition begins the transaction. */
+/** AddPartitionsToTxn and AddOffsetsToTxn. The first request begins the transaction, even if it names no partition. */
 import { ErrorCode, type RequestOf } from '@millrace/protocol'
 import type { TopicsView } from '../message.ts'
 import { type Decision, NO_ROOM, producerError, refused, type Situation, WAIT } from './decision.ts'
@@ -74,7 +74,8 @@ function add(
   const error = producerError(state, producer)
   if (error !== null) return refused(request, error)
   const partitions = openPartitions(state)
-  if (!addAll(partitions, asked)) return { kind: 'answer', response }
+  const hasGrown = addAll(partitions, asked)
+  if (!hasGrown && state.transactionStatus === Status.Ongoing) return { kind: 'answer', response }
   const all = [...partitions].map(([topic, ids]) => ({ topic, partitionIds: [...ids] }))
   if (partitionsBytes(all) > SMALL_BYTES && situation.shardFill() >= FILL_MAX)
     return refused(request, NO_ROOM)
