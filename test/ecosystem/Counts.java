@@ -2,13 +2,17 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.streams.*;
 import org.apache.kafka.streams.kstream.*;
 
-/** A word count, a windowed count and a stream-stream join, all written to `counts`. Arguments: bootstrap, state folder. */
+/**
+ * A word count, a windowed count and a stream-stream join, all written to `counts`.
+ * Arguments: bootstrap, state folder, processing guarantee, and optionally a line at which the application hangs.
+ */
 public class Counts {
-  static Topology topology() {
+  static Topology topology(String lastLine) {
     var builder = new StreamsBuilder();
     KStream<String, String> lines = builder.stream("lines");
     KStream<String, String> payments = builder.stream("payments");
@@ -25,6 +29,10 @@ public class Counts {
         .groupBy((key, shop) -> shop).count().toStream()
         .map((shop, count) -> KeyValue.pair("join:" + shop, count.toString()))
         .to("counts");
+    // This comes last, so the line's words have been sent, and their transaction stays open.
+    lines.foreach((key, line) -> {
+      while (line.equals(lastLine)) LockSupport.park();
+    });
     return builder.build();
   }
 
@@ -33,12 +41,14 @@ public class Counts {
     settings.putAll(Map.of(
         "bootstrap.servers", args[0],
         "state.dir", args[1],
+        "processing.guarantee", args[2],
+        "session.timeout.ms", "10000",
         "application.id", "counter",
         "commit.interval.ms", "200",
         "repartition.purge.interval.ms", "500",
         "default.key.serde", Serdes.StringSerde.class,
         "default.value.serde", Serdes.StringSerde.class));
-    var streams = new KafkaStreams(topology(), settings);
+    var streams = new KafkaStreams(topology(args.length > 3 ? args[3] : null), settings);
     streams.setStateListener((state, previous) -> {
       if (state == KafkaStreams.State.ERROR) Runtime.getRuntime().halt(1);
     });

@@ -16,20 +16,20 @@ const dependency = (group: string, artifact: string, version: string): string =>
   `<dependency><groupId>${group}</groupId><artifactId>${artifact}</artifactId><version>${version}</version></dependency>`
 
 /** @returns the class path for these artifacts of `org.apache.kafka`; null, with a warning, if Java or Maven is missing */
-export function kafkaClassPath(...artifacts: readonly string[]): string | null {
+export function kafkaClassPath(artifacts: readonly string[], version = KAFKA_VERSION): string | null {
   if (findTool('java', 'openjdk-17-jre-headless') === null) return null
-  const jars = join(CACHE, `${artifacts.join('+')}-${KAFKA_VERSION}`)
+  const jars = join(CACHE, `${artifacts.join('+')}-${version}`)
   if (!existsSync(jars) && findTool('mvn', 'maven') === null) return null
-  downloadOnce(jars, (env) => download(artifacts, jars, env))
+  downloadOnce(jars, (env) => download(artifacts, version, jars, env))
   return `${jars}/*`
 }
 
-function download(artifacts: readonly string[], jars: string, env: NodeJS.ProcessEnv): void {
+function download(artifacts: readonly string[], version: string, jars: string, env: NodeJS.ProcessEnv): void {
   mkdirSync(CACHE, { recursive: true })
   const work = mkdtempSync(join(CACHE, 'download-'))
   try {
     const dependencies = [
-      ...artifacts.map((artifact) => dependency('org.apache.kafka', artifact, KAFKA_VERSION)),
+      ...artifacts.map((artifact) => dependency('org.apache.kafka', artifact, version)),
       dependency('org.slf4j', 'slf4j-simple', '1.7.36'),
     ]
     const pom = join(work, 'pom.xml')
@@ -61,7 +61,7 @@ export class JavaProgram {
     this.#child = spawn('java', [...options, ...args], { stdio: ['ignore', 'pipe', 'pipe'] })
     for (const stream of [this.#child.stdout!, this.#child.stderr!])
       stream.on('data', (text: Buffer) => (this.#output += text.toString()))
-    onTestFinished(() => this.#end('SIGKILL'))
+    onTestFinished(() => this.kill())
   }
 
   /** Retries `check` until it passes. If the program exits or the time runs out, fails with the end of its log. */
@@ -81,6 +81,10 @@ export class JavaProgram {
   /** Sends SIGTERM, and waits for the program's shutdown. */
   stop(): Promise<void> {
     return this.#end('SIGTERM')
+  }
+
+  kill(): Promise<void> {
+    return this.#end('SIGKILL')
   }
 
   get #isRunning(): boolean {

@@ -14,7 +14,9 @@ const SETTINGS = {
   'default.replication.factor': 3,
   'min.insync.replicas': 2,
   'offsets.topic.num.partitions': 1,
+  'transaction.state.log.num.partitions': 1,
 }
+const WORDS = 'counter-words-repartition'
 
 /** Sends the application's input, and works out the counts that must come of it. */
 class Input {
@@ -27,12 +29,12 @@ class Input {
     this.#producer = producer
   }
 
-  async send(count: number): Promise<void> {
+  async send(count: number, line?: string): Promise<void> {
     const sends: Promise<unknown>[] = []
     for (const end = this.#sent + count; this.#sent < end; this.#sent += 1) {
       const index = this.#sent
       const [key, shop, timestamp] = [`order${index}`, `shop${index % 10}`, this.#startMs + index * 200]
-      const words = [7, 11, 13].map((modulus) => `w${index % modulus}`)
+      const words = line?.split(' ') ?? [7, 11, 13].map((modulus) => `w${index % modulus}`)
       for (const word of words) {
         this.#count(`word:${word}`)
         this.#count(`window:${word}@${timestamp - (timestamp % MINUTE_MS)}`)
@@ -51,38 +53,45 @@ class Input {
   }
 }
 
-const classPath = kafkaClassPath('kafka-streams')
+const classPath = kafkaClassPath(['kafka-streams'])
 
-it('Kafka Streams counts exactly after losing its local state and a broker', async ({ skip }) => {
-  if (classPath === null) return skip('Java or Maven is not installed')
+/** A cluster with the application's topics. All of it goes away when the test ends. */
+async function setUp(jars: string, guarantee: 'at_least_once' | 'exactly_once_v2') {
+  const running = new AsyncDisposableStack()
+  onTestFinished(() => running.disposeAsync())
   const folder = mkdtempSync(join(tmpdir(), 'millrace-streams-'))
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
-  const cluster = await Cluster.start({ controllers: 1, settings: SETTINGS })
-  onTestFinished(() => cluster[Symbol.asyncDispose]())
+  running.defer(() => rmSync(folder, { recursive: true, force: true }))
+  const cluster = running.use(await Cluster.start({ controllers: 1, settings: SETTINGS }))
   const { bootstrap } = cluster
-  await using admin = cluster.admin()
+  const admin = running.use(cluster.admin())
   await admin.createTopics(['lines', 'payments', 'counts'].map((name) => ({ name, partitions: 2 })))
-  await using producer = new Producer({ bootstrap })
-  await using consumer = new Consumer({ bootstrap })
-  const input = new Input(producer)
-  const start = (state: string): JavaProgram =>
-    new JavaProgram(classPath, folder, [
-      join(import.meta.dirname, 'Counts.java'),
-      bootstrap,
-      join(folder, state),
-    ])
+  const input = new Input(running.use(new Producer({ bootstrap })))
+  const consumer = running.use(new Consumer({ bootstrap }))
+  const source = join(import.meta.dirname, 'Counts.java')
+  const start = (state: string, ...more: readonly string[]): JavaProgram =>
+    new JavaProgram(jars, folder, [source, bootstrap, join(folder, state), guarantee, ...more])
   const countsAreExact = async (): Promise<void> => {
     const records = await Array.fromAsync(consumer.read('counts', { from: 'beginning', until: 'end' }))
     const counts = new Map(records.map(({ key, value }) => [String(key), Number(String(value))]))
     expect(counts).toEqual(input.expected)
   }
+  const killLeaderOf = async (topic: string): Promise<void> => {
+    const [described] = await admin.describeTopics([topic])
+    await input.send(200)
+    await cluster.node(described!.partitions[0]!.leader).kill()
+    await input.send(200)
+  }
+  return { bootstrap, admin, input, start, countsAreExact, killLeaderOf }
+}
 
+it('Kafka Streams counts exactly after losing its local state and a broker', async ({ skip }) => {
+  if (classPath === null) return skip('Java or Maven is not installed')
+  const { admin, input, start, countsAreExact, killLeaderOf } = await setUp(classPath, 'at_least_once')
   const first = start('first')
   await input.send(400)
   await first.until(countsAreExact)
   await first.until(async () => {
-    const words = { topic: 'counter-words-repartition', partition: 0 }
-    const [logStart] = await admin.listOffsets([{ ...words, at: 'beginning' }])
+    const [logStart] = await admin.listOffsets([{ topic: WORDS, partition: 0, at: 'beginning' }])
     expect(logStart!.offset, 'Streams purges its repartition topics').toBeGreaterThan(0)
   })
   await first.stop()
@@ -92,10 +101,32 @@ it('Kafka Streams counts exactly after losing its local state and a broker', asy
   await input.send(200)
   await second.until(countsAreExact)
 
-  const [words] = await admin.describeTopics(['counter-words-repartition'])
+  await killLeaderOf(WORDS)
+  await second.until(countsAreExact)
+  await second.stop()
+  await countsAreExact()
+})
+
+it('with exactly_once_v2, it counts exactly after it and its coordinator are killed', async ({ skip }) => {
+  if (classPath === null) return skip('Java or Maven is not installed')
+  const { bootstrap, input, start, countsAreExact, killLeaderOf } = await setUp(classPath, 'exactly_once_v2')
+  const first = start('state', 'hang')
   await input.send(200)
-  await cluster.node(words!.partitions[0]!.leader).kill()
-  await input.send(200)
+  await first.until(countsAreExact)
+
+  // Without transactions, the next run would count this word twice.
+  await input.send(100)
+  await input.send(1, 'hang')
+  await using uncommitted = new Consumer({ bootstrap, isolationLevel: 'read_uncommitted' })
+  await first.until(async () => {
+    const records = await Array.fromAsync(uncommitted.read(WORDS, { from: 'beginning', until: 'end' }))
+    expect(records.map(({ key }) => String(key))).toContain('hang')
+  })
+  await first.kill()
+  const second = start('state')
+  await second.until(countsAreExact)
+
+  await killLeaderOf('__transaction_state')
   await second.until(countsAreExact)
   await second.stop()
   await countsAreExact()

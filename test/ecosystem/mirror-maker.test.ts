@@ -31,7 +31,7 @@ function documentedSettings(kafka: string, millrace: string): string {
 const keys = (from: number, to: number): string[] =>
   Array.from({ length: to - from }, (_, index) => `k${from + index}`)
 
-const classPath = kafkaClassPath('connect-mirror', 'connect-runtime')
+const classPath = kafkaClassPath(['connect-mirror', 'connect-runtime'])
 
 it("MirrorMaker 2 copies a topic's records, its settings and a group's offset", async ({ skip }) => {
   if (classPath === null) return skip('Java or Maven is not installed')
