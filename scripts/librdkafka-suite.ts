@@ -2,39 +2,56 @@
  * Runs librdkafka's own tests against three brokers, and prints which passed, failed and were left out. Exits with 1
  * when one failed. Fetches and builds librdkafka first, once, which takes some minutes.
  *
- *   node --conditions=source scripts/librdkafka-suite.ts [0102 0113 …] [--jobs 2] [--bootstrap HOST:PORT,…]
+ *   node --conditions=source scripts/librdkafka-suite.ts [0102 0113 …] [--jobs 2] [--clusters default,noautocreate,secured]
+ *     [--bootstrap HOST:PORT,…]
  *
- * Numbers select tests. `--bootstrap` uses running brokers, such as Apache Kafka's, instead of a new cluster; tests
- * that need topic auto-creation turned off are then left out. Needs gcc, make, python3 and Debian's libssl-dev,
- * zlib1g-dev, libzstd-dev, libcurl4-openssl-dev and rapidjson-dev. Each test's output is in .cache/librdkafka/logs.
+ * Numbers select tests. The tests need three clusters: one that creates topics on first use, one that does not, and one
+ * with TLS, logins and ACLs. `--bootstrap` uses running brokers, such as Apache Kafka's, for the first, and leaves out the
+ * others. Needs gcc, make, python3, openssl, a JDK and Debian's libssl-dev, zlib1g-dev, libzstd-dev, libcurl4-openssl-dev
+ * and rapidjson-dev. Each test's output is in .cache/librdkafka/logs.
  */
 import { Cluster } from '../test/rig/cluster.ts'
-import { scriptArguments } from '../test/rig/script-arguments.ts'
+import { refuseArguments, scriptArguments } from '../test/rig/script-arguments.ts'
 import { builtSuite } from './librdkafka/built-suite.ts'
-import { runTests, type TestPlace, type TestResult, testNumbers } from './librdkafka/test-runner.ts'
+import { partial } from './librdkafka/missing-features.ts'
+import { startSecuredCluster } from './librdkafka/secured-cluster.ts'
+import { lastSecuredTests, type SecuredTest, securedTests } from './librdkafka/secured-tests.ts'
+import { runTests, type Scenario, type TestResult, testNumbers } from './librdkafka/test-runner.ts'
+
+const CLUSTERS = ['default', 'noautocreate', 'secured']
+const SETTINGS = {
+  'num.partitions': '4',
+  'default.replication.factor': '3',
+  'auto.create.topics.enable': 'true',
+}
 
 const { values, positionals } = scriptArguments(import.meta.filename, {
   allowPositionals: true,
-  options: { jobs: { type: 'string', default: '2' }, bootstrap: { type: 'string' } },
+  options: {
+    jobs: { type: 'string', default: '2' },
+    clusters: { type: 'string', default: CLUSTERS.join() },
+    bootstrap: { type: 'string' },
+  },
 })
+const clusters = values.clusters.split(',')
+if (!clusters.every((name) => CLUSTERS.includes(name)))
+  refuseArguments(import.meta.filename, `--clusters takes ${CLUSTERS.join(', ')}; not ${values.clusters}`)
 
 const suite = builtSuite()
 const numbers = positionals.length > 0 ? positionals : testNumbers(suite)
+const openNumbers = numbers.filter((number) => securedTests.every((test) => test.number !== number))
 const results: TestResult[] = []
 
 if (values.bootstrap !== undefined) {
-  await runAll({ suite, scenario: 'default', bootstrap: values.bootstrap })
+  await runOpen('default', values.bootstrap)
 } else {
   for (const scenario of ['default', 'noautocreate'] as const) {
-    await using cluster = await Cluster.start({
-      settings: {
-        'num.partitions': 4,
-        'default.replication.factor': 3,
-        'auto.create.topics.enable': scenario === 'default',
-      },
-    })
-    await runAll({ suite, scenario, bootstrap: cluster.bootstrap })
+    if (!clusters.includes(scenario) || openNumbers.length === 0) continue
+    const settings = { ...SETTINGS, 'auto.create.topics.enable': scenario === 'default' }
+    await using cluster = await Cluster.start({ settings })
+    await runOpen(scenario, cluster.bootstrap)
   }
+  if (clusters.includes('secured')) await runSecured()
 }
 const [passed, failed, leftOut] = (['passed', 'failed', 'left out'] as const).map((state) =>
   results.filter((result) => result.state === state),
@@ -43,11 +60,30 @@ console.log(`\n${passed!.length} passed, ${failed!.length} failed, ${leftOut!.le
 for (const result of [...failed!, ...leftOut!]) console.log(lineOf(result))
 process.exitCode = failed!.length === 0 ? 0 : 1
 
-async function runAll(place: TestPlace): Promise<void> {
-  const waiting = [...numbers]
+function runOpen(scenario: Scenario, bootstrap: string): Promise<void> {
+  const place = { suite, scenario, client: { 'bootstrap.servers': bootstrap } }
+  return runAll(openNumbers, (number) => runTests(number, place, partial[number]))
+}
+
+async function runSecured(): Promise<void> {
+  const stages = [securedTests, lastSecuredTests].map((tests) =>
+    tests.filter(({ number }) => numbers.includes(number)),
+  )
+  if (stages.flat().length === 0) return
+  await using running = new AsyncDisposableStack()
+  const { clients, env } = await startSecuredCluster(running, SETTINGS)
+  const run = async ({ number, login, part }: SecuredTest): Promise<TestResult[]> => {
+    const found = await runTests(number, { suite, scenario: 'default', client: clients[login], env }, part)
+    return found.map((result) => ({ ...result, name: `${result.name} (${login})` }))
+  }
+  for (const tests of stages) await runAll(tests, run)
+}
+
+async function runAll<T>(tests: readonly T[], run: (test: T) => Promise<TestResult[]>): Promise<void> {
+  const waiting = [...tests]
   const work = async (): Promise<void> => {
-    for (let number = waiting.shift(); number !== undefined; number = waiting.shift()) {
-      for (const result of await runTests(number, place)) {
+    for (let test = waiting.shift(); test !== undefined; test = waiting.shift()) {
+      for (const result of await run(test)) {
         results.push(result)
         console.log(lineOf(result))
       }

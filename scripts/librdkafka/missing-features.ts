@@ -5,33 +5,17 @@
 
 /** By number: what the whole test is about. */
 export const leftOut: Readonly<Record<string, string>> = {
-  '0097': 'TLS',
-  '0098': 'transactions',
   '0101': 'fetching from followers',
-  '0103': 'transactions',
-  '0115': 'ACLs',
-  '0119': 'ACLs',
-  '0126': 'SASL',
-  '0129': 'transactions',
-  '0135': 'SASL',
-  '0142': 'SASL',
 }
 
 export interface PartialTest {
-  /** Names of subtests, or parts of names. Default: all */
-  readonly subtests?: readonly string[]
-  /** An older Kafka, for which the test leaves out the rest by itself. */
-  readonly kafkaVersion?: string
+  /** Names of subtests, or parts of names. */
+  readonly subtests: readonly string[]
   readonly without: string
 }
 
 /** By number: tests of which a part is run. */
 export const partial: Readonly<Record<string, PartialTest>> = {
-  '0055': {
-    subtests: ['standard', 'low linger', 'microsecond', 'high linger', '(500ms)', 'no acks', 'idempotence'],
-    without: 'transactions',
-  },
-  '0061': { subtests: ['without transactions'], without: 'transactions' },
   '0081': {
     subtests: [
       'unclean_destroy',
@@ -48,11 +32,6 @@ export const partial: Readonly<Record<string, PartialTest>> = {
       'ConsumerGroupOffsets',
       'ListOffsets',
     ],
-    without: 'ACLs, SCRAM users, group configs and a Kerberos key of brokers',
+    without: 'what needs a login, group configs and a Kerberos key of brokers',
   },
-  '0137': {
-    subtests: ['with_seek', 'pause_and_resume', 'store_offset', 'eof_position'],
-    without: 'transactions',
-  },
-  '0109': { kafkaVersion: '2.0.0', without: 'ACLs' },
 }

@@ -2,15 +2,17 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { root } from '../../test/rig/broker-process.ts'
-import { leftOut, partial, type PartialTest } from './missing-features.ts'
+import { downloadKafka, kafkaJars } from '../../test/rig/java.ts'
+import { leftOut, type PartialTest } from './missing-features.ts'
 
 /** The newest one before share groups, which are not there yet. */
 const KAFKA_VERSION = '4.1.0'
 /** The longest test takes nine minutes on two busy cores. */
 const TIMEOUT_MS = 1_200_000
+const WITH_JAVA_PRODUCER = '0098'
 const LOGS = join(root, '.cache/librdkafka/logs')
 
 /** How the cluster is set up, in the suite's words. */
@@ -20,7 +22,10 @@ export interface TestPlace {
   /** The folder with `test-runner`. */
   readonly suite: string
   readonly scenario: Scenario
-  readonly bootstrap: string
+  /** librdkafka's properties, with `bootstrap.servers`. */
+  readonly client: Readonly<Record<string, string>>
+  /** Further variables for the tests. */
+  readonly env?: Readonly<Record<string, string>>
 }
 
 export interface TestResult {
@@ -43,19 +48,20 @@ export function testNumbers(suite: string): string[] {
 }
 
 /** @returns nothing where the scenario has no test of this number */
-export async function runTests(number: string, place: TestPlace): Promise<TestResult[]> {
+export async function runTests(
+  number: string,
+  place: TestPlace,
+  part: PartialTest | undefined,
+): Promise<TestResult[]> {
   const feature = leftOut[number]
   if (feature !== undefined) {
     if (place.scenario !== 'default') return []
     return [{ name: number, state: 'left out', seconds: 0, note: `needs ${feature}` }]
   }
-  const part = partial[number]
-  if (part === undefined) return await runProcess(number, place, {})
+  if (number === WITH_JAVA_PRODUCER) downloadKafka('4.2')
+  if (part === undefined) return await runProcess(number, place)
   const results: TestResult[] = []
-  for (const subtest of part.subtests ?? [undefined]) {
-    const { kafkaVersion } = part
-    results.push(...(await runProcess(number, place, { subtest, kafkaVersion })))
-  }
+  for (const subtest of part.subtests) results.push(...(await runProcess(number, place, subtest)))
   return together(results, part)
 }
 
@@ -71,16 +77,19 @@ function together(results: readonly TestResult[], { without }: PartialTest): Tes
 
 async function runProcess(
   number: string,
-  { suite, scenario, bootstrap }: TestPlace,
-  {
-    subtest,
-    kafkaVersion = KAFKA_VERSION,
-  }: { subtest?: string | undefined; kafkaVersion?: string | undefined },
+  { suite, scenario, client, env }: TestPlace,
+  subtest?: string,
 ): Promise<TestResult[]> {
   mkdirSync(LOGS, { recursive: true })
-  const path = join(LOGS, [number, scenario, subtest?.replaceAll(/\W/g, '')].filter(Boolean).join('-'))
+  const words = [number, scenario, client['sasl.mechanism'], subtest?.replaceAll(/\W/g, '')]
+  const path = join(LOGS, words.filter(Boolean).join('-'))
   const [conf, log, report] = [`${path}.conf`, `${path}.log`, `${path}.json`]
-  writeFileSync(conf, `bootstrap.servers=${bootstrap}\n`)
+  writeFileSync(
+    conf,
+    Object.entries(client)
+      .map(([key, value]) => `${key}=${value}\n`)
+      .join(''),
+  )
   rmSync(report, { force: true })
   const output = openSync(log, 'w')
   const child = spawn('./test-runner', ['-p1', '-L', '-s', scenario], {
@@ -89,15 +98,18 @@ async function runProcess(
     stdio: ['ignore', output, output],
     env: {
       ...process.env,
+      ...env,
       ...(subtest !== undefined && { SUBTESTS: subtest }),
       TESTS: number,
-      TEST_KAFKA_VERSION: kafkaVersion,
-      TEST_REPORT: report,
+      TEST_KAFKA_VERSION: KAFKA_VERSION,
+      // The suite cuts this path after 127 characters.
+      TEST_REPORT: relative(suite, report),
       RDKAFKA_TEST_CONF: conf,
       LD_LIBRARY_PATH: '../src:../src-cpp',
-      // where the suite looks for bin/kafka-topics.sh, and the cluster that it is called for
+      // where the suite looks for Kafka's scripts and jars, and the cluster that they are called for
       KAFKA_PATH: import.meta.dirname,
-      BROKERS: bootstrap,
+      KAFKA_JARS: kafkaJars('4.2'),
+      BROKERS: client['bootstrap.servers'],
     },
   })
   const [code, signal] = (await once(child, 'exit')) as [number | null, string | null]

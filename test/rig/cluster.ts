@@ -34,6 +34,8 @@ export interface ClusterOptions {
   readonly settableClocks?: boolean
   /** Whether Ctrl-C reaches only the program that started them. */
   readonly ownProcessGroups?: boolean
+  /** Gives a node's `--listen`, from its address. A broker needs a listener without security there. Default: that address */
+  readonly listeners?: (role: Role, address: string) => Promise<string>
   /** For every node: key and value. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>
 }
@@ -247,26 +249,26 @@ export class Cluster implements AsyncDisposable {
 
   /** Starts all nodes; resolves when every broker is known to every other. */
   static async start(options: ClusterOptions = {}): Promise<Cluster> {
-    const { controllers = 3, brokers = 3, proxied = false, settings = {}, main } = options
+    const { controllers = 3, brokers = 3, settings = {}, main } = options
     const { brokerDiskMegabytes = null, settableClocks = false, ownProcessGroups = false } = options
     const folder = mkdtempSync(join(tmpdir(), 'millrace-cluster-'))
     // This cleanup is registered first, so it runs last, after the nodes and disks are gone.
     const removed = ownProcessGroups ? bequeath(['rm', '-rf', folder], process.env) : () => undefined
     const planned = await Promise.all([
-      ...Array.from({ length: controllers }, (_, i) => plan(101 + i, 'controller', proxied)),
-      ...Array.from({ length: brokers }, (_, i) => plan(1 + i, 'broker', proxied)),
+      ...Array.from({ length: controllers }, (_, i) => plan(101 + i, 'controller', options)),
+      ...Array.from({ length: brokers }, (_, i) => plan(1 + i, 'broker', options)),
     ])
     const voters = planned
       .filter(({ role }) => role === 'controller')
       .map(({ id, port, proxy }) => `${id}@127.0.0.1:${proxy?.port ?? port}`)
       .join(',')
-    const nodes = planned.map(({ id, role, port, proxy }) => {
+    const nodes = planned.map(({ id, role, port, listen, proxy }) => {
       const home = join(folder, `node-${id}`)
       const isSmall = brokerDiskMegabytes !== null && role === 'broker'
       const disk = isSmall ? SmallDisk.open(home, brokerDiskMegabytes) : null
       const data = disk === null ? home : join(home, 'data')
       const advertised = proxy?.port ?? null
-      const args = nodeArguments(role, { id, port, data, voters, settings, advertised })
+      const args = nodeArguments(role, { id, listen, data, voters, settings, advertised })
       const skewFile = settableClocks ? join(folder, `clock-skew-${id}`) : null
       const started = { main, args, proxy, disk, skewFile, ownProcessGroups }
       const node = new ClusterNode({ id, role, data, port, ...started })
@@ -377,28 +379,34 @@ interface PlannedNode {
   readonly id: number
   readonly role: Role
   readonly port: number
+  readonly listen: string
   readonly proxy: NodeProxy | null
 }
 
-async function plan(id: number, role: Role, proxied: boolean): Promise<PlannedNode> {
+async function plan(
+  id: number,
+  role: Role,
+  { proxied = false, listeners }: ClusterOptions,
+): Promise<PlannedNode> {
   const port = await freePort()
   const proxy = proxied ? await NodeProxy.open(await freePort(), port) : null
-  return { id, role, port, proxy }
+  const address = `127.0.0.1:${port}`
+  return { id, role, port, listen: (await listeners?.(role, address)) ?? address, proxy }
 }
 
 function nodeArguments(
   role: Role,
   node: {
     readonly id: number
-    readonly port: number
+    readonly listen: string
     readonly data: string
     readonly voters: string
     readonly advertised: number | null
     readonly settings: Readonly<Record<string, string | number | boolean>>
   },
 ): string[] {
-  const { id, port, data, voters, advertised, settings } = node
-  const args = [role, '--node-id', String(id), '--listen', `127.0.0.1:${port}`, '--data', data]
+  const { id, listen, data, voters, advertised, settings } = node
+  const args = [role, '--node-id', String(id), '--listen', listen, '--data', data]
   args.push('--controllers', voters, '--output', 'json')
   if (advertised !== null) args.push('--set', `advertised.listeners=127.0.0.1:${advertised}`)
   for (const [key, value] of Object.entries(settings)) args.push('--set', `${key}=${value}`)
