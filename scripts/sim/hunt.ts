@@ -1,6 +1,11 @@
 /** Searches for planted bugs: in whole clusters by seed, in scenarios, and in a pure core alone. */
 import type { Mutant, RunName } from '../../test/sim/mutants/mutant.ts'
-import { catalogue, consumerMutants, handlerMutants } from '../../test/sim/mutants/catalogue.ts'
+import {
+  catalogue,
+  consumerMutants,
+  handlerMutants,
+  transactionMutants,
+} from '../../test/sim/mutants/catalogue.ts'
 import { runWorker, type RunKind, type SeedLine, type WorkerRange } from './batch.ts'
 import { type CoreName, CORES } from './core-run.ts'
 
@@ -55,7 +60,7 @@ export function hunt(mutant: Mutant, { counted, seeds }: HuntLimits): Promise<Fi
 export function huntQuickly(mutant: Mutant, { counted, seeds }: HuntLimits): Promise<Finding> {
   const kind = seedKindOf(mutant)
   // A change of the code usually only moves the bug to a nearby seed.
-  const nearby = /^(rude |handlers )?seed/.test(mutant.foundBy) ? Math.min(counted, seeds) : 0
+  const nearby = /^(rude |handlers |transactions )?seed/.test(mutant.foundBy) ? Math.min(counted, seeds) : 0
   return search(mutant, [
     runsOf(mutant, mutant.foundBy),
     ...(nearby > 0 ? [{ kind, to: nearby }] : []),
@@ -70,12 +75,15 @@ export function coreOf({ edits }: Mutant): CoreName | undefined {
 }
 
 function seedKindOf(mutant: Mutant): RunKind {
+  if (transactionMutants.includes(mutant)) return 'transactions'
   if (handlerMutants.includes(mutant)) return 'handlers'
   return consumerMutants.includes(mutant) ? 'rude' : 'seeds'
 }
 
 /** The bug's core alone, then the scripted clusters. */
 function otherRuns(mutant: Mutant, seeds: number): Runs[] {
+  // The coordinator's core runs only groups.
+  if (seedKindOf(mutant) === 'transactions') return []
   const core = coreOf(mutant)
   const runs: Runs[] = core === undefined ? [] : [{ kind: core, to: seeds }]
   return seedKindOf(mutant) === 'seeds' ? [...runs, { kind: 'scripted' }] : runs
@@ -164,17 +172,16 @@ function firstFailure(kind: RunKind, lines: readonly SeedLine[]): Finding['found
 }
 
 function nameOf(kind: RunKind, { seed, name }: SeedLine): RunName {
-  if (kind === 'rude' || kind === 'handlers') return `${kind} seed ${seed}`
+  if (kind === 'rude' || kind === 'handlers' || kind === 'transactions') return `${kind} seed ${seed}`
   const prefix = kind === 'seeds' || kind === 'scripted' ? '' : 'core '
   return name === undefined ? `${prefix}seed ${seed}` : `${prefix}scenario ${name}`
 }
 
 /** The inverse of `nameOf`. */
 function runsOf(mutant: Mutant, name: RunName): Runs {
-  const [, prefix, type, id] = /^(?:(core|rude|handlers) )?(seed|scenario) (.*)$/.exec(name)!
+  const [, prefix, type, id] = /^(?:(core|rude|handlers|transactions) )?(seed|scenario) (.*)$/.exec(name)!
   const clusterKind = type === 'seed' ? 'seeds' : 'scripted'
-  const kind =
-    prefix === 'core' ? coreOf(mutant) : prefix === 'rude' || prefix === 'handlers' ? prefix : clusterKind
+  const kind = prefix === 'core' ? coreOf(mutant) : ((prefix as RunKind | undefined) ?? clusterKind)
   if (kind === undefined) throw new Error(`${mutant.id} names ${name}, but its edits are not all in one core`)
   return type === 'seed'
     ? { kind, from: Number(id), to: Number(id), scenario: '' }

@@ -13,8 +13,9 @@ import { producerMutants } from './producer-mutants.ts'
 import { raftMutants } from './raft-mutants.ts'
 import { replicationMutants } from './replication-mutants.ts'
 import { topicMutants } from './topic-mutants.ts'
+import { transactionMutants } from './transaction-mutants.ts'
 
-export { consumerMutants, handlerMutants }
+export { consumerMutants, handlerMutants, transactionMutants }
 
 export const catalogue: readonly Mutant[] = [
   ...raftMutants,
@@ -26,4 +27,5 @@ export const catalogue: readonly Mutant[] = [
   ...groupMutants,
   ...consumerMutants,
   ...handlerMutants,
+  ...transactionMutants,
 ]

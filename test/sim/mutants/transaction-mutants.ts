@@ -1,0 +1,172 @@
+/** Bugs of transactions, in brokers and clients. The runs of `--transactions` find them. */
+import type { Mutant } from './mutant.ts'
+
+const COORDINATOR = 'packages/coordinator/src/transactions/transaction-coordinator.ts'
+const PARTITION = 'packages/partition/src/partition-transactions.ts'
+
+export const transactionMutants: readonly Mutant[] = [
+  {
+    id: 'aborted-keys-mapped',
+    trap: 0,
+    foundBy: 'transactions seed 1',
+    title: 'Compaction lets an aborted record replace the committed one (KAFKA-14055)',
+    edits: [
+      { file: 'packages/storage/src/compaction/map-keys.ts', find: ' || aborted.has(batch))', replace: ')' },
+    ],
+  },
+  {
+    id: 'repeated-marker-refused',
+    trap: 0,
+    foundBy: 'transactions seed 1',
+    title: 'A partition refuses a repeated marker, so its transaction never completes (KAFKA-19999)',
+    edits: [
+      {
+        file: PARTITION,
+        find: '    // A marker that raised the epoch belongs',
+        replace:
+          '    if (endedEpochOf(marker) < entry.producerEpoch) return ErrorCode.INVALID_TXN_STATE\n    // A marker that raised the epoch belongs',
+      },
+    ],
+  },
+  {
+    id: 'markers-before-prepare',
+    trap: 0,
+    foundBy: 'transactions seed 1',
+    title: 'Markers leave before the Prepare record is committed',
+    edits: [
+      {
+        file: COORDINATOR,
+        find: 'markers, committedOffset })',
+        replace: 'markers, committedOffset: AT_ONCE })',
+      },
+    ],
+  },
+  {
+    id: 'complete-before-markers',
+    trap: 0,
+    foundBy: 'transactions seed 1',
+    title: 'The Complete record is written while a marker is still missing',
+    edits: [
+      {
+        file: 'packages/broker/src/transactions/marker-sender.ts',
+        find: 'job.lacking.size === 0 &&',
+        replace: 'job.lacking.size <= 1 &&',
+      },
+    ],
+  },
+  {
+    id: 'end-keeps-epoch',
+    trap: 47,
+    foundBy: 'transactions seed 1',
+    title: 'EndTxn 5 does not raise the epoch, so a late request hits the next transaction',
+    edits: [
+      {
+        file: 'packages/coordinator/src/transactions/end-txn.ts',
+        find: '{ ...preparedInNextEpoch(state, body.committed, wallMs), nextProducerId }',
+        replace: '{ ...prepared(state, body.committed, wallMs), nextProducerId }',
+      },
+    ],
+  },
+  {
+    id: 'batch-not-verified',
+    trap: 46,
+    foundBy: 'transactions seed 1',
+    title: "An old client's batch is taken although its partition is not in a transaction (KAFKA-14402)",
+    edits: [
+      {
+        file: 'packages/coordinator/src/transactions/add-partitions.ts',
+        find: '=== true ? ErrorCode.NONE : ErrorCode.TRANSACTION_ABORTABLE',
+        replace: '=== true ? ErrorCode.NONE : ErrorCode.NONE',
+      },
+    ],
+  },
+  {
+    id: 'guard-outlives-marker',
+    trap: 46,
+    foundBy: 'transactions seed 1',
+    title: "A verification still counts after the transaction's marker",
+    edits: [
+      { file: PARTITION, find: 'if (guard.producerEpoch <= endedEpochOf(marker))', replace: 'if (false)' },
+    ],
+  },
+  {
+    id: 'stable-at-uncommitted-marker',
+    trap: 0,
+    foundBy: 'transactions seed 1',
+    title: 'The last stable offset passes a transaction before its marker is committed',
+    edits: [
+      {
+        file: 'packages/storage/src/transaction/transaction-table.ts',
+        find: '    this.#addEnded({ firstOffset, markerOffset: offset })\n',
+        replace: '',
+      },
+    ],
+  },
+  {
+    id: 'txnindex-not-cut',
+    trap: 0,
+    foundBy: 'transactions seed 1',
+    title: 'A truncation leaves its aborted transactions in the `.txnindex`',
+    edits: [
+      {
+        file: 'packages/storage/src/transaction/log-transactions.ts',
+        find: '    this.aborted.truncateTo(endOffset)\n',
+        replace: '',
+      },
+    ],
+  },
+  {
+    id: 'prepare-not-resumed',
+    trap: 0,
+    foundBy: 'transactions seed 1',
+    title: 'A new coordinator does not send the markers of a Prepare record',
+    edits: [
+      {
+        file: COORDINATOR,
+        find: 'for (const { transactionalId } of this.store.all()) this.#follow',
+        replace:
+          'for (const { transactionalId, state } of this.store.all()) if (!isPrepared(state)) this.#follow',
+      },
+    ],
+  },
+  {
+    id: 'wait-at-committed-end',
+    trap: 0,
+    foundBy: 'transactions seed 1',
+    title: 'A wait for a log that is committed already never ends, so markers are not sent',
+    edits: [
+      {
+        file: 'packages/partition/src/own-appends.ts',
+        find: 'replica.highWatermark >= replica.log.logEndOffset',
+        replace: 'false',
+      },
+    ],
+  },
+  {
+    id: 'sent-commit-aborted',
+    trap: 0,
+    foundBy: 'transactions seed 1',
+    title: 'The producer reports an abort for a commit that it has sent',
+    edits: [
+      {
+        file: 'packages/producer-client/src/transaction/transactional-session.ts',
+        find: '      if (this.#isEndRepeated) throw unknownError(this.transactionalId, cause)\n',
+        replace: '',
+      },
+    ],
+  },
+  {
+    id: 'offsets-outside-transaction',
+    trap: 0,
+    foundBy: 'transactions seed 1',
+    title: 'A transform commits its offsets before its transaction',
+    edits: [
+      {
+        file: 'packages/consumer-client/src/group/member-driver.ts',
+        find: 'transform ? transform.commit(request.body as CommitRequest) :',
+        replace:
+          'transform ? this.#link.request(request).then(() => transform.commit(request.body as CommitRequest)) :',
+      },
+    ],
+  },
+]
