@@ -28,7 +28,17 @@ interface Stage {
 
 /** Seeds are fixed, so that a failure is the change's doing. `pnpm sim --minutes 60` tries fresh ones. */
 const simulator = (...args: string[]): string[] => ['node', '--conditions=source', 'scripts/sim.ts', ...args]
-const CHAOS = ['scripts/chaos', 'run', '--target', 'compose', '--minutes', '2', '--seed', '7']
+const CHAOS = [
+  'scripts/chaos',
+  'run',
+  '--target',
+  'compose',
+  '--minutes',
+  '2',
+  '--seed',
+  '7',
+  '--transactions',
+]
 /** The exit code of scripts/chaos without a Docker engine. */
 const CHAOS_NOT_TESTED = 3
 

@@ -22,6 +22,7 @@ export interface RunArguments {
   readonly partitions: number
   readonly idempotent: boolean
   readonly withKcat: boolean
+  readonly withTransactions: boolean
   /** Null: a new one in the folder for temporary files. */
   readonly history: string | null
 }
@@ -42,6 +43,7 @@ export function runArguments(args: readonly string[]): RunArguments {
     partitions: { type: 'string', default: '3' },
     'plain-producers': { type: 'boolean', default: false },
     kcat: { type: 'boolean', default: false },
+    transactions: { type: 'boolean', default: false },
     history: { type: 'string' },
   })
   const faults = faultsNamed(values.faults ?? DEFAULT_FAULTS)
@@ -59,6 +61,7 @@ export function runArguments(args: readonly string[]): RunArguments {
     partitions: integer('--partitions', values.partitions, 1, PORTS_MAX),
     idempotent: !values['plain-producers'],
     withKcat: values.kcat,
+    withTransactions: values.transactions,
     history: values.history ?? null,
   }
 }

@@ -4,6 +4,7 @@
  *   scripts/chaos run [--target local|compose] [--minutes 1] [--seed N] [--faults kill,pause,…|all|none]
  *                     [--replication-factor 3] [--topics 1] [--partitions 3] [--history FILE]
  *                     [--kcat] a Kafka client writes, too      [--plain-producers] without idempotence
+ *                     [--transactions] transactional clients write, too
  *   scripts/chaos check FILE          judges a history again
  *   scripts/chaos faults              lists the faults
  *   scripts/chaos up [--target …]     starts a cluster for manual faults, until Ctrl-C or: scripts/chaos down
@@ -13,8 +14,8 @@
  * HAND COMMANDS
  *
  * A run starts three controllers and three brokers, and stops them at the end. Exit code: 0 nothing is wrong; 1 an
- * acknowledged record was lost, duplicated or reordered, or a node exited by itself; 2 undecided, or invalid arguments;
- * 3 this machine can't run the chosen target.
+ * acknowledged record was lost, duplicated or reordered, a transaction was torn or did not end, or a node exited by
+ * itself; 2 undecided, or invalid arguments; 3 this machine can't run the chosen target.
  */
 import { createReadStream, createWriteStream, existsSync, mkdtempSync } from 'node:fs'
 import { once } from 'node:events'
@@ -74,7 +75,7 @@ async function run(options: RunArguments): Promise<number> {
   const signal = interruption()
   // Clients take a second to load, which a wrong argument should not wait for.
   const { runChaos } = await import('./run.ts')
-  let crashes: readonly string[]
+  let problems: readonly string[]
   {
     await using target = await bringUp(options.target, options.faults)
     const faults = possibleFaults(target, options)
@@ -82,12 +83,12 @@ async function run(options: RunArguments): Promise<number> {
     const durationMs = options.minutes * 60_000
     const how = { ...options, faults, target, seed, durationMs, kcat, historyFile, view, signal }
     const summary = await runChaos(how)
-    crashes = summary.crashes
+    problems = summary.problems
   }
   view.say(`\nhistory: ${historyFile}\nagain:   ${again(options, seed)}\n`)
   const code = await judge(historyFile)
-  for (const crash of crashes) view.say(`WRONG: ${crash}`)
-  return crashes.length > 0 ? VerdictCode.wrong : code
+  for (const problem of problems) view.say(`WRONG: ${problem}`)
+  return problems.length > 0 ? VerdictCode.wrong : code
 }
 
 async function up(args: readonly string[]): Promise<number> {
@@ -179,6 +180,7 @@ function again(options: RunArguments, seed: number): string {
     `--topics ${topics} --partitions ${partitions}`,
   ]
   if (withKcat) words.push('--kcat')
+  if (options.withTransactions) words.push('--transactions')
   if (!idempotent) words.push('--plain-producers')
   return words.join(' ')
 }

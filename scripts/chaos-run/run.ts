@@ -24,6 +24,7 @@ export interface RunOptions {
   readonly partitions: number
   readonly idempotent: boolean
   readonly kcat: string | null
+  readonly withTransactions: boolean
   readonly historyFile: string
   readonly view: View
   /** Ends the run early; what was acknowledged until then is judged. */
@@ -31,8 +32,8 @@ export interface RunOptions {
 }
 
 export interface RunSummary {
-  /** Nodes that exited unexpectedly. */
-  readonly crashes: readonly string[]
+  /** What the history does not show: nodes that exited unexpectedly, and transactions that did not end. */
+  readonly problems: readonly string[]
 }
 
 const STATUS_MS = 500
@@ -83,6 +84,7 @@ class Run {
       replicationFactor,
       idempotent,
       kcat,
+      transactionSeed: options.withTransactions ? options.seed : null,
       recorder,
     })
   }
@@ -111,9 +113,12 @@ class Run {
       await showing
     }
     await this.#recover(eye)
+    const { transactions } = this.#workload
+    const unsettled = (await transactions?.settle()) ?? []
+    if (transactions !== null) this.#say(transactions.summary)
     this.#say('reading everything with fresh clients')
     await this.#workload.readAll()
-    return { crashes: [...this.#crashes] }
+    return { problems: [...this.#crashes, ...unsettled] }
   }
 
   /** What is broken by hand still is. */

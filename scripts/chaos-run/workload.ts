@@ -9,6 +9,7 @@ import { FollowingReader } from './following-reader.ts'
 import { KcatWriter } from './kcat-writer.ts'
 import { NativeWriter } from './native-writer.ts'
 import { Progress } from './progress.ts'
+import { TransactionWriters } from './transaction-writers.ts'
 
 export interface WorkloadOptions {
   readonly bootstrap: string
@@ -20,6 +21,8 @@ export interface WorkloadOptions {
   readonly idempotent: boolean
   /** Path of a kcat that writes to the first partition, too; null: none */
   readonly kcat: string | null
+  /** The seed of the transactional writers; null: there are none. */
+  readonly transactionSeed: number | null
   readonly recorder: HistoryRecorder
 }
 
@@ -40,16 +43,18 @@ export interface Place {
 const CREATE_MS = 60_000
 /** Values of kcat begin here: they are unique per partition, and the native writer's begin at 0. */
 const KCAT_FIRST_VALUE = 1e12
+const TRANSACTIONS_FIRST_VALUE = 2e12
 
 export class Workload {
   readonly progress: Progress
+  readonly transactions: TransactionWriters | null
   readonly #options: WorkloadOptions
   readonly #places: readonly Place[]
   readonly #writers: readonly Writer[]
   readonly #reader: FollowingReader
 
   constructor(options: WorkloadOptions) {
-    const { topics, partitions, bootstrap, idempotent, kcat, recorder } = options
+    const { topics, partitions, bootstrap, idempotent, kcat, recorder, transactionSeed: seed } = options
     this.#options = options
     this.#places = topics.flatMap((topic) =>
       Array.from({ length: partitions }, (_, partition) => ({
@@ -61,6 +66,8 @@ export class Workload {
     const progress = new Progress()
     this.progress = progress
     const writing = { bootstrap, recorder, progress, idempotent }
+    const everywhere = { bootstrap, recorder, places: this.#places, firstValue: TRANSACTIONS_FIRST_VALUE }
+    this.transactions = seed === null ? null : new TransactionWriters({ ...everywhere, seed })
     this.#writers = [
       ...this.#places.map((place) => new NativeWriter({ ...writing, place })),
       ...(kcat === null
@@ -86,13 +93,16 @@ export class Workload {
   /** Writers and the reader, until `stop`. */
   async run(): Promise<void> {
     const reading = this.#reader.run()
-    await Promise.all(this.#writers.map((writer) => writer.run()))
+    // The plain writers stop last. Otherwise a final abort would count as a pause of the writes that never ended.
+    const transacting = this.transactions?.run().finally(() => this.#stopPlainWriters())
+    await Promise.all([transacting, ...this.#writers.map((writer) => writer.run())])
     this.#reader.stop()
     await reading
   }
 
   stop(): void {
-    for (const writer of this.#writers) writer.stop()
+    if (this.transactions === null) this.#stopPlainWriters()
+    else this.transactions.stop()
   }
 
   /** To be called when `run` has ended and nothing is broken any more. */
@@ -103,5 +113,9 @@ export class Workload {
         finalRead({ bootstrap, place, recorder, endOffsetMin: this.progress.endOffsetOf(place.key) }),
       ),
     )
+  }
+
+  #stopPlainWriters(): void {
+    for (const writer of this.#writers) writer.stop()
   }
 }
