@@ -83,7 +83,7 @@ function seedKindOf(mutant: Mutant): RunKind {
 /** The bug's core alone, then the scripted clusters. */
 function otherRuns(mutant: Mutant, seeds: number): Runs[] {
   // The coordinator's core runs only groups.
-  if (seedKindOf(mutant) === 'transactions') return []
+  if (seedKindOf(mutant) === 'transactions') return [{ kind: 'scripted' }]
   const core = coreOf(mutant)
   const runs: Runs[] = core === undefined ? [] : [{ kind: core, to: seeds }]
   return seedKindOf(mutant) === 'seeds' ? [...runs, { kind: 'scripted' }] : runs

@@ -23,6 +23,8 @@ export interface RawAnswer extends Partial<Identity> {
 /** Sends the same bytes each time, to the broker that is in charge then. Each lane has its own connections. */
 export type RawRequest = (lane: string) => Promise<RawAnswer>
 
+type RawOptions = Omit<TransactorOptions, 'rng' | 'pauseMsMax' | 'book' | 'signal'>
+
 type Recipient = TopicPartition | { readonly group: string } | 'coordinator'
 
 const VERSIONS = {
@@ -30,12 +32,12 @@ const VERSIONS = {
   new: { Produce: 12, TxnOffsetCommit: 5, EndTxn: 5, AddPartitionsToTxn: 3 },
 } as const
 
-export class RawRequests implements AsyncDisposable {
+export class RawRequests implements Disposable {
   readonly #cluster: Cluster
-  readonly #options: TransactorOptions
+  readonly #options: RawOptions
   readonly #versions: Partial<Record<ApiName, number>>
 
-  constructor(options: TransactorOptions, generation: Generation) {
+  constructor(options: RawOptions, generation: Generation) {
     const { env, bootstrap, proc: clientId } = options
     const settings = { env, bootstrap, clientId, wire: 'kafka', allowAutoTopicCreation: false } as const
     this.#cluster = new Cluster({ ...IMPATIENT, ...settings })
@@ -84,8 +86,8 @@ export class RawRequests implements AsyncDisposable {
     return this.#request('coordinator', 'EndTxn', { ...this.#named(identity), committed }, same)
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.#cluster.close()
+  [Symbol.dispose](): void {
+    this.#cluster.close()
   }
 
   #named(identity: Identity): Identity & { readonly transactionalId: string } {

@@ -44,7 +44,7 @@ const PAST_MAX = 16
 
 /** Resolves when the signal has aborted and all requests have ended. */
 export async function runRawTransactor(options: TransactorOptions, generation: Generation): Promise<void> {
-  await using requests = new RawRequests(options, generation)
+  using requests = new RawRequests(options, generation)
   await new RawTransactor(options, generation, requests).run()
 }
 

@@ -1,4 +1,4 @@
-/** Bugs of transactions, in brokers and clients. The runs of `--transactions` find them. */
+/** Bugs of transactions, in brokers and clients. The runs of `--transactions` find all but the rarest. */
 import type { Mutant } from './mutant.ts'
 
 const COORDINATOR = 'packages/coordinator/src/transactions/transaction-coordinator.ts'
@@ -8,7 +8,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'aborted-keys-mapped',
     trap: 0,
-    foundBy: 'transactions seed 1',
+    foundBy: 'transactions seed 6',
     title: 'Compaction lets an aborted record replace the committed one (KAFKA-14055)',
     edits: [
       { file: 'packages/storage/src/compaction/map-keys.ts', find: ' || aborted.has(batch))', replace: ')' },
@@ -17,7 +17,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'repeated-marker-refused',
     trap: 0,
-    foundBy: 'transactions seed 1',
+    foundBy: 'transactions seed 11',
     title: 'A partition refuses a repeated marker, so its transaction never completes (KAFKA-19999)',
     edits: [
       {
@@ -44,7 +44,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'complete-before-markers',
     trap: 0,
-    foundBy: 'transactions seed 1',
+    foundBy: 'transactions seed 10',
     title: 'The Complete record is written while a marker is still missing',
     edits: [
       {
@@ -70,7 +70,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'batch-not-verified',
     trap: 46,
-    foundBy: 'transactions seed 1',
+    foundBy: 'transactions seed 6',
     title: "An old client's batch is taken although its partition is not in a transaction (KAFKA-14402)",
     edits: [
       {
@@ -83,7 +83,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'guard-outlives-marker',
     trap: 46,
-    foundBy: 'transactions seed 1',
+    foundBy: 'scenario marker-during-verification',
     title: "A verification still counts after the transaction's marker",
     edits: [
       { file: PARTITION, find: 'if (guard.producerEpoch <= endedEpochOf(marker))', replace: 'if (false)' },
@@ -132,7 +132,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'wait-at-committed-end',
     trap: 0,
-    foundBy: 'transactions seed 1',
+    foundBy: 'transactions seed 20',
     title: 'A wait for a log that is committed already never ends, so markers are not sent',
     edits: [
       {
@@ -145,7 +145,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'sent-commit-aborted',
     trap: 0,
-    foundBy: 'transactions seed 1',
+    foundBy: 'scenario unanswered-commit',
     title: 'The producer reports an abort for a commit that it has sent',
     edits: [
       {
@@ -158,7 +158,7 @@ export const transactionMutants: readonly Mutant[] = [
   {
     id: 'offsets-outside-transaction',
     trap: 0,
-    foundBy: 'transactions seed 1',
+    foundBy: 'transactions seed 6',
     title: 'A transform commits its offsets before its transaction',
     edits: [
       {

@@ -12,6 +12,7 @@ import { reassignmentScenarios } from './reassignment-scenarios.ts'
 import { replicaScenarios } from './replica-scenarios.ts'
 import type { ScriptedScenario } from './scripted-cluster.ts'
 import { throttleScenarios } from './throttle-scenarios.ts'
+import { transactionScenarios } from './transaction-scenarios.ts'
 
 export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...quorumScenarios,
@@ -24,6 +25,7 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...logScenarios,
   ...fileScenarios,
   ...throttleScenarios,
+  ...transactionScenarios,
   ...compactionScenarios,
   ...groupScenarios,
 ]
