@@ -15,7 +15,7 @@ import { partitionName } from '@millrace/client'
 import { recordKeyOf, TransactionBook } from '../../rig/transactions/transaction-book.ts'
 import { COMPACTED, COPIES, EXPIRING, LEDGER, partitionsOf, WRITTEN } from './topics.ts'
 
-export type Polled = readonly (readonly [offset: number, value: number])[]
+type Polled = readonly (readonly [offset: number, value: number])[]
 
 /** What a partition holds at the end of the run. */
 export interface FinalRead {

@@ -22,7 +22,7 @@ export function findOffsetAnomalies(history: History, commitment: Commitment, an
   }
 }
 
-function findUncommitted(slot: OffsetSlot, anomalies: AnomalyList): void {
+function findUncommitted(slot: OffsetSlot<Operation>, anomalies: AnomalyList): void {
   const { group, key, transactions } = slot
   const explained = new Set(slot.plainOffsets)
   for (const { offset, evidence } of slot.lookups) {
@@ -39,7 +39,7 @@ function findUncommitted(slot: OffsetSlot, anomalies: AnomalyList): void {
   }
 }
 
-function findLost(slot: OffsetSlot, commitment: Commitment, anomalies: AnomalyList): void {
+function findLost(slot: OffsetSlot<Operation>, commitment: Commitment, anomalies: AnomalyList): void {
   const { group, key } = slot
   const commits: Committed[] = [...slot.transactions]
     .flatMap(([offset, senders]) =>

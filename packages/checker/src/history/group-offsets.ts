@@ -2,25 +2,23 @@
  * The facts about groups' offsets in a history: which transactions committed them, and what lookups returned.
  * Must not know: what is an anomaly.
  */
-import type { Evidence } from '../anomaly/anomaly.ts'
 import type { HistoryLine } from './history-line.ts'
-import type { Operation } from './history.ts'
 
 /** A lookup that was answered. */
-export interface Lookup {
+interface Lookup {
   /** Null: the group has no offset. */
   readonly offset: number | null
   /** The `i` of its `invoke` line; −1 if it had none. */
   readonly begunAt: number
-  readonly evidence: Evidence
+  readonly evidence: Pick<HistoryLine, 'i' | 'proc' | 'f' | 'type'>
 }
 
 /** One group's offset for one key. */
-export interface OffsetSlot {
+export interface OffsetSlot<Transaction> {
   readonly group: string
   readonly key: string
   /** The transactions that tried to commit each offset. */
-  readonly transactions: Map<number, Set<Operation>>
+  readonly transactions: Map<number, Set<Transaction>>
   /** The offsets that were sent outside transactions, with any outcome. */
   readonly plainOffsets: Set<number>
   readonly lookups: Lookup[]
@@ -28,22 +26,22 @@ export interface OffsetSlot {
   readonly asking: Map<HistoryLine['proc'], number>
 }
 
-export class GroupOffsets {
-  readonly #slots = new Map<string, OffsetSlot>()
+export class GroupOffsets<Transaction> {
+  readonly #slots = new Map<string, OffsetSlot<Transaction>>()
 
   /** The slots that transactions have used. */
-  transactional(): OffsetSlot[] {
+  transactional(): OffsetSlot<Transaction>[] {
     return [...this.#slots.values()].filter(({ transactions }) => transactions.size > 0)
   }
 
   /** @param transaction null for a `commit` line */
-  addCommits({ mops }: HistoryLine, transaction: Operation | null): void {
+  addCommits({ mops }: HistoryLine, transaction: Transaction | null): void {
     for (const mop of mops) {
       if (mop[0] !== 'c') continue
       const [, group, key, offset] = mop
       const { transactions, plainOffsets } = this.#slot(group, key)
       if (transaction === null) plainOffsets.add(offset)
-      else transactions.set(offset, (transactions.get(offset) ?? new Set<Operation>()).add(transaction))
+      else transactions.set(offset, (transactions.get(offset) ?? new Set<Transaction>()).add(transaction))
     }
   }
 
@@ -59,7 +57,7 @@ export class GroupOffsets {
     }
   }
 
-  #slot(group: string, key: string): OffsetSlot {
+  #slot(group: string, key: string): OffsetSlot<Transaction> {
     const name = JSON.stringify([group, key])
     let slot = this.#slots.get(name)
     if (slot === undefined) {

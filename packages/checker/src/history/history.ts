@@ -106,7 +106,7 @@ const NO_KEYS: ReadonlySet<string> = new Set()
 export class History {
   readonly operations: Operation[] = []
   readonly keys = new Map<string, KeyLog>()
-  readonly offsets = new GroupOffsets()
+  readonly offsets = new GroupOffsets<Operation>()
   readonly #procs = new Map<number | string, Proc>()
 
   /** @throws HistoryError when the line contradicts earlier ones */

@@ -44,7 +44,7 @@ export class Commitment {
     return this.#read.has(transaction)
   }
 
-  #learnFromLookups({ lookups, plainOffsets, transactions }: OffsetSlot): void {
+  #learnFromLookups({ lookups, plainOffsets, transactions }: OffsetSlot<Operation>): void {
     const seen = new Set<number>()
     for (const { offset, evidence } of lookups) {
       if (offset === null || plainOffsets.has(offset) || seen.has(offset)) continue
