@@ -26,6 +26,7 @@ import { AppliedWaits } from './commit/applied-waits.ts'
 import { CommitApplier } from './commit/commit-applier.ts'
 import { describeQuorum, FetchTimeTable } from './peers/describe-quorum.ts'
 import { EffectRunner } from './effect-runner.ts'
+import { ImageAge } from './commit/image-age.ts'
 import { ImagePublisher, type UpdateListener } from './commit/image-publisher.ts'
 import { InboundRequests } from './peers/inbound-requests.ts'
 import { LeaderAppends } from './commit/leader-appends.ts'
@@ -63,6 +64,7 @@ export class MetadataQuorum {
   readonly #appends: LeaderAppends
   readonly #appliedWaits: AppliedWaits
   readonly #fetchTimes: FetchTimeTable
+  readonly #imageAge: ImageAge
   readonly #leaderListeners = new Set<() => void>()
   #leadership: Leadership
   /** The leadership state last reported to listeners. */
@@ -147,6 +149,7 @@ export class MetadataQuorum {
     this.#appends = this.#createAppends()
     this.#appliedWaits = new AppliedWaits(env.timers)
     this.#fetchTimes = new FetchTimeTable(env.clock)
+    this.#imageAge = new ImageAge(env.clock)
     this.handlers = quorumHandlers({
       inbound: this.#inbound,
       requestTimeoutMs: config.requestTimeoutMs,
@@ -195,6 +198,11 @@ export class MetadataQuorum {
   /** The committed image, and the offset after its last record. */
   current(): { readonly image: MetadataImage; readonly endOffset: Offset } {
     return { image: this.#publisher.image, endOffset: this.#publisher.endOffset }
+  }
+
+  /** How long this replica has been unable to confirm that `image` is the newest. 0 until it has heard from a leader. */
+  get imageAgeMs(): number {
+    return this.isActive ? 0 : this.#imageAge.ms
   }
 
   get leader(): QuorumLeader {
@@ -339,6 +347,8 @@ export class MetadataQuorum {
     for (let event = this.#events.shift(); event !== undefined; event = this.#events.shift()) {
       this.#runner.run(this.#node.step(event))
       if (event.kind === 'request' && event.request.kind === 'fetch') this.#onFetch(event.request)
+      if (event.kind === 'response' && event.response?.kind === 'fetch')
+        this.#imageAge.onFetched(event.response, this.#publisher.endOffset)
       if (event.kind === 'applied') this.#checkAppliedWaits()
     }
     this.#isStepping = false
@@ -369,6 +379,7 @@ export class MetadataQuorum {
   #onLeadership({ role, leadership, epochStartOffset }: Leadership): void {
     const wasLeader = this.#leadership.role === 'leader'
     const hasLost = wasLeader && (role !== 'leader' || leadership.epoch !== this.#leadership.leadership.epoch)
+    if (this.isActive) this.#imageAge.confirm()
     this.#leadership = { role, leadership, epochStartOffset }
     this.#publisher.setController(leadership.leaderId)
     if (!hasLost) return

@@ -2,6 +2,8 @@
 import {
   type ConfigKey,
   enumKey,
+  INT_MAX,
+  intKey,
   listKey,
   optionalStringKey,
   passwordKey,
@@ -95,6 +97,13 @@ export const betweenNodesKeys = {
     'sasl.jaas.config': passwordKey({
       text: 'Logins in Java\'s notation: `PlainLoginModule required username="…" password="…" user_ann="…";`. Nodes log in to each other with `username` and `password`. Each `user_NAME` is a user of the mechanism PLAIN.',
     }),
+  }),
+  'security.metadata.max.age.ms': intKey({
+    default: 0,
+    min: 0,
+    max: INT_MAX,
+    unit: 'ms',
+    text: 'A broker with logins or ACLs stops if it gets no metadata for this long, so that deleted users and ACLs end there too. An outage of the controllers that lasts as long then stops all brokers. With 0 the broker keeps serving, and logs an error each minute. (ours)',
   }),
   'security.transition': optionalEnumKey(
     ['accept', 'prefer'],

@@ -20,6 +20,7 @@ import { type NodeCertificates, nodeCertificates } from './node-certificates.ts'
 import { configWarnings, openDoors, warnHourly } from './config-warnings.ts'
 import { nodeSpace } from './node-space.ts'
 import { QuorumWatch } from './quorum-watch.ts'
+import { RightsWatch } from './rights-watch.ts'
 import { StartupError } from '../startup/startup-error.ts'
 import { asStartupError } from '../startup/startup-failure.ts'
 
@@ -109,6 +110,7 @@ export async function startNode(
     const quorum = await openQuorum(env, dialNode, config, folder)
     opened.defer(() => quorum.close())
     onQuorum?.(quorum)
+    watchRights(env, loaded, config, quorum, opened)
 
     const { clusterId } = folder.identity
     const controller = config.roles.isController
@@ -173,6 +175,21 @@ function startWarnings(
   opened.defer(warnHourly(env, openDoors(loaded, certificates.config)))
   for (const [listener, own] of certificates.tls)
     opened.adopt(new CertificateWatch(env, listener, own), (watch) => watch.stop())
+}
+
+function watchRights(
+  env: Env,
+  { values }: LoadedConfig,
+  { broker, permissions }: NodeConfig,
+  quorum: MetadataQuorum,
+  opened: AsyncDisposableStack,
+): void {
+  if (broker === null) return
+  const hasLogins = [broker.listener, ...broker.clientListeners].some(
+    ({ security }) => security?.sasl !== undefined,
+  )
+  if (!hasLogins && !permissions.hasAuthorizer) return
+  opened.adopt(new RightsWatch(env, quorum, values['security.metadata.max.age.ms']), (watch) => watch.stop())
 }
 
 interface WatchedNode {

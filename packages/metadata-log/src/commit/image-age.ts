@@ -1,0 +1,46 @@
+/**
+ * How long a replica has been unable to confirm that its image has all committed records.
+ *
+ * Invariant: the age falls only if the image has reached a high watermark that a leader has named. So it also grows
+ * while the leader answers, but this replica can't store or apply the records.
+ */
+import type { Clock, Offset } from '@millrace/base'
+import type { RaftResponse } from '@millrace/raft'
+
+type FetchOutcome = Pick<
+  Extract<RaftResponse, { readonly kind: 'fetch' }>,
+  'error' | 'highWatermark' | 'snapshotId' | 'diverging'
+>
+
+export class ImageAge {
+  readonly #clock: Pick<Clock, 'monoMs'>
+  #confirmedAtMs: number | null = null
+  /** The oldest high watermark that the image has yet to reach. */
+  #goal: { readonly highWatermark: Offset; readonly namedAtMs: number } | null = null
+
+  constructor(clock: Pick<Clock, 'monoMs'>) {
+    this.#clock = clock
+  }
+
+  /** 0 until a leader has answered for the first time. */
+  get ms(): number {
+    return this.#confirmedAtMs === null ? 0 : this.#clock.monoMs() - this.#confirmedAtMs
+  }
+
+  /** The image has all committed records now. */
+  confirm(): void {
+    this.#confirmedAtMs = this.#clock.monoMs()
+    this.#goal = null
+  }
+
+  /** @param endOffset of the image */
+  onFetched({ error, highWatermark, snapshotId, diverging }: FetchOutcome, endOffset: Offset): void {
+    if (error !== 'NONE' || snapshotId !== null || diverging !== null) return
+    if (endOffset >= highWatermark) return this.confirm()
+    const nowMs = this.#clock.monoMs()
+    this.#confirmedAtMs ??= nowMs
+    if (this.#goal !== null && endOffset < this.#goal.highWatermark) return
+    this.#confirmedAtMs = this.#goal?.namedAtMs ?? this.#confirmedAtMs
+    this.#goal = { highWatermark, namedAtMs: nowMs }
+  }
+}
