@@ -5,11 +5,11 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { Producer } from '@millrace/producer-client'
 import { RawConnection } from '../../rig/raw-connection.ts'
+import { logIn } from '../../rig/raw-login.ts'
 import { usageOf } from '../../rig/system.ts'
 import type { Flood, FloodState } from '../half-open-logins.ts'
 import { Samples, short } from '../samples.ts'
 import { judge } from './goal.ts'
-import { logIn } from './raw-requests.ts'
 import {
   ADMIN,
   type Broker,

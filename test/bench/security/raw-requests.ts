@@ -1,5 +1,5 @@
 /** Requests on a raw connection, where no client retries them or hides their errors. */
-import { createHash, createHmac, pbkdf2Sync, randomUUID } from 'node:crypto'
+import { randomUUID } from 'node:crypto'
 import { RecordBatchBuilder } from '@millrace/record'
 import type { RawConnection } from '../../rig/raw-connection.ts'
 
@@ -36,32 +36,14 @@ export function fetchRequest(connection: RawConnection, topic: string, bytes: nu
   }
 }
 
-/** Sends the first message of SCRAM-SHA-256. @returns that message without its header, and the broker's answer */
-export async function beginLogin(connection: RawConnection, username: string): Promise<[string, string]> {
+/** Sends the first message of SCRAM-SHA-256, and waits for the answer. */
+export async function beginLogin(connection: RawConnection, username: string): Promise<void> {
   requireSuccess(
     'SaslHandshake',
     await connection.request('SaslHandshake', 1, { mechanism: 'SCRAM-SHA-256' }),
   )
-  const first = `n=${username},r=${randomUUID()}`
-  return [first, await authenticate(connection, `n,,${first}`)]
-}
-
-export async function logIn(connection: RawConnection, username: string, password: string): Promise<void> {
-  const [first, challenge] = await beginLogin(connection, username)
-  const [nonce, salt, iterations] = challenge.split(',').map((field) => field.slice(2))
-  const salted = pbkdf2Sync(password, Buffer.from(salt!, 'base64'), Number(iterations), 32, 'sha256')
-  const key = createHmac('sha256', salted).update('Client Key').digest()
-  const last = `c=biws,r=${nonce}`
-  const storedKey = createHash('sha256').update(key).digest()
-  const signature = createHmac('sha256', storedKey).update(`${first},${challenge},${last}`).digest()
-  const proof = Buffer.from(key.map((byte, index) => byte ^ signature[index]!))
-  await authenticate(connection, `${last},p=${proof.toString('base64')}`)
-}
-
-async function authenticate(connection: RawConnection, message: string): Promise<string> {
-  const response = await connection.request('SaslAuthenticate', 1, { authBytes: Buffer.from(message) })
-  requireSuccess('SaslAuthenticate', response)
-  return Buffer.from(response.authBytes).toString()
+  const authBytes = Buffer.from(`n,,n=${username},r=${randomUUID()}`)
+  requireSuccess('SaslAuthenticate', await connection.request('SaslAuthenticate', 1, { authBytes }))
 }
 
 function requireSuccess(api: string, { errorCode }: { readonly errorCode: number }): void {

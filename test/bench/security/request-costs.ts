@@ -7,10 +7,11 @@
  */
 import { Admin } from '@millrace/client'
 import { RawConnection } from '../../rig/raw-connection.ts'
+import { logIn } from '../../rig/raw-login.ts'
 import { cpuNanosecondsOf, touchFreeMemory } from '../../rig/system.ts'
 import { Samples } from '../samples.ts'
 import { judge } from './goal.ts'
-import { fetchRequest, logIn, produceRequest, type RawRequest } from './raw-requests.ts'
+import { fetchRequest, produceRequest, type RawRequest } from './raw-requests.ts'
 import { ADMIN, type Broker, type BrokerPlan, FIRST_USER, startBroker, TOPIC } from './secured-broker.ts'
 
 interface Contender {
