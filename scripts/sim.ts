@@ -7,10 +7,11 @@
  *   pnpm sim --replay FILE [--chart]   a saved scenario
  *   pnpm sim --scripted [ID…]          scenarios written by hand
  *   pnpm sim --known                   for the check: saved and scripted scenarios, known seeds of applications, and the first seeds
- *   pnpm sim --check --seeds 1..500    for the long check: 50 seeds twice, planted bugs, handlers, transactions, and then these seeds
+ *   pnpm sim --check --seeds 1..500    for the long check: 50 seeds twice, planted bugs, handlers, transactions, security, and then these seeds
  *   with --rude                        runs misbehaving applications against the consumer (with --seed, --seeds or --minutes)
  *   with --handlers                    the same for applications that use run and runBatches
  *   with --transactions                whole clusters with transactional clients (with --seed, --seeds or --minutes)
+ *   with --security                    the same for clusters with logins and ACLs that keep changing
  *   with --workers N (2)               worker processes for many seeds
  *   with --keep DIR, --no-shrink       where to save the first violation's shrunken scenario; skip shrinking
  *
@@ -21,6 +22,7 @@ import { runScenario } from '../test/sim/run/run-scenario.ts'
 import { runScripted } from '../test/sim/scripted/scripted-cluster.ts'
 import type { Scenario } from '../test/sim/run/scenario.ts'
 import { scriptedScenarios } from '../test/sim/scripted/scenarios.ts'
+import { drawSecurityScenario } from '../test/sim/security/security-load.ts'
 import { drawTransactionScenario } from '../test/sim/transactions/transaction-load.ts'
 import { scriptArguments } from '../test/rig/script-arguments.ts'
 import { countOf, durationOf, seedOf, type SeedRange, seedRangeOf, usageError } from './sim/arguments.ts'
@@ -35,7 +37,9 @@ const KNOWN_SEEDS: SeedRange = { from: 6000, to: 6029 }
 const CHECKED_HANDLER_SEEDS: SeedRange = { from: 100, to: 129 }
 const KNOWN_TRANSACTION_SEEDS: SeedRange = { from: 1, to: 3 }
 const CHECKED_TRANSACTION_SEEDS: SeedRange = { from: 4, to: 24 }
-const DRAWS = { seeds: drawScenario, transactions: drawTransactionScenario }
+const KNOWN_SECURITY_SEEDS: SeedRange = { from: 1, to: 3 }
+const CHECKED_SECURITY_SEEDS: SeedRange = { from: 4, to: 20 }
+const DRAWS = { seeds: drawScenario, security: drawSecurityScenario, transactions: drawTransactionScenario }
 type SeedKind = keyof typeof DRAWS
 const monoMs = performance.now.bind(performance)
 
@@ -54,6 +58,7 @@ const { values, positionals } = scriptArguments(import.meta.filename, {
     rude: { type: 'boolean', default: false },
     handlers: { type: 'boolean', default: false },
     transactions: { type: 'boolean', default: false },
+    security: { type: 'boolean', default: false },
     'no-shrink': { type: 'boolean', default: false },
     keep: { type: 'string', default: REGRESSIONS },
   },
@@ -69,12 +74,12 @@ async function main(): Promise<boolean> {
     usageError(`only one of ${asked.map((mode) => `--${mode}`).join(' and ')} can be done`)
   if (positionals.length > 0 && !values.scripted) usageError(`what is ${positionals.join(' ')}?`)
   const range = values.seeds === undefined ? null : seedRangeOf('--seeds', values.seeds)
-  const casts = (['rude', 'handlers', 'transactions'] as const).filter((cast) => values[cast])
+  const casts = (['rude', 'handlers', 'transactions', 'security'] as const).filter((cast) => values[cast])
   if (casts.length > 1)
     usageError(`only one of ${casts.map((cast) => `--${cast}`).join(' and ')} can be done`)
   if (casts.length > 0 && (values.check || values.known || values.scripted || values.replay !== undefined))
     usageError(`--${casts[0]} goes with --seed, --seeds or --minutes`)
-  const kind = values.transactions ? 'transactions' : 'seeds'
+  const kind = values.transactions ? 'transactions' : values.security ? 'security' : 'seeds'
   if (values.rude || values.handlers) return await rude(values.rude ? 'rude' : 'handlers', range)
   if (values.check) return await check(range ?? usageError('--check needs --seeds'))
   if (values.known) return await checkAllKnown()
@@ -116,6 +121,7 @@ async function runOne(scenario: Scenario, shrink: boolean): Promise<boolean> {
 }
 
 function argumentsOf({ seed, config }: Scenario): string {
+  if (config.security !== undefined) return `--security --seed ${seed}`
   return `${config.transactions === undefined ? '' : '--transactions '}--seed ${seed}`
 }
 
@@ -189,7 +195,8 @@ async function checkAllKnown(): Promise<boolean> {
     await huntRude('handlers', KNOWN_HANDLER_SEEDS),
   ]
   const transactions = await checkKnown('transactions', 'transactions', KNOWN_TRANSACTION_SEEDS)
-  return [...known, ...applications, transactions, await batch('seeds', KNOWN_SEEDS)].every(Boolean)
+  const security = await checkKnown('security', 'security', KNOWN_SECURITY_SEEDS)
+  return [...known, ...applications, transactions, security, await batch('seeds', KNOWN_SEEDS)].every(Boolean)
 }
 
 async function check(range: SeedRange): Promise<boolean> {
@@ -198,6 +205,7 @@ async function check(range: SeedRange): Promise<boolean> {
   return [
     handlers,
     transactions,
+    await batch('security', CHECKED_SECURITY_SEEDS),
     await checkRepeatable(),
     await huntSample(workers),
     await batch('seeds', range),

@@ -17,6 +17,8 @@ export interface SeedLine {
   readonly faults: Readonly<Record<string, number>>
   /** How the transactions ended; only for such runs. */
   readonly transactions?: Readonly<Record<string, number>>
+  /** How many changes and probes there were; only for runs with security. */
+  readonly security?: Readonly<Record<string, number>>
   readonly violation: {
     readonly message: string
     readonly invariant: string
@@ -32,13 +34,23 @@ export interface SeedLine {
  * - `rude`: applications that misbehave, by seed.
  * - `handlers`: the same with `run` and `runBatches`.
  * - `transactions`: whole clusters with transactional clients, by seed.
+ * - `security`: whole clusters with logins and ACLs, by seed.
  * - A core's name: that core alone, in text scenarios and by seed.
  */
-export type RunKind = 'seeds' | 'scripted' | 'regressions' | 'rude' | 'handlers' | 'transactions' | CoreName
+export type RunKind =
+  | 'seeds'
+  | 'scripted'
+  | 'regressions'
+  | 'rude'
+  | 'handlers'
+  | 'transactions'
+  | 'security'
+  | CoreName
 
 export function lineOf({ seed, config }: Scenario, result: RunResult): SeedLine {
   const { hash, events, virtualMs, faults, violation, outcomes } = result
   const line = { seed, hash, events, virtualMs, faults, violation }
+  if (config.security !== undefined) return { ...line, security: outcomes }
   return config.transactions === undefined ? line : { ...line, transactions: outcomes }
 }
 
@@ -117,16 +129,19 @@ export function summary(lines: readonly SeedLine[]): string {
     for (const [kind, count] of Object.entries(line.faults)) faults.set(kind, (faults.get(kind) ?? 0) + count)
   }
   const total = (name: string): number =>
-    lines.reduce((sum, line) => sum + (line.transactions?.[name] ?? 0), 0)
+    lines.reduce((sum, line) => sum + ((line.transactions ?? line.security)?.[name] ?? 0), 0)
   const transactions = lines.some((line) => line.transactions !== undefined)
     ? `${total('ok')} commits, ${total('fail')} aborts, ${total('info')} unknown, ${total('judged')} histories judged, `
+    : ''
+  const security = lines.some((line) => line.security !== undefined)
+    ? `${total('changes')} changes of rights, ${total('allowed')} probes allowed, ${total('refused')} refused, `
     : ''
   const failed = lines.filter(({ violation }) => violation !== null).map(({ seed }) => seed)
   const byKind = [...faults]
     .toSorted(([a], [b]) => a.localeCompare(b))
     .map(([kind, count]) => `${kind} ${count}`)
   return (
-    `${lines.length} seeds, ${events} events, ${(virtualMs / 3_600_000).toFixed(2)} virtual hours, ${transactions}` +
+    `${lines.length} seeds, ${events} events, ${(virtualMs / 3_600_000).toFixed(2)} virtual hours, ${transactions}${security}` +
     `faults: ${byKind.join(', ') || 'none'}; ${failed.length} violations` +
     (failed.length > 0 ? ` (seeds ${failed.join(', ')})` : '')
   )

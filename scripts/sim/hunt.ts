@@ -4,6 +4,7 @@ import {
   catalogue,
   consumerMutants,
   handlerMutants,
+  securityMutants,
   transactionMutants,
 } from '../../test/sim/mutants/catalogue.ts'
 import { runWorker, type RunKind, type SeedLine, type WorkerRange } from './batch.ts'
@@ -60,7 +61,9 @@ export function hunt(mutant: Mutant, { counted, seeds }: HuntLimits): Promise<Fi
 export function huntQuickly(mutant: Mutant, { counted, seeds }: HuntLimits): Promise<Finding> {
   const kind = seedKindOf(mutant)
   // A change of the code usually only moves the bug to a nearby seed.
-  const nearby = /^(rude |handlers |transactions )?seed/.test(mutant.foundBy) ? Math.min(counted, seeds) : 0
+  const nearby = /^(rude |handlers |transactions |security )?seed/.test(mutant.foundBy)
+    ? Math.min(counted, seeds)
+    : 0
   return search(mutant, [
     runsOf(mutant, mutant.foundBy),
     ...(nearby > 0 ? [{ kind, to: nearby }] : []),
@@ -76,6 +79,7 @@ export function coreOf({ edits }: Mutant): CoreName | undefined {
 
 function seedKindOf(mutant: Mutant): RunKind {
   if (transactionMutants.includes(mutant)) return 'transactions'
+  if (securityMutants.includes(mutant)) return 'security'
   if (handlerMutants.includes(mutant)) return 'handlers'
   return consumerMutants.includes(mutant) ? 'rude' : 'seeds'
 }
@@ -86,7 +90,7 @@ function otherRuns(mutant: Mutant, seeds: number): Runs[] {
   if (seedKindOf(mutant) === 'transactions') return [{ kind: 'scripted' }]
   const core = coreOf(mutant)
   const runs: Runs[] = core === undefined ? [] : [{ kind: core, to: seeds }]
-  return seedKindOf(mutant) === 'seeds' ? [...runs, { kind: 'scripted' }] : runs
+  return ['seeds', 'security'].includes(seedKindOf(mutant)) ? [...runs, { kind: 'scripted' }] : runs
 }
 
 async function search(mutant: Mutant, stages: readonly Runs[]): Promise<Finding> {
@@ -172,14 +176,17 @@ function firstFailure(kind: RunKind, lines: readonly SeedLine[]): Finding['found
 }
 
 function nameOf(kind: RunKind, { seed, name }: SeedLine): RunName {
-  if (kind === 'rude' || kind === 'handlers' || kind === 'transactions') return `${kind} seed ${seed}`
+  if (kind === 'rude' || kind === 'handlers' || kind === 'transactions' || kind === 'security')
+    return `${kind} seed ${seed}`
   const prefix = kind === 'seeds' || kind === 'scripted' ? '' : 'core '
   return name === undefined ? `${prefix}seed ${seed}` : `${prefix}scenario ${name}`
 }
 
 /** The inverse of `nameOf`. */
 function runsOf(mutant: Mutant, name: RunName): Runs {
-  const [, prefix, type, id] = /^(?:(core|rude|handlers|transactions) )?(seed|scenario) (.*)$/.exec(name)!
+  const [, prefix, type, id] = /^(?:(core|rude|handlers|transactions|security) )?(seed|scenario) (.*)$/.exec(
+    name,
+  )!
   const clusterKind = type === 'seed' ? 'seeds' : 'scripted'
   const kind = prefix === 'core' ? coreOf(mutant) : ((prefix as RunKind | undefined) ?? clusterKind)
   if (kind === undefined) throw new Error(`${mutant.id} names ${name}, but its edits are not all in one core`)

@@ -3,12 +3,15 @@ import type { World } from '@millrace/sim'
 import { ImageChecks } from '../invariant/image-checks.ts'
 import { MetadataFacts } from '../invariant/metadata-facts.ts'
 import { QuorumChecks } from '../invariant/quorum-checks.ts'
+import { RightsHistory } from '../security/rights-history.ts'
 import type { NodePlan } from './node-plan.ts'
 
 export interface ClusterChecks {
   readonly quorum: QuorumChecks
   readonly image: ImageChecks
   readonly facts: MetadataFacts
+  /** Null on an open cluster. */
+  readonly rights: RightsHistory | null
   violate(invariant: string, details: string): void
 }
 
@@ -29,6 +32,9 @@ export function clusterChecks(
     quorum: new QuorumChecks({ genesisVoters, violate, mayForget }),
     image: new ImageChecks({ violate, onCommitted: (records) => facts.add(records, world.nowMs) }),
     facts,
+    rights: plans.some(({ settings }) => 'authorizer.class.name' in settings)
+      ? new RightsHistory(violate)
+      : null,
     violate,
   }
 }

@@ -241,9 +241,9 @@ export class ClusterNode {
     return error instanceof DiskError && this.#isForeseen(error.message)
   }
 
-  /** A node may exit on a full disk instead of waiting for space. That is a weakness, but it is safe. */
+  /** A node may exit on a full disk instead of waiting for space. That is a weakness, but it is safe. It must exit if its ACLs get too old. */
   #isForeseen(reason: string): boolean {
-    return this.isDiskTouched || reason.includes('ENOSPC')
+    return this.isDiskTouched || reason.includes('ENOSPC') || reason.includes('security.metadata.max.age.ms')
   }
 
   #onQuorum(quorum: MetadataQuorum): void {
@@ -251,6 +251,7 @@ export class ClusterNode {
     const files = this.#files
     this.#quorum = quorum
     files.directoryId = this.#directoryId()
+    checks.rights?.follow(this.id, quorum)
     const reader = checks.image.onOpen(this.id, quorum.image)
     quorum.subscribe((update) => {
       const isWhole = files.batchAt(reader.endOffset) !== undefined

@@ -2,6 +2,7 @@
 import { type ListeningRole, nodeSettings, ONE_THREAD_SETTINGS, planRoles } from '@millrace/base'
 import { type LoadedConfig, loadConfig } from '@millrace/server'
 import type { FlushPolicy, SwarmConfig } from '../run/swarm-config.ts'
+import { securedSettings } from '../security/accounts.ts'
 
 export interface NodePlan {
   readonly id: number
@@ -15,7 +16,7 @@ export interface NodePlan {
 }
 
 export const DATA_FOLDER = '/data'
-const PORTS = { broker: 9092, controller: 9093 } as const
+export const PORTS = { broker: 9092, controller: 9093 } as const
 
 export type ClusterShape = Omit<SwarmConfig, 'load' | 'faults' | 'chaosMs'> & {
   /** Default: the broker's own. */
@@ -65,6 +66,7 @@ function common(shape: ClusterShape): NodePlan['settings'] {
     'log.dir.reserve.bytes': String(shape.reserveBytes ?? 0),
     'allow.insecure': 'true',
     ...ONE_THREAD_SETTINGS,
+    ...(shape.security !== undefined && securedSettings(shape.security)),
     'controller.quorum.fetch.timeout.ms': scaled(1000),
     'controller.quorum.election.timeout.ms': scaled(500),
     'controller.quorum.election.backoff.max.ms': scaled(300),

@@ -12,10 +12,11 @@ import { handlerMutants } from './handler-mutants.ts'
 import { producerMutants } from './producer-mutants.ts'
 import { raftMutants } from './raft-mutants.ts'
 import { replicationMutants } from './replication-mutants.ts'
+import { securityMutants } from './security-mutants.ts'
 import { topicMutants } from './topic-mutants.ts'
 import { transactionMutants } from './transaction-mutants.ts'
 
-export { consumerMutants, handlerMutants, transactionMutants }
+export { consumerMutants, handlerMutants, securityMutants, transactionMutants }
 
 export const catalogue: readonly Mutant[] = [
   ...raftMutants,
@@ -23,6 +24,7 @@ export const catalogue: readonly Mutant[] = [
   ...clusterMutants,
   ...replicationMutants,
   ...producerMutants,
+  ...securityMutants,
   ...topicMutants,
   ...groupMutants,
   ...consumerMutants,

@@ -10,12 +10,13 @@
  * - `rude seed`: applications that misuse the consumer.
  * - `handlers seed`: applications that misuse `run` and `runBatches`.
  * - `transactions seed`: a whole cluster with random faults and transactional clients.
+ * - `security seed`: a whole cluster with random faults, and users and ACLs that keep changing.
  * - `core seed`: the random test of the one core that the bug patches: `raft`, `replication` or `coordinator`.
  * - `scenario`: a whole cluster, scripted in `test/sim/scripted`.
  * - `core scenario`: a core, scripted in `test/sim/core` or `test/scenario`.
  */
 export type RunName =
-  | `${'' | 'rude ' | 'handlers ' | 'transactions ' | 'core '}seed ${number}`
+  | `${'' | 'rude ' | 'handlers ' | 'transactions ' | 'security ' | 'core '}seed ${number}`
   | `${'' | 'core '}scenario ${string}`
 
 interface Edit {

@@ -8,12 +8,12 @@ import type { MetadataImage } from '@millrace/metadata'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { History } from '../workload/history.ts'
+import { PROBE_TOPIC } from '../workload/names.ts'
 import type { SimClient } from '../workload/sim-client.ts'
 
 const LIVENESS_MS = 120_000
 /** A broker is fenced at most this long after a fault has held up its heartbeats. */
 const SESSION_MS = 2000
-const PROBE_TOPIC = 'liveness'
 
 /** Why the cluster is not at rest yet; null if it is. */
 function restlessness(cluster: SimCluster, history: History): string | null {

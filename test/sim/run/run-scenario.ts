@@ -3,6 +3,8 @@ import { EventKind, simulate, Violation, type World } from '@millrace/sim'
 import { type LoadedPlans, loadPlans, SimCluster } from '../cluster/sim-cluster.ts'
 import { clusterTarget, markLosses, settleMachines } from '../cluster/cluster-target.ts'
 import { Nemesis } from '../fault/nemesis.ts'
+import { neededAcls } from '../security/needed-acls.ts'
+import { SecurityRun } from '../security/security-run.ts'
 import { TransactionRun } from '../transactions/transaction-run.ts'
 import { GroupHistory } from '../workload/group-history.ts'
 import { GroupMembers } from '../workload/group-members.ts'
@@ -10,7 +12,14 @@ import { History } from '../workload/history.ts'
 import { MINIMUM_KEY, type Operation, RETENTION_KEY } from '../workload/operation.ts'
 import { SimClient } from '../workload/sim-client.ts'
 import { SimMember } from '../workload/sim-member.ts'
-import { adminNames, consumerNames, dataTopic, producerNames } from '../workload/names.ts'
+import {
+  adminNames,
+  consumerNames,
+  dataTopic,
+  memberNames,
+  producerNames,
+  READER,
+} from '../workload/names.ts'
 import { chart } from './chart.ts'
 import { requireProcessed } from './group-checks.ts'
 import { checkDropped, checkEnd, checkProducers, checkRemade, checkReplicas } from './end-checks.ts'
@@ -48,7 +57,6 @@ interface ViolationReport {
   readonly atMs: number
 }
 
-const READER = 'reader'
 /** The largest drift of a clock, as a fraction of the elapsed time. */
 const DRIFT_MAX = 0.05
 const RUN_MS_MAX = 3_600_000
@@ -89,6 +97,7 @@ class Run {
   readonly history: History
   readonly nemesis: Nemesis
   transactions: TransactionRun | null = null
+  security: SecurityRun | null = null
   readonly #world: World
   readonly #scenario: Scenario
   readonly #clients = new Map<string, SimClient>()
@@ -110,9 +119,10 @@ class Run {
       retentionMs: (topic) => this.#retentionMs(topic),
     })
     const { load, chaosMs } = scenario.config
+    const access = { bootstrap, hasLogin: scenario.config.security !== undefined }
     this.#members = new GroupMembers({
       world,
-      bootstrap,
+      ...access,
       count: load.producers === 0 ? 0 : (load.groupMembers ?? 0),
       topics: Array.from({ length: load.dataTopics }, (_, i) => dataTopic(i)),
       chaosMs,
@@ -128,12 +138,12 @@ class Run {
     const canForget = flushPolicy !== 'commit' || restartFlushPolicy !== 'commit'
     for (const name of consumerNames(load)) {
       const machine = world.addNode(name)
-      this.#consumers.set(name, new SimMember({ machine, bootstrap, history: this.#groups, canForget }))
+      this.#consumers.set(name, new SimMember({ machine, ...access, history: this.#groups, canForget }))
     }
     for (const name of [...adminNames(load), ...producerNames(load), READER]) {
       const machine = world.addNode(name)
       const { batchBytesMax } = load
-      this.#clients.set(name, new SimClient({ machine, bootstrap, history: this.history, batchBytesMax }))
+      this.#clients.set(name, new SimClient({ machine, ...access, history: this.history, batchBytesMax }))
     }
   }
 
@@ -141,21 +151,24 @@ class Run {
     const { config, operations, faults } = this.#scenario
     using transactions = this.#startTransactions()
     this.cluster.start()
+    this.#secure()
     for (const client of this.#clients.values()) client.start()
     for (const operation of operations) {
       this.#world.scheduler.schedule(operation.atMs, EventKind.task, null, () => this.#perform(operation))
     }
     markLosses(this.cluster, faults)
-    this.nemesis.schedule(faults)
+    this.nemesis.schedule(faults.map((fault) => ({ ...fault, atMs: fault.atMs + this.#world.nowMs })))
     this.#members.start()
     this.#world.runFor(config.chaosMs)
     this.nemesis.stop()
+    this.security?.administrator.stop()
     transactions?.stopWriting()
     settleMachines(this.cluster, config.shortOneIn)
     this.#heal()
     const reader = this.#clients.get(READER)!
     requireLiveness(this.cluster, this.history, reader)
     transactions?.check()
+    this.security?.check()
     requireProcessed(this.cluster, this.history, this.#members)
     checkMemberships({
       cluster: this.cluster,
@@ -185,6 +198,16 @@ class Run {
       awaitRest: () => awaitRest(this.cluster, this.history),
     })
     return this.transactions
+  }
+
+  /** Takes the first seconds of the run. The times of operations and faults count from its end. */
+  #secure(): void {
+    const { security, load, faults } = this.#scenario.config
+    if (security === undefined) return
+    const users = [...this.#clients.keys(), ...this.#consumers.keys(), ...memberNames(load.groupMembers ?? 0)]
+    this.security = new SecurityRun(this.cluster, security)
+    this.security.setUp(neededAcls(this.#scenario), users)
+    this.security.start(faults.kinds.length === 0)
   }
 
   #perform(operation: Operation): void {
@@ -248,7 +271,7 @@ function result(world: World, run: Run | null, violation: Violation | null): Run
     events: world.scheduler.steps,
     virtualMs: world.nowMs,
     faults: Object.fromEntries(run?.nemesis.counts ?? []),
-    outcomes: { ...(run?.transactions?.outcomes ?? run?.history.outcomes) },
+    outcomes: { ...(run?.transactions?.outcomes ?? run?.history.outcomes), ...run?.security?.outcomes },
     elections: run?.cluster.checks.quorum.elections ?? 0,
     violation: violation === null ? null : report(violation, world),
     log: violation === null ? '' : world.logText(),

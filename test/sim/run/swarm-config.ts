@@ -5,6 +5,7 @@
 import { type Rng, seededRng } from '@millrace/base'
 import type { FaultKind } from '../fault/fault-event.ts'
 import { swarmKinds } from '../fault/fault-plan.ts'
+import type { SecurityLoad } from '../security/accounts.ts'
 import type { TransactionLoad } from '../transactions/transaction-load.ts'
 
 /** See `log.flush.policy`. */
@@ -38,6 +39,8 @@ export interface SwarmConfig {
   readonly retentionCheckMs?: number
   /** `log.cleaner.backoff.ms`; default: the broker's own. */
   readonly cleanerMs?: number
+  /** Only in the runs of `--security`. */
+  readonly security?: SecurityLoad
   readonly load: LoadConfig
   /** Only in the runs of `--transactions`. */
   readonly transactions?: TransactionLoad

@@ -11,6 +11,7 @@ import { quorumScenarios } from './quorum-scenarios.ts'
 import { reassignmentScenarios } from './reassignment-scenarios.ts'
 import { replicaScenarios } from './replica-scenarios.ts'
 import type { ScriptedScenario } from './scripted-cluster.ts'
+import { securityScenarios } from './security-scenarios.ts'
 import { throttleScenarios } from './throttle-scenarios.ts'
 import { transactionScenarios } from './transaction-scenarios.ts'
 
@@ -24,6 +25,7 @@ export const scriptedScenarios: readonly ScriptedScenario[] = [
   ...producerScenarios,
   ...logScenarios,
   ...fileScenarios,
+  ...securityScenarios,
   ...throttleScenarios,
   ...transactionScenarios,
   ...compactionScenarios,

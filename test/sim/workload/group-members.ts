@@ -6,14 +6,17 @@
  * Owns: the processed values and the acknowledged commits. Must not know: how the cluster works, what has to be
  * processed.
  */
-import { MillraceError } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import type { Env, Rng } from '@millrace/base'
 import { EventKind, type SimNode, type World } from '@millrace/sim'
+import { isOfFaults, loginOf } from '../security/accounts.ts'
+import { memberNames, READERS_GROUP } from './names.ts'
 
 export interface GroupMembersOptions {
   readonly world: World
   readonly bootstrap: string
+  /** Each member logs in as the user with the name of its machine. */
+  readonly hasLogin?: boolean
   readonly count: number
   readonly topics: readonly string[]
   /** No member is killed after this time. */
@@ -24,7 +27,6 @@ export interface GroupMembersOptions {
   violate(invariant: string, details: string): void
 }
 
-const GROUP = 'readers'
 /** It has two partitions here. */
 const GROUPS_TOPIC = '__consumer_offsets'
 /** The shortest session that Kafka accepts. */
@@ -45,7 +47,7 @@ export class GroupMembers {
 
   constructor(options: GroupMembersOptions) {
     this.#options = options
-    this.#machines = Array.from({ length: options.count }, (_, i) => options.world.addNode(`member${i + 1}`))
+    this.#machines = memberNames(options.count).map((name) => options.world.addNode(name))
   }
 
   get count(): number {
@@ -89,7 +91,7 @@ export class GroupMembers {
         this.#committed.set(name, Math.max(this.#committed.get(name) ?? 0, offset + 1))
       } catch (error) {
         // The partition has a new owner, or the coordinator is gone. The message will be delivered again.
-        if (!(error instanceof MillraceError)) throw error
+        if (!isOfFaults(error)) throw error
       }
     }
   }
@@ -110,7 +112,8 @@ export class GroupMembers {
         env,
         clientId,
         bootstrap: this.#options.bootstrap,
-        group: GROUP,
+        group: READERS_GROUP,
+        ...(this.#options.hasLogin && { sasl: loginOf(clientId) }),
         sessionTimeoutMs: SESSION_TIMEOUT_MS,
         heartbeatIntervalMs: HEARTBEAT_INTERVAL_MS,
       })
@@ -118,7 +121,7 @@ export class GroupMembers {
         await this.#read(consumer)
       } catch (error) {
         // The consumer gave up during an outage, or its partition was deleted. Start over, as an application would.
-        if (!(error instanceof MillraceError)) throw error
+        if (!isOfFaults(error)) throw error
       }
       await new Promise<void>((resolve) => void env.timers.after(PAUSE_MS, resolve))
     }

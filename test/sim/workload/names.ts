@@ -4,6 +4,10 @@ import type { LoadConfig } from '../run/swarm-config.ts'
 /** Without faults, the cluster is up by then. */
 export const START_MS = 1500
 export const DATA_PARTITIONS = 3
+/** The client of the checks at the end, and the topic that it creates. */
+export const READER = 'reader'
+export const PROBE_TOPIC = 'liveness'
+export const READERS_GROUP = 'readers'
 
 export function adminNames({ admins }: LoadConfig): string[] {
   return Array.from({ length: admins }, (_, i) => `admin${i + 1}`)
@@ -19,4 +23,8 @@ export function consumerNames({ producers, consumers = 0 }: LoadConfig): string[
 
 export function dataTopic(index: number): string {
   return `data${index}`
+}
+
+export function memberNames(count: number): string[] {
+  return Array.from({ length: count }, (_, i) => `member${i + 1}`)
 }

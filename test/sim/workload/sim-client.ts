@@ -7,6 +7,7 @@ import { Consumer } from '@millrace/consumer-client'
 import { Producer, type ProducerOptions } from '@millrace/producer-client'
 import type { Env } from '@millrace/base'
 import type { SimNode } from '@millrace/sim'
+import { isOfFaults, loginOf } from '../security/accounts.ts'
 import type { History, Stored } from './history.ts'
 import {
   FLUSH_KEYS,
@@ -21,6 +22,8 @@ import {
 export interface SimClientOptions {
   readonly machine: SimNode
   readonly bootstrap: string
+  /** Logs in as the user with the name of its machine. */
+  readonly hasLogin?: boolean
   readonly history: History
   /** The producer's batch size, if not its default. A small one puts several batches of a partition in flight. */
   readonly batchBytesMax?: number | undefined
@@ -259,6 +262,7 @@ export class SimClient {
     return {
       bootstrap: this.#options.bootstrap,
       clientId: this.machine.name,
+      ...(this.#options.hasLogin && { sasl: loginOf(this.machine.name) }),
       env,
       apiTimeoutMs: API_TIMEOUT_MS,
       requestTimeoutMs: REQUEST_TIMEOUT_MS,
@@ -273,8 +277,8 @@ function batchLimits(
   return batchBytesMax === undefined ? {} : { batchBytes: batchBytesMax, batchBytesMax }
 }
 
-/** An error that leaves the outcome unknown is `info`. Anything but a `MillraceError` is a bug. */
+/** An error that leaves the outcome unknown is `info`. An error that faults can't explain is a bug. */
 function outcomeOf(error: unknown): Outcome {
-  if (!(error instanceof MillraceError)) throw error
+  if (!isOfFaults(error)) throw error
   return error.retriable || error.code === 'TIMEOUT' || error.code === 'CONNECTION' ? 'info' : 'fail'
 }

@@ -3,12 +3,15 @@ import type { Env } from '@millrace/base'
 import { MillraceError, partitionName, type TopicPartition } from '@millrace/client'
 import { Consumer, type GroupReader } from '@millrace/consumer-client'
 import type { SimNode } from '@millrace/sim'
+import { loginOf } from '../security/accounts.ts'
 import type { GroupHistory } from './group-history.ts'
 import type { MemberOperation } from './operation.ts'
 
 export interface SimMemberOptions {
   readonly machine: SimNode
   readonly bootstrap: string
+  /** Logs in as the user with the name of its machine. */
+  readonly hasLogin?: boolean
   readonly history: GroupHistory
   /**
    * A power cut may lose acknowledged records, including those with the ids of static members. Such a member is then
@@ -105,6 +108,7 @@ export class SimMember {
     const consumer = new Consumer({
       bootstrap: this.#options.bootstrap,
       clientId: this.machine.name,
+      ...(this.#options.hasLogin && { sasl: loginOf(this.machine.name) }),
       env,
       requestTimeoutMs: REQUEST_TIMEOUT_MS,
       noBrokerTimeoutMs: NO_BROKER_MS,
