@@ -105,7 +105,7 @@ it('compose.secure.yaml prints lines that work on the host, and lets nobody else
   mkdirSync(clientFolder, { recursive: true })
   await using secured = await ComposeCluster.upSecured(engine!, imageTag, clientFolder)
   const printed = await secured.outputOf('secrets')
-  expect(await paste(labelledText(printed, 'shell'), checkout)).toMatch(/^flights +6 +3/m)
+  expect(await paste(labelledText(printed, 'shell'), checkout)).toMatch(/3 replicas each\n[^]*^flights +6 /m)
   if (kcat !== null) expect(await paste(labelledText(printed, 'kcat'), checkout)).toContain('3 brokers')
   expect(await secured.exec('broker-1', 'millrace', 'topic', 'list')).toContain('flights')
   await using stranger = new Admin({

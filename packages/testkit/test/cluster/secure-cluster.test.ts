@@ -23,8 +23,9 @@ test('a user of a secured cluster has the rights that the test gave it, and no o
     offsetReset: 'earliest',
   })
   const options = { retry: { attempts: 1 }, onFailure: 'dead-letter' } as const
-  await using _run = billing.run('shop.orders', () => Promise.reject(new Error('no tea')), options)
+  const run = billing.run('shop.orders', () => Promise.reject(new Error('no tea')), options)
   expect(await cluster.waitForRecords('dlq.billing', 1, WAIT)).toMatchObject([{ value: 'tea' }])
+  await run[Symbol.asyncDispose]()
 
   await cluster.addUser('shop')
   await expect(shop.send('shop.orders', { value: 'jam' })).rejects.toThrow('TOPIC_AUTHORIZATION_FAILED')
