@@ -7225,6 +7225,23 @@ export declare class Consumer {
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
+type AclResource = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>;
+type Right = AclResource & Pick<Acl, 'operation'>;
+type Operations = Readonly<Partial<Record<AclResourceType, readonly AclOperation[]>>>;
+interface Rights {
+  readonly rights: readonly Right[];
+  /** Where the rights cover more or less than the group's name suggests. */
+  readonly warnings: readonly string[];
+}
+/** What `millrace acl add` allows with `--producer` and `--consumer`. */
+export declare const aclPresets: {
+  /** The same operations as `kafka-acls --producer` gives. */
+  readonly producer: Operations;
+  /** A run reads a topic's configuration, so that its retry topics are as durable and take records as large. */
+  readonly consumer: Operations;
+  /** What `consumer.run` and a redrive need on the retry and dead-letter topics of a group, or of several. */
+  readonly retries: (group: AclResource) => Rights;
+};
 /** The default topic for a group's dead letters. */
 export declare function deadLetterTopic(group: string): string;
 /** The topic in which a group's messages wait for this long. With 0, it is the topic for redriven dead letters. */

@@ -30,6 +30,7 @@ export const {
   Table,
   TimeoutError,
   UnreadableBatchError,
+  aclPresets,
   bytes,
   deadLetterTopic,
   formatEndpoint,

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { randomUuid } from '@millrace/base'
+import type { Command } from 'commander'
 import { CliError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
 import { type DevCluster, type NodeEvents, ProcessCluster } from '../dev/dev-cluster.ts'
@@ -47,36 +48,7 @@ export default defineCommand<Options>({
   ],
   interruptible: true,
 
-  configure(command) {
-    command
-      .option('--controllers <count>', `controllers (default: ${DEFAULT_NODES})`, integer(1, NODES_MAX))
-      .option('--brokers <count>', `brokers (default: ${DEFAULT_NODES})`, integer(1, NODES_MAX))
-      .option(
-        '--data [dir]',
-        `keep the cluster in this folder (${DEFAULT_FOLDER} when none is named); without this option the data is deleted on exit`,
-      )
-      .option(
-        '--base-port <port>',
-        `port of broker 1; broker 2 gets the next one, and controller 101 this port + 100 (default: ${DEFAULT_BASE_PORT})`,
-        integer(1024, BASE_PORT_MAX),
-      )
-      .option(
-        '--secure',
-        'use TLS, logins and ACLs, with secrets that are made now; the data folder remembers this',
-      )
-      .option('--no-secure', 'open a cluster that last ran with --secure')
-      .option('--in-process', 'run all nodes in this process instead of one for each')
-      .option('--set <key=value>', 'set any config key on every node; repeatable', keyValue)
-      .addHelpText(
-        'after',
-        [
-          '\nA second run with the same folder is the same cluster, with its data and its ports. Its nodes are brokers 1, 2, …',
-          'and controllers 101, 102, …, with data in DIR/broker-1 and so on, and logs in DIR/logs. Ctrl-C stops all of them.',
-          'A copy of the folder that runs on other ports becomes a separate cluster with a new id.',
-          'With --set http.listeners=HOST:PORT, broker 1 gets that port, and the other brokers and the controllers the next ones.',
-        ].join('\n'),
-      )
-  },
+  configure: addOptions,
 
   async run({ options, output, signal }) {
     // Keep running if the reader of standard output goes away (`millrace dev | head`), as a broker does. This also lets
@@ -128,6 +100,37 @@ export default defineCommand<Options>({
     }
   },
 })
+
+function addOptions(command: Command): void {
+  command
+    .option('--controllers <count>', `controllers (default: ${DEFAULT_NODES})`, integer(1, NODES_MAX))
+    .option('--brokers <count>', `brokers (default: ${DEFAULT_NODES})`, integer(1, NODES_MAX))
+    .option(
+      '--data [dir]',
+      `keep the cluster in this folder (${DEFAULT_FOLDER} when none is named); without this option the data is deleted on exit`,
+    )
+    .option(
+      '--base-port <port>',
+      `port of broker 1; broker 2 gets the next one, and controller 101 this port + 100 (default: ${DEFAULT_BASE_PORT})`,
+      integer(1024, BASE_PORT_MAX),
+    )
+    .option(
+      '--secure',
+      'use TLS, logins and ACLs, with secrets that are made now; the data folder remembers this',
+    )
+    .option('--no-secure', 'open a cluster that last ran with --secure')
+    .option('--in-process', 'run all nodes in this process instead of one for each')
+    .option('--set <key=value>', 'set any config key on every node; repeatable', keyValue)
+    .addHelpText(
+      'after',
+      [
+        '\nA second run with the same folder is the same cluster, with its data and its ports. Its nodes are brokers 1, 2, …',
+        'and controllers 101, 102, …, with data in DIR/broker-1 and so on, and logs in DIR/logs. Ctrl-C stops all of them.',
+        'A copy of the folder that runs on other ports becomes a separate cluster with a new id.',
+        'With --set http.listeners=HOST:PORT, broker 1 gets that port, and the other brokers and the controllers the next ones.',
+      ].join('\n'),
+    )
+}
 
 interface Preparation {
   readonly state: DevState

@@ -48,7 +48,7 @@ export interface TestCluster extends ClusterHelpers, AsyncDisposable {
 }
 
 export interface SecureTestCluster extends TestCluster {
-  /** Client options of the user `admin`, who may do everything. */
+  /** Client options of the super user `admin`. */
   readonly admin: UserOptions
   /** The file with the authority's certificate, for clients that need a path. */
   readonly caFile: string
