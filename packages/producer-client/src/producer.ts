@@ -110,6 +110,8 @@ export class Producer {
     record: ProducerRecord<RawInput, RawInput>,
   ): EncodedRecord {
     if (topic === undefined || record === undefined) throw new ConfigError(SEND_USAGE)
+    if (Array.isArray(record))
+      throw new ConfigError('output.send takes one record, not a list: call it once for each')
     const typed = topicOf(topic)
     const { name } = typed
     const givenKey = record.key ?? null
@@ -171,6 +173,10 @@ export class Producer {
     options: CallOptions | undefined,
   ): Promise<RecordResult> {
     if (topic === undefined || record === undefined) return Promise.reject(new ConfigError(SEND_USAGE))
+    if (Array.isArray(record))
+      return Promise.reject(
+        new ConfigError('send takes one record: for a list, use sendMany(topic, records)'),
+      )
     return this.#tracer === null
       ? this.#send(intake, topic, record, options)
       : this.#sendTraced(intake, this.#tracer, topicOf(topic), record, options)
@@ -290,8 +296,8 @@ export class Producer {
 
   /**
    * Stores all records and offsets of `body`, or none. Commits when `body` has resolved and all its sends are stored;
-   * otherwise aborts, and rethrows. Needs `transactionalId`. Calls run one after another, so never await one inside
-   * another. `send` and `sendMany` of the producer itself are not part of a transaction.
+   * otherwise aborts, and rethrows. Needs `transactionalId`. Calls run one after another, so a call inside
+   * `body` fails with `TRANSACTION_NESTED`. `send` and `sendMany` of the producer itself are not part of a transaction.
    *
    * @param options for the whole call, including its wait for earlier calls
    * @returns what `body` has returned

@@ -1,6 +1,6 @@
 /** The errors of `Producer.transaction`. All but `TRANSACTION_UNKNOWN` mean that nothing was committed. */
 import { messageOf } from '@millrace/base'
-import { MillraceError } from '@millrace/client'
+import { isRetriable, MillraceError } from '@millrace/client'
 
 /** @param mayBeTimeout the brokers can't tell a timeout from another instance */
 export function fencedError(id: string, cause: unknown, mayBeTimeout = false): MillraceError {
@@ -10,10 +10,35 @@ export function fencedError(id: string, cause: unknown, mayBeTimeout = false): M
   return new MillraceError('PRODUCER_FENCED', `transactional id ${id} is fenced: ${reason}`, false, cause)
 }
 
-export function timedOutError(id: string, timeoutMs: number, cause?: unknown): MillraceError {
+/** @param hasReturned whether the body had ended, so that only the brokers were waited for */
+export function timedOutError(
+  id: string,
+  timeoutMs: number,
+  cause?: unknown,
+  hasReturned = false,
+): MillraceError {
   const last = cause === undefined ? '' : ` Last: ${messageOf(cause)}`
-  const text = `the transaction of ${id} is aborted, because it took longer than transactionTimeoutMs (${timeoutMs}). Try again, do less in it, or raise the limit.${last}`
+  const text = `the transaction of ${id} is aborted, because it took longer than transactionTimeoutMs (${timeoutMs}). ${timeoutAdvice(cause, hasReturned)}.${last}`
   return new MillraceError('TRANSACTION_TIMED_OUT', text, true, cause)
+}
+
+/** Leaders report the coordinator's CONCURRENT_TRANSACTIONS to older clients only in the text of another error. */
+const IS_CONCURRENT = /CONCURRENT_TRANSACTIONS|\(error 51\)/
+
+function timeoutAdvice(cause: unknown, hasReturned: boolean): string {
+  if (cause instanceof MillraceError && IS_CONCURRENT.test(`${cause.code} ${cause.message}`))
+    return "It waited for this producer's previous transaction, which ends only when all its partitions have a leader. See `millrace transaction describe`, and try again"
+  if (isRetriable(cause))
+    return 'Its requests were failing. Try again when the brokers and its topics are available'
+  const advice = 'do less in it, or raise the limit'
+  return hasReturned
+    ? `It waited for the brokers' answers. If the brokers are healthy, ${advice}`
+    : `Try again, ${advice}`
+}
+
+export function nestedError(id: string): MillraceError {
+  const text = `producer.transaction was called inside another transaction of ${id}, but a producer has one at a time: pass tx on instead, or call it after the outer one`
+  return new MillraceError('TRANSACTION_NESTED', text)
 }
 
 export function abortedError(id: string, cause: unknown): MillraceError {

@@ -20,7 +20,8 @@ import type { IntakeOptions } from '../intake.ts'
 import type { ProducerOptions } from '../producer-options.ts'
 import { OpenTransaction } from './open-transaction.ts'
 import type { Sending } from './open-transaction.ts'
-import { isUnknown, timedOutError, unknownError } from './transaction-errors.ts'
+import { RunningBody } from './running-body.ts'
+import { isUnknown, nestedError, timedOutError, unknownError } from './transaction-errors.ts'
 import type { TransactionGate } from './transaction-gate.ts'
 import { OLD_PROTOCOL } from './transaction-verdict.ts'
 import type { Transaction } from './transaction.ts'
@@ -52,6 +53,7 @@ export class Transactions implements TransactionGate {
   readonly #session: TransactionalSession
   readonly #timeoutMs: number
   readonly #inFlight = new Set<Promise<void>>()
+  readonly #body = new RunningBody()
   #intake: Intake | null = null
   #isIntakeStale = false
   #open: OpenTransaction | null = null
@@ -96,6 +98,7 @@ export class Transactions implements TransactionGate {
   async run(body: Call['body'], { timeoutMs, signal }: CallOptions): Promise<unknown> {
     if (typeof body !== 'function')
       throw new ConfigError('transaction takes a function: producer.transaction(async (tx) => { … })')
+    if (this.#body.isCaller) throw nestedError(this.transactionalId)
     if (this.#callCount >= this.#intakeOptions.options.waitingRecordsMax)
       throw new MillraceError(
         'BUFFER_FULL',
@@ -187,12 +190,14 @@ export class Transactions implements TransactionGate {
       sending: this.#sending,
       deadlineMs: scope.deadlineMs + cluster.options.retryBackoffMaxMs + 1,
     })
+    let hasReturned = false
     const timedOut = (): Error =>
-      timedOutError(this.transactionalId, this.#timeoutMs, session.lastError ?? intake.lastError)
+      timedOutError(this.transactionalId, this.#timeoutMs, session.lastError ?? intake.lastError, hasReturned)
     this.#open = open
     try {
       const result = await withinScope(cluster.env, scope, timedOut, async () => {
-        const returned = await body(open.handle)
+        const returned = await this.#body.run(() => body(open.handle))
+        hasReturned = true
         await open.prepare()
         return returned
       })
@@ -201,6 +206,7 @@ export class Transactions implements TransactionGate {
       call.mayBeCommitted = true
       return result
     } catch (error) {
+      this.#body.end()
       open.abandon(error)
       this.#dropIntake()
       await this.#awaitInFlight()

@@ -272,3 +272,41 @@ it('ignores a body that resolves after its timeout', () =>
     expect(await failure(one.transaction(slow))).toMatchObject({ code: 'TRANSACTION_TIMED_OUT' })
     await one.transaction(() => sim.sleep(900))
   }))
+
+it('refuses a nested transaction at once, but not a call from outside or after the body', () =>
+  inSimulation({}, async ({ sim, producer, stored }) => {
+    const one = producer()
+    let later
+    const outer = one.transaction(async (tx) => {
+      later = sim.sleep(2000).then(() => one.transaction(both('3')))
+      await both('-')(tx)
+      await sim.sleep(1000)
+      await one.transaction(both('nested'))
+    })
+    const beside = sim.sleep(500).then(() => one.transaction(both('2')))
+    expect(await failure(outer)).toMatchObject({ code: 'TRANSACTION_NESTED' })
+    await Promise.all([beside, later])
+    expect(await stored()).toEqual(['2 3', '2 3'])
+  }))
+
+it('points to sendMany for a list of records', () =>
+  inSimulation({}, async ({ producer }) => {
+    const one = producer()
+    const list = [{ value: '1' }]
+    await expect(one.send('a', list)).rejects.toThrow('sendMany')
+    await expect(one.transaction((tx) => tx.send('a', list))).rejects.toThrow('sendMany')
+    expect(() => Producer.encode('a', list)).toThrow('once for each')
+  }))
+
+it('says what a transaction waited for when it timed out', () =>
+  inSimulation({ isOldProtocol: true, wire: 'kafka' }, async ({ sim, producer, tap }) => {
+    const one = producer({ transactionTimeoutMs: 2000 })
+    const textOf = async (body) => (await failure(one.transaction(body))).message
+    expect(await textOf(() => sim.sleep(3000))).toContain('do less in it')
+    tap.rules.set('Produce', loseRequest)
+    expect(await textOf(both('-'))).toContain('Try again when the brokers')
+    tap.rules.set('AddPartitionsToTxn', () => ({
+      resultsByTopicV3AndBelow: [{ name: 'a', resultsByPartition: [{ partitionErrorCode: 51 }] }],
+    }))
+    expect(await textOf(both('-'))).toContain('previous transaction')
+  }))
