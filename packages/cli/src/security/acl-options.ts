@@ -65,7 +65,7 @@ export function addRightOptions(command: Command): void {
     )
     .option(
       '--consumer',
-      "what a consumer needs: read the topics in the groups, and use the groups' retry and dead-letter topics",
+      "what a consumer needs: read the topics in the groups, and use the groups' retry and dead-letter topics and the transactional ids",
     )
     .option('--no-retries', 'with --consumer: leave out the retry and dead-letter topics')
     .option('--operation <list>', ALL_OPERATIONS.join(', '), operationList)

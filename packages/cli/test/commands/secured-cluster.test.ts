@@ -110,6 +110,22 @@ describe('user', () => {
   })
 })
 
+test('--consumer covers the transactional ids of a transform', async () => {
+  await succeeds('topic create coins --partitions 1')
+  await succeeds('topic create sums --partitions 1')
+  const teller = await newUser('teller')
+  await succeeds('acl add teller --consumer --topic coins --group bank --transactional-id-prefix bank-')
+  await succeeds('acl add teller --producer --topic coins --topic sums')
+  await using producer = new Producer(teller)
+  await producer.send('coins', { value: '1' })
+  await using consumer = new Consumer({ ...teller, group: 'bank' })
+  await using run = consumer.transform('coins', ({ value }, output) => output.send('sums', { value }))
+  const isCommitted = expect
+    .poll(() => run.status(), { timeout: 30_000 })
+    .toMatchObject({ handled: 1, lag: 0 })
+  await Promise.race([run.done, isCommitted])
+})
+
 test('--producer suffices to send, and --consumer to run with retries, dead letters and a redrive', async () => {
   await succeeds('topic create orders --partitions 1 --config max.message.bytes=2000000')
   const [shop, billing] = [await newUser('shop'), await newUser('billing')]

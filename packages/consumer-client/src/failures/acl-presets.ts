@@ -16,13 +16,17 @@ interface Rights {
 export const aclPresets: {
   /** The same operations as `kafka-acls --producer` gives. */
   readonly producer: Operations
-  /** A run reads a topic's configuration, so that its retry topics are as durable and take records as large. */
+  /** A run reads a topic's configuration, so that its retry topics are as durable and take records as large. A transform has a transactional id. */
   readonly consumer: Operations
   /** What `consumer.run` and a redrive need on the retry and dead-letter topics of a group, or of several. */
   readonly retries: (group: AclResource) => Rights
 } = {
   producer: { topic: ['write', 'describe', 'create'], 'transactional-id': ['write', 'describe'] },
-  consumer: { topic: ['read', 'describe', 'describe-configs'], group: ['read'] },
+  consumer: {
+    topic: ['read', 'describe', 'describe-configs'],
+    group: ['read'],
+    'transactional-id': ['write', 'describe'],
+  },
   retries: copyRights,
 }
 
