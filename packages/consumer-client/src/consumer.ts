@@ -483,6 +483,11 @@ export class Consumer {
     ])
     this.#checkNames('retry', options.retry ?? {}, RETRY_OPTION_NAMES)
     const cluster = this.#cluster
+    if (route.transform !== null && this.#options.isolationLevel !== 'read_committed') {
+      const text =
+        "a transform reads only committed records, so it ignores isolationLevel: 'read_uncommitted'. Leave that option out, or use run"
+      cluster.warnings.warn('transform:isolation', text)
+    }
     const join: RunPlan['join'] = (work, retryTopics, signal): RunMember => {
       const topics = [...route.topics, ...retryTopics]
       const subscription = { topics, pattern: route.pattern, commit: 'processed' as const }

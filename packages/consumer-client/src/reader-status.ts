@@ -34,6 +34,7 @@ export interface ReaderWait {
     | 'handler'
     | 'callback'
     | 'commit'
+    | 'transaction'
   readonly since: number
   readonly message: string
   readonly topic?: string | undefined

@@ -102,8 +102,7 @@ export class Commits {
   }
 
   /** The timeout error for a commit that began at `sinceMs`; null if it still has time. */
-  timeoutAfter(sinceMs: number): Problem | null {
-    const { commitTimeoutMs: afterMs } = this.#outbox.config
+  timeoutAfter(sinceMs: number, afterMs: number = this.#outbox.config.commitTimeoutMs): Problem | null {
     if (!this.#outbox.isDue(sinceMs + afterMs)) return null
     return { kind: 'timeout', what: 'commit offsets', afterMs, last: this.#retry.last }
   }

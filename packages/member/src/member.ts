@@ -221,6 +221,7 @@ export class Member {
     if (this.#phase === 'new') return this.#finish()
     if (this.#phase !== 'closing') this.#closingSinceMs = this.#outbox.nowMs
     this.#phase = 'closing'
+    this.#ownership.giveUpAtMs = this.#closingSinceMs + (this.#outbox.config.closeTimeoutMs ?? Infinity)
     this.#ownership.hurryAtMs = Math.min(this.#ownership.hurryAtMs, this.#outbox.nowMs + waitMs)
     this.#ownership.assign([])
     this.#protocol.windDown()
@@ -307,7 +308,8 @@ export class Member {
     const { outage, nowMs, config } = outbox
     const { rebalancingSinceMs } = this.#protocol
     if (outage === null) {
-      if (rebalancingSinceMs !== null && nowMs - rebalancingSinceMs >= REBALANCE_PATIENCE_MS)
+      // No member is to blame for the time in which the coordinator was away.
+      if (nowMs - Math.max(rebalancingSinceMs ?? nowMs, outbox.awayAtMs) >= REBALANCE_PATIENCE_MS)
         outbox.warn(
           'rebalance',
           `group ${config.group} has been rebalancing for 30 s: a member is slow or gone`,

@@ -28,6 +28,8 @@ export class Outbox {
   answeredAtMs: number | null = null
   /** The time since which requests to the coordinator have failed without an answer; null if the last request was answered. */
   outage: { readonly sinceMs: number; readonly problem: Problem } | null = null
+  /** The latest time at which the coordinator was known to be away or not ready. */
+  awayAtMs = -Infinity
   #effects: MemberEffect[] = []
   #wakeAtMs = Infinity
   #nextId = 1
@@ -90,7 +92,10 @@ export class Outbox {
     if (event.kind === 'metadata') return pending.onAnswer(event as never)
     if (event.kind === 'answer') {
       this.answeredAtMs = this.nowMs
-      if (this.outage !== null) this.clear('coordinator')
+      if (this.outage !== null) {
+        this.clear('coordinator')
+        this.awayAtMs = this.nowMs
+      }
       this.outage = null
       return pending.onAnswer(event.response as never)
     }
@@ -104,8 +109,10 @@ export class Outbox {
    * for the new one.
    */
   refusal(errorCode: number, what: string, topic?: string): Problem {
-    if (errorCode === ErrorCode.NOT_COORDINATOR || errorCode === ErrorCode.COORDINATOR_NOT_AVAILABLE)
-      this.emit({ kind: 'forget-coordinator', distrust: false })
+    const hasMoved =
+      errorCode === ErrorCode.NOT_COORDINATOR || errorCode === ErrorCode.COORDINATOR_NOT_AVAILABLE
+    if (hasMoved) this.emit({ kind: 'forget-coordinator', distrust: false })
+    if (hasMoved || errorCode === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS) this.awayAtMs = this.nowMs
     const { group } = this.config
     return { kind: 'refused', errorCode, what: `${what} of group ${group}`, reads: { group, topic } }
   }

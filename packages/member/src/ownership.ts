@@ -33,12 +33,16 @@ export interface RunningCall {
 }
 
 const SEEK_WAIT_MS = 5_000
+/** The least time that a closing member gives its last commit. */
+const LAST_COMMIT_MS = 5_000
 
 export class Ownership {
   /** The callback that has not returned yet. */
   call: RunningCall | null = null
   /** The time at which a closing member stops waiting for the messages that the application is working on. */
   hurryAtMs = Infinity
+  /** The time at which a closing member stops waiting for its last commits. */
+  giveUpAtMs = Infinity
   /** False while the member's session is in doubt. */
   mayDeliver = true
   readonly #parts: OwnershipParts
@@ -144,9 +148,11 @@ export class Ownership {
   }
 
   #maybeFinishRelease(partition: OwnedPartition, unreachable: Problem | null): void {
-    const { commits } = this.#parts
+    const { commits, outbox } = this.#parts
     if (partition.due !== null) {
-      const problem = unreachable ?? commits.timeoutAfter(partition.sinceMs)
+      const closingMs = Math.max(LAST_COMMIT_MS, Math.ceil(this.giveUpAtMs - partition.sinceMs))
+      const afterMs = Math.min(outbox.config.commitTimeoutMs, closingMs)
+      const problem = unreachable ?? commits.timeoutAfter(partition.sinceMs, afterMs)
       if (problem === null) return
       commits.giveUp(partition, problem)
     }

@@ -23,6 +23,10 @@ export function withNote(mark: string, note: string): string {
   return note === '' ? mark : `${mark};${note}`
 }
 
+export function withoutNote(metadata: string): string {
+  return metadata.split(';', 1)[0]!
+}
+
 /** The note in a commit's metadata; empty if it has none. */
 export function noteIn(metadata: string | null): string {
   return /^(?:topic:[^;]*)?;(.*)$/.exec(metadata ?? '')?.[1] ?? ''

@@ -58,11 +58,30 @@ export class FetchTroubles {
   }
 
   waits(cursors: Iterable<PartitionCursor>): ReaderWait[] {
-    return [...cursors].flatMap((cursor) =>
-      cursor.failures === 0 || cursor.lastError === null || cursor.isPaused
-        ? []
-        : this.#waitOf(cursor, cursor.lastError),
-    )
+    return [...cursors].flatMap((cursor) => {
+      if (cursor.isPaused) return []
+      const { failures, lastError } = cursor
+      return failures === 0 || lastError === null
+        ? this.#transactionWaits(cursor)
+        : this.#waitOf(cursor, lastError)
+    })
+  }
+
+  /** Short transactions are normal, so only one that stays open counts. */
+  #transactionWaits({
+    topic,
+    partition,
+    fetchOffset,
+    readableEnd,
+    endOffset,
+    heldBack,
+  }: PartitionCursor): ReaderWait[] {
+    const { clock } = this.#cluster.env
+    const { offset, count, sinceMs } = heldBack
+    const isAtIt = offset === readableEnd && fetchOffset >= offset && offset < endOffset
+    if (!isAtIt || clock.monoMs() - sinceMs < WARN_AFTER_MS) return []
+    const message = `an open transaction holds back ${partitionName({ topic, partition })} from offset ${offset} to ${offset + count - 1}: millrace transaction list names it`
+    return [{ for: 'transaction', since: wallTimeOf(clock, sinceMs), topic, partition, message }]
   }
 
   #waitOf({ topic, partition, failingSinceMs }: PartitionCursor, error: Error): ReaderWait {

@@ -374,6 +374,7 @@ export class Fetcher {
     const { divergingEpoch, records, abortedTransactions } = answer
     this.#onSuccess(cursor)
     cursor.onReadableEnd(this.#readableEnd(answer), this.#env.clock.monoMs())
+    cursor.heldBack.onFetched(cursor.readableEnd, answer.highWatermark, cursor.readableEndAtMs)
     if (this.#maybeFollow(cursor, answer)) return
     if (divergingEpoch.endOffset >= 0) return this.#onParted(cursor, divergingEpoch)
     if (records === null || records.length === 0) return cursor.askForEndAgain()

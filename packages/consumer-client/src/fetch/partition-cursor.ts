@@ -9,6 +9,7 @@ import { NO_LEADER_EPOCH, NO_NODE } from '@millrace/base'
 import type { LeaderEpoch, NodeId, Uuid } from '@millrace/base'
 import type { EpochStart } from '@millrace/member'
 import type { Position } from '../position.ts'
+import { HeldBack } from './held-back.ts'
 import { ReadReplica } from './read-replica.ts'
 import { SkippedAhead } from './skipped-ahead.ts'
 
@@ -23,6 +24,7 @@ export class PartitionCursor {
   readonly topic: string
   readonly partition: number
   readonly readReplica = new ReadReplica()
+  readonly heldBack = new HeldBack()
   readonly skippedAhead = new SkippedAhead()
   /** Rises with every seek, pause and failure. */
   generation = 0

@@ -29,6 +29,8 @@ export interface CommitAnswer {
 export interface GroupWork {
   /** If set, it stores the member's commits, and the member sends no OffsetCommit. */
   readonly transform: { commit(request: CommitRequest): Promise<CommitAnswer> } | null
+  /** How long a close may take, apart from a few seconds for the last commit. */
+  readonly drainMs: number
   /** Whether no message of this topic may be passed over, whatever `from` and `offsetReset` say. */
   readsFromBeginning(topic: string): boolean
   onStart(cursor: PartitionCursor, start: WorkStart): void

@@ -104,6 +104,7 @@ export class MemberDriver implements PartitionSource {
       ...subscription,
       requestTimeoutMs,
       commitTimeoutMs: apiTimeoutMs,
+      closeTimeoutMs: options.work?.drainMs,
       outageTimeoutMs: patience.giveUpMs,
       backoffMs: (failures) => backoffMs({ initialMs, maxMs }, failures, cluster.env.rng.u32()),
     })

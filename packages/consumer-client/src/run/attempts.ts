@@ -10,6 +10,12 @@ import { RunningAttempt } from './running-attempt.ts'
 
 export type MessageTask = Task<MessageJob>
 
+/** The messages of an attempt, and how many attempts have failed before it. */
+export interface Tried {
+  readonly jobs: readonly MessageJob[]
+  readonly failures: number
+}
+
 export interface Thrown {
   readonly error: unknown
   /** Whether the attempt was aborted because one of its partitions was given up. */
@@ -33,7 +39,7 @@ export interface AttemptsOptions {
 }
 
 /** The number of the task's current attempt, counted from 1 through all retry topics. */
-export function attemptNumber({ jobs, failures }: MessageTask): number {
+export function attemptNumber({ jobs, failures }: Tried): number {
   return jobs[0]!.deliveryCount + failures + 1
 }
 

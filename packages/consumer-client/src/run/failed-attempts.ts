@@ -10,15 +10,21 @@ import type { Failure } from '../failures/failure-headers.ts'
 import { retryTopic } from '../failures/topic-names.ts'
 import { Message } from '../message.ts'
 import { attemptNumber } from './attempts.ts'
-import type { MessageTask, Thrown } from './attempts.ts'
+import type { MessageTask, Thrown, Tried } from './attempts.ts'
 import type { MessageJob } from './message-job.ts'
+
+export interface PlannedCopy {
+  readonly to: string
+  readonly failure: Failure
+  readonly onStored: () => void
+}
 
 export interface FailedAttemptsOptions {
   readonly cluster: Cluster
   readonly group: string
   readonly scheduler: Scheduler<MessageJob>
   /** Resolves when the job may count as finished. A transform calls `onStored` later, when it has committed the copy. */
-  readonly writeCopy: (to: string, job: MessageJob, failure: Failure, onStored: () => void) => Promise<void>
+  readonly writeCopy: (job: MessageJob, planned: PlannedCopy) => Promise<void>
   /** Called after the scheduler was told of a copy's result. */
   readonly onCopyEnded: () => void
   readonly stop: (error: Error) => void
@@ -37,7 +43,7 @@ export class FailedAttempts {
   }
 
   onThrown(task: MessageTask, { error, wasInterrupted }: Thrown): void {
-    const { cluster, scheduler, group } = this.#options
+    const { cluster, scheduler } = this.#options
     for (const job of task.jobs) {
       // The handler may have changed the decoded value.
       job.message = Message.fresh(job.message)
@@ -45,12 +51,38 @@ export class FailedAttempts {
     }
     if (wasInterrupted || task.jobs.every(({ line }) => line.isClosed))
       return scheduler.onSettled(task, { kind: 'again' })
-    const { topic, partition, offset } = task.jobs[0]!.message
     const verdict = this.#judge(task, error)
-    this.counts.failed++
-    const facts = { attempt: attemptNumber(task), messageCount: task.jobs.length, next: verdict.kind }
-    cluster.events.publish('handler-error', { group, topic, partition, offset, ...facts, error })
+    this.#count(task, verdict.kind, error)
     this.#carryOut(task, verdict, error)
+  }
+
+  /**
+   * A topic refuses the output of a transform's message, which has left the scheduler. A retry would not help, so
+   * `onFailure` applies at once. @returns the letter to write, or the error that stops the run
+   */
+  onRefused(tried: Tried, error: unknown): PlannedCopy | 'nothing' | HandlerError {
+    const job = tried.jobs[0]!
+    const { onFailure, deadLetterTopic } = job.kind.route.settings
+    job.message = Message.fresh(job.message)
+    this.#count(tried, onFailure, error)
+    if (onFailure === 'stop') return stopError(tried, error)
+    if (onFailure === 'dead-letter') return this.#planCopy(tried, deadLetterTopic!, error)
+    this.#skip(tried, error)
+    return 'nothing'
+  }
+
+  #count(task: Tried, next: Verdict['kind'], error: unknown): void {
+    const { cluster, group } = this.#options
+    const { topic, partition, offset } = task.jobs[0]!.message
+    this.counts.failed++
+    const facts = { attempt: attemptNumber(task), messageCount: task.jobs.length, next }
+    cluster.events.publish('handler-error', { group, topic, partition, offset, ...facts, error })
+  }
+
+  #skip(task: Tried, error: unknown): void {
+    this.counts.skipped++
+    if (isCrash(error)) this.#warnOfBlame(task, error)
+    else this.#warn(task, 'is skipped', error)
   }
 
   #judge(task: MessageTask, error: unknown): Verdict {
@@ -74,7 +106,7 @@ export class FailedAttempts {
 
   #carryOut(task: MessageTask, verdict: Verdict, error: unknown): void {
     const { cluster, scheduler, group, stop } = this.#options
-    const { kind, message } = task.jobs[0]!
+    const { kind } = task.jobs[0]!
     const { backoff, deadLetterTopic } = kind.route.settings
     switch (verdict.kind) {
       case 'retry': {
@@ -86,25 +118,22 @@ export class FailedAttempts {
       case 'halve':
         return scheduler.onSettled(task, { kind: 'halve' })
       case 'skip':
-        this.counts.skipped++
-        if (isCrash(error)) this.#warnOfBlame(task, error)
-        else this.#warn(task, 'is skipped', error)
+        this.#skip(task, error)
         return scheduler.onSettled(task, { kind: 'finished' })
       case 'delay':
         return void this.#copy(task, retryTopic(group, verdict.delayMs), error)
       case 'dead-letter':
         return void this.#copy(task, deadLetterTopic!, error)
       case 'stop': {
-        const remedy = "Mend the handler, or set onFailure to 'dead-letter' or 'skip'"
-        const failure = new HandlerError(message, `${failureText(task, error)}. ${remedy}`, error)
+        const failure = stopError(task, error)
         scheduler.onSettled(task, { kind: 'abandon' })
         return stop(failure)
       }
     }
   }
 
-  async #copy(task: MessageTask, to: string, error: unknown): Promise<void> {
-    const { cluster, scheduler, group, writeCopy, onCopyEnded, stop } = this.#options
+  #planCopy(task: Tried, to: string, error: unknown): PlannedCopy {
+    const { cluster, group } = this.#options
     const job = task.jobs[0]!
     const { topic, partition, offset, timestamp } = job.message
     const isDead = to === job.kind.route.settings.deadLetterTopic
@@ -122,9 +151,16 @@ export class FailedAttempts {
       this.#warn(task, `is a dead letter in ${to}`, error)
       cluster.events.publish('dead-letter', { group, topic, partition, offset, deadLetterTopic: to, error })
     }
+    return { to, failure, onStored }
+  }
+
+  async #copy(task: MessageTask, to: string, error: unknown): Promise<void> {
+    const { scheduler, writeCopy, onCopyEnded, stop } = this.#options
+    const job = task.jobs[0]!
+    const planned = this.#planCopy(task, to, error)
     scheduler.onSettled(task, { kind: 'copy' })
     try {
-      await writeCopy(to, job, failure, onStored)
+      await writeCopy(job, planned)
     } catch (cause) {
       // If the partition is gone, its next owner gets the message, and the other halves of the batch can go on.
       const text = `${failureText(task, error)}. It can't be put aside, because ${messageOf(cause)}`
@@ -137,7 +173,7 @@ export class FailedAttempts {
   }
 
   /** Kills from outside look like crashes, so the message may be healthy. Each such skip gets its own warning. */
-  #warnOfBlame(task: MessageTask, error: Error): void {
+  #warnOfBlame(task: Tried, error: Error): void {
     const { cluster, group } = this.#options
     const { topic, partition, offset } = task.jobs[0]!.message
     const name = partitionName({ topic, partition })
@@ -146,7 +182,7 @@ export class FailedAttempts {
   }
 
   /** Warns of the first such message of each topic. Events report all of them. */
-  #warn(task: MessageTask, what: string, error: unknown): void {
+  #warn(task: Tried, what: string, error: unknown): void {
     const { cluster, group } = this.#options
     const { topic, partition, offset } = task.jobs[0]!.message
     const text = `group ${group}: the message at offset ${offset} of ${partitionName({ topic, partition })} ${what}: ${describeError(error).message}. Only the first such message of a topic is logged; the event handler-error reports all`
@@ -158,7 +194,12 @@ function isCrash(error: unknown): error is MillraceError {
   return error instanceof MillraceError && error.code === 'HANDLER_CRASHED'
 }
 
-function failureText(task: MessageTask, error: unknown): string {
+function stopError(task: Tried, error: unknown): HandlerError {
+  const remedy = "Mend the handler, or set onFailure to 'dead-letter' or 'skip'"
+  return new HandlerError(task.jobs[0]!.message, `${failureText(task, error)}. ${remedy}`, error)
+}
+
+function failureText(task: Tried, error: unknown): string {
   const count = attemptNumber(task)
   const tried =
     task.jobs[0]!.kind.problem === null

@@ -2,6 +2,7 @@
  * Connects a run's scheduler to its group member: takes the member's partitions and batches, and tells the member how far
  * it may commit, and when it may hand a partition over.
  */
+import { messageOf } from '@millrace/base'
 import type { TimerId } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
 import type { ClientOptions, Cluster } from '@millrace/client'
@@ -9,7 +10,7 @@ import { CrashGuard, Scheduler } from '@millrace/member'
 import type { Line } from '@millrace/member'
 import { Producer } from '@millrace/producer-client'
 import type { OpenBatch } from '../delivery/open-batch.ts'
-import type { Failure } from '../failures/failure-headers.ts'
+import { HandlerError } from '../errors.ts'
 import { retryDelayMs } from '../failures/topic-names.ts'
 import type { PartitionCursor } from '../fetch/partition-cursor.ts'
 import type { ResolvedGroupOptions } from '../group/group-options.ts'
@@ -17,13 +18,14 @@ import type { GroupWork, WorkProgress, WorkStart } from '../group/group-work.ts'
 import type { MemberDriver } from '../group/member-driver.ts'
 import type { ProcessSpans } from '../process-spans.ts'
 import { TransformCommits } from '../transform/transform-commits.ts'
-import type { PartitionShare } from '../transform/transform-commits.ts'
+import type { OutputCopy, OutputSource, PartitionShare } from '../transform/transform-commits.ts'
 import { Attempts } from './attempts.ts'
 import type { MessageTask, Thrown } from './attempts.ts'
 import { BackPressure } from './back-pressure.ts'
 import { CrashNotes } from './crash-notes.ts'
 import { Dispatcher } from './dispatcher.ts'
 import { FailedAttempts } from './failed-attempts.ts'
+import type { PlannedCopy } from './failed-attempts.ts'
 import type { MessageJob } from './message-job.ts'
 import { OverdueAttempts } from './overdue-attempts.ts'
 import { PartitionFeed } from './partition-feed.ts'
@@ -120,7 +122,7 @@ export class RunWork implements GroupWork {
       cluster,
       group: group.group,
       scheduler,
-      writeCopy: (to, job, failure, onStored) => this.#writeCopy(to, job, failure, onStored),
+      writeCopy: (job, planned) => this.#writeCopy(job, planned),
       onCopyEnded: () => this.#dispatcher.dispatch(),
       stop,
     })
@@ -183,11 +185,12 @@ export class RunWork implements GroupWork {
     return { unfinished, running }
   }
 
-  /** The longest time for which a partition's first unfinished message has been failing; 0 if none has failed. */
+  /** The longest time for which a partition's first unfinished message or a transform's commit has been failing; 0 if none has. */
   get failingMs(): number {
     const nowMs = this.#options.cluster.env.clock.monoMs()
     const since = this.#feeds.map(({ line }) => (line.first as MessageJob | null)?.failedAtMs ?? nowMs)
-    return nowMs - since.reduce((one, other) => Math.min(one, other), nowMs)
+    const ofMessagesMs = nowMs - since.reduce((one, other) => Math.min(one, other), nowMs)
+    return Math.max(ofMessagesMs, this.transform?.failingMs ?? 0)
   }
 
   get isSearching(): boolean {
@@ -246,6 +249,10 @@ export class RunWork implements GroupWork {
 
   /* ------------------------------------------------ for the member */
 
+  get drainMs(): number {
+    return this.#options.route.settings.drainMs
+  }
+
   attach(member: MemberDriver): void {
     this.#member = member
   }
@@ -298,8 +305,8 @@ export class RunWork implements GroupWork {
   }
 
   progress(cursor: PartitionCursor): WorkProgress {
-    const { feed } = this.#holdings.get(cursor)!
-    const offset = feed.unfinishedOffset
+    const { feed, share } = this.#holdings.get(cursor)!
+    const offset = Math.min(feed.unfinishedOffset, share?.stopOffset ?? Infinity)
     return {
       unfinished: offset === Infinity ? [] : [offset],
       isInHand: feed.line.isHolding,
@@ -374,7 +381,7 @@ export class RunWork implements GroupWork {
   }
 
   #report(task: MessageTask, thrown: Thrown | null): void {
-    if (this.transform !== null) this.#takeOutput(task.jobs[0]!, thrown === null, this.transform)
+    if (this.transform !== null) this.#takeOutput(task, thrown === null, this.transform)
     if (thrown === null) {
       this.handledCount += task.jobs.length
       this.scheduler.onSettled(task, FINISHED)
@@ -382,26 +389,45 @@ export class RunWork implements GroupWork {
     this.#dispatcher.dispatch()
   }
 
-  #takeOutput(job: MessageJob, hasSucceeded: boolean, transform: TransformCommits): void {
-    const { output, line, offset } = job
+  #takeOutput({ jobs, failures }: MessageTask, hasSucceeded: boolean, transform: TransformCommits): void {
+    const job = jobs[0]!
+    const { output, line } = job
     job.output = null
-    if (hasSucceeded && !line.isClosed)
-      transform.addOutput(this.#byLine.get(line)!.share!, offset, output!.records)
+    if (!hasSucceeded || line.isClosed) return
+    if (output!.records.length > 0)
+      transform.addOutput(this.#byLine.get(line)!.share!, this.#sourceOf(job, failures), output!.records)
+    else if (output!.hasReturnedRecord) {
+      const { cluster, group } = this.#options
+      const text = `a transform's handler of group ${group.group} has returned a record, which is not written: call output.send(topic, record) instead`
+      cluster.warnings.warn(`transform:returned:${group.group}`, text)
+    }
   }
 
-  async #writeCopy(to: string, job: MessageJob, failure: Failure, onStored: () => void): Promise<void> {
-    const { topics } = this.#options
-    const { lost, share } = this.#byLine.get(job.line)!
-    if (share === null) {
-      await topics.write(to, job.message, failure, lost)
-      return onStored()
+  #sourceOf(job: MessageJob, failures: number): OutputSource {
+    const errorAt = (what: string, cause: unknown): Error => new HandlerError(job.message, what, cause)
+    const onRefused: OutputSource['onRefused'] = async (error) => {
+      this.handledCount--
+      const next = this.failures.onRefused({ jobs: [job], failures }, error)
+      if (next === 'nothing' || next instanceof Error) return next
+      return await this.#encodeCopy(job, next).catch((cause: unknown) =>
+        errorAt(`has failed: ${messageOf(error)}. It can't be put aside, because ${messageOf(cause)}`, cause),
+      )
     }
-    const [whole, short] = await topics.copies(to, job.message, failure, lost)
-    this.transform!.addCopy(share, job.offset, {
-      whole: Producer.encode(to, whole),
-      short: Producer.encode(to, short),
-      onStored,
-    })
+    return { offset: job.offset, bytes: job.bytes, errorAt, onRefused }
+  }
+
+  async #writeCopy(job: MessageJob, planned: PlannedCopy): Promise<void> {
+    const { lost, share } = this.#byLine.get(job.line)!
+    if (share !== null)
+      return this.transform!.addCopy(share, this.#sourceOf(job, 0), await this.#encodeCopy(job, planned))
+    await this.#options.topics.write(planned.to, job.message, planned.failure, lost)
+    planned.onStored()
+  }
+
+  async #encodeCopy(job: MessageJob, { to, failure, onStored }: PlannedCopy): Promise<OutputCopy> {
+    const { lost } = this.#byLine.get(job.line)!
+    const [whole, short] = await this.#options.topics.copies(to, job.message, failure, lost)
+    return { whole: Producer.encode(to, whole), short: Producer.encode(to, short), onStored }
   }
 
   /* ------------------------------------------------ handovers */

@@ -18,11 +18,11 @@ export interface RunStatus {
   readonly waiting: number
   /** How long the oldest running attempt has taken so far; 0 if none runs. */
   readonly oldestMs: number
-  /** How long a message that holds up its partition's commit has been failing; 0 if there is none. */
+  /** How long a message that holds up its partition's commit, or a transform's commit, has been failing; otherwise 0. */
   readonly failingMs: number
   /** Whether messages run one at a time, to find one that kills the process. */
   readonly isSearching: boolean
-  /** The unfinished messages in this member's partitions, including retry topics; null if that is not known now. */
+  /** The unfinished messages in this member's partitions, including retry topics and uncommitted output; null if that is not known now. */
   readonly lag: number | null
   /** The messages that a handler has finished since the start. */
   readonly handled: number
@@ -115,7 +115,7 @@ export class Run implements AsyncDisposable {
     const { unfinished, running } = work.counts
     const member = this.#member?.reader.status() ?? null
     const unfetched = member?.lag ?? null
-    const lag = unfetched === null ? null : unfetched + unfinished
+    const lag = unfetched === null ? null : unfetched + unfinished + (work.transform?.ledger.size ?? 0)
     return {
       running,
       waiting: unfinished - running,
@@ -140,8 +140,8 @@ export class Run implements AsyncDisposable {
 
   /**
    * Finishes the messages that are running, and all unfinished ones before them. Then commits and leaves the group, so that
-   * the next member repeats nothing. After `drainMs` it aborts the signals and leaves anyway. Never rejects: `done` has the
-   * error. Don't await it in a handler, because it waits for that handler.
+   * the next member repeats nothing. After `drainMs` it aborts the signals and leaves anyway, but the last commit always
+   * gets 5 s. Never rejects: `done` has the error. Don't await it in a handler, because it waits for that handler.
    */
   close(): Promise<void> {
     this.#onAbort()

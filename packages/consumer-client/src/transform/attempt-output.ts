@@ -14,6 +14,8 @@ export interface OutputRecord {
 
 export class AttemptOutput {
   readonly records: OutputRecord[] = []
+  /** Whether the handler has sent nothing, and returned what looks like a record. */
+  hasReturnedRecord = false
   /** The verdicts of asynchronous validators. */
   #checks: Promise<Error | null>[] | null = null
   #hasEnded = false
@@ -28,7 +30,7 @@ export class AttemptOutput {
       throw error
     }
     const isAsync = typeof (result as PromiseLike<unknown> | null | undefined)?.then === 'function'
-    this.#hasEnded = !isAsync
+    if (!isAsync) this.#onReturned(result)
     return isAsync || this.#checks !== null ? this.#finish(result) : undefined
   }
 
@@ -43,9 +45,16 @@ export class AttemptOutput {
     if (check !== null) (this.#checks ??= []).push(check)
   }
 
+  #onReturned(result: unknown): void {
+    this.#hasEnded = true
+    if (this.records.length > 0) return
+    const first: unknown = Array.isArray(result) ? result[0] : result
+    this.hasReturnedRecord = typeof first === 'object' && first !== null && 'value' in first
+  }
+
   async #finish(result: unknown): Promise<void> {
     try {
-      await result
+      this.#onReturned(await result)
     } finally {
       this.#hasEnded = true
     }

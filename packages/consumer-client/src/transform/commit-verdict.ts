@@ -1,5 +1,5 @@
 /** Decides what follows a transform's failed transaction. Pure. */
-import { BrokerError, isRetriable, MillraceError } from '@millrace/client'
+import { BrokerError, ConfigError, isRetriable, MillraceError } from '@millrace/client'
 
 export type CommitVerdict =
   /** The group has refused the offsets. The member rejoins if it must, and commits what it still has. */
@@ -19,6 +19,27 @@ const GROUP_REFUSALS: ReadonlySet<string> = new Set([
   'REBALANCE_IN_PROGRESS',
   'UNKNOWN_TOPIC_OR_PARTITION',
 ])
+
+const RECORD_REFUSALS: ReadonlySet<string> = new Set([
+  'MESSAGE_TOO_LARGE',
+  'RECORD_LIST_TOO_LARGE',
+  'INVALID_RECORD',
+  'INVALID_TIMESTAMP',
+  'INVALID_TOPIC_EXCEPTION',
+])
+
+/**
+ * Whether a refusal is about the record itself, its partition or what the partitioner has thrown for it. Others, such as
+ * a missing permission, would hit every message, so `onFailure` must not put their messages aside.
+ */
+export function isFaultOfRecord(error: unknown): boolean {
+  return !(error instanceof MillraceError) || error instanceof ConfigError || RECORD_REFUSALS.has(error.code)
+}
+
+/** Whether a transaction has timed out although no request was failing. */
+export function isTooSlow(error: unknown): boolean {
+  return error instanceof MillraceError && error.code === 'TRANSACTION_TIMED_OUT' && !isRetriable(error.cause)
+}
 
 /** @param isOfOutput whether the error is that of a record */
 export function judgeCommit(error: unknown, isOfOutput: boolean): CommitVerdict {

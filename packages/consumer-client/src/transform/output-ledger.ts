@@ -2,7 +2,7 @@
  * The output of finished messages, until a transaction has committed it together with their offsets. Pure.
  *
  * Invariants: an entry is in the ledger before its message counts as finished. It leaves only with a commit that passes
- * its offset, or with its partition. Entries keep the order in which their messages finished.
+ * its offset, with its partition, or when no commit may pass it any more. Entries keep the order in which their messages finished.
  */
 
 /** One partition, for one ownership. */
@@ -12,6 +12,8 @@ export class Share {
   /** The lowest and the highest offset of its entries. */
   lowestOffset = Infinity
   highestOffset = -1
+  /** The offset of the message at which the run stops. No commit passes it. */
+  stopOffset = Infinity
   isRemoved = false
 }
 
@@ -25,6 +27,23 @@ export interface LedgerEntry {
 /** A partition may keep this much even if the ledger is full, so that one stuck partition doesn't stop the others. */
 const OWN_BYTES = 64 * 1024
 
+export interface Part<Entry> {
+  readonly entries: Entry[]
+  readonly rest: Entry[]
+  /** How far `entries` let a partition be committed, if it has entries in `rest`. */
+  readonly endOffsets: ReadonlyMap<Share, number>
+}
+
+/** Takes the lowest offsets of each partition, which keeps the order of each key. */
+export function firstPart<Entry extends LedgerEntry>(all: Entry[], entriesMax: number): Part<Entry> {
+  const endOffsets = new Map<Share, number>()
+  if (all.length <= entriesMax) return { entries: all, rest: [], endOffsets }
+  const sorted = all.toSorted((one, other) => one.offset - other.offset)
+  const rest = sorted.slice(entriesMax)
+  for (const { share, offset } of rest) if (!endOffsets.has(share)) endOffsets.set(share, offset)
+  return { entries: sorted.slice(0, entriesMax), rest, endOffsets }
+}
+
 export class OutputLedger<Entry extends LedgerEntry> {
   readonly #bytesMax: number
   #entries: Entry[] = []
@@ -34,8 +53,12 @@ export class OutputLedger<Entry extends LedgerEntry> {
     this.#bytesMax = bytesMax
   }
 
+  get size(): number {
+    return this.#entries.length
+  }
+
   add(entry: Entry): void {
-    if (entry.share.isRemoved) return
+    if (entry.share.isRemoved || entry.offset >= entry.share.stopOffset) return
     this.#entries.push(entry)
     this.#count(entry)
   }
@@ -59,6 +82,11 @@ export class OutputLedger<Entry extends LedgerEntry> {
     if (entries.length === 0) return
     const committed = new Set(entries)
     this.#keep((entry) => !committed.has(entry))
+  }
+
+  stopAt(share: Share, offset: number): void {
+    share.stopOffset = offset
+    this.#keep((entry) => entry.share !== share || entry.offset < offset)
   }
 
   remove(share: Share): void {

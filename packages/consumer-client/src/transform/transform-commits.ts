@@ -2,21 +2,24 @@
  * Carries out each commit of a transform's member as a transaction, together with the output of the messages that the
  * commit passes. The member decides when and what to commit, as for any run, and sends one commit at a time.
  *
+ * A commit takes several transactions if one would time out, or to find the message whose output a topic refuses.
+ *
  * Invariant: the member sends no OffsetCommit of its own, so an offset never moves without its output.
  */
 import { messageOf } from '@millrace/base'
 import { MillraceError, partitionName } from '@millrace/client'
-import type { ClientOptions, Cluster, GroupOffsets, TopicPartition } from '@millrace/client'
+import type { ClientOptions, Cluster, GroupOffset, GroupOffsets, TopicPartition } from '@millrace/client'
+import { withoutNote } from '@millrace/member'
 import { Producer } from '@millrace/producer-client'
 import type { Compression } from '@millrace/producer-client'
 import { ErrorCode } from '@millrace/protocol'
-import { HandlerError } from '../errors.ts'
 import { isTooLarge, REQUEST_BYTES_MAX, sharedOptions } from '../failures/copy-writer.ts'
 import type { PartitionCursor } from '../fetch/partition-cursor.ts'
 import type { CommitAnswer, CommitRequest } from '../group/group-work.ts'
 import type { OutputRecord } from './attempt-output.ts'
-import { judgeCommit } from './commit-verdict.ts'
-import { OutputLedger, Share } from './output-ledger.ts'
+import { CommitPace } from './commit-pace.ts'
+import { isFaultOfRecord, isTooSlow, judgeCommit } from './commit-verdict.ts'
+import { firstPart, OutputLedger, Share } from './output-ledger.ts'
 import type { LedgerEntry } from './output-ledger.ts'
 import type { TransformSettings } from './transform-options.ts'
 
@@ -43,6 +46,8 @@ export interface OutputCopy {
 export class PartitionShare extends Share {
   readonly cursor: PartitionCursor
   readonly lost: AbortSignal
+  /** The start of its first transaction that was not committed; Infinity after a commit. */
+  uncommittedSinceMs = Infinity
 
   constructor(cursor: PartitionCursor, lost: AbortSignal) {
     super()
@@ -51,10 +56,28 @@ export class PartitionShare extends Share {
   }
 }
 
+/** The message that an entry belongs to. */
+export interface OutputSource {
+  readonly offset: number
+  /** About how much memory the message takes. */
+  readonly bytes: number
+  /** Follows `onFailure`. @returns what to write in place of the output, or the error that stops the run */
+  onRefused(error: unknown): Promise<OutputCopy | 'nothing' | Error>
+  /** The error that stops the run at this message. */
+  errorAt(what: string, cause: unknown): Error
+}
+
 interface Entry extends LedgerEntry {
   readonly share: PartitionShare
+  readonly source: OutputSource
   records: readonly OutputRecord[]
-  readonly copy: OutputCopy | null
+  copy: OutputCopy | null
+}
+
+interface Failure {
+  readonly error: unknown
+  /** Whether the error is that of a record. */
+  readonly isOfOutput: boolean
 }
 
 /** Commits that fail for this long cause a warning. */
@@ -62,15 +85,17 @@ const PATIENCE_MS = 5_000
 /** After a run's last commit, only a transaction that the member has given up can be open. */
 const CLOSE_MS = 1_000
 const ID_BYTES = 12
+/** The producer's own time limits are at least this long, and never shorter than a transaction's. */
+const SEND_MS = 120_000
 
 export class TransformCommits {
   readonly ledger: OutputLedger<Entry>
   readonly #options: TransformCommitsOptions
   readonly #transactionalId: string
   readonly #shares = new Map<string, PartitionShare>()
+  readonly #pace: CommitPace
   #producer: Producer
   #compression: Compression | undefined
-  #failingSinceMs = Infinity
   #fatal: Error | null = null
   #isClosed = false
 
@@ -81,7 +106,17 @@ export class TransformCommits {
     this.ledger = new OutputLedger(settings.outputBytesMax)
     this.#transactionalId = `${group}-${Buffer.from(cluster.env.entropy.bytes(ID_BYTES)).toString('hex')}`
     this.#compression = settings.compression
+    this.#pace = new CommitPace(settings.transactionTimeoutMs)
     this.#producer = this.#newProducer()
+  }
+
+  /** How long a partition's commits have been failing or hanging; 0 for the first few seconds. */
+  get failingMs(): number {
+    const nowMs = this.#options.cluster.env.clock.monoMs()
+    let longestMs = 0
+    for (const share of this.#shares.values())
+      longestMs = Math.max(longestMs, nowMs - share.uncommittedSinceMs)
+    return longestMs < PATIENCE_MS ? 0 : longestMs
   }
 
   onStart(cursor: PartitionCursor, lost: AbortSignal): PartitionShare {
@@ -102,46 +137,70 @@ export class TransformCommits {
       if (cursor.position >= 0 && cursor.position <= highestOffset) this.#options.reread([cursor])
   }
 
-  addOutput(share: PartitionShare, offset: number, records: readonly OutputRecord[]): void {
-    if (records.length === 0) return
-    const bytes = records.reduce((sum, record) => sum + record.bytes, 0)
-    this.ledger.add({ share, offset, bytes, records, copy: null })
+  addOutput(share: PartitionShare, source: OutputSource, records: readonly OutputRecord[]): void {
+    const bytes = records.reduce((sum, record) => sum + record.bytes, source.bytes)
+    this.ledger.add({ share, source, offset: source.offset, bytes, records, copy: null })
   }
 
-  addCopy(share: PartitionShare, offset: number, copy: OutputCopy): void {
-    this.ledger.add({ share, offset, bytes: copy.whole.bytes, records: [copy.whole], copy })
+  addCopy(share: PartitionShare, source: OutputSource, copy: OutputCopy): void {
+    const bytes = source.bytes + copy.whole.bytes
+    this.ledger.add({ share, source, offset: source.offset, bytes, records: [copy.whole], copy })
   }
 
   /** Picks the output before it returns, so that it matches the member's state. @throws a retriable error, or the run's last */
   async commit(request: CommitRequest): Promise<CommitAnswer> {
     if (this.#fatal !== null) throw this.#fatal
+    const all = this.#offsetsOf(request)
+    const shares = all.offsets.map((each) => this.#shares.get(partitionName(each))!)
+    let left = this.ledger.below(new Map(shares.map((share, at) => [share, all.offsets[at]!.offset])))
+    for (;;) {
+      const { entries, rest, endOffsets } = firstPart(left, this.#pace.entriesMax)
+      const offsets = all.offsets.map((each, at) =>
+        limited(each, endOffsets.get(shares[at]!) ?? shares[at]!.stopOffset),
+      )
+      const failure = await this.#transact(shares, entries, { ...all, offsets })
+      if (failure === null) {
+        if (rest.length === 0) return answerWith(request, ErrorCode.NONE)
+        left = rest
+      } else if (this.#isClosed) throw failure.error
+      else if (failure.isOfOutput && judgeCommit(failure.error, true).kind === 'stop') {
+        // A topic refuses a whole batch, so only a transaction with one message shows which message is to blame.
+        if (!this.#pace.halve(entries.length)) await this.#onRefused(entries[0]!, failure.error)
+        left = left.filter(({ share, offset }) => offset < share.stopOffset)
+      } else return answerWith(request, await this.#onFailed(failure, shares, entries.length))
+    }
+  }
+
+  /** @returns null if the transaction is committed */
+  async #transact(
+    shares: readonly PartitionShare[],
+    entries: readonly Entry[],
+    offsets: GroupOffsets,
+  ): Promise<Failure | null> {
     const { cluster, group, onRoom } = this.#options
-    const startMs = cluster.env.clock.monoMs()
-    const offsets = this.#offsetsOf(request)
-    const shares = new Map(
-      offsets.offsets.map((each) => [this.#shares.get(partitionName(each))!, each.offset]),
-    )
-    const entries = this.ledger.below(shares)
-    let blame: { readonly entry: Entry; readonly error: unknown } | undefined
+    const { clock } = cluster.env
+    const startMs = clock.monoMs()
+    if (shares.some(({ isRemoved }) => isRemoved))
+      throw new MillraceError('PARTITION_LOST', 'a partition was given up during its commit', true)
+    for (const share of shares) share.uncommittedSinceMs = Math.min(share.uncommittedSinceMs, startMs)
+    let first: { readonly error: unknown } | undefined
+    const onFailed = (error: unknown): void => void (first ??= { error })
     try {
       await this.#producer.transaction((tx) => {
-        for (const entry of entries) {
-          const onFailed = (error: unknown): void => void (blame ??= { entry, error })
-          for (const { topic, record } of entry.records) tx.send(topic, record).catch(onFailed)
-        }
+        for (const { records } of entries)
+          for (const { topic, record } of records) tx.send(topic, record).catch(onFailed)
         tx.addOffsets(offsets)
       })
     } catch (error) {
-      this.#failingSinceMs = Math.min(this.#failingSinceMs, startMs)
-      const culprit = blame !== undefined && blame.error === error ? blame.entry : null
-      return answerWith(request, await this.#onFailed(error, [...shares.keys()], culprit))
+      return { error, isOfOutput: first !== undefined && first.error === error }
     }
-    this.#failingSinceMs = Infinity
+    for (const share of shares) share.uncommittedSinceMs = Infinity
     cluster.warnings.clear(`transform:${group}`)
     this.ledger.onCommitted(entries)
     for (const { copy } of entries) copy?.onStored()
     onRoom()
-    return answerWith(request, ErrorCode.NONE)
+    if (this.#pace.onCommitted(clock.monoMs() - startMs)) await this.#renewProducer()
+    return null
   }
 
   async close(): Promise<void> {
@@ -177,18 +236,45 @@ export class TransformCommits {
     }
   }
 
+  /** Replaces the entry's output, or stops the run with the partition's commits held at its message. */
+  async #onRefused(entry: Entry, error: unknown): Promise<void> {
+    const { group, onRoom, stop } = this.#options
+    const { share, source, offset } = entry
+    if (share.isRemoved) return
+    if (isTooLarge(error) && this.#shorten(entry)) return await this.#renewProducer()
+    const reason = `${messageOf(error)}${remedyFor(error, group)}`
+    const next =
+      entry.copy === null && isFaultOfRecord(error)
+        ? await source.onRefused(
+            new MillraceError('OUTPUT_REFUSED', `its output can't be written: ${reason}`, false, error),
+          )
+        : source.errorAt(`has output that can't be written: ${reason}`, error)
+    if (share.isRemoved) return
+    if (next instanceof Error) {
+      this.ledger.stopAt(share, offset)
+      stop(next)
+      return onRoom()
+    }
+    entry.copy = next === 'nothing' ? null : next
+    entry.records = next === 'nothing' ? [] : [next.whole]
+  }
+
   /** @returns the group's refusal, for the member @throws as `commit` */
-  async #onFailed(error: unknown, shares: readonly PartitionShare[], culprit: Entry | null): Promise<number> {
+  async #onFailed(
+    { error, isOfOutput }: Failure,
+    shares: readonly PartitionShare[],
+    entryCount: number,
+  ): Promise<number> {
     const { cluster, group, reread } = this.#options
-    const isShortened = culprit !== null && isTooLarge(error) && this.#shorten(culprit)
-    const verdict = isShortened ? ({ kind: 'renew' } as const) : judgeCommit(error, culprit !== null)
-    if (this.#isClosed) throw error
-    if (verdict.kind === 'stop') throw this.#stop(error, culprit)
+    const verdict = this.#adaptPace(error, entryCount)
+      ? ({ kind: 'renew' } as const)
+      : judgeCommit(error, isOfOutput)
+    if (verdict.kind === 'stop') throw this.#stop(error)
     if (verdict.kind === 'reread') {
       const text = `a transform of group ${group} does not know whether its last transaction was committed. It reads again from the group's offsets, so its output stays exact: ${messageOf(error)}`
       cluster.warnings.warn(`transform:${group}`, text, { group, error })
       reread(shares.filter(({ isRemoved }) => !isRemoved).map(({ cursor }) => cursor))
-    } else if (cluster.env.clock.monoMs() - this.#failingSinceMs >= PATIENCE_MS) {
+    } else if (this.failingMs > 0) {
       const text = `a transform of group ${group} can't commit its output, and keeps trying: ${messageOf(error)}`
       cluster.warnings.warn(`transform:${group}`, text, { group, error })
     }
@@ -202,6 +288,18 @@ export class TransformCommits {
     )
   }
 
+  /** @returns whether the transactions' timeout has changed */
+  #adaptPace(error: unknown, entryCount: number): boolean {
+    const { cluster, group, settings } = this.#options
+    const pace = this.#pace
+    if (error instanceof MillraceError && error.code === 'INVALID_TRANSACTION_TIMEOUT')
+      return pace.lowerTimeout()
+    if (!isTooSlow(error) || pace.halve(entryCount) || !pace.raiseTimeout()) return false
+    const text = `a transform of group ${group} can't commit even one message within transactionTimeoutMs (${settings.transactionTimeoutMs}), so it doubles that limit until commits are quick again. If the output is this large, raise transactionTimeoutMs`
+    cluster.warnings.warn(`transform:timeout:${group}`, text, { group, error })
+    return true
+  }
+
   /** The original of a copy may have fitted only because it was compressed. @returns whether another try may succeed */
   #shorten(entry: Entry): boolean {
     if (entry.copy === null || entry.records[0] === entry.copy.short) return false
@@ -210,22 +308,11 @@ export class TransformCommits {
     return true
   }
 
-  #stop(error: unknown, culprit: Entry | null): Error {
+  #stop(error: unknown): Error {
     const { group, stop } = this.#options
-    const remedy = remedyFor(error, group)
-    if (culprit === null) {
-      const code = error instanceof MillraceError ? error.code : 'WRITE_FAILED'
-      this.#fatal = new MillraceError(
-        code,
-        `a transform of group ${group} can't commit: ${messageOf(error)}${remedy}`,
-        false,
-        error,
-      )
-    } else {
-      const { topic, partition } = culprit.share.cursor
-      const text = `has output that can't be written: ${messageOf(error)}${remedy}`
-      this.#fatal = new HandlerError({ topic, partition, offset: culprit.offset }, text, error)
-    }
+    const code = error instanceof MillraceError ? error.code : 'WRITE_FAILED'
+    const text = `a transform of group ${group} can't commit: ${messageOf(error)}${remedyFor(error, group)}`
+    this.#fatal = new MillraceError(code, text, false, error)
     stop(this.#fatal)
     return this.#fatal
   }
@@ -242,15 +329,25 @@ export class TransformCommits {
 
   #newProducer(): Producer {
     const { clientOptions, settings } = this.#options
+    const { timeoutMs } = this.#pace
     return new Producer({
       ...sharedOptions(clientOptions),
       transactionalId: this.#transactionalId,
-      transactionTimeoutMs: settings.transactionTimeoutMs,
+      transactionTimeoutMs: timeoutMs,
+      maxBlockMs: Math.max(SEND_MS, timeoutMs),
+      deliveryTimeoutMs: Math.max(SEND_MS, timeoutMs),
+      allowAutoTopicCreation: settings.allowAutoTopicCreation,
       compression: this.#compression,
       partitioner: settings.partitioner,
       requestBytesMax: REQUEST_BYTES_MAX,
     })
   }
+}
+
+/** The leader epoch and the crash guard's note belong to the member's offset, so a lower offset gets neither. */
+function limited(given: GroupOffset, endOffset: number): GroupOffset {
+  if (given.offset <= endOffset) return given
+  return { ...given, offset: endOffset, leaderEpoch: -1, metadata: withoutNote(given.metadata ?? '') }
 }
 
 function answerWith({ topics }: CommitRequest, errorCode: number): CommitAnswer {

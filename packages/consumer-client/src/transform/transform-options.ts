@@ -30,18 +30,24 @@ export interface OutputOptions {
   readonly commitIntervalMs?: number | undefined
   /** After a crash, readers of the output and the partitions' next owner wait for up to this long. Default 10,000. */
   readonly transactionTimeoutMs?: number | undefined
-  /** Memory for output that is not committed yet; beyond it, messages wait. Default 16,777,216. */
+  /** Memory for output that is not committed yet, and its messages; beyond it, messages wait. Default 16,777,216. */
   readonly outputBytesMax?: number | undefined
   /** How the output is compressed, as for a producer. Default `none`. */
   readonly compression?: Compression | undefined
   /** Chooses the partition of an output record, as for a producer. */
   readonly partitioner?: PartitionerOption | undefined
+  /** Whether output to an unknown topic may create it, if the brokers allow that too. If not, commits wait for the topic. Default true. */
+  readonly allowAutoTopicCreation?: boolean | undefined
 }
 
 export interface TransformOptions<Key, Value, Item = Message<Key, Value>>
   extends RunOptions<Key, Value, Item>, OutputOptions {}
 
-export type TransformSettings = Pick<OutputOptions, 'compression' | 'partitioner'> & typeof DEFAULTS
+export type TransformSettings = Pick<
+  OutputOptions,
+  'compression' | 'partitioner' | 'allowAutoTopicCreation'
+> &
+  typeof DEFAULTS
 
 const DEFAULTS = { commitIntervalMs: 100, transactionTimeoutMs: 10_000, outputBytesMax: 16 * 1024 * 1024 }
 
@@ -49,6 +55,7 @@ export const TRANSFORM_OPTION_NAMES: readonly string[] = [
   ...Object.keys(DEFAULTS),
   'compression',
   'partitioner',
+  'allowAutoTopicCreation',
 ]
 
 const INT32_MAX = 2 ** 31 - 1
@@ -56,7 +63,7 @@ const INT32_MAX = 2 ** 31 - 1
 /** @throws ConfigError that names the option */
 export function resolveTransformSettings(options: OutputOptions): TransformSettings {
   const limits = withDefaults(DEFAULTS, options)
-  const { compression, partitioner } = options
+  const { compression, partitioner, allowAutoTopicCreation } = options
   requireBetween('commitIntervalMs', limits.commitIntervalMs, 1, INT32_MAX)
   requireBetween('transactionTimeoutMs', limits.transactionTimeoutMs, 1, INT32_MAX - 1)
   requireBetween('outputBytesMax', limits.outputBytesMax, 1, Number.MAX_SAFE_INTEGER)
@@ -64,5 +71,5 @@ export function resolveTransformSettings(options: OutputOptions): TransformSetti
     throw new ConfigError(
       "transform makes its own transactional id, which begins with the group's name: leave out transactionalId",
     )
-  return { ...limits, compression, partitioner }
+  return { ...limits, compression, partitioner, allowAutoTopicCreation }
 }

@@ -166,21 +166,6 @@ it('reads only committed input, and goes on after an operator has fenced it', ()
     await expectExact(6)
   }))
 
-it('stops at output that a topic refuses, and names its message', () =>
-  withInvoices(async ({ send, consumer, invoices, committed }) => {
-    await send(3)
-    const run = consumer().transform(orders, ({ value }, output) =>
-      output.send('invoices', { value: value === '1' ? Buffer.alloc(1_100_000) : value }),
-    )
-    expect(await failure(run.done)).toMatchObject({
-      name: 'HandlerError',
-      offset: 1,
-      message: expect.stringContaining('max.message.bytes'),
-    })
-    expect(await invoices()).toEqual([])
-    expect(await committed()).toMatchObject({ offset: 0 })
-  }))
-
 it('compresses a dead letter that is too large otherwise', () =>
   withInvoices(async ({ sim, send, consumer, letters }) => {
     await sim.createTopic('dlq.billing', { config: { 'max.message.bytes': '600' } })

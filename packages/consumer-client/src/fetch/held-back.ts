@@ -1,0 +1,17 @@
+/** Tracks how long one open transaction has kept a partition's readable end in place. Pure. */
+
+export class HeldBack {
+  /** The first offset of the open transaction; −1 if there is none. */
+  offset = -1
+  /** The offsets from there to the high watermark. */
+  count = 0
+  /** The time at which a fetch first showed this transaction. */
+  sinceMs = Infinity
+
+  onFetched(readableEnd: number, highWatermark: number, nowMs: number): void {
+    const offset = readableEnd < highWatermark ? readableEnd : -1
+    if (offset !== this.offset) this.sinceMs = offset < 0 ? Infinity : nowMs
+    this.offset = offset
+    this.count = highWatermark - readableEnd
+  }
+}
