@@ -2,7 +2,7 @@
  * Carries out each commit of a transform's member as a transaction, together with the output of the messages that the
  * commit passes. The member decides when and what to commit, as for any run, and sends one commit at a time.
  *
- * A commit takes several transactions if one would time out, or to find the message whose output a topic refuses.
+ * A commit takes several transactions if one would time out, or to find the message with a refused output.
  *
  * Invariant: the member sends no OffsetCommit of its own, so an offset never moves without its output.
  */

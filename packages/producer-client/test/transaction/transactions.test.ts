@@ -285,7 +285,8 @@ it('refuses a nested transaction at once, but not a call from outside or after t
     })
     const beside = sim.sleep(500).then(() => one.transaction(both('2')))
     expect(await failure(outer)).toMatchObject({ code: 'TRANSACTION_NESTED' })
-    await Promise.all([beside, later])
+    await beside
+    await later
     expect(await stored()).toEqual(['2 3', '2 3'])
   }))
 
