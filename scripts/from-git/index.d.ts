@@ -4802,6 +4802,8 @@ interface MemberConfig {
   readonly requestTimeoutMs: number;
   /** How long a commit is tried. */
   readonly commitTimeoutMs: number;
+  /** If set, a closing member gives up its last commits this long after the close, once they have had a few seconds. */
+  readonly closeTimeoutMs?: number | undefined;
   /** How long the coordinator may be unreachable before the loop gets an error; Infinity: for ever. */
   readonly outageTimeoutMs: number;
   /** The wait before a retry. The driver supplies it, because it has jitter. */
@@ -5639,6 +5641,16 @@ export declare class HandlerError extends MillraceError {
     readonly offset: number;
   }, what: string, cause: unknown);
 }
+/** Tracks how long one open transaction has kept a partition's readable end in place. Pure. */
+declare class HeldBack {
+  /** The first offset of the open transaction; −1 if there is none. */
+  offset: number;
+  /** The offsets from there to the high watermark. */
+  count: number;
+  /** The time at which a fetch first showed this transaction. */
+  sinceMs: number;
+  onFetched(readableEnd: number, highWatermark: number, nowMs: number): void;
+}
 declare class ReadReplica {
   #private;
   get isFollower(): boolean;
@@ -5666,6 +5678,7 @@ declare class PartitionCursor {
   readonly topic: string;
   readonly partition: number;
   readonly readReplica: ReadReplica;
+  readonly heldBack: HeldBack;
   readonly skippedAhead: SkippedAhead;
   /** Rises with every seek, pause and failure. */
   generation: number;
@@ -5982,7 +5995,7 @@ interface GroupReaderStatus extends ReaderStatus {
   readonly lastCommitAt: number | null;
 }
 interface ReaderWait {
-  readonly for: 'broker' | 'leader' | 'topic' | 'coordinator' | 'rebalance' | 'handler' | 'callback' | 'commit';
+  readonly for: 'broker' | 'leader' | 'topic' | 'coordinator' | 'rebalance' | 'handler' | 'callback' | 'commit' | 'transaction';
   readonly since: number;
   readonly message: string;
   readonly topic?: string | undefined;
@@ -6193,6 +6206,8 @@ interface GroupWork {
   readonly transform: {
     commit(request: CommitRequest): Promise<CommitAnswer>;
   } | null;
+  /** How long a close may take, apart from a few seconds for the last commit. */
+  readonly drainMs: number;
   /** Whether no message of this topic may be passed over, whatever `from` and `offsetReset` say. */
   readsFromBeginning(topic: string): boolean;
   onStart(cursor: PartitionCursor, start: WorkStart): void;
@@ -6625,8 +6640,8 @@ export declare class Producer {
   sendMany<Key, Value>(topic: ProducedTopic<Key, Value>, records: NoInfer<BulkRecords<Key, Value>>, options?: Pick<CallOptions, 'signal'>): Promise<SendManyResult>;
   /**
    * Stores all records and offsets of `body`, or none. Commits when `body` has resolved and all its sends are stored;
-   * otherwise aborts, and rethrows. Needs `transactionalId`. Calls run one after another, so never await one inside
-   * another. `send` and `sendMany` of the producer itself are not part of a transaction.
+   * otherwise aborts, and rethrows. Needs `transactionalId`. Calls run one after another, so a call inside
+   * `body` fails with `TRANSACTION_NESTED`. `send` and `sendMany` of the producer itself are not part of a transaction.
    *
    * @param options for the whole call, including its wait for earlier calls
    * @returns what `body` has returned
@@ -6672,15 +6687,17 @@ interface OutputOptions {
   readonly commitIntervalMs?: number | undefined;
   /** After a crash, readers of the output and the partitions' next owner wait for up to this long. Default 10,000. */
   readonly transactionTimeoutMs?: number | undefined;
-  /** Memory for output that is not committed yet; beyond it, messages wait. Default 16,777,216. */
+  /** Memory for output that is not committed yet, and its messages; beyond it, messages wait. Default 16,777,216. */
   readonly outputBytesMax?: number | undefined;
   /** How the output is compressed, as for a producer. Default `none`. */
   readonly compression?: Compression | undefined;
   /** Chooses the partition of an output record, as for a producer. */
   readonly partitioner?: PartitionerOption | undefined;
+  /** Whether output to an unknown topic may create it, if the brokers allow that too. If not, commits wait for the topic. Default true. */
+  readonly allowAutoTopicCreation?: boolean | undefined;
 }
 interface TransformOptions<Key, Value, Item = Message<Key, Value>> extends RunOptions<Key, Value, Item>, OutputOptions {}
-type TransformSettings = Pick<OutputOptions, 'compression' | 'partitioner'> & typeof DEFAULTS;
+type TransformSettings = Pick<OutputOptions, 'compression' | 'partitioner' | 'allowAutoTopicCreation'> & typeof DEFAULTS;
 declare const DEFAULTS: {
   commitIntervalMs: number;
   transactionTimeoutMs: number;
@@ -6695,6 +6712,8 @@ interface OutputRecord {
 declare class AttemptOutput {
   #private;
   readonly records: OutputRecord[];
+  /** Whether the handler has sent nothing, and returned what looks like a record. */
+  hasReturnedRecord: boolean;
   /** Calls the handler. The attempt fails if the handler does, or if a validator refuses one of its records. */
   collect(handler: (output: Output) => unknown): unknown;
 }
@@ -6702,7 +6721,7 @@ declare class AttemptOutput {
  * The output of finished messages, until a transaction has committed it together with their offsets. Pure.
  *
  * Invariants: an entry is in the ledger before its message counts as finished. It leaves only with a commit that passes
- * its offset, or with its partition. Entries keep the order in which their messages finished.
+ * its offset, with its partition, or when no commit may pass it any more. Entries keep the order in which their messages finished.
  */
 /** One partition, for one ownership. */
 declare class Share {
@@ -6711,6 +6730,8 @@ declare class Share {
   /** The lowest and the highest offset of its entries. */
   lowestOffset: number;
   highestOffset: number;
+  /** The offset of the message at which the run stops. No commit passes it. */
+  stopOffset: number;
   isRemoved: boolean;
 }
 interface LedgerEntry {
@@ -6722,6 +6743,7 @@ interface LedgerEntry {
 declare class OutputLedger<Entry extends LedgerEntry> {
   #private;
   constructor(bytesMax: number);
+  get size(): number;
   add(entry: Entry): void;
   /** Whether the partition should begin no further messages. */
   isFull({ bytes }: Share): boolean;
@@ -6730,6 +6752,7 @@ declare class OutputLedger<Entry extends LedgerEntry> {
   /** The entries that belong to a commit of these offsets. */
   below(endOffsets: ReadonlyMap<Share, number>): Entry[];
   onCommitted(entries: readonly Entry[]): void;
+  stopAt(share: Share, offset: number): void;
   remove(share: Share): void;
 }
 interface TransformCommitsOptions {
@@ -6753,24 +6776,39 @@ interface OutputCopy {
 declare class PartitionShare extends Share {
   readonly cursor: PartitionCursor;
   readonly lost: AbortSignal;
+  /** The start of its first transaction that was not committed; Infinity after a commit. */
+  uncommittedSinceMs: number;
   constructor(cursor: PartitionCursor, lost: AbortSignal);
+}
+/** The message that an entry belongs to. */
+interface OutputSource {
+  readonly offset: number;
+  /** About how much memory the message takes. */
+  readonly bytes: number;
+  /** Follows `onFailure`. @returns what to write in place of the output, or the error that stops the run */
+  onRefused(error: unknown): Promise<OutputCopy | 'nothing' | Error>;
+  /** The error that stops the run at this message. */
+  errorAt(what: string, cause: unknown): Error;
 }
 interface Entry extends LedgerEntry {
   readonly share: PartitionShare;
+  readonly source: OutputSource;
   records: readonly OutputRecord[];
-  readonly copy: OutputCopy | null;
+  copy: OutputCopy | null;
 }
 declare class TransformCommits {
   #private;
   readonly ledger: OutputLedger<Entry>;
   /** @throws ConfigError for options that the producer refuses */
   constructor(options: TransformCommitsOptions);
+  /** How long a partition's commits have been failing or hanging; 0 for the first few seconds. */
+  get failingMs(): number;
   onStart(cursor: PartitionCursor, lost: AbortSignal): PartitionShare;
   onDrop(share: PartitionShare): void;
   /** If a log was cut back below messages with output, no commit would pass them, so that output is dropped. */
   onStep(): void;
-  addOutput(share: PartitionShare, offset: number, records: readonly OutputRecord[]): void;
-  addCopy(share: PartitionShare, offset: number, copy: OutputCopy): void;
+  addOutput(share: PartitionShare, source: OutputSource, records: readonly OutputRecord[]): void;
+  addCopy(share: PartitionShare, source: OutputSource, copy: OutputCopy): void;
   /** Picks the output before it returns, so that it matches the member's state. @throws a retriable error, or the run's last */
   commit(request: CommitRequest): Promise<CommitAnswer>;
   close(): Promise<void>;
@@ -6848,17 +6886,27 @@ declare class MessageJob extends Job<Treatment> {
   get batchSize(): number;
 }
 type MessageTask = Task<MessageJob>;
+/** The messages of an attempt, and how many attempts have failed before it. */
+interface Tried {
+  readonly jobs: readonly MessageJob[];
+  readonly failures: number;
+}
 interface Thrown {
   readonly error: unknown;
   /** Whether the attempt was aborted because one of its partitions was given up. */
   readonly wasInterrupted: boolean;
+}
+interface PlannedCopy {
+  readonly to: string;
+  readonly failure: Failure;
+  readonly onStored: () => void;
 }
 interface FailedAttemptsOptions {
   readonly cluster: Cluster;
   readonly group: string;
   readonly scheduler: Scheduler<MessageJob>;
   /** Resolves when the job may count as finished. A transform calls `onStored` later, when it has committed the copy. */
-  readonly writeCopy: (to: string, job: MessageJob, failure: Failure, onStored: () => void) => Promise<void>;
+  readonly writeCopy: (job: MessageJob, planned: PlannedCopy) => Promise<void>;
   /** Called after the scheduler was told of a copy's result. */
   readonly onCopyEnded: () => void;
   readonly stop: (error: Error) => void;
@@ -6874,6 +6922,11 @@ declare class FailedAttempts {
   };
   constructor(options: FailedAttemptsOptions);
   onThrown(task: MessageTask, { error, wasInterrupted }: Thrown): void;
+  /**
+   * A topic refuses the output of a transform's message, which has left the scheduler. A retry would not help, so
+   * `onFailure` applies at once. @returns the letter to write, or the error that stops the run
+   */
+  onRefused(tried: Tried, error: unknown): PlannedCopy | 'nothing' | HandlerError;
 }
 interface Copy extends RawMessage {
   readonly headers: readonly MessageHeader[];
@@ -6925,7 +6978,7 @@ declare class RunWork implements GroupWork {
     readonly unfinished: number;
     readonly running: number;
   };
-  /** The longest time for which a partition's first unfinished message has been failing; 0 if none has failed. */
+  /** The longest time for which a partition's first unfinished message or a transform's commit has been failing; 0 if none has. */
   get failingMs(): number;
   get isSearching(): boolean;
   onBatch(batch: OpenBatch<unknown, unknown>): void;
@@ -6939,6 +6992,7 @@ declare class RunWork implements GroupWork {
   }): Promise<void>;
   setPaused(isPaused: boolean): void;
   outsideScheduler(change: () => void): void;
+  get drainMs(): number;
   attach(member: MemberDriver): void;
   readsFromBeginning(topic: string): boolean;
   onStart(cursor: PartitionCursor, { note, storedOffset, startsAtEnd, lost }: WorkStart): void;
@@ -6954,11 +7008,11 @@ interface RunStatus {
   readonly waiting: number;
   /** How long the oldest running attempt has taken so far; 0 if none runs. */
   readonly oldestMs: number;
-  /** How long a message that holds up its partition's commit has been failing; 0 if there is none. */
+  /** How long a message that holds up its partition's commit, or a transform's commit, has been failing; otherwise 0. */
   readonly failingMs: number;
   /** Whether messages run one at a time, to find one that kills the process. */
   readonly isSearching: boolean;
-  /** The unfinished messages in this member's partitions, including retry topics; null if that is not known now. */
+  /** The unfinished messages in this member's partitions, including retry topics and uncommitted output; null if that is not known now. */
   readonly lag: number | null;
   /** The messages that a handler has finished since the start. */
   readonly handled: number;
@@ -7019,8 +7073,8 @@ export declare class Run implements AsyncDisposable {
   resume(): void;
   /**
    * Finishes the messages that are running, and all unfinished ones before them. Then commits and leaves the group, so that
-   * the next member repeats nothing. After `drainMs` it aborts the signals and leaves anyway. Never rejects: `done` has the
-   * error. Don't await it in a handler, because it waits for that handler.
+   * the next member repeats nothing. After `drainMs` it aborts the signals and leaves anyway, but the last commit always
+   * gets 5 s. Never rejects: `done` has the error. Don't await it in a handler, because it waits for that handler.
    */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
@@ -7237,7 +7291,7 @@ interface Rights {
 export declare const aclPresets: {
   /** The same operations as `kafka-acls --producer` gives. */
   readonly producer: Operations;
-  /** A run reads a topic's configuration, so that its retry topics are as durable and take records as large. */
+  /** A run reads a topic's configuration, so that its retry topics are as durable and take records as large. A transform has a transactional id. */
   readonly consumer: Operations;
   /** What `consumer.run` and a redrive need on the retry and dead-letter topics of a group, or of several. */
   readonly retries: (group: AclResource) => Rights;
@@ -7749,6 +7803,8 @@ declare class MetadataQuorum {
     readonly image: MetadataImage;
     readonly endOffset: Offset;
   };
+  /** How long this replica has been unable to confirm that `image` is the newest. 0 until it has heard from a leader. */
+  get imageAgeMs(): number;
   get leader(): QuorumLeader;
   /** The newest voter set in the log, or the configured voters if the log has none. */
   get voters(): VoterSet;
