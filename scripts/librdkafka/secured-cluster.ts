@@ -92,11 +92,11 @@ export async function startSecuredCluster(
 
 function nodeSettings(files: Awaited<ReturnType<typeof writeCertificates>>, issuer: string): Settings {
   return {
-    'listener.security.protocol.map': 'CONTROLLER:SASL_SSL',
+    'listener.security.protocol.map': 'CONTROLLER:SASL_SSL,SSL:SSL',
     'inter.broker.listener.name': 'SASL_SSL',
     'ssl.keystore.location': files.NODE_KEYSTORE,
     'ssl.truststore.location': files.SSL_all_cas_pem,
-    'ssl.client.auth': 'required',
+    'listener.name.ssl.ssl.client.auth': 'required',
     // The suite expects Java's alert for a missing certificate. In TLS 1.3, OpenSSL sends another one.
     'listener.name.ssl.ssl.enabled.protocols': 'TLSv1.2',
     'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-512,OAUTHBEARER',

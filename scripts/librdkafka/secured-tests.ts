@@ -53,7 +53,7 @@ export const securedTests: readonly SecuredTest[] = [
   },
 ]
 
-/** These change the ACLs of the whole cluster, so nothing runs beside them. */
+/** These count and delete ACLs, so nothing runs beside them. */
 export const lastSecuredTests: readonly SecuredTest[] = [
   {
     number: '0081',
@@ -62,13 +62,13 @@ export const lastSecuredTests: readonly SecuredTest[] = [
       subtests: [
         'UserScramCredentials',
         'DescribeTopics',
-        'DescribeCluster',
         'with_authorized_ops',
         'CreateAcls',
         'DescribeAcls',
         'DeleteAcls',
       ],
-      without: 'what needs no login',
+      // DescribeCluster expects that `allow.everyone.if.no.acl.found` grants ClusterAction, which we refuse on purpose.
+      without: 'what needs no login, and DescribeCluster',
     },
   },
 ]
