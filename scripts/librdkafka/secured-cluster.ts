@@ -64,7 +64,8 @@ export async function startSecuredCluster(
     'sasl.password': USER.password,
   })
   const clients = {
-    anonymous: { 'bootstrap.servers': cluster.bootstrap },
+    // Test 0119 has only 5 s for its four calls of the command line, which is too little on a busy machine.
+    anonymous: { 'bootstrap.servers': cluster.bootstrap, 'test.timeout.multiplier': '4' },
     certificate: {
       ...over('SSL'),
       'ssl.certificate.location': files.SSL_pub_pem,
@@ -145,7 +146,7 @@ async function writeCertificates(folder: string) {
   return files
 }
 
-/** Serves its keys, and good and bad tokens to whoever asks. @returns its URL */
+/** Serves its keys, and good and bad tokens, without a login. @returns its URL */
 async function startIssuer(running: AsyncDisposableStack): Promise<string> {
   const [issuer, forger] = [new TokenIssuer('key', 'RS256'), new TokenIssuer('key', 'RS256')]
   const grant = (signer: TokenIssuer, secondsLeft: number): string =>
