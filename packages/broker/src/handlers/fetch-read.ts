@@ -5,6 +5,7 @@
  */
 import { NO_OFFSET, ZERO_UUID } from '@millrace/base'
 import type { BufferPool, Offset } from '@millrace/base'
+import type { Requester } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { Partition } from '@millrace/partition'
@@ -13,6 +14,7 @@ import type { AbortedTransaction } from '@millrace/storage'
 import { ledPartition } from '../view/topic-table.ts'
 import type { BrokerAddress, ClusterView } from '../view/cluster-view.ts'
 import type { TopicEntry, TopicTable } from '../view/topic-table.ts'
+import { dropsAbortedBatches, withoutAbortedBatches } from './aborted-batches.ts'
 import { batchAcross, isUnreadableTail } from './empty-tail.ts'
 import { LeaderHints } from './leader-hints.ts'
 import type { UnsentRecords } from '../unsent-records.ts'
@@ -58,7 +60,7 @@ export class FetchRead {
   readonly isCommittedOnly: boolean
 
   readonly #dependencies: FetchReadDependencies
-  readonly #listener: string
+  readonly #requester: Requester
   readonly #apiVersion: number
   readonly #isReplica: boolean
   readonly #isDebugging: boolean
@@ -71,19 +73,16 @@ export class FetchRead {
   /** A limit or the end of a segment stopped a read before the partition's end. */
   #isCutShort = false
 
-  /**
-   * @param rotation which partition is read first, as a fraction of the list, from 0 to below 1
-   * @param listener the listener that the client connected to
-   */
+  /** @param rotation which partition is read first, as a fraction of the list, from 0 to below 1 */
   constructor(
     request: FetchRequest,
-    apiVersion: number,
+    requester: Requester,
     rotation: number,
     dependencies: FetchReadDependencies,
-    listener: string,
   ) {
+    const { apiVersion } = requester
     this.#dependencies = dependencies
-    this.#listener = listener
+    this.#requester = requester
     this.#apiVersion = apiVersion
     this.isCommittedOnly = request.isolationLevel === READ_COMMITTED
     this.#isReplica = request.replicaId >= 0 || request.replicaState.replicaId >= 0
@@ -163,7 +162,7 @@ export class FetchRead {
   }
 
   #hinted({ name, id }: TopicEntry, response: PartitionResponse): PartitionResponse {
-    this.#hints ??= new LeaderHints(this.#dependencies.cluster, this.#listener)
+    this.#hints ??= new LeaderHints(this.#dependencies.cluster, this.#requester.listener)
     return { ...response, ...this.#hints.of(response.errorCode, name, id, response.partitionIndex) }
   }
 
@@ -207,10 +206,11 @@ export class FetchRead {
       this.#isCutShort = true
       return this.#answered(partition, request, NO_RECORDS)
     }
-    const read = this.#readBatches(partition, request.fetchOffset, maxBytes, endOffset)
-    if (read.kind === 'failed') return this.#failed(request, read.errorCode)
-    let { records } = read
-    const { nextOffset } = read
+    const stored = this.#readBatches(partition, request.fetchOffset, maxBytes, endOffset)
+    if (stored.kind === 'failed') return this.#failed(request, stored.errorCode)
+    let read: PooledRecords = stored
+    let { records } = stored
+    const { nextOffset } = stored
     if (isUnreadableTail(records, this.#apiVersion)) {
       const { fetchOffset } = request
       const { pool } = this.#dependencies
@@ -222,21 +222,39 @@ export class FetchRead {
       }
       const fits = atLeastOneBatch || across.length <= maxBytes
       if (!fits) this.#isCutShort = true
-      records = fits ? across : NO_RECORDS
+      if (fits) read = this.#replaced(read, [across])
+      records = fits ? read.records : NO_RECORDS
     }
     const isListed = this.isCommittedOnly && records.length > 0
-    const aborted = isListed ? partition.abortedTransactions(request.fetchOffset, nextOffset) : NONE_ABORTED
+    let aborted = isListed ? partition.abortedTransactions(request.fetchOffset, nextOffset) : NONE_ABORTED
     if (aborted === null) {
       read.release()
       return this.#failed(request, ErrorCode.KAFKA_STORAGE_ERROR)
+    }
+    // Removed batches count against the limit too, because it also bounds the work for one request.
+    this.#bytesLeft -= records.length
+    if (aborted.length > 0 && !dropsAbortedBatches(this.#requester)) {
+      const kept = withoutAbortedBatches(records, aborted)
+      if (kept !== null) read = this.#replaced(read, kept)
+      records = read.records
+      aborted = NONE_ABORTED
     }
     if (atLeastOneBatch && records.length === 0) this.#lacksRoom = true
     if (nextOffset < endOffset) this.#isCutShort = true
     if (records.length > 0) this.#reads.push({ read, traffic: partition.traffic, bytes: records.length })
     else read.release()
     this.bytes += records.length
-    this.#bytesLeft -= records.length
     return this.#answered(partition, request, records, aborted)
+  }
+
+  /** Releases `read`. The copy of `runs` is in pooled memory, because another shard may take it into its own pool. */
+  #replaced(read: PooledRecords, runs: readonly Buffer[]): PooledRecords {
+    const { pool } = this.#dependencies
+    const buffer = pool.take(runs.reduce((bytes, run) => bytes + run.length, 0))
+    let end = 0
+    for (const run of runs) end += run.copy(buffer, end)
+    read.release()
+    return { records: buffer.subarray(0, end), release: () => pool.give(buffer) }
   }
 
   /** The first batch of the response may exceed `maxBytes`, if memory allows. */
@@ -278,8 +296,13 @@ export class FetchRead {
   }
 }
 
+interface PooledRecords {
+  readonly records: Buffer
+  release(): void
+}
+
 interface SuccessfulRead {
-  readonly read: { release(): void }
+  readonly read: PooledRecords
   readonly traffic: TopicTraffic
   readonly bytes: number
 }

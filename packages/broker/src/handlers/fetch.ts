@@ -2,7 +2,7 @@
  * Fetch v4–18: record batches as they lie in the log, up to the high watermark; whole batches only.
  *
  * - With `read_committed`, only up to the last stable offset. The response lists the aborted transactions among its
- *   batches, and the client drops them.
+ *   batches, and the client drops them. For some clients the broker does: see `aborted-batches.ts`.
  * - Waits until `minBytes` (1 MiB at most) can be read, `maxWaitMs` has passed, or a partition has an error. It does not
  *   wait if a partition has more records than fit, because no append would make the response larger.
  * - If records were acknowledged before the request arrived and only need a flush, the response waits for them. Only an
@@ -65,8 +65,7 @@ export function fetchHandler(
     // Epochs 0 and −1 open or end a session. Such requests are complete, so they work without a session.
     if (request.sessionEpoch > 0) return { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND, responses: [] }
     rotation = (rotation + ROTATION_STEP) % 1
-    const { listener, apiVersion } = context.requester
-    const readNow = (): FetchRead => new FetchRead(request, apiVersion, rotation, dependencies, listener)
+    const readNow = (): FetchRead => new FetchRead(request, context.requester, rotation, dependencies)
     const answer = (read: FetchRead): FetchResponse | LateAnswer<FetchResponse | NoResponse> => {
       const minBytes = Math.min(request.minBytes, request.maxBytes, MIN_BYTES_MAX)
       const enough = read.bytes >= minBytes || read.mustAnswer || read.isHeldUp

@@ -1,8 +1,9 @@
 /** The partitions' side of transactions, through requests. The coordinator's answers are in the test's hand. */
 import { setImmediate as turn } from 'node:timers/promises'
+import { checkBatch, markerOf, RecordBatchView } from '@millrace/record'
 import { afterEach, beforeEach, describe, expect, it, type MockInstance, vi } from 'vitest'
 import { TransactionVerifier } from '../../src/transactions/transaction-verifier.ts'
-import { batchOf, ErrorCode, produceRequest, ShardFixture } from '../support/shard-fixture.ts'
+import { batchOf, ErrorCode, produceRequest, ShardFixture, TestConnection } from '../support/shard-fixture.ts'
 import { TwoShards } from '../support/two-shards.ts'
 
 let verify: MockInstance<TransactionVerifier['verify']>
@@ -49,13 +50,24 @@ async function end(
 
 async function fetch(
   fixture: ShardFixture,
-  { partition = 0, fetchOffset = 0, isolationLevel = 1, maxWaitMs = 0, minBytes = 1, wire = 'kafka' } = {},
+  {
+    partition = 0,
+    fetchOffset = 0,
+    isolationLevel = 1,
+    maxWaitMs = 0,
+    minBytes = 1,
+    wire = 'kafka',
+    clientSoftwareName = 'apache-kafka-java',
+  } = {},
 ) {
+  const connection = new TestConnection()
+  const nameless = connection.requester.bind(connection)
+  connection.requester = (...sender) => ({ ...nameless(...sender), clientSoftwareName })
   const topics = [{ topic: 't', partitions: [{ partition, fetchOffset, partitionMaxBytes: 1 << 20 }] }]
   const { responses } = await fixture.send(
     'Fetch',
     { isolationLevel, maxWaitMs, minBytes, topics },
-    { version: 12, wire },
+    { version: 12, wire, connection },
   )
   return responses[0]!.partitions[0]!
 }
@@ -138,6 +150,25 @@ describe('read_committed', () => {
         abortedTransactions,
       })
       expect((await fetch(two.first, { ...at, fetchOffset: 3 })).abortedTransactions).toEqual([])
+    },
+  )
+
+  it.for(['', 'platformatic-kafka'])(
+    'gives a client named "%s" no aborted batch, and a marker in place of the last one',
+    async (clientSoftwareName) => {
+      await using two = await TwoShards.open()
+      const partition = 1
+      for (const batch of [{ producerId: 7 }, { producerId: 8 }, { baseSequence: 1 }, { producerId: 9 }])
+        await send(two.first, { partition, ...batch })
+      await end(two.first, 'abort', { partitionIndexes: [1] })
+      await end(two.first, 'commit', { producerId: 8, partitionIndexes: [1] })
+      const { records, abortedTransactions } = await fetch(two.first, { partition, clientSoftwareName })
+      const first = new RecordBatchView(records)
+      const last = new RecordBatchView(records).at(records, first.end)
+      expect(abortedTransactions).toEqual([])
+      expect([first.baseOffset, first.producerId]).toEqual([1, 8])
+      expect([last.baseOffset, markerOf(last)?.type, last.end]).toEqual([2, 'abort', records.length])
+      expect(checkBatch(records, first.end, records.length)).toBeNull()
     },
   )
 
