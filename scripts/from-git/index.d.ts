@@ -4370,6 +4370,11 @@ export declare class Admin {
   /** A group's committed offsets, sorted by topic and partition. Subtract them from the end offsets to get its lag. */
   listGroupOffsets(group: string, options?: CallOptions): Promise<CommittedOffset[]>;
   /**
+   * Those of `partitions` for which an open transaction has offsets of the group. A member that starts to read one of
+   * them waits for that transaction (KIP-447). Kafka before 2.5 reports none.
+   */
+  findPendingOffsets(group: string, partitions: readonly TopicPartition[], options?: CallOptions): Promise<TopicPartition[]>;
+  /**
    * Sets a group's committed offsets. The group must have no members.
    *
    * @example

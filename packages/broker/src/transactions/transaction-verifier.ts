@@ -9,9 +9,8 @@ import { NO_NODE } from '@millrace/base'
 import type { Logger, NodeId, ProducerEpoch, ProducerId, Timers } from '@millrace/base'
 import { type MetadataImage, TRANSACTIONS_TOPIC } from '@millrace/metadata'
 import type { Deadlines } from '@millrace/partition'
-import { ErrorCode } from '@millrace/protocol'
+import { ErrorCode, keyPartition } from '@millrace/protocol'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
-import { keyPartition } from '../coordinator/runtime/coordinator-topic.ts'
 
 export interface Verification {
   readonly transactionalId: string

@@ -76,11 +76,23 @@ function lettersText(group: string, letters: WaitingLetters | null): string {
   return `\n${plural(waiting, 'dead letter waits', 'dead letters wait')} in ${topic}: see \`millrace dead-letters list ${group}\``
 }
 
-function heldText({ partitions }: GroupProgress): string {
-  const held = partitions.filter((each) => each.lag === 0 && each.held > 0).length
-  return held === 0
-    ? ''
-    : `\nan open transaction holds back newer records in ${plural(held, 'partition')}: see \`millrace transaction list\``
+/** What open transactions keep from the group, a sentence each. */
+function holdUps({ partitions }: GroupProgress): string[] {
+  const held = partitions.filter((each) => (each.lag ?? 0) === 0 && each.held > 0).length
+  const pending = partitions.filter(({ isPending }) => isPending).length
+  const sentences: string[] = []
+  if (held > 0) sentences.push(`an open transaction holds back newer records in ${plural(held, 'partition')}`)
+  if (pending > 0)
+    sentences.push(
+      `an open transaction has uncommitted offsets for ${plural(pending, 'partition')}, and a member that starts there waits for it`,
+    )
+  return sentences
+}
+
+function heldText(progress: GroupProgress): string {
+  return holdUps(progress)
+    .map((sentence) => `\n${sentence}: see \`millrace transaction list\``)
+    .join('')
 }
 
 function text(progress: GroupProgress, before: GroupProgress | null): string {
@@ -133,7 +145,8 @@ function lagText(progress: GroupProgress, before: GroupProgress | null): string 
     return `its lag is not known in ${plural(unknown, 'partition')}${elsewhere}`
   }
   if (lag === null) return 'nothing is committed yet'
-  const done = hasMissed(progress) ? 'its unread records were deleted' : 'it has read everything'
+  const idle = holdUps(progress).length > 0 ? 'it waits for an open transaction' : 'it has read everything'
+  const done = hasMissed(progress) ? 'its unread records were deleted' : idle
   const behind = lag === 0 ? done : `${plural(lag, 'record')} behind`
   const earlier = before === null ? null : totalLagOf(before)
   if (earlier === null || earlier === lag) return behind

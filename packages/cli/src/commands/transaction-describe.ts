@@ -16,14 +16,16 @@ export default defineCommand<ConnectionOptions & ChoiceOptions>({
 
   async run({ args: [id], options, output }) {
     const choice = transactionChoice(id, options)
-    const [{ withAdmin }, { findReport, surveyPartitions }] = await Promise.all([
+    const [{ withAdmin }, { findReport, surveyPartitions }, { waitingGroups }] = await Promise.all([
       import('../connection/client-session.ts'),
       import('../transactions/transaction-report.ts'),
+      import('../transactions/waiting-groups.ts'),
     ])
     await withAdmin(options, async (admin) => {
       const survey = await surveyPartitions(admin, options.timeout)
       const report = await findReport(admin, survey, choice)
-      output.result(report, () => describeText(report, Date.now()))
+      const groups = await waitingGroups(admin, survey, report)
+      output.result({ ...report, groups }, () => describeText(report, Date.now(), groups))
       noteUnseen(output, survey)
     })
   },

@@ -14,6 +14,8 @@ interface PartitionProgress extends TopicPartition {
   readonly skipped: number
   /** Offsets after `endOffset` that wait for an open transaction. They are no part of the lag. */
   readonly held: number
+  /** An open transaction has an offset of the group here. A member that starts to read waits for it. */
+  readonly isPending: boolean
   /** Null: no member reads it at the moment. */
   readonly member: Pick<GroupMemberDescription, 'memberId' | 'groupInstanceId' | 'clientId' | 'host'> | null
 }
@@ -34,10 +36,16 @@ export async function groupProgress(admin: Admin, group: string, timeoutMs: numb
   const places = new Map<string, TopicPartition>(committed.map((place) => [partitionName(place), place]))
   for (const [name, { place }] of owners) places.set(name, place)
   const offsets = new Map(committed.map((place) => [partitionName(place), place.offset]))
-  const read = (await placed(admin, places)).map((place) => ({
-    ...place,
-    readOffset: offsets.get(partitionName(place)),
-  }))
+  const existing = await placed(admin, places)
+  const found = existing.length === 0 ? [] : await admin.findPendingOffsets(group, existing)
+  const pending = new Map(found.map((place) => [partitionName(place), place]))
+  for (const [name, place] of pending) places.set(name, place)
+  const read = existing
+    .filter((place) => places.has(partitionName(place)))
+    .map((place) => ({
+      ...place,
+      readOffset: offsets.get(partitionName(place)),
+    }))
   const ranges = await partitionRanges(admin, read, timeoutMs)
   const partitions = [...places].map(([name, { topic, partition }]) => {
     const offset = offsets.get(name) ?? null
@@ -54,6 +62,7 @@ export async function groupProgress(admin: Admin, group: string, timeoutMs: numb
       lag,
       skipped,
       held,
+      isPending: pending.has(name),
       member: memberOf(owners.get(name)?.member),
     }
   })
@@ -69,12 +78,17 @@ function memberOf(member: GroupMemberDescription | undefined): PartitionProgress
   return { memberId, groupInstanceId, clientId, host }
 }
 
-/** Leaders and replicas of those partitions that still exist. */
+/**
+ * All partitions of those topics that still exist. Without `places`, it takes all topics, because the group's first
+ * offsets may be in an open transaction.
+ */
 async function placed(admin: Admin, places: ReadonlyMap<string, TopicPartition>): Promise<PlacedPartition[]> {
   const read = new Set([...places.values()].map(({ topic }) => topic))
-  const names = (await admin.listTopics()).map(({ name }) => name).filter((name) => read.has(name))
+  const names = (await admin.listTopics())
+    .map(({ name }) => name)
+    .filter((name) => read.size === 0 || read.has(name))
   const topics = names.length === 0 ? [] : await admin.describeTopics(names)
-  return topics
-    .flatMap(({ name, partitions }) => partitions.map((partition) => ({ ...partition, topic: name })))
-    .filter((place) => places.has(partitionName(place)))
+  return topics.flatMap(({ name, partitions }) =>
+    partitions.map((partition) => ({ ...partition, topic: name })),
+  )
 }

@@ -3,6 +3,7 @@ import type { Admin, OpenTransaction, TopicPartition, TransactionDescription } f
 import { BrokerError, partitionName } from '@millrace/client'
 import { askLeaders } from '../partitions/partition-ranges.ts'
 import { CliError } from '../program/cli-error.ts'
+import { writeProblems } from './write-problems.ts'
 
 interface PartitionReport extends TopicPartition {
   /** The offset at which `read_committed` readers stop; null if the transaction has no unfinished records here. */
@@ -11,7 +12,13 @@ interface PartitionReport extends TopicPartition {
   readonly waiting: number
   /** No coordinator will write a marker here. */
   readonly isHanging: boolean
+  /** Its leader could not be asked, so `startOffset` and `waiting` say nothing. */
+  readonly isUnseen: boolean
+  /** Why the partition accepts no marker now; null if it does. */
+  readonly problem: string | null
 }
+
+type Health = Pick<PartitionReport, 'isUnseen' | 'problem'>
 
 export interface TransactionReport {
   /** Null if no coordinator knows the producer. */
@@ -30,6 +37,10 @@ export interface TransactionReport {
 }
 
 export interface Survey {
+  /** All partitions of the cluster. */
+  readonly places: readonly TopicPartition[]
+  /** Why partitions accept no writes, by `partitionName`. */
+  readonly problems: ReadonlyMap<string, string>
   readonly open: readonly OpenTransaction[]
   /** Partitions that could not be searched, because they have no leader or it did not answer. */
   readonly unseen: readonly TopicPartition[]
@@ -51,16 +62,23 @@ export async function surveyPartitions(admin: Admin, timeoutMs: number): Promise
   const { found, unseen } = await askLeaders(places, timeoutMs, (asked, limitMs) =>
     admin.findOpenTransactions(asked, { timeoutMs: limitMs }),
   )
-  return { open: found, unseen: unseen.map(({ topic, partition }) => ({ topic, partition })) }
+  const problems = await writeProblems(admin, places)
+  return {
+    places,
+    problems,
+    open: found,
+    unseen: unseen.map(({ topic, partition }) => ({ topic, partition })),
+  }
 }
 
 /** Hanging transactions come first, then the open ones by age. @param withFinished adds the ids that have nothing open */
 export async function listReports(
   admin: Admin,
-  { open }: Survey,
+  survey: Survey,
   withFinished: boolean,
 ): Promise<TransactionReport[]> {
-  const byProducer = Map.groupBy(open, ({ producerId }) => producerId)
+  const reportOf = reporter(survey)
+  const byProducer = Map.groupBy(survey.open, ({ producerId }) => producerId)
   const reports = [...byProducer.values()].map((places) => reportOf(places[0]!.owner, places))
   const listed = await admin.listTransactions(withFinished ? {} : { states: UNFINISHED_STATES })
   const others = listed
@@ -80,7 +98,7 @@ export async function listReports(
 /** @throws CliError if neither a coordinator nor a partition knows the producer */
 export async function findReport(
   admin: Admin,
-  { open }: Survey,
+  survey: Survey,
   choice: TransactionChoice,
 ): Promise<TransactionReport> {
   const ids =
@@ -101,8 +119,8 @@ export async function findReport(
           )
         })
   const producerId = 'producerId' in choice ? choice.producerId : owner!.producerId
-  const places = open.filter((each) => each.producerId === producerId)
-  if (owner !== null || places.length > 0) return reportOf(owner, places)
+  const places = survey.open.filter((each) => each.producerId === producerId)
+  if (owner !== null || places.length > 0) return reporter(survey)(owner, places)
   const hint = 'See the open ones with `millrace transaction list`.'
   throw new CliError('UNKNOWN_PRODUCER_ID', `producer ${producerId} has no transaction`, hint)
 }
@@ -111,11 +129,24 @@ function isUnfinished({ state }: { readonly state: string | null }): boolean {
   return state !== null && UNFINISHED_STATES.includes(state)
 }
 
-function reportOf(
+function reporter({
+  unseen,
+  problems,
+}: Survey): (owner: TransactionDescription | null, places: readonly OpenTransaction[]) => TransactionReport {
+  const unseenNames = new Set(unseen.map((place) => partitionName(place)))
+  return (owner, places) =>
+    joinedReport(owner, places, (name) => ({
+      isUnseen: unseenNames.has(name),
+      problem: problems.get(name) ?? null,
+    }))
+}
+
+function joinedReport(
   owner: TransactionDescription | null,
   places: readonly OpenTransaction[],
+  healthOf: (name: string) => Health,
 ): TransactionReport {
-  const partitions = new Map<string, PartitionReport>()
+  const partitions = new Map<string, Omit<PartitionReport, keyof Health>>()
   for (const place of owner?.partitions ?? [])
     partitions.set(partitionName(place), { ...place, startOffset: null, waiting: 0, isHanging: false })
   for (const { topic, partition, transactionStartOffset: startOffset, endOffset, isHanging } of places) {
@@ -133,6 +164,6 @@ function reportOf(
     timeoutMs: owner?.timeoutMs ?? null,
     startedAt: owner !== null && isUnfinished(owner) ? owner.startedAt : null,
     hangingSince: lastWrites.length === 0 ? null : lastWrites.reduce((one, other) => Math.max(one, other)),
-    partitions: [...partitions.values()],
+    partitions: [...partitions].map(([name, report]) => ({ ...report, ...healthOf(name) })),
   }
 }

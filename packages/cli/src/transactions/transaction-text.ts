@@ -1,10 +1,12 @@
 /** Transactions as the `transaction` commands print them for people. */
+import type { TopicPartition } from '@millrace/client'
 import { timestampText } from '../records/record-format.ts'
 import type { Output } from '../terminal/output.ts'
 import { plainText } from '../terminal/plain-text.ts'
 import { table } from '../terminal/table.ts'
 import { formatAge, plural } from '../terminal/units.ts'
 import type { Survey, TransactionReport } from './transaction-report.ts'
+import type { WaitingGroup } from './waiting-groups.ts'
 
 const STATE_WORDS: ReadonlyMap<string | null, string> = new Map([
   ['Empty', 'idle'],
@@ -36,22 +38,45 @@ export function listText(reports: readonly TransactionReport[], nowMs: number): 
     const age = since === null ? '-' : formatAge(nowMs - since)
     return [report.transactionalId ?? '-', report.producerId, stateOf(report), age, heldText(report)]
   })
-  return table(columns, rows)
+  return [table(columns, rows), ...reports.flatMap((report) => blockedLines(nameOf(report), report))].join(
+    '\n',
+  )
 }
 
 function heldText({ partitions }: TransactionReport): string {
-  const [first, ...others] = partitions.filter(({ startOffset }) => startOffset !== null)
-  if (first === undefined) return '-'
-  return `${first.topic}-${first.partition}${others.length === 0 ? '' : ` and ${others.length} more`}`
+  const held = partitions.filter(({ startOffset }) => startOffset !== null)
+  if (held.length > 0) return placesText(held)
+  return partitions.some(({ isUnseen }) => isUnseen) ? '?' : '-'
 }
 
-export function describeText(report: TransactionReport, nowMs: number): string {
+/** @param places at least one */
+function placesText([first, ...others]: readonly TopicPartition[]): string {
+  return `${first!.topic}-${first!.partition}${others.length === 0 ? '' : ` and ${others.length} more`}`
+}
+
+/** No line unless a partition of the transaction accepts no marker. */
+function blockedLines(subject: string, { partitions }: TransactionReport): string[] {
+  const blocked = partitions.filter(({ problem }) => problem !== null)
+  if (blocked.length === 0) return []
+  return [
+    `${subject} can't end until ${placesText(blocked)} ${blocked.length === 1 ? 'accepts' : 'accept'} writes`,
+  ]
+}
+
+export function describeText(
+  report: TransactionReport,
+  nowMs: number,
+  groups: readonly WaitingGroup[] = [],
+): string {
   const { transactionalId, producerId, producerEpoch, coordinator, timeoutMs, partitions } = report
-  const lines = [headline(report, nowMs)]
+  const lines = [headline(report, nowMs), ...blockedLines('it', report)]
   if (transactionalId !== null)
     lines.push(
       `producer ${producerId}, epoch ${producerEpoch}, timeout ${formatAge(timeoutMs!)}, coordinated by broker ${coordinator}`,
     )
+  for (const { group, partitions: pending } of groups)
+    lines.push(`group ${plainText(group)} waits for uncommitted offsets in ${placesText(pending)}`)
+  const hasProblem = partitions.some(({ problem }) => problem !== null)
   if (partitions.length === 0) return lines.join('\n')
   const columns = [
     { title: 'TOPIC' },
@@ -59,13 +84,15 @@ export function describeText(report: TransactionReport, nowMs: number): string {
     { title: 'READERS STOP AT', align: 'right' },
     { title: 'OFFSETS WAITING', align: 'right' },
     { title: 'ENDED BY' },
+    ...(hasProblem ? [{ title: 'PROBLEM' }] : []),
   ] as const
-  const rows = partitions.map(({ topic, partition, startOffset, waiting, isHanging }) => [
+  const rows = partitions.map(({ topic, partition, startOffset, waiting, isHanging, isUnseen, problem }) => [
     topic,
     partition,
-    startOffset ?? '-',
-    waiting,
+    isUnseen ? '?' : (startOffset ?? '-'),
+    isUnseen ? '?' : waiting,
     isHanging ? 'nobody' : 'coordinator',
+    ...(hasProblem ? [problem ?? ''] : []),
   ])
   return [...lines, table(columns, rows)].join('\n')
 }

@@ -5,7 +5,8 @@ import { Admin } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
 import { RecordBatchBuilder } from '@millrace/record'
 import { startEmbeddedServer } from '@millrace/server'
-import { afterAll, expect, test } from 'vitest'
+import kafkajs from 'kafkajs'
+import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { doubtOf, planAbort } from '../../src/transactions/abort-plan.ts'
 import { callCli } from '../run-cli.ts'
 import { openTransaction, transactionalTopic, whenStableAt } from '../transaction-rig.ts'
@@ -74,7 +75,10 @@ test('an open transaction is aborted by its coordinator, which fences the produc
   expect((await cli('transaction list')).stdout).toMatch(/worker-1 +\d+ +open +\d+ s +slow-0/)
   expect((await cli('consume slow --exit-at-end')).stdout).toBe('')
   await admin.alterGroupOffsets('held', [{ topic: 'slow', partition: 0, offset: 0 }])
-  expect((await cli('group describe held')).stdout).toContain('an open transaction holds back newer records')
+  expect((await cli('group describe held')).stdout.split('\n').slice(0, 2)).toEqual([
+    'held is empty, with 0 members; it waits for an open transaction',
+    'an open transaction holds back newer records in 1 partition: see `millrace transaction list`',
+  ])
   const plan = await json('transaction abort worker-1')
   expect(plan).toMatchObject({ fence: 'worker-1', markers: [], executed: false })
   expect((await cli(`transaction describe --producer ${plan.transaction.producerId}`)).stdout).toContain(
@@ -124,6 +128,39 @@ test('a group that commits in a transaction after the last record has read every
   )
   await expect.poll(async () => (await admin.listGroupOffsets('audit'))[0]?.offset).toBe(7)
   expect((await cli('group describe audit')).stdout).toContain('it has read everything')
+})
+
+test('offsets in an open transaction are named by the group and by the transaction', async () => {
+  await admin.createTopics([{ name: 'jobs', partitions: 3 }])
+  await admin.alterGroupOffsets('blocked', [{ topic: 'jobs', partition: 0, offset: 0 }])
+  const producer = new kafkajs.Kafka({
+    brokers: [bootstrap],
+    logLevel: 0,
+    connectionTimeout: 30_000,
+  }).producer({
+    transactionalId: 'blocker',
+  })
+  await producer.connect()
+  onTestFinished(() => producer.disconnect())
+  const transaction = await producer.transaction()
+  const partitions = [0, 1].map((partition) => ({ partition, offset: '0' }))
+  await transaction.sendOffsets({ consumerGroupId: 'blocked', topics: [{ topic: 'jobs', partitions }] })
+
+  const { stdout } = await cli('group describe blocked')
+  expect(stdout).toContain('; it waits for an open transaction\n')
+  expect(stdout).toContain('uncommitted offsets for 2 partitions')
+  expect((await json('group describe blocked')).partitions).toMatchObject([
+    { partition: 0, offset: 0, isPending: true },
+    { partition: 1, offset: null, isPending: true },
+  ])
+  expect((await cli('transaction describe blocker')).stdout).toContain(
+    'group blocked waits for uncommitted offsets in jobs-0 and 1 more',
+  )
+  await transaction.commit()
+  await expect
+    .poll(async () => (await cli('group describe blocked')).stdout, { timeout: 60_000 })
+    .toContain('it has read everything')
+  expect((await json('transaction describe blocker')).groups).toEqual([])
 })
 
 test('consume ends at the markers, and log dump names them', async () => {

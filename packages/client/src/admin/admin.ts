@@ -27,6 +27,7 @@ import {
   deleteGroupOffsets,
   deleteGroups,
   describeGroups,
+  findPendingOffsets,
   listGroupOffsets,
   listGroups,
 } from './group-operations.ts'
@@ -248,6 +249,18 @@ export class Admin {
   /** A group's committed offsets, sorted by topic and partition. Subtract them from the end offsets to get its lag. */
   listGroupOffsets(group: string, options: CallOptions = {}): Promise<CommittedOffset[]> {
     return listGroupOffsets(this.#cluster, group, this.#cluster.scope(options))
+  }
+
+  /**
+   * Those of `partitions` for which an open transaction has offsets of the group. A member that starts to read one of
+   * them waits for that transaction (KIP-447). Kafka before 2.5 reports none.
+   */
+  findPendingOffsets(
+    group: string,
+    partitions: readonly TopicPartition[],
+    options: CallOptions = {},
+  ): Promise<TopicPartition[]> {
+    return findPendingOffsets(this.#cluster, group, partitions, this.#cluster.scope(options))
   }
 
   /**

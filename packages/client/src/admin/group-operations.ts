@@ -151,6 +151,53 @@ export async function listGroupOffsets(
   })
 }
 
+/** Brokers limit the entries of one request. */
+const PENDING_PARTITIONS_AT_ONCE = 20_000
+/** An answer with one of these has no pending offset. The topic may have been deleted since the caller saw it. */
+const NOT_PENDING: ReadonlySet<number> = new Set([
+  ErrorCode.NONE,
+  ErrorCode.UNKNOWN_TOPIC_ID,
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+])
+
+/** The partitions must be named, because a request for all offsets leaves out those that were never committed. */
+export async function findPendingOffsets(
+  cluster: Cluster,
+  group: string,
+  partitions: readonly TopicPartition[],
+  scope: CallScope,
+): Promise<TopicPartition[]> {
+  requireList('findPendingOffsets', partitions, { topic: 'orders', partition: 0 })
+  const what = `find the pending offsets of group ${group}`
+  const ask = async (places: readonly TopicPartition[], signal: AbortSignal): Promise<TopicPartition[]> => {
+    const asked = byTopic(places)
+    await cluster.refresh(asked.map(([name]) => name))
+    const topics = asked.map(([name, inTopic]) => ({
+      name,
+      topicId: cluster.metadata.topic(name)?.topicId ?? ZERO_UUID,
+      partitionIndexes: inTopic.map(({ partition }) => partition),
+    }))
+    const request = { groupId: group, topics, groups: [{ groupId: group, topics }], requireStable: true }
+    const response = await askCoordinator(cluster, group, 'OffsetFetch', request, signal)
+    const answer = response.groups[0] ?? response
+    requireNone(answer.errorCode, what, cluster.needs('describe', { group }))
+    return answer.topics.flatMap(({ partitions: answers, ...answered }) =>
+      answers.flatMap(({ partitionIndex: partition, errorCode }) => {
+        if (NOT_PENDING.has(errorCode)) return []
+        const topic = nameIn(topics, answered)
+        if (errorCode === ErrorCode.UNSTABLE_OFFSET_COMMIT) return [{ topic, partition }]
+        throw new BrokerError(errorCode, what, null, cluster.needs('describe', { topic }))
+      }),
+    )
+  }
+  const found: TopicPartition[] = []
+  for (let at = 0; at < partitions.length; at += PENDING_PARTITIONS_AT_ONCE) {
+    const places = partitions.slice(at, at + PENDING_PARTITIONS_AT_ONCE)
+    found.push(...(await cluster.retrying(what, scope, (signal) => ask(places, signal))))
+  }
+  return found
+}
+
 /** The group must have no members: they would not notice the new offsets, and would overwrite them. */
 export async function alterGroupOffsets(
   cluster: Cluster,

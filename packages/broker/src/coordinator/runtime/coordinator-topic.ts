@@ -7,7 +7,7 @@
 import type { Logger } from '@millrace/base'
 import type { MetadataImage } from '@millrace/metadata'
 import { localRequester, type Requester } from '@millrace/net'
-import { ErrorCode } from '@millrace/protocol'
+import { ErrorCode, keyPartition } from '@millrace/protocol'
 import type { ControllerChannel, ForwardedApi } from '../../controller-channel.ts'
 
 /** How the topic is created. */
@@ -83,14 +83,4 @@ export class CoordinatorTopic {
     if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) return
     logger.warn({ topic: name, errorCode, errorMessage }, "the coordinators' topic could not be created")
   }
-}
-
-/**
- * A key's partition, hashed as Kafka's brokers and tools do: the absolute value of Java's `String.hashCode`, with 0 for the
- * smallest int32.
- */
-export function keyPartition(key: string, partitions: number): number {
-  let hash = 0
-  for (let i = 0; i < key.length; i++) hash = (Math.imul(31, hash) + key.charCodeAt(i)) | 0
-  return hash === -0x8000_0000 ? 0 : Math.abs(hash) % partitions
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { keyPartition } from '../../../src/coordinator/runtime/coordinator-topic.ts'
+import { keyPartition } from '../src/key-partition.ts'
 
 test('a group is where Kafka looks for it: by the absolute value of its Java hash', () => {
   // Printed by Java. The last one's hash is the smallest int32.

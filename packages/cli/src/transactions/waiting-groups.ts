@@ -1,0 +1,40 @@
+/**
+ * Finds the groups whose offsets a transaction holds. No API names them, so this asks each group in the transaction's
+ * partitions of `__consumer_offsets`. If several transactions are open in such a partition, the groups of all are found.
+ */
+import { type Admin, BrokerError, type TopicPartition } from '@millrace/client'
+import { keyPartition } from '@millrace/protocol'
+import type { Survey, TransactionReport } from './transaction-report.ts'
+
+export interface WaitingGroup {
+  readonly group: string
+  /** The partitions for which the group has uncommitted offsets. */
+  readonly partitions: readonly TopicPartition[]
+}
+
+const GROUPS_TOPIC = '__consumer_offsets'
+
+export async function waitingGroups(
+  admin: Admin,
+  { places }: Survey,
+  { partitions }: TransactionReport,
+): Promise<WaitingGroup[]> {
+  const held = new Set(
+    partitions
+      .filter(({ topic, startOffset }) => topic === GROUPS_TOPIC && startOffset !== null)
+      .map(({ partition }) => partition),
+  )
+  if (held.size === 0) return []
+  const count = places.filter(({ topic }) => topic === GROUPS_TOPIC).length
+  const found: WaitingGroup[] = []
+  for (const { group } of await admin.listGroups()) {
+    if (!held.has(keyPartition(group, count))) continue
+    const pending = await admin.findPendingOffsets(group, places).catch((error: unknown) => {
+      // A user may be allowed to list a group, but not to describe it.
+      if (error instanceof BrokerError && error.code === 'GROUP_AUTHORIZATION_FAILED') return []
+      throw error
+    })
+    if (pending.length > 0) found.push({ group, partitions: pending })
+  }
+  return found
+}
