@@ -105,7 +105,11 @@ async function readWithKafkajs({ group: groupId, maxBytes, take }: Reading): Pro
   await consumer.run({
     eachMessage: async ({ partition, message }) => void (take(partition, message.value) && resolve()),
   })
-  await promise.finally(() => consumer.disconnect())
+  try {
+    await promise
+  } finally {
+    await consumer.disconnect()
+  }
 }
 
 async function readWithPlatformatic({ group: groupId, maxBytes, take }: Reading): Promise<void> {

@@ -1,5 +1,5 @@
 /**
- * Finds the groups whose offsets a transaction holds. No API names them, so this asks each group in the transaction's
+ * Finds the groups with offsets in a transaction. No API names them, so this asks each group in the transaction's
  * partitions of `__consumer_offsets`. If several transactions are open in such a partition, the groups of all are found.
  */
 import { type Admin, BrokerError, type TopicPartition } from '@millrace/client'
