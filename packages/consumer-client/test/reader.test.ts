@@ -1068,6 +1068,20 @@ describe('failures', () => {
     await consumer.close()
   })
 
+  it('of an offset that is gone never lead back, even if the next leader has kept older records', async () => {
+    const { cluster, consumer } = await readerRig({ offsetReset: 'earliest' })
+    fill(cluster, 20)
+    const log = cluster.partition('flights')
+    log.logStartOffset = 10
+    const reader = consumer.read('flights', { from: { offset: 5 } })
+    let fetches = 0
+    const keepOlder = () => void (log.logStartOffset = 0)
+    cluster.intercept('Fetch', () => (fetches++ === 0 ? undefined : keepOlder()))
+    cluster.intercept('ListOffsets', keepOlder)
+    expect(await cluster.until(take(reader.messages(), 1))).toEqual(['10'])
+    await consumer.close()
+  })
+
   it("of a beginning that moves while it is looked up are nobody's concern", async () => {
     const { cluster, consumer } = await readerRig()
     fill(cluster, 20)

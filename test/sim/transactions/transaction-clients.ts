@@ -24,7 +24,6 @@ import {
 import type { TransactionHistory } from './transaction-history.ts'
 import type { TransactionLoad } from './transaction-load.ts'
 
-const LASTING = READ.filter(({ topic }) => topic !== EXPIRING).map(partitionName)
 const LOOK_MS = 200
 const OPERATOR_MS_MAX = 3000
 
@@ -114,15 +113,8 @@ export class TransactionClients {
     const consumer = new Consumer({ env, bootstrap: this.#cluster.bootstrap, offsetReset: 'earliest' })
     const read = async (): Promise<void> => {
       const reader = consumer.assign(READ.map((partition) => ({ ...partition, from: 'beginning' })))
-      let lastExpiring = -1
       for await (const batch of reader.batches()) {
         const records = [...batch].map(({ offset, value }) => [offset, Number(String(value))] as const)
-        if (batch.topic === EXPIRING && records.length > 0) {
-          // Each replica expires records on its own. So `offsetReset` may go back, if the leader changes just before it.
-          if (records[0]![0] <= lastExpiring)
-            this.#history.add({ proc, f: 'assign', type: 'ok', mops: [['a', LASTING]] })
-          lastExpiring = records.at(-1)![0]
-        }
         this.#history.add({ proc, f: 'poll', type: 'ok', mops: [['p', { [partitionName(batch)]: records }]] })
       }
     }

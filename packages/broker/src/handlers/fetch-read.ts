@@ -178,7 +178,10 @@ export class FetchRead {
   #readPartition(partition: Partition, request: PartitionRequest): PartitionResponse {
     const { fetchOffset, lastFetchedEpoch } = request
     const { log } = partition
-    if (fetchOffset < log.logStartOffset) return this.#failed(request, ErrorCode.OFFSET_OUT_OF_RANGE)
+    const { logStartOffset } = log
+    // Unlike Kafka, name the start. A reader that looks it up later may reach a new leader with an older one.
+    if (fetchOffset < logStartOffset)
+      return { ...this.#failed(request, ErrorCode.OFFSET_OUT_OF_RANGE), logStartOffset }
     if (lastFetchedEpoch >= 0) {
       const { leaderEpoch: epoch, endOffset } = log.endOffsetForEpoch(lastFetchedEpoch)
       // The reader's epoch is newer than any that this leader knows.

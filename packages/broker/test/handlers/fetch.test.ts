@@ -307,7 +307,10 @@ describe('Fetch', () => {
     await fixture.produce('t', 0, batchOf(['a', 'b']))
     expect(await fixture.fetch('t', 0, 2)).toMatchObject({ errorCode: 0, records: Buffer.alloc(0) })
     expect(await fixture.fetch('t', 0, 3)).toMatchObject({ errorCode: ErrorCode.OFFSET_OUT_OF_RANGE })
-    expect(await fixture.fetch('t', 0, -1)).toMatchObject({ errorCode: ErrorCode.OFFSET_OUT_OF_RANGE })
+    expect(await fixture.fetch('t', 0, -1)).toMatchObject({
+      errorCode: ErrorCode.OFFSET_OUT_OF_RANGE,
+      logStartOffset: 0,
+    })
   })
 
   it('answers at once when a partition has an error, though others have nothing', async () => {

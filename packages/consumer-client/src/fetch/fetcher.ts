@@ -21,7 +21,6 @@ import type { Cluster } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
 import type { ResponseOf } from '@millrace/protocol'
 import type { OffsetReset, ResolvedConsumerOptions } from '../consumer-options.ts'
-import type { Position } from '../position.ts'
 import { CorruptBatchError, OffsetOutOfRangeError } from '../errors.ts'
 import { AbortedTransactions } from '@millrace/record'
 import { AnswerMemory } from './answer-memory.ts'
@@ -30,6 +29,7 @@ import { currentLimits, FetchAnswers, fetchRequest, wholeBatches } from './fetch
 import type { FetchedPartition, FetchTarget } from './fetch-request.ts'
 import type { PartitionCursor } from './partition-cursor.ts'
 import type { PrefetchQueue } from './prefetch-queue.ts'
+import { resetPosition } from './reset-position.ts'
 import { StartLookups } from './start-lookups.ts'
 
 export interface FetcherOptions {
@@ -79,11 +79,6 @@ const NOBODY = { leader: NO_NODE, leaderEpoch: NO_LEADER_EPOCH }
 const MISSING_MS = 1000
 /** After this long without records, check the metadata: a leader that is cut off keeps answering, with nothing new. */
 const QUIET_MS = 5000
-
-const RESET_POSITION: Readonly<Record<Exclude<OffsetReset, 'error'>, Position>> = {
-  earliest: 'beginning',
-  latest: 'end',
-}
 
 export class Fetcher {
   readonly #env: ClientEnv
@@ -436,9 +431,10 @@ export class Fetcher {
     return isCommittedOnly ? lastStableOffset : highWatermark
   }
 
-  #onPartitionError(cursor: PartitionCursor, { errorCode, currentLeader }: FetchedPartition): void {
+  #onPartitionError(cursor: PartitionCursor, refusal: FetchedPartition): void {
+    const { errorCode, currentLeader, logStartOffset } = refusal
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE && !cursor.readReplica.isFollower)
-      return this.#onOutOfRange(cursor)
+      return this.#onOutOfRange(cursor, logStartOffset)
     const { topic, partition } = cursor
     const { leaderId: leader, leaderEpoch } = currentLeader
     if (leader >= 0) this.#cluster.metadata.applyLeaderHint({ topic, partition, leader, leaderEpoch })
@@ -461,20 +457,21 @@ export class Fetcher {
     this.#queue.prune()
   }
 
-  #onOutOfRange(cursor: PartitionCursor): void {
+  #onOutOfRange(cursor: PartitionCursor, logStartOffset = -1): void {
     const offsetReset = cursor.offsetReset ?? this.#options.offsetReset
     // The log's start moved between the look-up and the fetch. Look it up again instead of reporting an error.
     const again = cursor.symbolicStart
     if (again !== null) cursor.seek(again)
-    else if (offsetReset !== 'error') this.#reset(cursor, offsetReset)
+    else if (offsetReset !== 'error') this.#reset(cursor, offsetReset, logStartOffset)
     else this.#report(cursor, new OffsetOutOfRangeError(cursor, cursor.fetchOffset))
   }
 
   /** Queues the reset behind the fetched records. They are delivered first, because the broker may have lost them. */
-  #reset(cursor: PartitionCursor, to: keyof typeof RESET_POSITION): void {
+  #reset(cursor: PartitionCursor, to: Exclude<OffsetReset, 'error'>, logStartOffset: number): void {
     this.#troubles.onReset(cursor, to, `has no offset ${cursor.fetchOffset} (any more)`)
     cursor.fail()
-    this.#queue.push({ kind: 'reset', cursor, generation: cursor.generation, to: RESET_POSITION[to] })
+    const position = resetPosition(to, cursor.fetchOffset, logStartOffset)
+    this.#queue.push({ kind: 'reset', cursor, generation: cursor.generation, to: position })
   }
 
   /* ------------------------------------------------ failures */
