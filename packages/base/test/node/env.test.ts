@@ -74,7 +74,19 @@ describe('the real world', () => {
   it('has everything a server needs', () => {
     const env = nodeEnv()
     expect(Object.keys(env).toSorted()).toEqual(
-      ['clock', 'disk', 'entropy', 'host', 'jobs', 'log', 'net', 'rng', 'timers'].toSorted(),
+      [
+        'clock',
+        'disk',
+        'download',
+        'entropy',
+        'host',
+        'jobs',
+        'log',
+        'net',
+        'rng',
+        'saltPassword',
+        'timers',
+      ].toSorted(),
     )
     const before = env.clock.monoMs()
     expect(env.clock.monoMs()).toBeGreaterThanOrEqual(before)

@@ -1,5 +1,5 @@
 /**
- * The aborted transactions whose markers lie in one segment, in the format of Kafka's `.txnindex`: 34 bytes for each, with
+ * The transactions that the markers of one segment abort, in the format of Kafka's `.txnindex`: 34 bytes for each, with
  * version int16, producer id, first offset, last offset and last stable offset.
  *
  * Must not know: files. Invariant: the entries are in the order of their markers.
