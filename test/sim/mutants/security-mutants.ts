@@ -1,4 +1,4 @@
-/** Bugs in the way that users and ACLs reach a broker. The seeds of `--security` find them. */
+/** Bugs in the way that users and ACLs reach a broker. */
 import type { Mutant } from './mutant.ts'
 
 const SECURITY_IMAGE = 'packages/metadata/src/image/security-image.ts'
@@ -20,28 +20,28 @@ export const securityMutants: readonly Mutant[] = [
   {
     id: 'snapshot-keeps-acls',
     trap: 0,
-    foundBy: 'security seed 1',
+    foundBy: 'scenario rights-from-snapshot',
     title: 'a broker that returns from a snapshot keeps the ACLs that were deleted meanwhile',
     edits: keepsRemoved('AccessControlEntryRecord'),
   },
   {
     id: 'snapshot-keeps-users',
     trap: 0,
-    foundBy: 'security seed 1',
+    foundBy: 'scenario rights-from-snapshot',
     title: 'a broker that returns from a snapshot keeps the users that were deleted meanwhile',
     edits: keepsRemoved('UserScramCredentialRecord'),
   },
   {
     id: 'snapshot-keeps-quotas',
     trap: 0,
-    foundBy: 'security seed 1',
+    foundBy: 'scenario rights-from-snapshot',
     title: 'a broker that returns from a snapshot keeps the quotas that were deleted meanwhile',
     edits: keepsRemoved('ClientQuotaRecord'),
   },
   {
     id: 'snapshot-omits-acls',
     trap: 0,
-    foundBy: 'security seed 1',
+    foundBy: 'scenario rights-from-snapshot',
     title: 'a snapshot has no ACLs',
     edits: [
       {
@@ -54,7 +54,7 @@ export const securityMutants: readonly Mutant[] = [
   {
     id: 'listens-before-current',
     trap: 0,
-    foundBy: 'security seed 1',
+    foundBy: 'scenario rights-after-restart',
     title: 'a broker that has metadata on its disk listens at once, and registers afterwards',
     edits: [
       {
@@ -70,7 +70,7 @@ export const securityMutants: readonly Mutant[] = [
   {
     id: 'decisions-outlive-acls',
     trap: 0,
-    foundBy: 'security seed 1',
+    foundBy: 'scenario rights-on-open-connections',
     title: 'remembered decisions survive a change of the ACLs',
     edits: [
       {
@@ -83,7 +83,7 @@ export const securityMutants: readonly Mutant[] = [
   {
     id: 'deleted-user-stays-in',
     trap: 0,
-    foundBy: 'security seed 1',
+    foundBy: 'scenario rights-on-open-connections',
     title: 'the open connections of a deleted user are still served',
     edits: [
       {
@@ -96,7 +96,7 @@ export const securityMutants: readonly Mutant[] = [
   {
     id: 'first-user-returns',
     trap: 0,
-    foundBy: 'security seed 1',
+    foundBy: 'scenario first-user-stays-deleted',
     title: 'a new controller stores the first user again if it is missing',
     edits: [
       {
@@ -115,7 +115,7 @@ export const securityMutants: readonly Mutant[] = [
   {
     id: 'forwards-as-node',
     trap: 0,
-    foundBy: 'security seed 1',
+    foundBy: 'scenario old-rights-forwarded',
     title: "a forwarded request loses its caller, so only the broker's older ACLs check it",
     edits: [{ file: PERMISSIONS, find: '{ ...requester, isForwarded: true }', replace: 'requester' }],
   },

@@ -1,15 +1,25 @@
-/** A broker that no longer learns of changes to users and ACLs. */
+/** Users, ACLs and quotas that are deleted while a broker is connected, cut off, down or out of space. */
 import { assert } from '@millrace/base'
 import type { ClusterNode } from '../cluster/cluster-node.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
-import { FOUNDER, type SecurityLoad, VAULT } from '../security/accounts.ts'
+import { FOUNDER, GUESTS, type SecurityLoad, VAULT } from '../security/accounts.ts'
 import { SecurityRun } from '../security/security-run.ts'
-import { cutOff, reconnect, requireServing, type ScriptedScenario } from './scripted-cluster.ts'
+import { VAULT_RULES } from '../security/vault-acls.ts'
+import {
+  cutOff,
+  reconnect,
+  requireActive,
+  requireServing,
+  type ScriptedScenario,
+} from './scripted-cluster.ts'
 
 const LOAD: SecurityLoad = { changeEveryMs: 1000, firstUserMs: 0, earlyKills: 0 }
 const AGE_MS_MAX = 20_000
 const CALL_MS = 60_000
 const WARNING = 'may have changed'
+const SHORT_LOG = { segmentBytes: 1024, snapshotBytes: 500 }
+const [GUEST] = GUESTS
+const [MAY_WRITE, MAY_READ, MAY_ALTER] = VAULT_RULES
 
 function secure(cluster: SimCluster, load: SecurityLoad): SecurityRun {
   const run = new SecurityRun(cluster, load)
@@ -17,9 +27,8 @@ function secure(cluster: SimCluster, load: SecurityLoad): SecurityRun {
   return run
 }
 
-function deleteFounder({ world }: SimCluster, { machine, administrator, history }: SecurityRun): void {
-  while (history.at(history.newest).users.has(FOUNDER))
-    world.perform(machine, () => administrator.deleteUser(FOUNDER), CALL_MS)
+function deleteFounder({ world }: SimCluster, { machine, administrator }: SecurityRun): void {
+  world.perform(machine, () => administrator.deleteUser(FOUNDER), CALL_MS)
 }
 
 /** @returns whether the last broker lets the first user read */
@@ -95,7 +104,123 @@ function bounded(
   }
 }
 
+const openConnections: ScriptedScenario = {
+  id: 'rights-on-open-connections',
+  title: 'the deletion of a user or an ACL also applies to connections that have used it',
+  shape: { controllers: 1, security: LOAD },
+  script(cluster) {
+    const run = secure(cluster, LOAD)
+    run.check()
+    cluster.world.perform(run.machine, () => run.administrator.deleteAcl(GUEST, MAY_WRITE), CALL_MS)
+    deleteFounder(cluster, run)
+    run.check()
+  },
+}
+
+const fromSnapshot: ScriptedScenario = {
+  id: 'rights-from-snapshot',
+  title:
+    'a broker that catches up from a snapshot drops the deleted users, ACLs and quotas, and keeps the others',
+  shape: { controllers: 1, brokers: 2, security: LOAD, ...SHORT_LOG },
+  script(cluster) {
+    const { world, brokers, controllers } = cluster
+    const run = secure(cluster, LOAD)
+    const { machine, administrator } = run
+    const broker = brokers.at(-1)!
+    world.perform(machine, () => administrator.alterQuota(GUEST, true), CALL_MS)
+    run.check()
+    const { lives } = broker.machine
+    cutOff(cluster, broker, true)
+    // The broker is fenced meanwhile, so the administrator uses the other one.
+    world.runFor(5000)
+    world.perform(machine, () => administrator.alterQuota(GUEST, false), CALL_MS)
+    world.perform(machine, () => administrator.deleteAcl(GUEST, MAY_WRITE), CALL_MS)
+    deleteFounder(cluster, run)
+    const { endOffset } = controllers[0]!.quorum!.current()
+    for (let round = 0; controllers[0]!.files.batchAt(endOffset - 1) !== undefined; round++) {
+      assert(round < 200, 'the controller keeps its log')
+      world.perform(machine, () => administrator.stamp(), CALL_MS)
+    }
+    reconnect(cluster, broker)
+    run.check()
+    assert(broker.machine.lives === lives, 'the broker has restarted')
+  },
+}
+
+const afterRestart: ScriptedScenario = {
+  id: 'rights-after-restart',
+  title: 'a restarted broker serves nobody with the users and ACLs on its disk, until it has caught up',
+  shape: { controllers: 1, brokers: 2, security: LOAD, ...SHORT_LOG },
+  script(cluster) {
+    const { world, brokers } = cluster
+    const run = secure(cluster, LOAD)
+    const broker = brokers.at(-1)!
+    world.runFor(1000)
+    broker.kill()
+    deleteFounder(cluster, run)
+    cutOff(cluster, broker, true)
+    broker.start()
+    for (let second = 0; second < 5; second++) {
+      world.runFor(1000)
+      assert(!servesFounder(cluster, run), 'the deleted user is served')
+    }
+    assert(broker.quorum!.image.security.acls.size > 0, 'the broker had no ACLs on its disk')
+    reconnect(cluster, broker)
+    requireServing(cluster)
+    run.check()
+  },
+}
+
+const firstUser: ScriptedScenario = {
+  id: 'first-user-stays-deleted',
+  title: 'a new active controller does not store the deleted first user again',
+  shape: { security: LOAD },
+  script(cluster) {
+    const run = secure(cluster, LOAD)
+    deleteFounder(cluster, run)
+    const old = requireActive(cluster, CALL_MS)
+    old.kill()
+    requireActive(cluster, CALL_MS)
+    old.start()
+    requireServing(cluster)
+    run.check()
+    assert(!servesFounder(cluster, run), 'the deleted user is served')
+  },
+}
+
+const forwarded: ScriptedScenario = {
+  id: 'old-rights-forwarded',
+  title: 'the controller refuses a change that a broker with old ACLs has allowed and forwarded',
+  shape: { controllers: 1, brokers: 2, security: LOAD },
+  script(cluster) {
+    const { world, brokers, checks } = cluster
+    const run = secure(cluster, LOAD)
+    const probe = run.probes.at(-1)!
+    const { disk } = brokers.at(-1)!.machine
+    // The broker can't store the change, so it would not acknowledge it. The controller's log shows the outcome.
+    const altersVault = (): boolean => {
+      const changes = (): number => checks.facts.configValues(VAULT, 'max.message.bytes').length
+      const before = changes()
+      world.perform(run.machine, () => probe.use(GUEST, 'alter-configs'), CALL_MS)
+      return changes() > before
+    }
+    disk.setCapacity(disk.usedBytes())
+    assert(altersVault(), 'the broker does not forward the change')
+    for (const rule of [MAY_ALTER, MAY_READ])
+      world.perform(run.machine, () => run.administrator.deleteAcl(GUEST, rule), CALL_MS)
+    const { allowed } = probe.counts
+    world.perform(run.machine, () => probe.use(GUEST, 'read'), CALL_MS)
+    assert(probe.counts.allowed > allowed, 'the broker has the new ACLs')
+    assert(!altersVault(), 'the vault was changed without the right')
+  },
+}
+
 export const securityScenarios: readonly ScriptedScenario[] = [
+  openConnections,
+  fromSnapshot,
+  afterRestart,
+  firstUser,
+  forwarded,
   loud,
   bounded('old-rights-cut-off', 'that is cut off', (cluster, broker) => {
     cutOff(cluster, broker, true)

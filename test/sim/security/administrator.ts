@@ -15,7 +15,7 @@ import {
 } from './accounts.ts'
 import type { AclInput } from './needed-acls.ts'
 import type { Rights, RightsHistory } from './rights-history.ts'
-import { aclOf, hasRule, VAULT_RULES } from './vault-acls.ts'
+import { aclOf, hasRule, VAULT_RULES, type VaultRule } from './vault-acls.ts'
 
 export interface AdministratorOptions {
   readonly env: Env
@@ -97,8 +97,25 @@ export class Administrator {
     }
   }
 
-  deleteUser(name: string): Promise<number | null> {
-    return this.#attempt(this.#user(name, false))
+  deleteUser(name: string): Promise<void> {
+    return this.#insist(this.#user(name, false))
+  }
+
+  deleteAcl(user: string, rule: VaultRule): Promise<void> {
+    return this.#insist(this.#acl(user, rule, false))
+  }
+
+  alterQuota(user: string, isWanted: boolean): Promise<void> {
+    return this.#insist(this.#quota(user, isWanted))
+  }
+
+  /** Retries until the change is committed. */
+  #insist(change: Change): Promise<void> {
+    const { history } = this.#options
+    return this.#until(
+      () => change.isIn(history.at(history.newest)),
+      () => this.#attempt(change),
+    )
   }
 
   #draw(rights: Rights): Change {
@@ -108,8 +125,11 @@ export class Administrator {
     if (kind < 3) return this.#quota(user, kind > 0)
     if (kind < 4 || (kind < 7 && !rights.users.has(user))) return this.#user(user, !rights.users.has(user))
     const rule = VAULT_RULES[rng.below(VAULT_RULES.length)]!
+    return this.#acl(user, rule, !hasRule(rights, user, rule))
+  }
+
+  #acl(user: string, rule: VaultRule, isWanted: boolean): Change {
     const acl = aclOf(user, rule)
-    const isWanted = !hasRule(rights, user, rule)
     return {
       name: `${isWanted ? 'the creation' : 'the deletion'} of ${JSON.stringify(acl)}`,
       make: () => (isWanted ? this.#admin.createAcls([acl]) : this.#admin.deleteAcls([acl])),
