@@ -79,15 +79,7 @@ export class MetadataQuorum {
     const { env, clusterId, nodeId, config } = options
     const { log, snapshot, stateFile } = recovered
     this.#options = options
-    this.#node = new RaftNode({
-      self: { id: nodeId, directoryId: options.directoryId },
-      canVote: options.canVote,
-      endpoint: options.listener,
-      bootstrapVoters: bootstrapVoterSet(options),
-      quorumState: recovered.quorumState,
-      log: recovered.summary,
-      config: raftConfig(config),
-    })
+    this.#node = newRaftNode(options, recovered)
     this.#leadership = {
       role: 'unattached',
       leadership: { epoch: this.#node.epoch, leaderId: NO_NODE, leaderEndpoint: null },
@@ -453,6 +445,18 @@ export class MetadataQuorum {
       nowMs: this.#options.env.clock.wallMs(),
     }
   }
+}
+
+function newRaftNode(options: MetadataQuorumOptions, recovered: RecoveredLog): RaftNode {
+  return new RaftNode({
+    self: { id: options.nodeId, directoryId: options.directoryId },
+    canVote: options.canVote,
+    endpoint: options.listener,
+    bootstrapVoters: bootstrapVoterSet(options),
+    quorumState: recovered.quorumState,
+    log: recovered.summary,
+    config: raftConfig(options.config),
+  })
 }
 
 function bootstrapVoterSet({ bootstrapVoters }: MetadataQuorumOptions): VoterSet {

@@ -12,7 +12,7 @@ import { startBroker, type TlsFiles, tlsFiles } from './secured-broker.ts'
 interface Rival {
   readonly name: string
   readonly pid: number
-  /** Of its TLS listener. */
+  /** The port of its TLS listener. */
   readonly port: number
   readonly admin: ClientOptions
 }

@@ -12,12 +12,12 @@ export interface SecurityLoad {
   readonly metadataAgeMsMax?: number
 }
 
-/** The cluster's first user. It is a super user, and creates `ROOT`, who deletes it. */
+/** The cluster's first user. It is a super user and creates `ROOT`. Later `ROOT` deletes it. */
 export const FOUNDER = 'founder'
 export const ROOT = 'root'
 /** These users and their ACLs come and go. */
 export const GUESTS = ['guest1', 'guest2'] as const
-/** A user who never has an ACL. */
+/** This user never has an ACL. */
 export const STRANGER = 'stranger'
 /** The topic that probes use. Partition N has one replica, on the Nth broker. */
 export const VAULT = 'vault'

@@ -12,7 +12,7 @@ import type { MetadataRecord } from '@millrace/metadata'
 import type { MetadataQuorum } from '@millrace/metadata-log'
 import { FOUNDER } from './accounts.ts'
 
-export type StoredAcl = Extract<MetadataRecord, { readonly type: 'AccessControlEntryRecord' }>
+type StoredAcl = Extract<MetadataRecord, { readonly type: 'AccessControlEntryRecord' }>
 
 export interface Rights {
   /** The salt of each user's SCRAM-SHA-256 credential. */

@@ -1,5 +1,5 @@
 /**
- * Watches the age of the users and ACLs that a broker enforces. A broker that gets no metadata keeps serving those who
+ * Watches the age of the users and ACLs that a broker enforces. A broker that gets no metadata keeps serving users that
  * have lost their rights meanwhile. So it logs that, and stops after `security.metadata.max.age.ms`.
  */
 import type { Env, TimerId } from '@millrace/base'
