@@ -46,16 +46,10 @@ export function postponement(reason: string): Postponement {
   return { kind: 'postponement', reason }
 }
 
-const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
-
 /** @returns null unless the message is valid UTF-8, so that different bytes never give the same text */
 export function textOf(message: Buffer): string | null {
-  try {
-    return UTF8.decode(message)
-  } catch {
-    // The decoder throws only for invalid bytes.
-    return null
-  }
+  const text = message.toString()
+  return Buffer.from(text).equals(message) ? text : null
 }
 
 /** Decodes a name in a SCRAM or OAUTHBEARER message (RFC 5802, 5.1). @returns null if it is malformed */
