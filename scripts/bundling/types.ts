@@ -42,5 +42,7 @@ export async function rollUpTypes(
 export function replaceTypes(folder: string, types: string): void {
   const dist = join(folder, 'dist')
   for (const file of globSync('**/*.d.{ts,ts.map}', { cwd: dist })) rmSync(join(dist, file))
-  for (const ending of ['ts', 'cts']) writeFileSync(join(dist, `index.d.${ending}`), types)
+  writeFileSync(join(dist, 'index.d.cts'), types)
+  // Both module formats have the same types, and one copy is a tenth of a client's package.
+  writeFileSync(join(dist, 'index.d.ts'), "export * from './index.cjs'\n")
 }
