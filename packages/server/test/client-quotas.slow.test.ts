@@ -17,15 +17,21 @@ test('the shards of a broker draw on one budget, and the metrics show the thrott
   await admin.createTopics([{ name: 'spread', partitions: PARTITIONS.length }])
   await admin.alterClientQuotas([{ entity: { clientId: 'greedy' }, quotas: { producer_byte_rate: RATE } }])
 
-  // Each producer has its own connections, to the shard of its partition.
+  // Each producer has its own connections, to the shard of its partition. With acks=0 it does not wait for its turn.
   for (const partition of PARTITIONS) {
-    await using producer = new Producer({ bootstrap, clientId: 'greedy', compression: 'none' })
+    await using producer = new Producer({ bootstrap, clientId: 'greedy', compression: 'none', acks: 0 })
     await producer.send('spread', { partition, value: Buffer.alloc(RECORD_SECONDS * RATE) })
   }
-  const text = await (await fetch(`http://${nodes.at(-1)!.server!.httpListener}/metrics`)).text()
-  const sample = (name: string): number => Number(text.split(`\n${name} `)[1]?.split('\n')[0])
+  const sample = async (name: string): Promise<number> => {
+    const text = await (await fetch(`http://${nodes.at(-1)!.server!.httpListener}/metrics`)).text()
+    return Number(text.split(`\n${name} `)[1]?.split('\n')[0])
+  }
   const labels = '{quota="producer_byte_rate",user="",client_id="greedy"}'
-  expect(sample(`millrace_quota_throttled_requests_total${labels}`)).toBe(4)
-  // With one budget the producers wait for 1 + 2 + 3 + 4 records. With a budget for each shard it would be 6 or 7.
-  expect(sample(`millrace_quota_throttled_seconds_total${labels}`) / RECORD_SECONDS).toBeGreaterThan(7.5)
+  await expect
+    .poll(() => sample(`millrace_quota_throttled_requests_total${labels}`), { timeout: 20_000 })
+    .toBe(4)
+  // With one budget the producers wait for 1 + 1 + 2 + 3 records. With a budget for each shard it would be 4 or 5.
+  expect((await sample(`millrace_quota_throttled_seconds_total${labels}`)) / RECORD_SECONDS).toBeGreaterThan(
+    5.5,
+  )
 })

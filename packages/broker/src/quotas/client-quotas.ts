@@ -3,30 +3,42 @@
  * is not read until the budget's debt at that moment is paid off. Connections that share a budget therefore take turns,
  * and a batch of any size gets through.
  *
+ * A new connection first queues behind the debt (`Turn`), so reconnecting gains nothing. Its Produce request is held
+ * until its turn. If the client would time out meanwhile, it gets a retriable error and the throttle time instead.
+ *
  * A consumer waits in short mutes, and its fetches get empty answers until its turn has come. Between the mutes it can
  * send heartbeats, even on the same connection.
  *
  * Owns: the rules, and the state of the connections that have a quota. Must not know: what an API does.
- * Invariants: without quotas, a request costs one comparison. A connection has state only while it is open.
+ * Invariants: without quotas, a request costs one comparison. A connection has state only while it is open, or while
+ * its request is held.
  */
 import type { Env } from '@millrace/base'
 import type { QuotaName, SecurityImage } from '@millrace/metadata'
 import type { Answer, ConnectedContext, Connection, Dispatch, DispatchStep } from '@millrace/net'
 import { mapAnswer, type MaybeLater, type Requester } from '@millrace/net'
 import type { Deadlines } from '@millrace/partition'
-import { apiOf, NO_RESPONSE } from '@millrace/protocol'
-import type { DecodedRequest, RequestOf, ResponseInputOf } from '@millrace/protocol'
+import { apiOf, ErrorCode, NO_RESPONSE, refuse } from '@millrace/protocol'
+import type { ApiName, DecodedRequest, ResponseInputOf } from '@millrace/protocol'
 import { recordBytes } from '../forwarding/slice-records.ts'
 import type { QuotaConfig } from '../keys/quota-keys.ts'
+import { type HeldRequest, HeldRequests, producedBytes } from './held-requests.ts'
 import { budgetName, type QuotaRule, QuotaRules } from './quota-rules.ts'
 import { type Budget, SharedBudgets } from './shared-budgets.ts'
 import { Throttle } from './throttle.ts'
-import { delayedAnswer, withThrottleTime } from './throttled-answer.ts'
+import { awaitable, delayedAnswer, withThrottleTime } from './throttled-answer.ts'
+import { Turn } from './turn.ts'
 
-/** The longest wait for a byte quota. The broker can't see that a muted connection has closed, so mutes must end. */
-const BYTES_DEBT_MS_MAX = 300_000
-/** The longest mute after a fetch. It is well below any group's session timeout. */
-const FETCH_MUTE_MS_MAX = 1000
+/** A week. It keeps every wait within the range of a timer. */
+const BYTES_DEBT_MS_MAX = 7 * 86_400_000
+/** The broker can't see that a muted connection has closed, so mutes must end. A longer debt stays. */
+const PRODUCE_MUTE_MS_MAX = 300_000
+/** The longest hold of a request that gets an answer. It is half of the usual request timeout. */
+const HOLD_MS_MAX = 15_000
+/** The longest mute after a fetch or a refusal. It is well below any group's session timeout. */
+const SHORT_MUTE_MS_MAX = 1000
+/** The requests that a client needs to find its brokers and to stay in its group. */
+const VITAL_APIS: ReadonlySet<ApiName> = new Set(['Metadata', 'FindCoordinator', 'Heartbeat'])
 /** `request_percentage` 1 allows this many milliseconds of work in a second. */
 const MS_PER_PERCENT = 10
 const LOG_INTERVAL_MS = 60_000
@@ -56,14 +68,30 @@ interface Limits {
 
 const NO_LIMITS: Limits = { produce: null, fetch: null, time: null }
 
+/** The rest of the pipeline: for a request that was just permitted, and for one that must be permitted again. */
+interface Rest {
+  readonly next: Dispatch
+  readonly guarded: Dispatch
+}
+
+type ProduceRequest = Extract<DecodedRequest, { api: 'Produce' }>
+
 /** A connection that has a quota, or had one. */
 interface Client {
   readonly throttle: Throttle
   /** The sender of the last request. A connection may change its client id. */
   requester: Requester
   limits: Limits
-  /** The time from which fetches get records again; null before the first fetch on this budget. */
-  fetchTurnAtMs: number | null
+  /** Null before the first such request on this budget. */
+  fetchTurn: Turn | null
+  produceTurn: Turn | null
+  /** The Produce request that waits for its turn. */
+  held: HeldRequest | null
+  /** The time of the first refusal since the last Produce request that was served. */
+  refusedAtMs: number | null
+  /** True until the first request that is not vital. */
+  isNew: boolean
+  isClosed: boolean
 }
 
 export interface QuotaMetrics {
@@ -74,6 +102,7 @@ export interface QuotaMetrics {
 export class ClientQuotas {
   readonly #options: ClientQuotasOptions
   readonly #budgets: SharedBudgets
+  readonly #held: HeldRequests
   readonly #clients = new Map<Connection, Client>()
   #quotas: SecurityImage['quotas'] | null = null
   /** Null if the cluster has no quotas, or the shard is stopping. */
@@ -84,10 +113,24 @@ export class ClientQuotas {
   constructor(options: ClientQuotasOptions) {
     this.#options = options
     this.#budgets = new SharedBudgets(options.env, options.memory, options.config.savedMsMax)
+    this.#held = new HeldRequests(options.deadlines)
   }
 
-  readonly step: DispatchStep = (next) => (request, context) =>
-    this.#rules === null ? next(request, context) : this.#limited(next, request, context)
+  /**
+   * Request time counts before `guard`, and bytes count after it. So a caller without permission pays for its refusals,
+   * but can't put a shared budget into a long debt. A held request passes `guard` again, because its rights may be gone.
+   */
+  stepAround(guard: DispatchStep): DispatchStep {
+    return (next) => {
+      const guarded = guard(next)
+      const metered = guard((request, context) => this.#metered({ next, guarded }, request, context))
+      // ApiVersions opens a connection, before the login has named the user.
+      return (request, context) =>
+        this.#rules === null || request.api === 'ApiVersions'
+          ? guarded(request, context)
+          : this.#limited(metered, request, context)
+    }
+  }
 
   /** Applies changed quotas at once: a mute that the new quotas don't justify ends. */
   onQuotas(quotas: SecurityImage['quotas']): void {
@@ -117,24 +160,109 @@ export class ClientQuotas {
 
   metrics(): QuotaMetrics {
     let mutedConnections = 0
-    for (const { throttle } of this.#clients.values()) if (throttle.isMuted) mutedConnections++
+    for (const { throttle, held } of this.#clients.values()) if (throttle.isMuted || held !== null) mutedConnections++
     return { mutedConnections, rules: this.#rules?.throttling() ?? [] }
   }
 
+  /** Applies `request_percentage`. */
   #limited(next: Dispatch, request: DecodedRequest, context: ConnectedContext): MaybeLater<Answer> {
-    // ApiVersions opens a connection, before the login has named the user.
-    if (request.api === 'ApiVersions') return next(request, context)
     const client = this.#clientOf(context)
-    const { produce, fetch, time } = client.limits
+    const { time } = client.limits
     // As in Kafka, the mute for request time is short, so that heartbeats still arrive in time.
     if (time !== null)
       this.#mute(client, time, Math.min(this.#budgets.debtMs(time.budget), this.#options.config.windowMs))
-    if (produce !== null && request.api === 'Produce') {
-      const bytes = producedBytes(request.body)
-      this.#mute(client, produce, this.#budgets.spend(produce.budget, bytes))
+    if (!client.isNew || VITAL_APIS.has(request.api)) return next(request, context)
+    client.isNew = false
+    if (!client.throttle.isMuted) return next(request, context)
+    // A mute does not slow a client that reconnects for each request, but a late answer does. The delay has its own
+    // deadline, because a byte quota may make the mute much longer.
+    const delay = new Throttle({ setMuted() {} }, this.#options.env.clock, this.#options.deadlines)
+    delay.muteAtLeast(client.throttle.leftMs)
+    return delayedAnswer(next, request, context, delay)
+  }
+
+  /** Applies the byte quotas. */
+  #metered(rest: Rest, request: DecodedRequest, context: ConnectedContext): MaybeLater<Answer> {
+    const { next } = rest
+    const client = this.#clientOf(context)
+    const { produce, fetch } = client.limits
+    if (produce !== null && request.api === 'Produce')
+      return this.#produce(rest, request, context, client, produce)
+    if (fetch !== null && request.api === 'Fetch') return this.#fetch(next, request, context, client, fetch)
+    return throttled(next, request, context, client.throttle)
+  }
+
+  #produce(
+    { next, guarded }: Rest,
+    request: ProduceRequest,
+    context: ConnectedContext,
+    client: Client,
+    limit: Limit,
+  ): MaybeLater<Answer> {
+    const { body } = request
+    const bytes = producedBytes(body)
+    const turn = (client.produceTurn ??= new Turn(this.#options.env.clock, this.#budgets, limit.budget))
+    if (!turn.covers(bytes)) turn.join(bytes)
+    const { waitMs } = turn
+    if (waitMs === 0) return this.#serveProduce(next, request, context, client)
+    const { fingerprint } = limit.budget
+    // After a refusal nothing is held, because it would overtake the refused request.
+    const canWait = client.refusedAtMs === null && waitMs <= Math.min(HOLD_MS_MAX, body.timeoutMs / 2)
+    if (!(canWait || body.acks === 0) || !this.#held.hasRoom(fingerprint))
+      return this.#refuseProduce(request, context, client, limit, waitMs)
+    this.#count(client, limit, waitMs)
+    client.throttle.setHolding(true)
+    client.held = this.#held.hold(fingerprint, body, waitMs)
+    return client.held.due.then((copy) => {
+      client.held = null
+      try {
+        // A client that has not got its answer sends the records again. With acks=0 it does not.
+        if (client.isClosed && copy.acks !== 0) return NO_RESPONSE
+        return awaitable(this.#serveProduce(guarded, { ...request, body: copy }, context, client))
+      } finally {
+        client.throttle.setHolding(false)
+        if (client.isClosed) this.#forget(context.connection, client)
+      }
+    })
+  }
+
+  #serveProduce(
+    next: Dispatch,
+    request: ProduceRequest,
+    context: ConnectedContext,
+    client: Client,
+  ): MaybeLater<Answer> {
+    client.refusedAtMs = null
+    // The quota may have changed while the request was held.
+    const debtMs = client.produceTurn?.pay(producedBytes(request.body)) ?? 0
+    if (debtMs > 0) this.#mute(client, client.limits.produce!, Math.min(debtMs, PRODUCE_MUTE_MS_MAX))
+    return throttled(next, request, context, client.throttle)
+  }
+
+  #refuseProduce(
+    { body }: ProduceRequest,
+    { connection }: ConnectedContext,
+    client: Client,
+    limit: Limit,
+    waitMs: number,
+  ): Answer {
+    if (body.acks === 0) {
+      connection.close('too many produce requests with acks=0 wait for their quota')
+      return NO_RESPONSE
     }
-    if (fetch === null || request.api !== 'Fetch') return throttled(next, request, context, client.throttle)
-    return this.#fetch(next, request, context, client, fetch)
+    const nowMs = this.#options.env.clock.monoMs()
+    const throttleTimeMs = Math.min(waitMs, PRODUCE_MUTE_MS_MAX)
+    if (client.refusedAtMs === null) this.#count(client, limit, throttleTimeMs)
+    client.refusedAtMs ??= nowMs
+    // The requests that are already on their way are refused at once. Only a client that keeps sending is muted.
+    if (nowMs - client.refusedAtMs >= SHORT_MUTE_MS_MAX)
+      client.throttle.muteAtLeast(Math.min(waitMs, SHORT_MUTE_MS_MAX))
+    // Every client retries after this code. Some give up after THROTTLING_QUOTA_EXCEEDED.
+    const errorMessage = `producer_byte_rate is used up, and nothing was stored: send again in ${waitMs} ms`
+    return withThrottleTime(
+      refuse('Produce', body, { errorCode: ErrorCode.REQUEST_TIMED_OUT, errorMessage }),
+      throttleTimeMs,
+    )
   }
 
   #fetch(
@@ -146,34 +274,39 @@ export class ClientQuotas {
   ): MaybeLater<Answer> {
     const { env, config } = this.#options
     const { throttle } = client
-    // A new connection joins the end of the queue. Otherwise reconnecting would get around the quota.
-    client.fetchTurnAtMs ??= env.clock.monoMs() + this.#budgets.debtMs(limit.budget)
-    const waitMs = Math.ceil(client.fetchTurnAtMs - env.clock.monoMs())
-    if (waitMs > 0) {
-      this.#mute(client, limit, Math.min(waitMs, FETCH_MUTE_MS_MAX))
-      return throttled(() => ({ responses: [] }), request, context, throttle)
-    }
     const asked = request.body
     const maxBytes = Math.min(asked.maxBytes, Math.ceil((limit.rule.value * config.windowMs) / 1000))
+    if (client.fetchTurn === null) {
+      client.fetchTurn = new Turn(env.clock, this.#budgets, limit.budget)
+      client.fetchTurn.join(Math.max(0, maxBytes))
+    }
+    const { waitMs } = client.fetchTurn
+    if (waitMs > 0) {
+      this.#mute(client, limit, Math.min(waitMs, SHORT_MUTE_MS_MAX))
+      return throttled(() => ({ responses: [] }), request, context, throttle)
+    }
     const pay = (answer: Answer): Answer => {
       const bytes = answer === NO_RESPONSE ? 0 : recordBytes(answer as ResponseInputOf<'Fetch'>)
       // The quota may have changed while the fetch waited for records.
       const { fetch } = client.limits
       if (bytes === 0 || fetch === null) return answer
-      const debtMs = this.#budgets.spend(fetch.budget, bytes)
-      client.fetchTurnAtMs = env.clock.monoMs() + debtMs
+      const debtMs = (client.fetchTurn ??= new Turn(env.clock, this.#budgets, fetch.budget)).pay(bytes)
       // For an older client the next, empty answer is delayed instead, because records would occupy memory meanwhile.
       if (!waitsByItself(request)) return answer
-      this.#mute(client, fetch, Math.min(debtMs, FETCH_MUTE_MS_MAX))
+      this.#mute(client, fetch, Math.min(debtMs, SHORT_MUTE_MS_MAX))
       return withThrottleTime(answer, throttle.leftMs)
     }
     const paid: Dispatch = (smaller, within) => mapAnswer(next(smaller, within), pay)
     return throttled(paid, { ...request, body: { ...asked, maxBytes } }, context, throttle)
   }
 
-  #mute({ throttle, requester }: Client, { rule }: Limit, durationMs: number): void {
-    if (durationMs === 0) return
-    throttle.muteAtLeast(durationMs)
+  #mute(client: Client, limit: Limit, durationMs: number): void {
+    if (durationMs === 0 || client.isClosed) return
+    client.throttle.muteAtLeast(durationMs)
+    this.#count(client, limit, durationMs)
+  }
+
+  #count({ requester }: Client, { rule }: Limit, durationMs: number): void {
     rule.throttledRequests += 1
     rule.throttledMs += durationMs
     const { clock, log } = this.#options.env
@@ -189,16 +322,33 @@ export class ClientQuotas {
     if (client === undefined) {
       const { env, deadlines } = this.#options
       const throttle = new Throttle(connection, env.clock, deadlines)
-      const added: Client = { throttle, requester, limits: NO_LIMITS, fetchTurnAtMs: null }
+      const added: Client = {
+        throttle,
+        requester,
+        limits: NO_LIMITS,
+        fetchTurn: null,
+        produceTurn: null,
+        held: null,
+        refusedAtMs: null,
+        isNew: true,
+        isClosed: false,
+      }
       this.#clients.set(connection, (client = added))
       connection.whenClosed(() => {
-        this.#clients.delete(connection)
+        added.isClosed = true
+        if (added.held === null) this.#forget(connection, added)
         throttle.muteAtMost(0)
       })
     } else if (isSameSender(client.requester, requester)) return client
     client.requester = requester
     this.#setLimits(connection, client)
     return client
+  }
+
+  #forget(connection: Connection, { fetchTurn, produceTurn }: Client): void {
+    this.#clients.delete(connection)
+    fetchTurn?.leave()
+    produceTurn?.leave()
   }
 
   #reviewClients(): void {
@@ -209,6 +359,7 @@ export class ClientQuotas {
       if (isSame(before.produce, produce) && isSame(before.fetch, fetch) && isSame(before.time, time))
         continue
       client.throttle.muteAtMost(produce === null ? 0 : this.#budgets.debtMs(produce.budget))
+      client.held?.waitFor(client.produceTurn?.waitMs ?? 0)
     }
   }
 
@@ -216,8 +367,10 @@ export class ClientQuotas {
     const { requester } = client
     const time = this.#limit('request_percentage', requester)
     const fetch = this.#limit('consumer_byte_rate', requester)
-    if (!isSame(client.limits.fetch, fetch)) client.fetchTurnAtMs = null
-    client.limits = { produce: this.#limit('producer_byte_rate', requester), fetch, time }
+    const produce = this.#limit('producer_byte_rate', requester)
+    if (client.fetchTurn?.follow(fetch?.budget) === false) client.fetchTurn = null
+    if (client.produceTurn?.follow(produce?.budget) === false) client.produceTurn = null
+    client.limits = { produce, fetch, time }
     connection.onBusy = time === null ? null : (busyMs) => void this.#budgets.spend(time.budget, busyMs)
   }
 
@@ -251,13 +404,6 @@ function throttled(
 /** Whether the client knows KIP-219, and sends nothing for the time that an answer names. */
 function waitsByItself({ api, version }: DecodedRequest): boolean {
   return version >= apiOf(api).clientThrottlesFrom
-}
-
-function producedBytes({ topicData }: RequestOf<'Produce'>): number {
-  let bytes = 0
-  for (const { partitionData } of topicData)
-    for (const { records } of partitionData) bytes += records?.length ?? 0
-  return bytes
 }
 
 function isSameSender(one: Requester, other: Requester): boolean {

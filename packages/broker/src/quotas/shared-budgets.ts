@@ -67,7 +67,10 @@ export class SharedBudgets {
     return slot < 0 ? 0 : this.#charge(slot, budget, 0)
   }
 
-  /** @returns the debt afterwards, as `debtMs` */
+  /**
+   * @param units negative to give back what was reserved and not used
+   * @returns the debt afterwards, as `debtMs`
+   */
   spend(budget: Budget, units: number): number {
     const found = this.#find(budget)
     return this.#charge(found < 0 ? this.#claim(budget) : found, budget, units)

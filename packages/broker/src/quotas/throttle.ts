@@ -9,14 +9,15 @@ import type { Connection } from '@millrace/net'
 import type { Deadlines } from '@millrace/partition'
 
 export class Throttle {
-  readonly #connection: Connection
+  readonly #connection: Pick<Connection, 'setMuted'>
   readonly #clock: Clock
   readonly #deadlines: Deadlines
   #untilMs = -Infinity
+  #isHolding = false
   #deadline: ReturnType<Deadlines['after']> | null = null
   #waiters: (() => void)[] = []
 
-  constructor(connection: Connection, clock: Clock, deadlines: Deadlines) {
+  constructor(connection: Pick<Connection, 'setMuted'>, clock: Clock, deadlines: Deadlines) {
     this.#connection = connection
     this.#clock = clock
     this.#deadlines = deadlines
@@ -41,6 +42,12 @@ export class Throttle {
     else this.#end()
   }
 
+  /** While a request is held, the connection stays unread even without a mute, so that no later request overtakes it. */
+  setHolding(isHolding: boolean): void {
+    this.#isHolding = isHolding
+    this.#connection.setMuted(isHolding || this.isMuted)
+  }
+
   /** Runs `waiter` when the mute ends, or now if there is none. */
   afterMute(waiter: () => void): void {
     if (this.isMuted) this.#waiters.push(waiter)
@@ -60,7 +67,7 @@ export class Throttle {
   #end(): void {
     if (this.#deadline !== null) this.#deadlines.cancel(this.#deadline)
     this.#deadline = null
-    this.#connection.setMuted(false)
+    this.#connection.setMuted(this.#isHolding)
     for (const waiter of this.#waiters.splice(0)) waiter()
   }
 }

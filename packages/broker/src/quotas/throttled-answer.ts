@@ -1,10 +1,13 @@
 /** Tells a client of its throttling: in the answer, or by delaying the answer. */
-import { type Answer, type ConnectedContext, type Dispatch, mapAnswer } from '@millrace/net'
+import { type Answer, type ConnectedContext, type Dispatch, mapAnswer, type MaybeLater } from '@millrace/net'
 import { type DecodedRequest, LateAnswer, NO_RESPONSE } from '@millrace/protocol'
 import type { Throttle } from './throttle.ts'
 
+/** Keeps a longer time that the answer already has. */
 export function withThrottleTime(answer: Answer, throttleTimeMs: number): Answer {
-  return answer === NO_RESPONSE || throttleTimeMs === 0 ? answer : ({ ...answer, throttleTimeMs } as Answer)
+  if (answer === NO_RESPONSE) return answer
+  const { throttleTimeMs: givenMs = 0 } = answer as { readonly throttleTimeMs?: number }
+  return throttleTimeMs <= givenMs ? answer : ({ ...answer, throttleTimeMs } as Answer)
 }
 
 /** Handles the request now, and gives its answer when the mute ends. Clients from before KIP-219 expect that. */
@@ -32,9 +35,11 @@ export async function delayedAnswer(
     isAnswered = true
     return withThrottleTime(given, throttleTimeMs)
   })
-  const answer = await (noted instanceof LateAnswer
-    ? new Promise<Answer>((resolve) => noted.whenGiven(resolve))
-    : noted)
+  const answer = await awaitable(noted)
   await new Promise<void>((resolve) => throttle.afterMute(resolve))
   return answer
+}
+
+export function awaitable(answer: MaybeLater<Answer>): Answer | Promise<Answer> {
+  return answer instanceof LateAnswer ? new Promise<Answer>((resolve) => answer.whenGiven(resolve)) : answer
 }

@@ -168,8 +168,7 @@ export class Shard implements ShardControl {
     })
     this.#logins = new Logins(env, { image: () => this.#cluster.image, node: config.security })
     this.dispatch = dispatchOn('broker', handlers, [
-      permissionStep(this.#permissions),
-      this.#clientQuotas.step,
+      this.#clientQuotas.stepAround(permissionStep(this.#permissions)),
     ])
     this.#server = new Server({
       env,

@@ -1,6 +1,6 @@
 /** The quota step of one or more shards behind real connections, in virtual time. The handlers only count bytes. */
 import { MetadataDelta, MetadataImage } from '@millrace/metadata'
-import { type Dispatch, Server } from '@millrace/net'
+import { type Dispatch, type DispatchStep, Server } from '@millrace/net'
 import { Deadlines } from '@millrace/partition'
 import { decodeKafkaResponse, metadataRecord, NO_RESPONSE } from '@millrace/protocol'
 import type { ApiName, RequestOf, ResponseOf } from '@millrace/protocol'
@@ -28,10 +28,14 @@ export class QuotaRig {
   readonly shards: { readonly quotas: ClientQuotas; readonly net: LoopbackNet }[] = []
   /** Bytes produced or fetched, and other requests, by client id. */
   readonly served = new Map<string, number>()
+  /** The records of each Produce request, in the order of their handling. */
+  readonly produced: Buffer[] = []
   /** The size of each batch that a fetch finds. */
   batchBytes = 100
   /** How long a Heartbeat keeps the shard busy. */
   heartbeatMs = 0
+  /** While false, each request is refused with an empty answer, which takes 100 ms. */
+  isPermitted = true
   #busyMs = 0
   #image = MetadataImage.empty('cluster')
 
@@ -54,7 +58,7 @@ export class QuotaRig {
       const net = new LoopbackNet(world)
       const server = new Server({
         env: { net: net.net, clock: busyClock, timers, log },
-        dispatch: quotas.step(rig.#handle),
+        dispatch: quotas.stepAround(rig.#guard)(rig.#handle),
         limits: { idleTimeoutMs: 5000, frameTimeoutMs: 5000 },
       })
       await Promise.all([server.listen({ ...ENDPOINT, name: 'PLAINTEXT' }), world.settle()])
@@ -73,11 +77,18 @@ export class QuotaRig {
     return new QuotaPeer(this.shards[shard]!.net, clientId)
   }
 
+  readonly #guard: DispatchStep = (next) => (request, context) => {
+    if (this.isPermitted) return next(request, context)
+    this.#busyMs += 100
+    return { responses: [] }
+  }
+
   readonly #handle: Dispatch = ({ api, body, clientId }) => {
     const count = (units: number) => this.served.set(clientId!, (this.served.get(clientId!) ?? 0) + units)
     if (api === 'Produce') {
       const { acks, topicData } = body as RequestOf<'Produce'>
-      count(topicData[0]!.partitionData[0]!.records!.length)
+      this.produced.push(Buffer.from(topicData[0]!.partitionData[0]!.records!))
+      count(this.produced.at(-1)!.length)
       return acks === 0 ? NO_RESPONSE : { responses: [] }
     }
     if (api === 'Fetch') {
@@ -103,9 +114,9 @@ export class QuotaPeer extends RawPeer {
     this.#clientId = clientId
   }
 
-  produce(count: number, bytes: number, { acks = 1, version = 9 } = {}): this {
-    const topicData = [{ name: 't', partitionData: [{ index: 0, records: Buffer.alloc(bytes) }] }]
-    return this.#repeat(count, 'Produce', version, { transactionalId: null, acks, timeoutMs: 1, topicData })
+  produce(count: number, bytes: number, { acks = 1, version = 9, fill = 0, timeoutMs = 30_000 } = {}): this {
+    const topicData = [{ name: 't', partitionData: [{ index: 0, records: Buffer.alloc(bytes, fill) }] }]
+    return this.#repeat(count, 'Produce', version, { transactionalId: null, acks, timeoutMs, topicData })
   }
 
   fetch(count: number, version = 12): this {
@@ -126,6 +137,12 @@ export class QuotaPeer extends RawPeer {
       if (response.kind !== 'response') throw new Error(response.reason)
       return response.body as ResponseOf<'Fetch'>
     })
+  }
+
+  /** For a peer that sent only Produce requests. */
+  get errorCodes(): number[] {
+    const responses = this.responses as unknown as ResponseOf<'Produce'>[]
+    return responses.map(({ responses: [topic] }) => topic?.partitionResponses[0]!.errorCode ?? 0)
   }
 
   get throttleTimes(): number[] {

@@ -42,3 +42,23 @@ it('a default quota slows producers and consumers but not replication, and the c
     expect(arrivals[5]! - arrivals[2]!).toBeLessThan(2000)
     expect(members.size).toBe(1)
   }))
+
+it('a new producer for each record keeps to the quota without an error, also if it waits longer than a request may', () =>
+  simulate({ seed: 1, brokers: 1, config: { 'quota.window.num': 2 } }, async (sim) => {
+    const { bootstrap } = sim
+    await sim.createTopic('large', { partitions: 1, replicationFactor: 1 })
+    await using admin = new Admin({ bootstrap })
+    let offset = 0
+    for (const rate of [1000, 10_000]) {
+      await admin.alterClientQuotas([
+        { entity: { clientId: `${rate}` }, quotas: { producer_byte_rate: rate } },
+      ])
+      const startedAtMs = Date.now()
+      for (let sent = 0; sent < 3; sent++) {
+        await using producer = new Producer({ bootstrap, clientId: `${rate}`, compression: 'none' })
+        expect(await producer.send('large', { value })).toMatchObject({ offset: offset++ })
+      }
+      const paidMs = (2000 * value.length) / rate - 1000
+      expect((Date.now() - startedAtMs) / paidMs).toBeCloseTo(1, 1)
+    }
+  }))

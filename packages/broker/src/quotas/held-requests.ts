@@ -1,0 +1,88 @@
+/**
+ * The Produce requests of a shard that wait for their turn. They are copies, because receive memory is reused.
+ *
+ * Owns: the copies' memory, and their deadlines. Must not know: how a turn is computed.
+ * Invariant: the memory is bounded for the shard and for each budget, and exceeds either bound by one request at most.
+ */
+import type { Deadlines } from '@millrace/partition'
+import type { RequestOf } from '@millrace/protocol'
+
+const SHARD_BYTES_MAX = 64 * 1024 * 1024
+const BUDGET_BYTES_MAX = 16 * 1024 * 1024
+/** What a request counts beyond its records. It also bounds the number of connections that wait. */
+const REQUEST_BYTES = 64 * 1024
+/** What a topic or a partition counts. */
+const ENTRY_BYTES = 256
+
+type Body = RequestOf<'Produce'>
+
+export interface HeldRequest {
+  /** Resolves with the copy when its wait is over. */
+  readonly due: Promise<Body>
+  /** Sets the time that is left; 0 ends the wait now. */
+  readonly waitFor: (waitMs: number) => void
+}
+
+export class HeldRequests {
+  readonly #deadlines: Deadlines
+  /** By the budget's fingerprint. */
+  readonly #bytesOfBudget = new Map<number, number>()
+  #bytes = 0
+
+  constructor(deadlines: Deadlines) {
+    this.#deadlines = deadlines
+  }
+
+  hasRoom(budget: number): boolean {
+    return this.#bytes < SHARD_BYTES_MAX && (this.#bytesOfBudget.get(budget) ?? 0) < BUDGET_BYTES_MAX
+  }
+
+  hold(budget: number, body: Body, waitMs: number): HeldRequest {
+    const bytes = memoryOf(body)
+    this.#count(budget, bytes)
+    const copy = copyOf(body)
+    const { promise, resolve } = Promise.withResolvers<Body>()
+    const end = (): void => resolve(copy)
+    let deadline = this.#deadlines.after(waitMs, end)
+    return {
+      due: promise.finally(() => this.#count(budget, -bytes)),
+      waitFor: (leftMs) => {
+        this.#deadlines.cancel(deadline)
+        if (leftMs === 0) end()
+        else deadline = this.#deadlines.after(leftMs, end)
+      },
+    }
+  }
+
+  #count(budget: number, bytes: number): void {
+    this.#bytes += bytes
+    const total = (this.#bytesOfBudget.get(budget) ?? 0) + bytes
+    if (total === 0) this.#bytesOfBudget.delete(budget)
+    else this.#bytesOfBudget.set(budget, total)
+  }
+}
+
+export function producedBytes({ topicData }: Body): number {
+  let bytes = 0
+  for (const { partitionData } of topicData)
+    for (const { records } of partitionData) bytes += records?.length ?? 0
+  return bytes
+}
+
+function memoryOf(body: Body): number {
+  let bytes = REQUEST_BYTES + producedBytes(body)
+  for (const { name, partitionData } of body.topicData)
+    bytes += name.length + ENTRY_BYTES * (1 + partitionData.length)
+  return bytes
+}
+
+function copyOf(body: Body): Body {
+  const topicData = body.topicData.map((topic) => ({
+    ...topic,
+    partitionData: topic.partitionData.map(({ index, records }) => ({
+      index,
+      records: records && Buffer.from(records),
+    })),
+  }))
+  return { ...body, topicData }
+}
