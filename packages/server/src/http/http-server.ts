@@ -20,6 +20,7 @@ import {
 } from '@millrace/base/node/http-routes'
 import type { HttpListenerConfig } from '../config/http-listeners.ts'
 import { StartupError } from '../startup/startup-error.ts'
+import { limitConnections } from './http-connections.ts'
 import { httpsServer } from './https-server.ts'
 import { crossSiteRefusalOf, type HostNames, refusalOf } from './request-guard.ts'
 
@@ -52,8 +53,6 @@ export interface HttpServerOptions {
   readonly pages: () => Promise<HttpPages | null>
 }
 
-const CONNECTIONS_MAX = 256
-
 export class HttpServer {
   readonly #options: HttpServerOptions
   readonly #servers: Server[] = []
@@ -69,7 +68,7 @@ export class HttpServer {
   async listen(listener: HttpListenerConfig): Promise<Endpoint> {
     const { host, port, portMax } = listener
     const server = this.#newServer(listener)
-    server.maxConnections = CONNECTIONS_MAX
+    limitConnections(server)
     server.on('connection', (socket: Socket) => {
       this.#sockets.add(socket.unref())
       socket.on('close', () => this.#sockets.delete(socket))

@@ -1,0 +1,56 @@
+/**
+ * Limits the connections of one HTTP listener. When it is full, the address with the most connections loses one, so
+ * nobody can crowd out a health check.
+ *
+ * Must not know: routes.
+ */
+import type { IncomingMessage, Server, ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
+
+const CONNECTIONS_MAX = 256
+
+interface Peer {
+  readonly socket: Socket
+  readonly address: string
+  /** The answer to the latest request; null before the first, and once it is sent. */
+  response: ServerResponse | null
+}
+
+export function limitConnections(server: Server): void {
+  /** By their addresses and ports, because under TLS a request has another socket object. The oldest comes first. */
+  const peers = new Map<string, Peer>()
+  server.on('connection', (socket: Socket) => {
+    const key = keyOf(socket)
+    // The peer has already reset the connection.
+    if (socket.remoteAddress === undefined) return void socket.destroy()
+    const peer: Peer = { socket, address: socket.remoteAddress, response: null }
+    peers.get(key)?.socket.destroy()
+    peers.set(key, peer)
+    socket.on('close', () => peers.get(key) === peer && peers.delete(key))
+    if (peers.size <= CONNECTIONS_MAX) return
+    const [evictedKey, evicted] = mostDispensable(peers)
+    peers.delete(evictedKey)
+    evicted.socket.destroy()
+  })
+  server.prependListener('request', (request: IncomingMessage, response: ServerResponse) => {
+    const peer = peers.get(keyOf(request.socket))
+    if (peer === undefined) return
+    peer.response = response
+    response.on('close', () => {
+      if (peer.response === response) peer.response = null
+    })
+  })
+}
+
+function keyOf({ localAddress, remoteAddress, remotePort }: Socket): string {
+  return `${localAddress} ${remoteAddress} ${remotePort}`
+}
+
+/** Among the connections of the addresses that have the most: the oldest that is not being answered, or else the oldest. */
+function mostDispensable(peers: ReadonlyMap<string, Peer>): [string, Peer] {
+  const counts = new Map<string, number>()
+  for (const { address } of peers.values()) counts.set(address, (counts.get(address) ?? 0) + 1)
+  const most = Math.max(...counts.values())
+  const crowd = [...peers].filter(([, { address }]) => counts.get(address) === most)
+  return crowd.find(([, { response }]) => response?.req.complete !== true) ?? crowd[0]!
+}
