@@ -16,11 +16,13 @@ export class Authority {
     this.#identity = identity
   }
 
-  static async create(name = 'Test Authority'): Promise<Authority> {
+  /** @param issuer makes it an intermediate authority */
+  static async create(name = 'Test Authority', issuer?: Authority): Promise<Authority> {
     const made = await generate([{ name: 'commonName', value: name }], {
       keyType: 'ec',
       algorithm: 'sha256',
       notBeforeDate: new Date(Date.now() - 10 * DAY_MS),
+      ...(issuer !== undefined && { ca: issuer.#identity }),
       extensions: [
         { name: 'basicConstraints', cA: true, critical: true },
         { name: 'keyUsage', keyCertSign: true, cRLSign: true, critical: true },

@@ -53,6 +53,11 @@ export interface Certificates {
   /** Why the files on disk are not in use, so that these are the earlier certificates. Null if they are in use. */
   readonly problem: string | null
   isFor(host: string): boolean
+  /**
+   * Why a peer with this truststore would refuse the node's chain, and the remedy; null if it leads to a trusted authority.
+   * Without a truststore, the system's authorities count.
+   */
+  readonly chainProblem: () => string | null
 }
 
 export interface Lifetime {

@@ -20,6 +20,8 @@ const CHECK_INTERVAL_MS = 1000
 interface Loaded<Context> {
   readonly files: StoreFiles
   readonly context: Context
+  /** The node's certificate and its issuers, as PEM. */
+  readonly chain: string
   readonly certificates: Certificates
 }
 
@@ -56,8 +58,8 @@ export class ReloadingTls<Context> {
       const files = readStoreFiles(this.#settings.stores)
       if (isDeepStrictEqual(files, this.#loaded.files)) return
       const next = this.#load(files)
-      if (isValidNow(next.certificates) || !isValidNow(this.#loaded.certificates)) this.#loaded = next
-      else this.#problem = 'the new certificate has expired, or is not valid yet'
+      this.#problem = whyWorse(next, this.#loaded)
+      if (this.#problem === null) this.#loaded = next
     } catch (error) {
       if (!(error instanceof TlsOptionsError)) throw error
       this.#problem = error.message
@@ -68,7 +70,12 @@ export class ReloadingTls<Context> {
     const material = keyMaterial(files, this.#settings.stores)
     const options = { ...cipherOptions(this.#settings), ...contextOptions(material) }
     try {
-      return { files, context: this.#create(options), certificates: certificateFacts(material) }
+      return {
+        files,
+        chain: material.chain.join(''),
+        context: this.#create(options),
+        certificates: certificateFacts(material),
+      }
     } catch (error) {
       // OpenSSL's message is safe to show: it names what it can't use and never quotes it.
       throw new TlsOptionsError(
@@ -76,6 +83,15 @@ export class ReloadingTls<Context> {
       )
     }
   }
+}
+
+/** @returns why peers would refuse `next`, although they accept `loaded`; otherwise null */
+function whyWorse(next: Loaded<unknown>, loaded: Loaded<unknown>): string | null {
+  if (!isValidNow(loaded.certificates)) return null
+  if (!isValidNow(next.certificates)) return 'the new certificate has expired, or is not valid yet'
+  // A change of the truststore alone always applies, so that a leaked authority can be removed.
+  if (next.chain === loaded.chain || loaded.certificates.chainProblem() !== null) return null
+  return next.certificates.chainProblem()
 }
 
 function isValidNow({ lifetimes: [own] }: Certificates): boolean {

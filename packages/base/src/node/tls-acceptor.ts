@@ -145,7 +145,12 @@ function rawSocket(secure: TLSSocket): Socket {
 }
 
 function rejection({ authorizationError }: TLSSocket): string {
-  return `the peer's certificate is refused (${String(authorizationError)}): see ssl.truststore.location and ssl.crl.location`
+  const code = String(authorizationError)
+  const remedy =
+    code.startsWith('UNABLE_TO_') && !code.includes('CRL')
+      ? 'its chain lacks an intermediate certificate, or its authority is not in ssl.truststore.location'
+      : 'see ssl.truststore.location and ssl.crl.location'
+  return `the peer's certificate is refused (${code}): ${remedy}`
 }
 
 /** @returns null if the peer only hung up */

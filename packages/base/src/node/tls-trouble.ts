@@ -8,15 +8,17 @@ interface TlsError extends Error {
 
 const OTHER_AUTHORITY =
   "its certificate comes from an authority that isn't trusted here: give that authority's certificate as tls.ca"
+const UNKNOWN_ISSUER =
+  "its certificate comes from an authority that isn't trusted here, or lacks an intermediate certificate: give that authority's certificate as tls.ca, or add the intermediate to the server's chain"
 const NO_CLIENT_CERTIFICATE =
   'the server wants a certificate of this client, or another one: give one that it trusts as tls.cert, and its tls.key'
 
 const OF_CERTIFICATE: ReadonlyMap<string, string> = new Map([
   ['DEPTH_ZERO_SELF_SIGNED_CERT', OTHER_AUTHORITY],
   ['SELF_SIGNED_CERT_IN_CHAIN', OTHER_AUTHORITY],
-  ['UNABLE_TO_GET_ISSUER_CERT', OTHER_AUTHORITY],
-  ['UNABLE_TO_GET_ISSUER_CERT_LOCALLY', OTHER_AUTHORITY],
-  ['UNABLE_TO_VERIFY_LEAF_SIGNATURE', OTHER_AUTHORITY],
+  ['UNABLE_TO_GET_ISSUER_CERT', UNKNOWN_ISSUER],
+  ['UNABLE_TO_GET_ISSUER_CERT_LOCALLY', UNKNOWN_ISSUER],
+  ['UNABLE_TO_VERIFY_LEAF_SIGNATURE', UNKNOWN_ISSUER],
   ['CERT_SIGNATURE_FAILURE', OTHER_AUTHORITY],
   ['CERT_UNTRUSTED', OTHER_AUTHORITY],
   ['CERT_HAS_EXPIRED', "its certificate has expired: renew it on the server, or set this machine's clock"],

@@ -18,6 +18,7 @@ import { invalidConfig, type LoadedConfig } from './load-config.ts'
 import { type NodeRoles, nodeRoles } from './node-roles.ts'
 import { nodeListeners } from './node-listeners.ts'
 import { nodeSecurity } from './node-security.ts'
+import { requirePrincipals } from './permission-checks.ts'
 import { type FirstUser, firstUser } from './sasl-settings.ts'
 import { configTable } from './server-config.ts'
 
@@ -55,6 +56,7 @@ export function nodeConfig(loaded: LoadedConfig): NodeConfig {
   const security = nodeSecurity(loaded, roles, listeners)
   const id = nodeId(values['node.id'])
   const permissions = permissionArea.read(values)
+  requirePrincipals(loaded, permissions)
   return {
     nodeId: id,
     clusterId: values['cluster.id'],

@@ -8,6 +8,7 @@ import { listenersOf, type NodeConfig } from '../config/node-config.ts'
 import { isLocked, weaknessOf } from '../config/node-listeners.ts'
 import type { LoadedConfig } from '../config/load-config.ts'
 import { roleWarnings } from '../config/node-roles.ts'
+import { permissionWarnings } from '../config/permission-checks.ts'
 import type { NodeCertificates } from './node-certificates.ts'
 
 const HOUR_MS = 3_600_000
@@ -18,7 +19,8 @@ export function configWarnings(loaded: LoadedConfig, { config, warnings }: NodeC
   const ofNodes = roleWarnings(roles, quorum.autoJoin).concat(
     anonymousNodesWarning(permissions, security) ?? [],
   )
-  return [...loaded.warnings, ...ofNodes, ...warnings]
+  const ofUsers = permissionWarnings(loaded, permissions, listenersOf(config))
+  return [...loaded.warnings, ...ofNodes, ...ofUsers, ...warnings]
 }
 
 /** The warnings about listeners that let in too much. They are repeated every hour. */

@@ -33,6 +33,13 @@ export function nodeCertificates(net: Net, loaded: LoadedConfig, config: NodeCon
     const { tls: settings, principalRules } = listenerSecurity(loaded, listener, null)
     if (settings === undefined) return route
     if (!tls.has(listener)) tls.set(listener, loadTls(net, listener, settings))
+    const isShown =
+      settings.clientAuth !== 'none' || listenersOf(config).some(({ name }) => name === listener)
+    // Without a truststore, a single node has no opinion on its own certificate.
+    const isJudged = hasPeers || (settings.stores.truststore ?? settings.stores.trustedCertificates) !== null
+    const problem = isShown && isJudged ? tls.get(listener)!.certificates().chainProblem() : null
+    if (problem !== null)
+      warnings.push(`listener ${listener}: peers with this truststore can't connect: ${problem}`)
     if (settings.clientAuth === 'none') return route
     const { subject, suitsClients } = tls.get(listener)!.certificates()
     const principal = principalOf(subject, principalRules)

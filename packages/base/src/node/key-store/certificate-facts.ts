@@ -3,7 +3,7 @@ import type { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
 import type { Certificates, Lifetime } from '../../tls-settings.ts'
 import { type Der, Tag } from './der.ts'
-import { distinguishedName, subjectOf } from './distinguished-name.ts'
+import { distinguishedName, issuerOf, subjectOf } from './distinguished-name.ts'
 import type { KeyMaterial } from './key-material.ts'
 
 const CLIENT_AUTHENTICATION = '1.3.6.1.5.5.7.3.2'
@@ -27,8 +27,35 @@ export function certificateFacts({ chain, trusted, revocations }: KeyMaterial): 
       ...revocations.map(listLifetime),
     ],
     problem: null,
+    chainProblem: () => chainProblem(chain, trusted ?? systemAuthorities()),
     isFor: (host) => (isIP(host) === 0 ? own.checkHost(host) : own.checkIP(host)) !== undefined,
   }
+}
+
+function chainProblem(chain: KeyMaterial['chain'], trusted: KeyMaterial['chain']): string | null {
+  let last = chain[0]!
+  for (const next of [...chain.slice(1), null]) {
+    const link = last
+    if (trusted.some((authority) => authority.raw.equals(link.raw) || isIssuer(authority, link))) return null
+    if (next === null || !isIssuer(next, link)) break
+    last = next
+  }
+  return (
+    `the certificate ${subjectOf(chain[0]!.raw)} leads to no trusted authority, because its chain ends at the issuer ${issuerOf(last.raw)}: ` +
+    "if that is an intermediate, add its certificate after the node's; otherwise add the authority to ssl.truststore.location"
+  )
+}
+
+function isIssuer(issuer: X509Certificate, issued: X509Certificate): boolean {
+  return issued.checkIssued(issuer) && issued.verify(issuer.publicKey)
+}
+
+function systemAuthorities(): X509Certificate[] {
+  const crypto = process.getBuiltinModule('node:crypto')
+  return process
+    .getBuiltinModule('node:tls')
+    .getCACertificates()
+    .map((pem) => new crypto.X509Certificate(pem))
 }
 
 function lifetimeOf(kind: Lifetime['kind'], { raw, validFromDate, validToDate }: X509Certificate): Lifetime {

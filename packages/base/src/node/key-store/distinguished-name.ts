@@ -25,9 +25,17 @@ const BMP_STRING = 0x1e
 
 /** @param certificate in DER @throws RangeError if it is malformed */
 export function subjectOf(certificate: Buffer): string {
+  return nameAt(certificate, 4)
+}
+
+export function issuerOf(certificate: Buffer): string {
+  return nameAt(certificate, 2)
+}
+
+/** After its optional version, a certificate has its serial number, algorithm, issuer, validity and subject. */
+function nameAt(certificate: Buffer, index: number): string {
   const body = new Der(certificate).at(0)
-  // The subject follows the optional version, the serial number, the algorithm, the issuer and the validity.
-  return distinguishedName(body.at(body.at(0).tag === Tag.FIRST ? 5 : 4))
+  return distinguishedName(body.at(body.at(0).tag === Tag.FIRST ? index + 1 : index))
 }
 
 export function distinguishedName(name: Der): string {
