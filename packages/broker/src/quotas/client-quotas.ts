@@ -160,7 +160,8 @@ export class ClientQuotas {
 
   metrics(): QuotaMetrics {
     let mutedConnections = 0
-    for (const { throttle, held } of this.#clients.values()) if (throttle.isMuted || held !== null) mutedConnections++
+    for (const { throttle, held } of this.#clients.values())
+      if (throttle.isMuted || held !== null) mutedConnections++
     return { mutedConnections, rules: this.#rules?.throttling() ?? [] }
   }
 

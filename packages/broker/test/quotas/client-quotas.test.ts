@@ -197,7 +197,8 @@ it('a refused request costs its time, but not its bytes', async () => {
   rig.isPermitted = false
   const peer = rig.connect('a').produce(10, 1000)
   await rig.world.advance(2500)
-  expect(peer.responses).toHaveLength(4)
+  // Each second has one request that causes a debt, and one that is muted for it.
+  expect(peer.responses).toHaveLength(6)
 })
 
 it('a node has no quota', async () => {

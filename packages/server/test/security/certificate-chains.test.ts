@@ -51,6 +51,7 @@ test("the check warns if the certificate lacks the controller's name in the list
     'listener.security.protocol.map': 'CONTROLLER:SSL',
     'ssl.client.auth': 'required',
     'node.id': '1',
+    'process.roles': 'broker,controller',
     'controller.quorum.voters': '1@localhost:9093',
   })
   expect(warnings).toContainEqual(expect.stringMatching(/CONTROLLER.* is not for localhost/))
