@@ -51,6 +51,11 @@ export function withoutUtf8Mark<Bytes extends Uint8Array>(bytes: Bytes): Bytes {
     : bytes
 }
 
+/** Strips the byte order mark that a text has kept from its file, as after `NAME=$(cat FILE)`. */
+export function withoutMark(text: string): string {
+  return text.replace(/^\ufeff/, '')
+}
+
 /** A whole file as text, without byte order mark. @throws TextEncodingError */
 export function decodeText(bytes: Uint8Array): string {
   const encoding = textEncodingOf(bytes)

@@ -3,7 +3,7 @@
  * Messages name a key and its place, and never quote the file: any line may hold a secret.
  */
 import { readFileSync } from 'node:fs'
-import { decodeText, SAVE_AS_UTF8, TextEncodingError, textEncodingOf } from '@millrace/base'
+import { decodeText, SAVE_AS_UTF8, TextEncodingError, textEncodingOf, withoutMark } from '@millrace/base'
 import dotProperties from 'dot-properties'
 import { CliError, ExitCode } from '../program/cli-error.ts'
 
@@ -27,7 +27,7 @@ export class ClientProperties {
   constructor(file: string | undefined, variables: readonly (readonly [string, string])[]) {
     const given = variables.map(([name, value]): [string, Property] => [
       name.replace('MILLRACE_', '').toLowerCase().replaceAll('_', '.'),
-      { value: value.replace(/[\r\n]+$/, ''), origin: name },
+      { value: withoutMark(value).replace(/[\r\n]+$/, ''), origin: name },
     ])
     this.#sources = [new Map(given), file === undefined ? new Map() : readProperties(file)]
   }

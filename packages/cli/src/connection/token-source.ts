@@ -1,8 +1,9 @@
 /** Where the command line gets tokens: from a setting, from a file, or from an issuer for client credentials (KIP-768). */
 import type { JaasConfig } from '@millrace/base'
 import { fileURLToPath } from 'node:url'
-import { messageOf, textEncodingOf } from '@millrace/base'
+import { messageOf } from '@millrace/base'
 import type { TokenLogin } from '@millrace/client'
+import { secretText } from '../security/secret-text.ts'
 import { type ClientProperties, configError, readNamedFile } from './client-properties.ts'
 
 /** Shorter than the connect timeout, so that the error names the issuer. */
@@ -42,7 +43,7 @@ function tokens(properties: ClientProperties, jaas: JaasConfig): () => string | 
   if (url?.protocol === 'file:' && url.host === '') {
     return () => {
       const bytes = readNamedFile({ ...endpoint, value: fileURLToPath(url) })
-      return new TextDecoder(textEncodingOf(bytes)).decode(bytes)
+      return secretText(bytes, `the file of ${endpoint.origin}`)
     }
   }
   if (url === null || !/^https?:$/.test(url.protocol) || url.username + url.password !== '')

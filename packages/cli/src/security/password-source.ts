@@ -5,11 +5,13 @@
 import { randomBytes } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { Writable } from 'node:stream'
-import { text as readAll } from 'node:stream/consumers'
+import { buffer as readAll } from 'node:stream/consumers'
+import { withoutMark } from '@millrace/base'
 import { type Command, Option } from 'commander'
 import { type ConnectionOptions, integer } from '../options/options.ts'
 import { CliError, usageError } from '../program/cli-error.ts'
 import { isInteractive } from '../terminal/confirm.ts'
+import { secretText } from './secret-text.ts'
 
 export interface PasswordOptions extends ConnectionOptions {
   readonly generate?: true
@@ -42,9 +44,9 @@ export function addPasswordOptions(command: Command): void {
     .option('--iterations <count>', 'rounds of hashing (default: 8192)', integer(4096, 16_384))
 }
 
-/** A final line break is not part of the password. @throws CliError */
+/** A byte order mark and a final line break are not part of the password. @throws CliError */
 export async function newPassword(options: PasswordOptions): Promise<string> {
-  const password = (await givenPassword(options)).replace(/\r?\n$/, '')
+  const password = withoutMark(await givenPassword(options)).replace(/\r?\n?$/, '')
   if (password === '') throw usageError('the password is empty')
   if (/[\r\n]/.test(password))
     throw usageError('the password has several lines', 'Give the password alone, on one line.')
@@ -60,13 +62,14 @@ async function givenPassword({
   // Hexadecimal needs no quoting in a shell, a URL or a JAAS line.
   if (generate === true) return randomBytes(GENERATED_BYTES).toString('hex')
   if (passwordFile !== undefined) {
-    return await readFile(passwordFile, 'utf8').catch(({ code }: NodeJS.ErrnoException) => {
+    const bytes = await readFile(passwordFile).catch(({ code }: NodeJS.ErrnoException) => {
       throw new CliError(
         'PASSWORD_FILE',
         `the file of --password-file can't be read (${code})`,
         'Check its path and its permissions.',
       )
     })
+    return secretText(bytes, 'the file of --password-file')
   }
   if (passwordEnv !== undefined) {
     if (Object.hasOwn(process.env, passwordEnv)) return process.env[passwordEnv]!
@@ -76,7 +79,7 @@ async function givenPassword({
     )
   }
   if (isInteractive()) return await askTwice()
-  if (passwordStdin === true) return await readAll(process.stdin)
+  if (passwordStdin === true) return secretText(await readAll(process.stdin), 'standard input')
   throw usageError('the password is missing', SOURCES_HINT)
 }
 

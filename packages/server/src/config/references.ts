@@ -3,6 +3,7 @@
  * `${file:PATH}`, for a whole file, is ours. Messages never quote what a reference stands for.
  */
 import { join } from 'node:path'
+import { withoutMark } from '@millrace/base'
 import { StartupError } from '../startup/startup-error.ts'
 import { configText, readConfigFile } from './config-file.ts'
 import { propertiesSettings } from './properties-file.ts'
@@ -57,7 +58,7 @@ export class References {
     const provider =
       this.#providers.get(name) ?? refuse('an unknown provider: use ${env:NAME} or ${file:PATH}')
     if (provider === 'env')
-      return this.#environment[target] ?? refuse(`the variable ${target}, which is not set`)
+      return withoutMark(this.#environment[target] ?? refuse(`the variable ${target}, which is not set`))
     // The colon of a Windows drive is followed by a slash, so it does not count.
     const [, path = target, entry] = /^(.*):([^/\\]+)$/.exec(target) ?? []
     const file = provider === 'dir' && entry !== undefined ? join(path, entry) : path
