@@ -7,6 +7,8 @@ import { Admin, type ClientOptions, rawTopic } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
 import { type RunningServer, startEmbeddedServer } from '@millrace/server'
+import { nodeClientEnv } from '@millrace/base/node'
+import { netDial } from '../../client/src/cluster/net-dial.ts'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Authority, type Identity } from '../../../test/rig/certificates.ts'
 import { freePort } from '../../../test/rig/free-port.ts'
@@ -118,8 +120,31 @@ describe('what is wrong with TLS is said at once, and what to do', () => {
     const { port } = await proxyWith({ ...ours, ca: authority.cert, requestCert: true })
     const strange = await (await Authority.create()).issue(['some-client'])
     const options = at(port, { ca: authority.cert, ...strange })
-    const error = await failure({ ...options, noBrokerTimeoutMs: 200 })
-    expect(error.message).toMatch(/hung up: .*does it refuse tls\.cert\?/)
+    const error = await failure(options)
+    expect(error).toMatchObject({ code: 'TLS', message: expect.stringMatching(/refuses this client's cert/) })
+  })
+
+  test('but a client that has connected before outlasts a proxy without a broker behind it', async () => {
+    let targetPort = Number(broker.bootstrap.split(':').at(-1))
+    await using front = await TlsProxy.open(
+      { ...ours, ca: authority.cert, requestCert: true },
+      () => targetPort,
+    )
+    const env = nodeClientEnv()
+    const dial = netDial(
+      env,
+      env.net.withTls!({ ca: authority.cert, ...(await authority.issue(['some-client'])) }),
+    )
+    const open = () =>
+      dial(
+        { host: 'localhost', port: front.port },
+        { clientId: 'test', wire: 'kafka', connectTimeoutMs: 10_000 },
+      )
+    const link = await open()
+    link.close()
+    // That port wants TLS, so it hangs up on the forwarded plaintext.
+    targetPort = proxy.port
+    await expect(open()).rejects.toMatchObject({ code: 'CONNECTION', retriable: true })
   })
 
   test('plaintext at a port with TLS', async () => {
@@ -157,7 +182,7 @@ describe('certificates and keys', () => {
     const bootstrap = `localhost:${port}`
     const tls = { ca: authority.cert, cert, key }
     await using admin = new Admin({ bootstrap, tls })
-    await expect(admin.connect({ timeoutMs: 200 })).rejects.toMatchObject({ retriable: true })
+    await expect(admin.connect()).rejects.toMatchObject({ code: 'TLS' })
     write(await authority.issue(['some-client']))
     await expect(admin.connect()).resolves.toBeUndefined()
   })

@@ -443,7 +443,8 @@ export class Cluster {
     } catch (error) {
       if (!(error instanceof ConnectionError)) throw error
       const others = candidates.length === 1 ? '' : ` (tried ${candidates.map(formatEndpoint).join(', ')})`
-      const message = `no broker answers: ${error.message}${others}. Is one running there?`
+      const reason = `${error.message}${others}`.replace(/[^.?]$/, '$&.')
+      const message = `no broker answers: ${reason} Is one running there?`
       throw new ConnectionError(message, error, error.wasOpen)
     }
   }

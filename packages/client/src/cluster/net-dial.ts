@@ -11,8 +11,13 @@ import type { ClientConnection } from '@millrace/net'
 import { EncodeError, UnsupportedFieldError } from '@millrace/protocol'
 import type { ApiName, RequestInputOf, ResponseOf } from '@millrace/protocol'
 import { AuthenticationError, ConfigError, ConnectionError, MillraceError, TimeoutError } from '../errors.ts'
+import {
+  answersWithoutCertificate,
+  hasCertificate,
+  REFUSED_CERTIFICATE,
+} from '../security/refused-certificate.ts'
 import { hungUp, wrongPortAdvice } from '../security/wrong-port.ts'
-import type { Dial, Link, RequestOptions, SendOptions, Wire } from './link.ts'
+import type { Dial, DialOptions, Link, RequestOptions, SendOptions, Wire } from './link.ts'
 
 /** Pool size for frames that span several reads. The connections of one client share the pool. */
 const POOLED_BYTES_MAX = 16 * 1024 * 1024
@@ -23,23 +28,34 @@ export function netDial(env: ClientEnv, tls: TlsDialler | undefined): Dial {
   const hasTls = tls !== undefined
   const net = tls ?? env.net
   const { clock, timers } = env
-  return async (endpoint, { clientId, wire, connectTimeoutMs, signal }) => {
+  let hasConnected = false
+  const dial = async (endpoint: Endpoint, how: DialOptions, isServerUp: boolean): Promise<Link> => {
+    const { clientId, wire, connectTimeoutMs, signal } = how
     try {
       const options = { endpoint, clientId, wire, connectTimeoutMs, signal, pool }
-      return new NetLink(await connect({ ...options, env: { net, clock, timers } }), timers)
+      const link = new NetLink(await connect({ ...options, env: { net, clock, timers } }), timers)
+      hasConnected = true
+      return link
     } catch (error) {
       if (!(error instanceof NetConnectionError)) throw translated(error, endpoint)
+      const address = formatEndpoint(endpoint)
+      if (isServerUp && hungUp(error))
+        throw new AuthenticationError('TLS', `${address}: ${REFUSED_CERTIFICATE}`, error)
       const advice = await wrongPortAdvice(env, endpoint, error, hasTls)
       signal?.throwIfAborted()
-      if (advice !== null)
-        throw new AuthenticationError('TLS', `${formatEndpoint(endpoint)}: ${advice}`, error)
+      if (advice !== null) throw new AuthenticationError('TLS', `${address}: ${advice}`, error)
       if (error.reason === 'untrusted') throw translated(error, endpoint)
-      // Some servers silently close the connection when they reject the client's certificate.
-      const mayBeRefused = hungUp(error) && tls?.options().cert !== undefined
-      const message = mayBeRefused ? `${error.message} Or does it refuse tls.cert?` : error.message
-      throw new ConnectionError(message, error, false)
+      if (!hungUp(error) || tls === undefined || !hasCertificate(tls.options()))
+        throw new ConnectionError(error.message, error, false)
+      // A client that has connected before keeps trying, because a full server or a proxy hangs up in the same way.
+      // Any other dials once more, because the server may have started just now.
+      if (!hasConnected && (await answersWithoutCertificate(env, endpoint, tls.options())))
+        return await dial(endpoint, how, true)
+      const text = `${address}: the server hung up: it is restarting or full, or it refuses this client's certificate`
+      throw new ConnectionError(text, error, false)
     }
   }
+  return (endpoint, how) => dial(endpoint, how, false)
 }
 
 class NetLink implements Link {

@@ -109,6 +109,11 @@ export class Security {
       })
     } catch (error) {
       link.close()
+      if (error instanceof AuthenticationError && this.#accepted !== undefined && this.username !== null) {
+        const advice =
+          'This login has worked before. If its password was changed, create a client with the new one'
+        throw new AuthenticationError('SASL', `${error.message}. ${advice}`)
+      }
       throw isRetriable(error)
         ? new ConnectionError(`the login did not finish: ${messageOf(error)}`, error, false)
         : error

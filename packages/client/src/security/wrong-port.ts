@@ -6,7 +6,7 @@ import type { ClientEnv, Endpoint } from '@millrace/base'
 import { connect, ConnectionError } from '@millrace/net'
 
 /** Enough for the three round trips of a handshake with a broker on another continent. */
-const PROBE_MS = 1500
+export const PROBE_MS = 1500
 
 /** The server ended the connection without an answer. Silence and refused dials have nothing to do with TLS. */
 export function hungUp({ reason }: ConnectionError): boolean {

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
-import { connect as connectTcp } from 'node:net'
+import { type AddressInfo, connect as connectTcp, createServer } from 'node:net'
 import { join } from 'node:path'
 import { connect, type ConnectionOptions, type TLSSocket } from 'node:tls'
 import { describe, expect, test } from 'vitest'
@@ -160,6 +160,27 @@ describe('client certificates', () => {
     expect(await principalSeen({ bootstrap: server.bootstrap, tls: showing('node.pem') })).toBe('User:NODE')
     await refused(server.bootstrap, showing('revoked.pem'))
     await expect.poll(() => log.text(), WAIT).toContain('no rule in ssl.principal.mapping.rules matches')
+  })
+
+  test.each([
+    ['required', 'TLSv1.3'],
+    ['required', 'TLSv1.2'],
+    ['requested', 'TLSv1.3'],
+  ] as const)('when %s, an untrusted one is an AuthenticationError under %s', async (auth, maxVersion) => {
+    await using server = await startEmbeddedServer({ settings: { ...SSL_NODE, 'ssl.client.auth': auth } })
+    const { cert, key } = await foreign()
+    expect(
+      await principalSeen({ bootstrap: server.bootstrap, tls: { ca: CA, cert, key, maxVersion } }),
+    ).toMatch(/^AuthenticationError: .*refuses this client's certificate/)
+  })
+
+  test('are not blamed when a port hangs up on everyone', async () => {
+    await using port = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1')
+    await once(port, 'listening')
+    const bootstrap = `127.0.0.1:${(port.address() as AddressInfo).port}`
+    const seen = await principalSeen({ bootstrap, tls: showing('node.pem'), noBrokerTimeoutMs: 500 })
+    expect(seen).toMatch(/^ConnectionError/)
+    expect(seen).not.toContain('?.')
   })
 
   const foreign = async (): Promise<Identity> => (await Authority.create()).issue(['mallory'])

@@ -1,0 +1,40 @@
+/**
+ * Tells a refused client certificate from a server that is down. Node checks a client's certificate only after the
+ * handshake, and can't send an alert then. So Millrace, like other servers, just closes the connection.
+ */
+import type { ClientEnv, Endpoint, TlsOptions } from '@millrace/base'
+import { connect, ConnectionError } from '@millrace/net'
+import { PROBE_MS } from './wrong-port.ts'
+
+export const REFUSED_CERTIFICATE =
+  "the server refuses this client's certificate: it completes TLS, then hangs up. Give a certificate that it trusts, and that has not expired or been revoked. The server's log has the reason"
+
+export function hasCertificate({ cert, pfx }: TlsOptions): boolean {
+  return cert !== undefined || pfx !== undefined
+}
+
+/** Whether the server answers a client without a certificate, if only with the alert that demands one. */
+export async function answersWithoutCertificate(
+  { net, clock, timers }: ClientEnv,
+  endpoint: Endpoint,
+  options: TlsOptions,
+): Promise<boolean> {
+  const { cert: _cert, key: _key, pfx: _pfx, passphrase: _passphrase, ...anonymous } = options
+  const tls = net.withTls?.(anonymous)
+  if (tls === undefined) return false
+  try {
+    const env = { net: tls, clock, timers }
+    const connection = await connect({
+      env,
+      endpoint,
+      clientId: null,
+      connectTimeoutMs: PROBE_MS,
+      wire: 'kafka',
+    })
+    connection.close()
+    return true
+  } catch (error) {
+    if (error instanceof ConnectionError) return error.reason === 'untrusted'
+    throw error
+  }
+}
