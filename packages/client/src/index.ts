@@ -1,4 +1,12 @@
-export { aclText, CLUSTER_RESOURCE_NAME, completeAcl, decodeAcl, encodeAcl } from './admin/acl.ts'
+export {
+  aclText,
+  CLUSTER_RESOURCE_NAME,
+  completeAcl,
+  decodeAcl,
+  encodeAcl,
+  neverMatches,
+} from './admin/acl.ts'
+export { shellWord } from './missing-acl.ts'
 export type {
   Acl,
   AclFilter,

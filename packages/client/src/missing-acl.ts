@@ -42,6 +42,7 @@ export function missingAclText(errorCode: number, needs: Needs | undefined): str
   }
 }
 
-function shellWord(text: string): string {
+/** Quotes a text for a POSIX shell, if it needs that. */
+export function shellWord(text: string): string {
   return /^[\w.:@-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`
 }

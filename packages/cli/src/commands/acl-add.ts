@@ -3,6 +3,8 @@ import { withAdmin } from '../connection/client-session.ts'
 import { addConnectionOptions } from '../options/options.ts'
 import { defineCommand } from '../program/command.ts'
 import { type ChangeOptions, hostAddresses, permissionOf } from '../security/acl-change.ts'
+import { requireMatchableAcl, requireMatchableUser } from '../security/acl-mistakes.ts'
+import { requireSeparateRetries, unknownUserNotes } from '../security/acl-mistakes.ts'
 import { addResourceOptions, addRightOptions, principalOf, USER_HELP } from '../security/acl-options.ts'
 import { rightsOf } from '../security/acl-rights.ts'
 import { aclTable } from '../security/acl-table.ts'
@@ -34,15 +36,19 @@ export default defineCommand<Options>({
 
   async run({ args: [user = ''], options, output }) {
     const subject = { principal: principalOf(user), permission: permissionOf(options) }
-    const { rights, warnings } = rightsOf(options)
+    const { rights, warnings: ofRights } = rightsOf(options)
+    requireMatchableUser(user)
     const hosts = [...new Set(options.host ?? ['*'])]
     const acls = hosts.flatMap((host) => rights.map((right): Acl => ({ ...subject, ...right, host })))
+    acls.forEach(requireMatchableAcl)
     const executed = options.dryRun === undefined
-    const added = await withAdmin(options, async (admin) => {
+    const { added, warnings } = await withAdmin(options, async (admin) => {
+      await requireSeparateRetries(admin, acls)
+      const ofUser = await unknownUserNotes(admin, subject.principal)
       const existing = new Set((await admin.describeAcls(subject)).map(aclText))
       // All are sent, because the broker that listed them may not know of a recent deletion yet.
       if (executed) await admin.createAcls(acls)
-      return acls.filter((acl) => !existing.has(aclText(acl)))
+      return { added: acls.filter((acl) => !existing.has(aclText(acl))), warnings: [...ofRights, ...ofUser] }
     })
     if (added.length > 0 || output.format === 'json')
       output.result({ added, warnings, executed }, () => aclTable(added))

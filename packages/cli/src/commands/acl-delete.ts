@@ -1,4 +1,5 @@
 import type { Acl } from '@millrace/client'
+import { retryTopic } from '@millrace/consumer-client'
 import { canonicalHost } from '@millrace/protocol'
 import { withAdmin } from '../connection/client-session.ts'
 import { addConnectionOptions, collect } from '../options/options.ts'
@@ -56,9 +57,19 @@ export default defineCommand<Options>({
 
 /** Resources and operations that the options leave out match any. */
 function chooser(options: Options): (acl: Acl) => boolean {
-  if (options.producer === true || options.consumer === true) {
+  if (options.producer === true || options.consumer === true || options.retryDelays !== undefined) {
     const { rights } = rightsOf(options)
-    return (acl) => rights.some((right) => isSameResource(right, acl) && right.operation === acl.operation)
+    const isRight = (acl: Acl): boolean =>
+      rights.some((right) => isSameResource(right, acl) && right.operation === acl.operation)
+    // Without --retry-delays, the topic of any delay counts like the topic of the delay 0.
+    const groups = options.retryDelays === undefined ? (options.group ?? []) : []
+    const isDelayed = (acl: Acl): boolean => {
+      const resourceName = acl.resourceName.replace(/\.\d+$/, '.0')
+      return (
+        groups.some((group) => retryTopic(group, 0) === resourceName) && isRight({ ...acl, resourceName })
+      )
+    }
+    return (acl) => isRight(acl) || isDelayed(acl)
   }
   const resources = resourcesOf(options)
   return (acl) =>

@@ -3,6 +3,7 @@ import { withAdmin } from '../connection/client-session.ts'
 import { addConnectionOptions, byteRate } from '../options/options.ts'
 import { usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
+import { requireMatchableUser, unknownUserNotes } from '../security/acl-mistakes.ts'
 import { addEntityOptions, entityOf, type EntityOptions, quotaTable } from '../security/quota-options.ts'
 import { QUOTA_OF_OPTION, QUOTA_OPTIONS, type QuotaOption } from '../security/quota-options.ts'
 
@@ -30,17 +31,21 @@ export default defineCommand<Options>({
 
   async run({ options, output }) {
     const entity = entityOf(options)
+    if (options.user !== undefined) requireMatchableUser(options.user)
     const given = QUOTA_OPTIONS.filter((name) => options[name] !== undefined)
     if (given.length === 0)
       throw usageError('the quota is missing', 'Give --produce-rate, --consume-rate or --request-percentage.')
     const set = Object.fromEntries(given.map((name) => [QUOTA_OF_OPTION[name], options[name]!]))
-    const entry = await withAdmin(options, async (admin) => {
+    const { notes, ...entry } = await withAdmin(options, async (admin) => {
+      const ofUser =
+        typeof entity.user === 'string' ? await unknownUserNotes(admin, `User:${entity.user}`) : []
       // Read first, because Apache Kafka shows a change only after a moment.
       const [before] = await admin.describeClientQuotas(entity, { strict: true })
       await admin.alterClientQuotas([{ entity, quotas: set }])
-      return { entity, quotas: { ...before?.quotas, ...set } }
+      return { entity, quotas: { ...before?.quotas, ...set }, notes: ofUser }
     })
     output.result(entry, () => quotaTable([entry]))
+    for (const note of notes) output.note(`note: ${note}`)
   },
 })
 

@@ -22,6 +22,7 @@ export interface RightOptions extends ResourceOptions {
   readonly consumer?: true
   /** False with `--no-retries`. */
   readonly retries?: boolean
+  readonly retryDelays?: readonly number[]
 }
 
 /** The operations that mean something for each type of resource, besides `all`. */
@@ -68,7 +69,18 @@ export function addRightOptions(command: Command): void {
       "what a consumer needs: read the topics in the groups, and use the groups' retry and dead-letter topics and the transactional ids",
     )
     .option('--no-retries', 'with --consumer: leave out the retry and dead-letter topics')
+    .option(
+      '--retry-delays <list>',
+      "with --consumer: only the retry topics of these delays, the run's retry.delaysMs (default: any delay)",
+      delayList,
+    )
     .option('--operation <list>', ALL_OPERATIONS.join(', '), operationList)
+}
+
+function delayList(text: string, before: readonly number[] = []): number[] {
+  if (!/^[1-9]\d{0,14}(?:,[1-9]\d{0,14})*$/.test(text))
+    throw new InvalidArgumentError('Give milliseconds with commas between them, such as 1000,60000.')
+  return [...before, ...text.split(',').map(Number)]
 }
 
 /** Also takes the spellings of Kafka's tools, such as `DescribeConfigs` and `DESCRIBE_CONFIGS`. */

@@ -35,7 +35,10 @@ export function rightsOf(options: RightOptions): Rights {
   const unused = asked.find((operation) => !rights.some((right) => right.operation === operation))
   if (unused !== undefined) throw usageError(`the operation ${unused} applies to none of the resources`)
   const groups = resources.filter(({ resourceType }) => resourceType === 'group')
-  const copies = options.consumer === true && options.retries !== false ? groups.map(aclPresets.retries) : []
+  const copies =
+    options.consumer === true && options.retries !== false
+      ? groups.map((group) => aclPresets.retries(group, options.retryDelays))
+      : []
   const all = [...rights, ...copies.flatMap((copy) => copy.rights)]
   return {
     rights: [...new Map(all.map((right) => [JSON.stringify(right), right])).values()],
@@ -44,7 +47,7 @@ export function rightsOf(options: RightOptions): Rights {
 }
 
 function requireComplete(
-  { producer, consumer, operation }: RightOptions,
+  { producer, consumer, operation, retries, retryDelays }: RightOptions,
   resources: readonly AclResource[],
 ): void {
   const has = (type: string): boolean => resources.some(({ resourceType }) => resourceType === type)
@@ -55,7 +58,15 @@ function requireComplete(
       '--consumer needs a topic and a group',
       'Add --topic and --group. A reader without a group needs only --operation read.',
     )
+  if (retryDelays !== undefined && (consumer === undefined || retries === false))
+    throw usageError('--retry-delays goes only with --consumer, and without --no-retries')
+  if (retryDelays !== undefined && resources.some(isSeveralGroups))
+    throw usageError('--retry-delays needs the whole name of each group', 'Name the groups with --group.')
   if (producer === true && !has('topic')) throw usageError('--producer needs a topic', 'Add --topic.')
   if (resources.length === 0)
     throw usageError('the resource is missing', 'Give --topic, --group, --transactional-id or --cluster.')
+}
+
+function isSeveralGroups({ resourceType, resourceName, patternType }: AclResource): boolean {
+  return resourceType === 'group' && (patternType === 'prefixed' || resourceName === '*')
 }

@@ -100,11 +100,72 @@ describe('acl', () => {
     ['--producer --deny --topic t', '--deny does not go with'],
     ['--producer --topic t --host 10.0.0.0/8', 'ranges never match'],
     ['--producer --topic-prefix=', 'is empty'],
+    ['--deny --operation read --topic secret*', '--topic-prefix'],
+    ['--deny --operation read --topic-prefix *', "--topic '*'"],
+    ['--deny --operation read --group-prefix team*', '--group-prefix'],
+    ['--deny --operation read --topic a,b', 'can never match'],
+    ['--producer --topic t --retry-delays 1000', 'goes only with --consumer'],
+    ['--consumer --topic t --group-prefix g --retry-delays 1000', 'whole name'],
+    ['--consumer --topic t --group g --retry-delays 1s', 'milliseconds'],
   ])('add %s is refused', async (options, text) => {
     expect(await cli(`acl add nobody ${options}`)).toMatchObject({
       code: 2,
       stderr: expect.stringContaining(text),
     })
+  })
+})
+
+test.each([
+  ['acl add user:v --deny --operation read --topic t', 'User:v'],
+  ['acl add USER:v --deny --operation read --topic t', 'User:v'],
+  ['acl add team-* --deny --operation read --topic t', 'wildcard'],
+  ['acl add User: --deny --operation read --topic t', 'empty'],
+  ['quota set --user user:v --produce-rate 1MB', 'User:v'],
+  ['quota set --user team-* --produce-rate 1MB', 'wildcard'],
+])('%s would never apply, and is refused', async (line, remedy) => {
+  expect(await cli(line)).toMatchObject({ code: 2, stderr: expect.stringContaining(remedy) })
+})
+
+describe("a group's retry topics stay its own", () => {
+  const consumer = (user: string, group: string): string => `${user} --consumer --topic t --group ${group}`
+  const reads = (user: string, topic: string) => isAllowed(`${user} --operation read --topic ${topic}`)
+
+  test.each([
+    ['pay', 'acl add pay-user --consumer --topic t --group pay', 'pay-other', 'pay.3ds'],
+    ['tax', 'acl add tax-other --consumer --topic t --group tax.3ds', 'tax-user', 'tax'],
+    ['fee', 'topic create retry.fee.3ds.1000', 'fee-user', 'fee'],
+  ])('%s: after `%s`, %s gets %s only with the printed remedy', async (name, first, user, group) => {
+    await json(first)
+    const { code, stderr } = await cli(`acl add ${consumer(user, group)}`)
+    expect(code).toBe(1)
+    expect((await json(`acl list ${user}`)).acls).toEqual([])
+    await json(/millrace (acl add .* --deny .*)/.exec(stderr)![1]!)
+    await json(`acl add ${consumer(user, group)}`)
+    expect(await reads(`${name}-user`, `retry.${name}.3ds.1000`)).toBe(false)
+    expect(await reads(`${name}-user`, `retry.${name}.3000`)).toBe(true)
+  })
+
+  test('one user may have both groups', async () => {
+    await json(`acl add ${consumer('both', 'car')}`)
+    await json(`acl add ${consumer('both', 'car.4wd')}`)
+  })
+
+  test('a prefix of groups does not reach the group with the shorter name', async () => {
+    await json(`acl add ${consumer('boss', 'crew')}`)
+    expect(await cli('acl add hand --consumer --topic t --group-prefix crew.')).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('retry topics of the group "crew"'),
+    })
+  })
+
+  test('--retry-delays allows exact topics, and delete --consumer finds them', async () => {
+    await json(`acl add ${consumer('neighbour', 'bus.3a')}`)
+    await json(`acl add ${consumer('exact', 'bus')} --retry-delays 3000,60000`)
+    expect(await isAllowed(`${consumer('exact', 'bus')} --retry-delays 60000`)).toBe(true)
+    expect(await reads('exact', 'retry.bus.0')).toBe(true)
+    expect(await reads('exact', 'retry.bus.3a.0')).toBe(false)
+    await json(`acl delete ${consumer('exact', 'bus')} --execute`)
+    expect((await json('acl list exact')).acls).toEqual([])
   })
 })
 

@@ -32,7 +32,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true })
 })
 
-function fileWith(name: string, text: string): string {
+function fileWith(name: string, text: string | Buffer): string {
   writeFileSync(join(folder, name), text)
   return join(folder, name)
 }
@@ -84,6 +84,36 @@ describe('user', () => {
     expect(await logsIn('ann', 'second')).toBe(false)
     for (const line of ['user delete ann --yes', 'user set-password ann --generate'])
       expect(await cli(line)).toMatchObject({ code: 1, stderr: expect.stringMatching(/no (such )?user/) })
+  })
+
+  test.each(['utf8', 'utf16le'] as const)(
+    'takes a password file in %s with a byte order mark',
+    async (name) => {
+      await succeeds(
+        `user add ${name} --password-file ${fileWith(name, Buffer.from('\ufeffsëcret\r\n', name))}`,
+      )
+      expect(await logsIn(name, 'sëcret')).toBe(true)
+    },
+  )
+
+  test('refuses a password file in another encoding, and does not quote it', async () => {
+    const file = fileWith('latin1', Buffer.from('canary-ë', 'latin1'))
+    const { code, stderr } = await cli(`user add latin --password-file ${file}`)
+    expect({ code, stderr }).toEqual({ code: 2, stderr: expect.stringContaining('Save it as UTF-8') })
+    expect(stderr).not.toContain('canary')
+  })
+
+  test('drops the marks that $(cat FILE) leaves in a variable', async () => {
+    try {
+      vi.stubEnv('MARKED', '\ufeffsecret\r')
+      await succeeds('user add marked --password-env MARKED')
+      vi.stubEnv('MILLRACE_SASL_USERNAME', 'marked')
+      vi.stubEnv('MILLRACE_SASL_PASSWORD', '\ufeffsecret\r')
+      await succeeds('topic list')
+    } finally {
+      vi.unstubAllEnvs()
+    }
+    expect(await logsIn('marked', 'secret')).toBe(true)
   })
 
   test('keeps its one mechanism when the password changes', async () => {
@@ -192,4 +222,46 @@ test('the commands that open several clients log in with each', async () => {
     'perf consume seen --records 10',
   ])
     await succeeds(line)
+})
+
+test.each(['acl add rooot --operation read --topic t', 'quota set --user rooot --produce-rate 1MB'])(
+  '%s notes that no such user is stored',
+  async (line) => {
+    expect(await cli(line)).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(/no stored user.*root\?/),
+    })
+  },
+)
+
+test('a user without any ACL is told the command that allows its call', async () => {
+  await succeeds('topic create closed')
+  const options = await newUser('bare')
+  const remedy = (operation: string): string =>
+    `millrace acl add User:bare --operation ${operation} --topic=closed`
+  await using producer = new Producer(options)
+  await expect(producer.send('closed', { value: 'x' })).rejects.toThrow(remedy('write,create'))
+  await using consumer = new Consumer({ ...options, group: 'bare' })
+  await expect(consumer.run('closed', () => {}).done).rejects.toThrow('millrace acl add User:bare')
+  const { password } = options.sasl as { password: string }
+  const file = fileWith('bare', `sasl.mechanism=SCRAM-SHA-512\nsasl.username=bare\nsasl.password=${password}`)
+  const stderrOf = async (...args: string[]): Promise<string> =>
+    (await callCli([...args, '--bootstrap', bootstrap, '--command-config', file])).stderr
+  expect(await stderrOf('produce', 'closed', '--file', fileWith('line', 'x\n'))).toContain(
+    remedy('write,create'),
+  )
+  expect(await stderrOf('consume', 'closed')).toContain(remedy('read'))
+  expect(await stderrOf('consume', 'closed', '--group', 'bare')).toContain('millrace acl add User:bare')
+})
+
+test('a client whose password has changed is told so at its next login', async () => {
+  await using producer = new Producer(await newUser('moved'))
+  await succeeds('acl add moved --producer --topic moved')
+  await producer.send('moved', { value: 'x' })
+  await succeeds('user delete moved --yes')
+  await newUser('moved')
+  await expect(producer.send('moved', { value: 'y' })).rejects.toMatchObject({
+    code: 'SASL',
+    message: expect.stringContaining('has worked before'),
+  })
 })

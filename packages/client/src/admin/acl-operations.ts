@@ -1,8 +1,9 @@
 /** Creating, listing and deleting ACLs (KIP-140). */
 import type { Cluster } from '../cluster/cluster.ts'
 import { outcomeOf, settle } from '../cluster/settle.ts'
+import { ConfigError } from '../errors.ts'
 import type { CallScope } from '../retry/call-scope.ts'
-import { aclText, completeAcl, decodeAcl, encodeAcl, encodeAclFilter } from './acl.ts'
+import { aclText, completeAcl, decodeAcl, encodeAcl, encodeAclFilter, neverMatches } from './acl.ts'
 import type { Acl, AclFilter, NewAcl } from './acl.ts'
 import { requireSuccess } from './quorum-operations.ts'
 import { requireList } from './require-list.ts'
@@ -10,7 +11,10 @@ import { requireList } from './require-list.ts'
 export async function createAcls(cluster: Cluster, acls: readonly NewAcl[], scope: CallScope): Promise<void> {
   const example = { principal: 'User:billing', operation: 'describe', resourceType: 'cluster' }
   requireList('createAcls', acls, example)
-  const byText = new Map(acls.map(completeAcl).map((acl) => [aclText(acl), encodeAcl(acl)]))
+  const complete = acls.map(completeAcl)
+  const problem = complete.map(neverMatches).find((text) => text !== null)
+  if (problem !== undefined) throw new ConfigError(problem)
+  const byText = new Map(complete.map((acl) => [aclText(acl), encodeAcl(acl)]))
   await settle(cluster, { what: 'create ACLs', keys: [...byText.keys()] }, scope, async (pending, signal) => {
     const creations = pending.map((text) => {
       const { patternType, ...acl } = byText.get(text)!

@@ -44,6 +44,8 @@ it('a user counts as deleted if the answer to an earlier try was lost', async ()
   await expect(admin.deleteScramUsers(['ann'])).rejects.toMatchObject({ code: 'RESOURCE_NOT_FOUND' })
 })
 
+const READ = { principal: 'User:a', operation: 'read', resourceType: 'topic', resourceName: 't' } as const
+
 it.each<[string, (admin: Admin) => Promise<unknown>]>([
   ['has no field "topic"', (admin) => admin.deleteAcls([{ topic: 'orders' } as never])],
   ['must be an object', (admin) => admin.deleteAcls([null as never])],
@@ -52,6 +54,12 @@ it.each<[string, (admin: Admin) => Promise<unknown>]>([
     'needs a resourceName',
     (admin) => admin.createAcls([{ principal: 'User:a', operation: 'read', resourceType: 'topic' }]),
   ],
+  ['patternType', (admin) => admin.createAcls([{ ...READ, resourceName: 'secret*' }])],
+  ['patternType', (admin) => admin.createAcls([{ ...READ, resourceName: '*', patternType: 'prefixed' }])],
+  ['ASCII letters', (admin) => admin.createAcls([{ ...READ, resourceName: 'a,b' }])],
+  ['"User:"', (admin) => admin.createAcls([{ ...READ, principal: 'user:a' }])],
+  ['one IP address', (admin) => admin.createAcls([{ ...READ, host: '10.0.0.0/8' }])],
+  ['one IP address', (admin) => admin.createAcls([{ ...READ, host: 'localhost' }])],
   ['is empty', (admin) => admin.setScramUsers([{ name: 'a', password: '' }])],
   ['from 4096', (admin) => admin.setScramUsers([{ name: 'a', password: 'b', iterations: 10 }])],
   ['mechanisms must list', (admin) => admin.deleteScramUsers(['a'], { mechanisms: [] })],

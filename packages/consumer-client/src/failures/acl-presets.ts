@@ -1,5 +1,6 @@
 /** The rights that producers and consumers need, for `millrace acl` and the testkit. Pure. */
-import type { Acl, AclOperation, AclResourceType } from '@millrace/client'
+import { type Acl, type AclOperation, type AclResourceType, ConfigError } from '@millrace/client'
+import { retryOverlaps } from './retry-overlaps.ts'
 import { deadLetterTopic, redrivenTopic, retryTopic } from './topic-names.ts'
 
 type AclResource = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>
@@ -18,8 +19,14 @@ export const aclPresets: {
   readonly producer: Operations
   /** A run reads a topic's configuration, so that its retry topics are as durable and take records as large. A transform has a transactional id. */
   readonly consumer: Operations
-  /** What `consumer.run` and a redrive need on the retry and dead-letter topics of a group, or of several. */
-  readonly retries: (group: AclResource) => Rights
+  /**
+   * What `consumer.run` and a redrive need on the retry and dead-letter topics of a group, or of several.
+   * @param delaysMs the run's `retry.delaysMs`. Without them, prefixes allow every delay: check them with `overlaps`.
+   * @throws ConfigError
+   */
+  readonly retries: (group: AclResource, delaysMs?: readonly number[]) => Rights
+  /** Where new ACLs would let the prefixes of one group's retry topics reach the topics of another group. */
+  readonly overlaps: typeof retryOverlaps
 } = {
   producer: { topic: ['write', 'describe', 'create'], 'transactional-id': ['write', 'describe'] },
   consumer: {
@@ -28,14 +35,19 @@ export const aclPresets: {
     'transactional-id': ['write', 'describe'],
   },
   retries: copyRights,
+  overlaps: retryOverlaps,
 }
 
 /** Reading and writing imply `describe`. */
 const COPIES: readonly AclOperation[] = ['read', 'write', 'create']
 const TOPIC_CHARACTERS = /^[A-Za-z0-9._-]+$/
 
-function copyRights({ resourceName: group, patternType }: AclResource): Rights {
+function copyRights({ resourceName: group, patternType }: AclResource, delaysMs?: readonly number[]): Rights {
   const isAll = group === '*' && patternType === 'literal'
+  if (delaysMs !== undefined && (isAll || patternType === 'prefixed'))
+    throw new ConfigError('retry delays need the whole name of each group, without a prefix or *')
+  if (delaysMs?.every((delayMs) => Number.isSafeInteger(delayMs) && delayMs > 0) === false)
+    throw new ConfigError('each retry delay must be a whole number of milliseconds, 1 or more')
   if (!isAll && !TOPIC_CHARACTERS.test(group))
     return {
       rights: [],
@@ -55,16 +67,21 @@ function copyRights({ resourceName: group, patternType }: AclResource): Rights {
     }
   }
   // One prefix for each first digit of a delay. The prefix `retry.a.` would also cover the topics of the group `a.b`.
-  const delayed = Array.from({ length: 9 }, (_, at) => topics(retryTopic(group, at + 1)))
+  const delayed =
+    delaysMs?.map((delayMs) => topic(retryTopic(group, delayMs))) ??
+    Array.from({ length: 9 }, (_, at) => topics(retryTopic(group, at + 1)))
   const retries = [topic(retryTopic(group, 0)), ...delayed, topic(redrivenTopic(group))]
   return {
     rights: [
       ...retries.flatMap((resource) => on(resource, COPIES)),
       ...on(topic(deadLetterTopic(group)), letters),
     ],
-    warnings: [
-      `this also covers the retry topics of groups whose name starts with "${group}." and a digit from 1 to 9`,
-    ],
+    warnings:
+      delaysMs !== undefined
+        ? []
+        : [
+            `these prefixes would also cover the retry topics of a later group such as "${group}.2x"; --retry-delays allows exact topics instead`,
+          ],
   }
 }
 

@@ -8,6 +8,7 @@ import { inspect } from 'node:util'
 import type { ClientEnv } from '@millrace/base'
 import {
   Admin,
+  completeAcl,
   BrokerError,
   type CallOptions,
   type ClientOptions,
@@ -23,7 +24,7 @@ import {
   type TopicDescription,
   topic as declareTopic,
 } from '@millrace/client'
-import { Consumer } from '@millrace/consumer-client'
+import { aclPresets, Consumer } from '@millrace/consumer-client'
 import type { ReadingMembers } from './reading-members.ts'
 import { requireDuration, requireWhole } from './number-checks.ts'
 import { inOrder, type TestRecord, testRecord } from './test-record.ts'
@@ -101,8 +102,12 @@ export class ClusterView {
     await creating
   }
 
-  /** Stores a user's password, and replaces the user's ACLs. */
+  /** Stores a user's password, and replaces the user's ACLs. @throws Error if they reach another group's topics */
   async setUser(name: string, password: string, acls: readonly NewAcl[]): Promise<void> {
+    const kept = (await this.#admin.describeAcls()).filter(({ principal }) => principal !== `User:${name}`)
+    const [overlap] = aclPresets.overlaps(acls.map(completeAcl), { acls: kept, topics: await this.#topics() })
+    if (overlap !== undefined)
+      throw new Error(`${overlap.text}: give that user its groups by name, with retryDelaysMs`)
     await this.#admin.setScramUsers([{ name, password }])
     await this.#admin.deleteAcls([{ principal: `User:${name}` }])
     if (acls.length > 0) await this.#admin.createAcls(acls)

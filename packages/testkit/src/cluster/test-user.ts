@@ -10,6 +10,8 @@ export interface UserRights {
   readonly consume?: readonly string[] | undefined
   /** Groups to join, with their retry and dead-letter topics. */
   readonly groups?: readonly string[] | undefined
+  /** Limits the groups' retry topics to these delays, as `--retry-delays` does. Default: any delay. */
+  readonly retryDelaysMs?: readonly number[] | undefined
   readonly transactionalIds?: readonly string[] | undefined
   /** Any other rules, as for `admin.createAcls`. */
   readonly acls?: readonly Omit<NewAcl, 'principal'>[] | undefined
@@ -25,7 +27,7 @@ export interface UserOptions {
 
 type Resource = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>
 
-const KEYS = ['produce', 'consume', 'groups', 'transactionalIds', 'acls']
+const KEYS = ['produce', 'consume', 'groups', 'retryDelaysMs', 'transactionalIds', 'acls']
 
 /** @throws TypeError, which names the wrong option */
 export function aclsOf(name: string, rights: UserRights): NewAcl[] {
@@ -42,7 +44,7 @@ export function aclsOf(name: string, rights: UserRights): NewAcl[] {
     ...on('producer', resources('topic', rights.produce)),
     ...on('producer', resources('transactional-id', rights.transactionalIds)),
     ...on('consumer', [...resources('topic', rights.consume), ...groups]),
-    ...groups.flatMap((group) => aclPresets.retries(group).rights),
+    ...groups.flatMap((group) => aclPresets.retries(group, rights.retryDelaysMs).rights),
     ...(rights.acls ?? []),
   ].map((acl) => ({ ...acl, principal: `User:${name}` }))
 }

@@ -35,6 +35,9 @@ test('a user of a secured cluster has the rights that the test gave it, and no o
   }
   await using stranger = new Admin({ bootstrap: cluster.bootstrap, tls: cluster.admin.tls })
   await expect(stranger.listTopics()).rejects.toThrow('this port wants a login')
+  await expect(cluster.addUser('cards', { groups: ['billing.3ds'] })).rejects.toThrow('retryDelaysMs')
+  await cluster.addUser('billing', { ...rights, retryDelaysMs: [3000] })
+  await cluster.addUser('cards', { groups: ['billing.3ds'] })
   await expect(cluster.addUser('admin')).rejects.toThrow("the testkit's own")
   await expect(cluster.addUser('ann', { read: ['cards'] } as never)).rejects.toThrow('there are: produce,')
   await expect(cluster.addUser('ann', { produce: 'cards' } as never)).rejects.toThrow('must be an array')

@@ -1,0 +1,95 @@
+/** Finds rules that would not do what their author expects. Only new rules are checked, so that old ones can be deleted. */
+import { nearestName } from '@millrace/base'
+import { type Acl, type Admin, BrokerError, MillraceError, neverMatches, shellWord } from '@millrace/client'
+import { aclPresets } from '@millrace/consumer-client'
+import { CliError, usageError } from '../program/cli-error.ts'
+
+/** @param user as it was typed @throws CliError */
+export function requireMatchableUser(user: string): void {
+  const name = user.replace(/^user:/i, '')
+  if (name.trim() === '') throw usageError('the name of the user is empty')
+  if (name !== user && !user.startsWith('User:'))
+    throw usageError(
+      `${user} would never match, because principals are case-sensitive`,
+      `Write User:${name}.`,
+    )
+  if (name !== '*' && name.endsWith('*'))
+    throw usageError(`${user} would never match, because names of users have no wildcard`, 'Name each user.')
+}
+
+/** @throws CliError */
+export function requireMatchableAcl(acl: Acl): void {
+  requireNoWildcard(acl)
+  const problem = neverMatches(acl)
+  if (problem !== null) throw usageError(problem)
+}
+
+/** A group's name may have a `*`, but on a command line it is almost certainly meant as a wildcard. */
+function requireNoWildcard({ resourceType, resourceName, patternType }: Acl): void {
+  if (!resourceName.includes('*') || (resourceName === '*' && patternType === 'literal')) return
+  const prefix = resourceName.slice(0, resourceName.indexOf('*'))
+  throw usageError(
+    `the * in the ${resourceType} ${patternType === 'prefixed' ? 'prefix ' : ''}"${resourceName}" is no wildcard`,
+    prefix === ''
+      ? `For all of them, give --${resourceType} '*'. Other rules match a whole name, or its beginning.`
+      : `For all that start with "${prefix}", give --${resourceType}-prefix ${shellWord(prefix)}.`,
+  )
+}
+
+/** @throws CliError if the ACLs would let one group's user into the retry topics of another group */
+export async function requireSeparateRetries(admin: Admin, adding: readonly Acl[]): Promise<void> {
+  if (
+    !adding.some(
+      ({ permission, resourceName }) => permission === 'allow' && resourceName.startsWith('retry.'),
+    )
+  )
+    return
+  const [acls, topics] = await Promise.all([admin.describeAcls(), admin.listTopics()])
+  const overlaps = aclPresets.overlaps(adding, { acls, topics: topics.map(({ name }) => name) })
+  if (overlaps.length === 0) return
+  const remedies = overlaps.map(({ principal, deny }) => {
+    if (deny === null) return `Give ${principal} its groups by name, with --group, instead of a prefix.`
+    const option = deny.patternType === 'prefixed' ? '--topic-prefix' : '--topic'
+    return `millrace acl add ${shellWord(principal)} --deny --operation all ${option} ${deny.resourceName}`
+  })
+  throw new CliError(
+    'RETRY_TOPICS_OVERLAP',
+    `nothing was changed: ${overlaps.map(({ text }) => text).join('; ')}`,
+    [
+      'Do this first, then repeat the command:',
+      ...[...new Set(remedies)].map((remedy) => `  ${remedy}`),
+      'Or replace the prefixes with exact topics: --consumer takes --retry-delays.',
+    ].join('\n'),
+  )
+}
+
+/** @returns a note if the cluster stores users, but not this one */
+export async function unknownUserNotes(admin: Admin, principal: string): Promise<string[]> {
+  if (!principal.startsWith('User:'))
+    return [
+      `Millrace's principals all begin with User:, so ${principal} needs a Kafka with its own principal builder`,
+    ]
+  const name = principal.slice('User:'.length)
+  if (name === '*' || name === 'ANONYMOUS') return []
+  const stored = await storedUsers(admin)
+  if (stored.length === 0 || stored.includes(name)) return []
+  const nearest = nearestName(name, stored)
+  const guess = nearest === null ? '' : ` Did you mean ${nearest}?`
+  return [
+    `there is no stored user ${name}, which is fine for a certificate, a token or a later user.${guess}`,
+  ]
+}
+
+async function storedUsers(admin: Admin): Promise<string[]> {
+  try {
+    return (await admin.describeScramUsers()).map(({ name }) => name)
+  } catch (error) {
+    // The caller may lack the right, or the broker the API. The command itself needs neither.
+    if (
+      error instanceof BrokerError ||
+      (error instanceof MillraceError && error.code === 'UNSUPPORTED_VERSION')
+    )
+      return []
+    throw error
+  }
+}

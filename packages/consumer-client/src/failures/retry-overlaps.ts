@@ -1,0 +1,114 @@
+/**
+ * Finds where a prefix for one group's retry topics reaches the topics of another. An ACL can't say "digits only", so
+ * the prefix `retry.pay.3`, for the delays of the group `pay`, also matches `retry.pay.3ds.1000` of `pay.3ds`. Pure.
+ */
+import type { Acl } from '@millrace/client'
+
+type Topics = Pick<Acl, 'resourceName' | 'patternType'>
+
+export interface RetryOverlap {
+  /** The principal that would reach too far. */
+  readonly principal: string
+  readonly text: string
+  /** Denying the principal these topics ends the overlap. Null if that would also deny its own topics. */
+  readonly deny: Topics | null
+}
+
+/** The retry topics of a group or of a prefix of groups, or a single topic that is no retry topic. */
+interface Neighbour extends Topics {
+  readonly group: string | null
+}
+
+const RETRY = 'retry.'
+const RETRY_TOPIC = /^retry\.(?<group>.+)\.(?:\d+|redriven)$/
+const DELAY_PREFIX = /^retry\..+\.[1-9]$/
+
+/**
+ * @param adding the new ACLs; overlaps in which they have no part are left out
+ * @param existing the cluster's ACLs and the names of its topics
+ */
+export function retryOverlaps(
+  adding: readonly Acl[],
+  existing: { readonly acls: readonly Acl[]; readonly topics: readonly string[] },
+): RetryOverlap[] {
+  const all = [...existing.acls, ...adding]
+  const byPrincipal = Map.groupBy(all, ({ principal }) => principal)
+  const added = adding.filter((acl) => allows(acl, 'topic'))
+  const neighbours = neighboursOf(all, existing.topics)
+  const newNeighbours = neighbours.filter((neighbour) =>
+    added.some(({ resourceName }) => covers(neighbour, resourceName)),
+  )
+  const overlaps = new Map<string, RetryOverlap>()
+  for (const acl of all.filter(isRetryPrefix)) {
+    const { principal, resourceName: prefix } = acl
+    const own = byPrincipal.get(principal)!
+    const isOfGroups = own.some((other) => isGroupPrefix(other) && RETRY + other.resourceName === prefix)
+    // Any other prefix was written by hand, and means what it says.
+    if (!isOfGroups && !DELAY_PREFIX.test(prefix)) continue
+    for (const neighbour of added.includes(acl) ? neighbours : newNeighbours) {
+      const { group, ...topics } = neighbour
+      const isInside = !isOfGroups && topics.resourceName.startsWith(prefix)
+      // The prefix of groups `a.` leaves out the group `a`, but `retry.a.` matches that group's retry topics.
+      const isAround = isOfGroups && group !== null && prefix.replace(/\d*$/, '') === `${RETRY}${group}.`
+      if (!(isInside || isAround) || isSettled(own, neighbour)) continue
+      const reached =
+        group === null ? `topic ${topics.resourceName}` : `retry topics of the group ${JSON.stringify(group)}`
+      const text = `${principal} would reach the ${reached} through its prefix ${prefix}`
+      overlaps.set(text, { principal, text, deny: isInside ? topics : null })
+    }
+  }
+  return [...overlaps.values()]
+}
+
+function neighboursOf(acls: readonly Acl[], topics: readonly string[]): Neighbour[] {
+  const ofGroup = (group: string, end = '.'): Neighbour => ({
+    group,
+    resourceName: RETRY + group + end,
+    patternType: 'prefixed',
+  })
+  const ofTopic = (resourceName: string): Neighbour => {
+    const group = RETRY_TOPIC.exec(resourceName)?.groups?.['group']
+    return group === undefined ? { group: null, resourceName, patternType: 'literal' } : ofGroup(group)
+  }
+  const named = acls.filter((acl) => allows(acl, 'topic') && acl.patternType === 'literal')
+  const found = [
+    ...[...topics, ...named.map(({ resourceName }) => resourceName)]
+      .filter((name) => name.startsWith(RETRY))
+      .map(ofTopic),
+    ...acls
+      // A group with other characters in its name has no retry topics.
+      .filter((acl) => allows(acl, 'group') && /^[\w.-]+$/.test(acl.resourceName))
+      .map((acl) => ofGroup(acl.resourceName, isGroupPrefix(acl) ? '' : '.')),
+  ]
+  return [...new Map(found.map((one) => [JSON.stringify(one), one])).values()]
+}
+
+/** Whether the principal is meant to have the neighbour's topics, or is denied them. */
+function isSettled(own: readonly Acl[], { group, resourceName, patternType }: Neighbour): boolean {
+  return own.some((acl) => {
+    if (acl.permission === 'deny') {
+      const isWide = patternType === 'literal' || acl.patternType === 'prefixed'
+      const isTotal = acl.resourceType === 'topic' && acl.operation === 'all' && acl.host === '*'
+      return isWide && isTotal && covers(acl, resourceName)
+    }
+    if (group === null)
+      return allows(acl, 'topic') && acl.patternType === 'literal' && covers(acl, resourceName)
+    return allows(acl, 'group') && ['read', 'all'].includes(acl.operation) && covers(acl, group)
+  })
+}
+
+function covers({ resourceName, patternType }: Topics, name: string): boolean {
+  return patternType === 'prefixed' ? name.startsWith(resourceName) : [name, '*'].includes(resourceName)
+}
+
+function allows({ permission, resourceType }: Acl, type: Acl['resourceType']): boolean {
+  return permission === 'allow' && resourceType === type
+}
+
+function isGroupPrefix(acl: Acl): boolean {
+  return allows(acl, 'group') && acl.patternType === 'prefixed'
+}
+
+function isRetryPrefix(acl: Acl): boolean {
+  return allows(acl, 'topic') && acl.patternType === 'prefixed' && acl.resourceName.startsWith(RETRY)
+}
