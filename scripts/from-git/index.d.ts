@@ -3399,6 +3399,17 @@ type AclFilter = { readonly [Field in Exclude<keyof Acl, 'patternType'>]?: Acl[F
   /** `match` selects all ACLs that apply to the resource `resourceName`: by its name, by a prefix or by `*`. */
   readonly patternType?: AclPatternType | 'match' | undefined;
 };
+/** The resources of a request, each with the operation in the words of `millrace acl`. */
+interface Needs {
+  /** The name that the client logs in with; null if it has a certificate, a token or no login. */
+  readonly user: string | null;
+  readonly topic?: Need;
+  readonly group?: Need;
+  readonly transactionalId?: Need;
+  /** The operation on the cluster. */
+  readonly cluster?: string;
+}
+type Need = readonly [operation: string, name: string];
 /** `native`: Millrace's own frames. `kafka`: Kafka's protocol, for any broker that speaks it. */
 type Wire = 'native' | 'kafka';
 interface SendOptions {
@@ -3560,17 +3571,6 @@ interface TopicPartition {
 }
 /** `topic-partition`, as Kafka writes it. */
 export declare function partitionName({ topic, partition }: TopicPartition): string;
-/** The resources of a request, each with the operation in the words of `millrace acl`. */
-interface Needs {
-  /** The name that the client logs in with; null if it has a certificate, a token or no login. */
-  readonly user: string | null;
-  readonly topic?: Need;
-  readonly group?: Need;
-  readonly transactionalId?: Need;
-  /** The operation on the cluster. */
-  readonly cluster?: string;
-}
-type Need = readonly [operation: string, name: string];
 /** All events of a client carry the same object, so it can be the key of a `WeakMap`. */
 interface ClientIdentity {
   readonly kind: 'producer' | 'consumer' | 'admin';
@@ -7284,6 +7284,22 @@ export declare class Consumer {
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
+type Topics = Pick<Acl, 'resourceName' | 'patternType'>;
+interface RetryOverlap {
+  /** The principal that would reach too far. */
+  readonly principal: string;
+  readonly text: string;
+  /** Denying the principal these topics ends the overlap. Null if that would also deny its own topics. */
+  readonly deny: Topics | null;
+}
+/**
+ * @param adding the new ACLs; overlaps in which they have no part are left out
+ * @param existing the cluster's ACLs and the names of its topics
+ */
+declare function retryOverlaps(adding: readonly Acl[], existing: {
+  readonly acls: readonly Acl[];
+  readonly topics: readonly string[];
+}): RetryOverlap[];
 type AclResource = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>;
 type Right = AclResource & Pick<Acl, 'operation'>;
 type Operations = Readonly<Partial<Record<AclResourceType, readonly AclOperation[]>>>;
@@ -7298,8 +7314,14 @@ export declare const aclPresets: {
   readonly producer: Operations;
   /** A run reads a topic's configuration, so that its retry topics are as durable and take records as large. A transform has a transactional id. */
   readonly consumer: Operations;
-  /** What `consumer.run` and a redrive need on the retry and dead-letter topics of a group, or of several. */
-  readonly retries: (group: AclResource) => Rights;
+  /**
+   * What `consumer.run` and a redrive need on the retry and dead-letter topics of a group, or of several.
+   * @param delaysMs the run's `retry.delaysMs`. Without them, prefixes allow every delay: check them with `overlaps`.
+   * @throws ConfigError
+   */
+  readonly retries: (group: AclResource, delaysMs?: readonly number[]) => Rights;
+  /** Where new ACLs would let the prefixes of one group's retry topics reach the topics of another group. */
+  readonly overlaps: typeof retryOverlaps;
 };
 /** The default topic for a group's dead letters. */
 export declare function deadLetterTopic(group: string): string;

@@ -19,7 +19,7 @@ export async function answersWithoutCertificate(
   endpoint: Endpoint,
   options: TlsOptions,
 ): Promise<boolean> {
-  const { cert: _cert, key: _key, pfx: _pfx, passphrase: _passphrase, ...anonymous } = options
+  const anonymous = { ...options, cert: undefined, key: undefined, pfx: undefined, passphrase: undefined }
   const tls = net.withTls?.(anonymous)
   if (tls === undefined) return false
   try {
