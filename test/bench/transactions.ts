@@ -8,7 +8,7 @@
  * The client is Kafka's Java client (TransactionLoad.java). `--client 3.9` speaks the older protocol of transactions.
  * `kafka` and `millrace` leave the flush to the system; `millrace-commit` is our default, which flushes on all in-sync
  * replicas first. Kafka warms up four times as long, because its compiler needs that. `--ids 0` leaves out the ids.
- * Takes about 4 minutes. Needs a JDK.
+ * Takes about 9 minutes. Needs a JDK.
  */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
