@@ -37,7 +37,9 @@ test.each(['server.properties', 'kafka.conf'])(
     expect(settings).toContainEqual({ key: 'log.retention.hours', value: '24', origin: `${configFile}:9` })
     expect(listeners.map(({ address }) => address)).toEqual(['localhost:9092', 'localhost:9093'])
     expect(warnings).toEqual([
-      expect.stringMatching(/ignores them: controller.quorum.bootstrap.servers, num.io.threads, ssl.keymanager.algorithm$/),
+      expect.stringMatching(
+        /ignores them: controller.quorum.bootstrap.servers, num.io.threads, ssl.keymanager.algorithm$/,
+      ),
     ])
   },
 )
