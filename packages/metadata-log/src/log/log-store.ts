@@ -148,7 +148,8 @@ export class LogStore {
     this.stop()
     const { recoveryPoint } = this.#options
     let failure: DiskError | null = this.log.failure
-    if (failure === null)
+    // A cut writes its own checkpoints, in the order that makes a crash safe.
+    if (failure === null && !this.log.isBeingCut)
       failure = await settled((done) => recoveryPoint.persistRecoveryPoint(this.log, done))
     const closeFailure = await settled((done) => this.log.close(done))
     failure ??= closeFailure

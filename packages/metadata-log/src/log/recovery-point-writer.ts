@@ -58,6 +58,8 @@ export class RecoveryPointWriter {
 
   #write(): void {
     const { log, recoveryPoint, logger } = this.#options
+    // A cut writes its checkpoints in an order that this write would break. Its flush calls `onFlushed` again.
+    if (log.isBeingCut) return
     this.#isDue = false
     this.#isWriting = true
     recoveryPoint.persistRecoveryPoint(log, (error) => {

@@ -1,6 +1,7 @@
 /** How close the recovery point on disk is to what is flushed, and what that is good for. */
 import type { SimDisk } from '@millrace/sim'
 import { describe, expect, test } from 'vitest'
+import { RecoveryPointWriter } from '../../src/log/recovery-point-writer.ts'
 import { MetadataLogError } from '../../src/metadata-log-error.ts'
 import { QuorumCluster, type QuorumNode } from '../quorum-cluster.ts'
 import { topicRecords } from '../rig.ts'
@@ -76,4 +77,23 @@ test('flushes that follow each other share a write of the recovery point, and no
   expect(renamed).toEqual([`${FOLDER}/recovery-point-offset-checkpoint`])
   await cluster.world.advance(10 * REST_MS)
   expect(renamed).toHaveLength(1)
+})
+
+test('writes no recovery point while the log starts over at a snapshot, because its new start must be durable first', () => {
+  const log = { isBeingCut: false, recoveryPoint: 138 }
+  const [written, due] = [[], []]
+  const writer = new RecoveryPointWriter({
+    log,
+    recoveryPoint: { persistRecoveryPoint: ({ recoveryPoint }) => written.push(recoveryPoint) },
+    timers: { after: (_, run) => due.push(run) },
+    pauseMs: 100,
+  })
+  writer.onFlushed()
+  Object.assign(log, { isBeingCut: true, recoveryPoint: 139 })
+  due.shift()()
+  expect(written).toEqual([])
+  log.isBeingCut = false
+  writer.onFlushed()
+  due.shift()()
+  expect(written).toEqual([139])
 })
