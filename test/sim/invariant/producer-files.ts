@@ -19,6 +19,8 @@ const SEGMENT = /\/\d{20}\.log$/
 const COUNT_AT = 6
 const ENTRIES_AT = 10
 const ENTRY_BYTES = 46
+const COORDINATOR_EPOCH_AT = 34
+const TXN_FIRST_OFFSET_AT = 38
 
 /**
  * @param folder the data folder
@@ -79,6 +81,9 @@ function entriesOf(bytes: Buffer): ReadonlyMap<number, LastBatch> {
   const entries = new Map<number, LastBatch>()
   const count = bytes.length < ENTRIES_AT ? 0 : bytes.readInt32BE(COUNT_AT)
   for (let at = ENTRIES_AT; at < ENTRIES_AT + count * ENTRY_BYTES; at += ENTRY_BYTES) {
+    // Compaction may have removed all batches and markers of a transactional producer since the snapshot.
+    const hasMarker = bytes.readInt32BE(at + COORDINATOR_EPOCH_AT) >= 0
+    if (hasMarker || readInt64(bytes, at + TXN_FIRST_OFFSET_AT) >= 0) continue
     entries.set(readInt64(bytes, at), {
       producerEpoch: bytes.readInt16BE(at + 8),
       lastSequence: bytes.readInt32BE(at + 10),
