@@ -10,6 +10,8 @@ export const alterClientQuotas = defineApi({
   versions: '0-1',
   flexible: '1+',
   served: '0-1',
+  // A lower entry limit: brokers forward the request, so each entry and its error message are encoded twice.
+  entries: { share: 1 / 2 },
   request: {
     entries: array(
       struct({

@@ -10,6 +10,8 @@ export const alterUserScramCredentials = defineApi({
   versions: '0',
   flexible: '0+',
   served: '0',
+  // A lower entry limit: brokers forward the request, so each entry and its error message are encoded twice.
+  entries: { share: 1 / 2 },
   request: {
     /** Mechanisms: 1 SCRAM-SHA-256, 2 SCRAM-SHA-512. */
     deletions: array(struct({ name: string(), mechanism: int8() })),

@@ -12,6 +12,8 @@ export const deleteAcls = defineApi({
   flexible: '2+',
   served: '1-3',
   clientThrottlesFrom: 1,
+  // A lower entry limit: brokers forward the request, so each entry and its error message are encoded twice.
+  entries: { share: 1 / 2 },
   request: { filters: array(struct(aclFilterFields())) },
   response: {
     throttleTimeMs: int32({ default: 0 }),
