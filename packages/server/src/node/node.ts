@@ -156,6 +156,7 @@ export async function startNode(
       const warning = minimumWarning(quorum.image, config.nodeId, loaded.explicit)
       if (warning !== null) env.log.warn({}, warning)
     }
+    opened.defer(warnHourly(env, openDoors(loaded, config)))
     const parts = { config, folder, quorum, refused, controllerEndpoint, brokerEndpoint }
     return runningNode(env, parts, opened)
   } catch (error) {
@@ -164,7 +165,7 @@ export async function startNode(
   }
 }
 
-/** Logs the warnings about the configuration, and repeats those about open listeners and certificates. */
+/** Logs the warnings about the configuration, and repeats those about certificates. */
 function startWarnings(
   env: Env,
   loaded: LoadedConfig,
@@ -172,7 +173,6 @@ function startWarnings(
   opened: AsyncDisposableStack,
 ): void {
   for (const warning of configWarnings(loaded, certificates)) env.log.warn({}, warning)
-  opened.defer(warnHourly(env, openDoors(loaded, certificates.config)))
   for (const [listener, own] of certificates.tls)
     opened.adopt(new CertificateWatch(env, listener, own), (watch) => watch.stop())
 }
