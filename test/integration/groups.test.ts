@@ -142,7 +142,7 @@ describe.each(deployments)('against $name', ({ start }) => {
     await again.stop()
     expect(await tool('--delete', '--group', group)).toContain('was successful')
     expect(await tool('--list')).not.toContain(group)
-  }, 120_000)
+  })
 })
 
 it.each(['kcat', 'kafkajs'])(
