@@ -153,7 +153,7 @@ it('a fetch that waits gets no record that was written after its ACL was deleted
   await using producer = new Producer(as('admin'))
   await producer.send('quiet', { value: 'too late' })
   const { responses } = await connection.response('Fetch', 12)
-  expect(responses[0]!.partitions).toMatchObject([{ errorCode: 29, records: null }])
+  expect(responses[0]!.partitions).toMatchObject([{ errorCode: 29, records: Buffer.alloc(0) }])
 })
 
 describe('a forwarded request', () => {

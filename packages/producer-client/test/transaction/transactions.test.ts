@@ -276,7 +276,7 @@ it('ignores a body that resolves after its timeout', () =>
 it('refuses a nested transaction at once, but not a call from outside or after the body', () =>
   inSimulation({}, async ({ sim, producer, stored }) => {
     const one = producer()
-    let later
+    let later: Promise<unknown> | undefined
     const outer = one.transaction(async (tx) => {
       later = sim.sleep(2000).then(() => one.transaction(both('3')))
       await both('-')(tx)
