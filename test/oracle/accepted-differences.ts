@@ -13,10 +13,21 @@ const DYNAMIC_BROKER = 2
 const DYNAMIC_DEFAULT_BROKER = 3
 const LONG = 5
 
+/** Kafka's answers, of which the refused fetch at `index` names the log's start. */
+function namingStart(index: number, logStartOffset: number): AcceptedDifference {
+  return {
+    reason:
+      'a fetch below the start is told the start, because a later look-up may reach a new leader with an older one',
+    millrace: (kafka: object[]) => kafka.with(index, { ...kafka[index], logStartOffset }),
+  }
+}
+
 export const acceptedDifferences: ReadonlyMap<string, AcceptedDifference> = new Map<
   string,
   AcceptedDifference
 >([
+  ['fetching: beyond the end and before the start', namingStart(1, 0)],
+  ['offsets: records are deleted up to an offset', namingStart(2, 4)],
   [
     'doubles: Produce',
     {
