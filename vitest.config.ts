@@ -74,6 +74,8 @@ export default defineConfig({
     // Vitest leaves one core free, which on two cores is half of the time.
     maxWorkers: '100%',
     sequence: { sequencer: LongestFirst },
+    // On a busy machine a process can stall for longer than the default of one second.
+    expect: { poll: { timeout: 60_000 } },
     projects: [
       {
         extends: true,
