@@ -55,7 +55,8 @@ async function produce(
 
 async function fetchedBytes(connection: RawConnection, fetchOffset: number): Promise<number> {
   const partitions = [{ partition: 0, fetchOffset, partitionMaxBytes: 1 << 20 }]
-  const body = { maxWaitMs: 0, minBytes: 0, maxBytes: 1 << 20, topics: [{ topic, partitions }] }
+  // After a kill, recovered records can be read only once they are flushed.
+  const body = { maxWaitMs: 20_000, minBytes: 1, maxBytes: 1 << 20, topics: [{ topic, partitions }] }
   const response = await connection.request('Fetch', 12, body as never)
   const { errorCode, records } = response.responses[0]!.partitions[0]!
   expect(errorCode).toBe(ErrorCode.NONE)

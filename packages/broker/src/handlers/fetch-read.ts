@@ -204,7 +204,7 @@ export class FetchRead {
     const maxBytes = Math.max(0, Math.min(this.#bytesLeft, request.partitionMaxBytes))
     if (this.partitions.has(partition)) return this.#answered(partition, request, NO_RECORDS)
     this.partitions.add(partition)
-    if (request.fetchOffset >= endOffset) return this.#answered(partition, request, NO_RECORDS)
+    if (request.fetchOffset >= endOffset) return this.#atEnd(partition, request)
     if (maxBytes === 0 && !atLeastOneBatch) {
       this.#isCutShort = true
       return this.#answered(partition, request, NO_RECORDS)
@@ -220,8 +220,7 @@ export class FetchRead {
       const across = batchAcross({ partition, fetchOffset, endOffset, apiVersion: this.#apiVersion, pool })
       if (across === null) {
         read.release()
-        const end = { highWatermark: fetchOffset, lastStableOffset: fetchOffset }
-        return { ...this.#answered(partition, request, NO_RECORDS), ...end }
+        return this.#atEnd(partition, request, fetchOffset)
       }
       const fits = atLeastOneBatch || across.length <= maxBytes
       if (!fits) this.#isCutShort = true
@@ -272,6 +271,17 @@ export class FetchRead {
       trial.release()
     }
     return partition.read(offset, maxBytes, endOffset, isFirst, pool)
+  }
+
+  /**
+   * Nothing more can be read now. A new leader's high watermark may be below committed records, so it reports none
+   * until it is current. A reader such as `kcat -e` would otherwise stop there, as if it had read everything.
+   * @param shownEnd replaces the partition's high watermark and last stable offset
+   */
+  #atEnd(partition: Partition, request: PartitionRequest, shownEnd?: Offset): PartitionResponse {
+    const response = this.#answered(partition, request, NO_RECORDS)
+    const end = partition.isHighWatermarkCurrent || this.#isDebugging ? shownEnd : NO_OFFSET
+    return end === undefined ? response : { ...response, highWatermark: end, lastStableOffset: end }
   }
 
   #answered(

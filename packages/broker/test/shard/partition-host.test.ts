@@ -219,6 +219,26 @@ it('leads a topic that was deleted and made again, whatever the checkpoints said
   broker.remove()
 })
 
+it('tells no reader that it is at the end while recovered records wait for their flush', async () => {
+  const broker = new SharedBroker()
+  await using first = await ShardFixture.open({ broker, topics: { t: 1 }, flushPolicy: 'commit' })
+  await first.produce('t', 0, batchOf(['a', 'b']), { acks: -1 })
+  await first.stop()
+  broker.startingPoints = [{ ...STARTING_POINT, cleanShutdown: false }]
+  broker.metadata.fence(NODE)
+  broker.metadata.unfence(NODE)
+  broker.faulty.holdSyncs()
+  await using second = await ShardFixture.open({ broker, flushPolicy: 'commit' })
+  const early = await second.fetch('t', 0, 0)
+  broker.faulty.releaseSyncs()
+  expect(early).toMatchObject({ errorCode: 0, highWatermark: -1, lastStableOffset: -1 })
+  const ends = { errorCode: 0, highWatermark: 2, lastStableOffset: 2 }
+  expect(await second.fetch('t', 0, 0, { maxWaitMs: 1000 })).toMatchObject(ends)
+  expect(await second.fetch('t', 0, 2)).toMatchObject(ends)
+  await second.stop()
+  broker.remove()
+})
+
 it('opens a partition when the disk has room again, with what it had', async () => {
   const broker = new SharedBroker()
   await using first = await ShardFixture.open({ broker, topics: { t: 1 }, flushPolicy: 'commit' })

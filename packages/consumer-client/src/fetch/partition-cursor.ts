@@ -129,8 +129,9 @@ export class PartitionCursor {
     return Math.max(0, this.readableEnd - offset - this.skippedAhead.countFrom(this.position))
   }
 
+  /** @param offset negative if a new leader does not know the end yet */
   onReadableEnd(offset: number, atMs: number): void {
-    if (atMs < this.readableEndAtMs) return
+    if (offset < 0 || atMs < this.readableEndAtMs) return
     this.readableEnd = offset
     this.readableEndAtMs = atMs
   }

@@ -34,6 +34,15 @@ describe('partition cursor', () => {
     expect(cursor.isFinished).toBe(true)
   })
 
+  it('does not take an unknown end for a lag of zero', () => {
+    const cursor = started()
+    cursor.onReadableEnd(-1, 0)
+    expect(cursor.lagFrom(10, 0)).toBeNull()
+    cursor.onReadableEnd(15, 1)
+    cursor.onReadableEnd(-1, 2)
+    expect(cursor.lagFrom(10, 2)).toBe(5)
+  })
+
   it('never delivers backwards, except by a seek', () => {
     const cursor = started()
     cursor.advanceTo(20, leaderEpoch(1))
