@@ -98,7 +98,6 @@ test.each(MODES)(
       expect(await recover(cluster), where).toEqual(all)
     }
   },
-  60_000,
 )
 
 describe('trap 33: what a failed sync dropped is seen by the next process, and told durable', () => {
@@ -135,7 +134,6 @@ describe('trap 33: what a failed sync dropped is seen by the next process, and t
       }
       expect(failures).toBeGreaterThan(8)
     },
-    60_000,
   )
 
   test('a vote that is seen, and not on disk, is on disk before this node takes part again, mark or no mark', async () => {

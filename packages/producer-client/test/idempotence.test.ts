@@ -76,7 +76,6 @@ describe('through lost answers, late requests, refusals and moving leaders', () 
         }
       })
     },
-    60_000,
   )
 
   it('records that are given up are stored once or not at all, and the others in order', async () => {

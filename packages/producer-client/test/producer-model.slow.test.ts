@@ -215,8 +215,6 @@ async function runWithHiddenTopics(seed: number): Promise<void> {
 it.each([
   ['short of memory', SEEDS, run],
   ['for topics that are out of sight for a while', 8, runWithHiddenTopics],
-] as const)(
-  'stores each record once and in order, and says where: %s',
-  (_when, count, check) => forSeeds(count, check),
-  120_000,
+] as const)('stores each record once and in order, and says where: %s', (_when, count, check) =>
+  forSeeds(count, check),
 )

@@ -178,5 +178,4 @@ it.each(packing.map((type) => [compressionName(type), type] as const))(
     expect(outputs).toBeGreaterThan(0)
     expect(process.memoryUsage().rss - rssBefore).toBeLessThan(256 * 1024 * 1024)
   },
-  60_000,
 )

@@ -1,11 +1,8 @@
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, describe, expect, it } from 'vitest'
 import { silentLog } from '@millrace/base/node'
 import { batchValidation, CompressionType } from '@millrace/record'
 import { PooledJobs } from '../../src/node/pooled-jobs.ts'
 import { batchOf } from '../../../partition/test/support/batches.ts'
-
-// Threads take their time to start on a busy machine.
-vi.setConfig({ testTimeout: 60_000 })
 
 const LIMITS = { maxBatchBytes: 1 << 20, maxDecompressedBytes: 1 << 24, requireKey: false }
 const sound = batchOf(['a', 'b'], { compression: CompressionType.gzip })

@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, describe, expect, it } from 'vitest'
 import { readdirSync, readFileSync, rmSync } from 'node:fs'
 import type { Worker } from 'node:worker_threads'
 import { nodeId, offset, randomUuid } from '@millrace/base'
@@ -14,9 +14,6 @@ import { batchOf, valuesOf } from '../../../partition/test/support/batches.ts'
 import { LateReplica } from '../support/late-replica.ts'
 import { NODE, partitionRecord } from '../support/local-metadata.ts'
 import { brokerParts, fetchFrom, produceTo, readBack, RunningBroker } from '../support/running-broker.ts'
-
-// Threads take their time to start on a busy machine.
-vi.setConfig({ testTimeout: 60_000 })
 
 const running: RunningBroker[] = []
 afterEach(async () => {

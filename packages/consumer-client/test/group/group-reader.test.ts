@@ -16,18 +16,14 @@ afterEach(() => server.close())
 const openConsumer = () => new Consumer({ bootstrap: server.bootstrap, group: 'readers', retryBackoffMs: 5 })
 
 describe('a member of a group', () => {
-  test(
-    'closes at once when its brokers are gone, though it has something to commit',
-    { timeout: 20_000 },
-    async () => {
-      const consumer = openConsumer()
-      for await (const { value } of consumer.subscribe('words')) if (String(value) === 'two') break
-      await server.close()
-      await consumer.close()
-    },
-  )
+  test('closes at once when its brokers are gone, though it has something to commit', async () => {
+    const consumer = openConsumer()
+    for await (const { value } of consumer.subscribe('words')) if (String(value) === 'two') break
+    await server.close()
+    await consumer.close()
+  })
 
-  test('gives way to the next subscription once its loop was left', { timeout: 20_000 }, async () => {
+  test('gives way to the next subscription once its loop was left', async () => {
     await using consumer = openConsumer()
     const first = consumer.subscribe('words')
     for await (const { value } of first) if (String(value) === 'two') break

@@ -39,4 +39,4 @@ test('a full port serves a health check, at the cost of the oldest unfinished re
     for (const socket of sockets) socket.destroy()
     await server.close()
   }
-}, 60_000)
+})

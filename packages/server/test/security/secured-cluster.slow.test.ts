@@ -86,31 +86,27 @@ test.each<[string, Settings, Omit<ClientOptions, 'bootstrap'>]>([
     },
     { sasl: SASL },
   ],
-])(
-  'nodes replicate with %s, and show no secret',
-  async (_title, settings, client) => {
-    await using cluster = await threeNodes()
-    await cluster.startAll({ ...settings, 'ssl.key.password': CANARY, 'http.listeners': '127.0.0.1:0' })
-    const options = { bootstrap: cluster.bootstrap, ...client }
-    await using admin = new Admin(options)
-    await admin.createTopics([{ ...TOPIC, configs: { 'min.insync.replicas': '3' } }])
-    await using producer = new Producer(options)
-    await producer.send(TOPIC.name, { value: 'on three disks' })
-    expect(await readAll(options)).toEqual(['on three disks'])
+])('nodes replicate with %s, and show no secret', async (_title, settings, client) => {
+  await using cluster = await threeNodes()
+  await cluster.startAll({ ...settings, 'ssl.key.password': CANARY, 'http.listeners': '127.0.0.1:0' })
+  const options = { bootstrap: cluster.bootstrap, ...client }
+  await using admin = new Admin(options)
+  await admin.createTopics([{ ...TOPIC, configs: { 'min.insync.replicas': '3' } }])
+  await using producer = new Producer(options)
+  await producer.send(TOPIC.name, { value: 'on three disks' })
+  expect(await readAll(options)).toEqual(['on three disks'])
 
-    const described = JSON.stringify(await admin.describeConfigs([{ type: 'broker', name: '0' }]))
-    expect(described).toContain('ssl.key.password')
-    const metrics = await (await fetch(`http://${cluster.nodes.get(0)!.httpListener}/metrics`)).text()
-    const files = readdirSync(cluster.folder, { recursive: true, withFileTypes: true }).filter(
-      (entry) => entry.isFile() && entry.name !== '.reserve',
-    )
-    const stored = files.map(({ parentPath, name }) => readFileSync(join(parentPath, name), 'latin1')).join()
-    expect(stored).toContain('on three disks')
-    for (const text of [described, metrics, stored, cluster.log.text()])
-      expect(text.includes(CANARY)).toBe(false)
-  },
-  60_000,
-)
+  const described = JSON.stringify(await admin.describeConfigs([{ type: 'broker', name: '0' }]))
+  expect(described).toContain('ssl.key.password')
+  const metrics = await (await fetch(`http://${cluster.nodes.get(0)!.httpListener}/metrics`)).text()
+  const files = readdirSync(cluster.folder, { recursive: true, withFileTypes: true }).filter(
+    (entry) => entry.isFile() && entry.name !== '.reserve',
+  )
+  const stored = files.map(({ parentPath, name }) => readFileSync(join(parentPath, name), 'latin1')).join()
+  expect(stored).toContain('on three disks')
+  for (const text of [described, metrics, stored, cluster.log.text()])
+    expect(text.includes(CANARY)).toBe(false)
+})
 
 test.each<[string, (authority: Authority) => Promise<Settings>]>([
   ['check sasl.node.username and sasl.node.password', async () => ({ 'sasl.node.password': 'other' })],
@@ -120,32 +116,28 @@ test.each<[string, (authority: Authority) => Promise<Settings>]>([
   ],
   ['its certificate is for elsewhere: use that name', (authority) => identity(authority, 'elsewhere', 10)],
   ['its certificate has expired', (authority) => identity(authority, '127.0.0.1', -1)],
-])(
-  'a node that is refused, or refuses another, says: %s',
-  async (advice, mistake) => {
-    await using cluster = await threeNodes()
-    const authority = await Authority.create()
-    const trust = { 'ssl.truststore.certificates': authority.cert }
-    const settings = {
-      ...protocols('SASL_SSL'),
-      ...LOGIN,
-      ...trust,
-      ...(await identity(authority, '127.0.0.1', 10)),
-    }
-    const stop = new AbortController()
-    const starts = [settings, { ...settings, ...(await mistake(authority)) }].map((own, id) =>
-      cluster.start(id, own, stop.signal),
-    )
-    const ended = Promise.allSettled(starts)
-    try {
-      await expect.poll(() => cluster.log.text(), WAIT).toContain(advice)
-    } finally {
-      stop.abort()
-      await ended
-    }
-  },
-  60_000,
-)
+])('a node that is refused, or refuses another, says: %s', async (advice, mistake) => {
+  await using cluster = await threeNodes()
+  const authority = await Authority.create()
+  const trust = { 'ssl.truststore.certificates': authority.cert }
+  const settings = {
+    ...protocols('SASL_SSL'),
+    ...LOGIN,
+    ...trust,
+    ...(await identity(authority, '127.0.0.1', 10)),
+  }
+  const stop = new AbortController()
+  const starts = [settings, { ...settings, ...(await mistake(authority)) }].map((own, id) =>
+    cluster.start(id, own, stop.signal),
+  )
+  const ended = Promise.allSettled(starts)
+  try {
+    await expect.poll(() => cluster.log.text(), WAIT).toContain(advice)
+  } finally {
+    stop.abort()
+    await ended
+  }
+})
 
 async function identity(authority: Authority, host: string, daysLeft: number): Promise<Settings> {
   const { cert, key } = await authority.issue([host], { daysLeft })
@@ -200,4 +192,4 @@ test('an open cluster becomes a secured one in rolling restarts, and no send fai
   expect((await readAll(locked)).toSorted()).toEqual(sent.toSorted())
   expect(await principalSeen(open)).toContain('this port speaks TLS')
   expect(await principalSeen({ ...open, tls: { ca: CA } })).toContain('this port wants a login')
-}, 180_000)
+})

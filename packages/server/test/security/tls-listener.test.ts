@@ -243,7 +243,7 @@ test('certificates change under load without an error: by a swapped link, and on
   await loadUntil((name) => name === 'second' && log.text().includes('the earlier certificates stay in use'))
   writeFileSync(file('current', 'tls.crt'), third.cert)
   await loadUntil((name) => name === 'third')
-}, 60_000)
+})
 
 test('a node warns of a certificate that expires soon, or that is for another host', async () => {
   const { cert, key } = await (await Authority.create()).issue(['elsewhere'], { daysLeft: 1 })

@@ -213,8 +213,5 @@ class Run {
   }
 }
 
-test(
-  `a compacted log says what a plain map says, whatever happens to it (${SEEDS} seeds)`,
-  () => forSeeds(SEEDS, (seed) => new Run(seed).steps(STEPS)),
-  120_000,
-)
+test(`a compacted log says what a plain map says, whatever happens to it (${SEEDS} seeds)`, () =>
+  forSeeds(SEEDS, (seed) => new Run(seed).steps(STEPS)))

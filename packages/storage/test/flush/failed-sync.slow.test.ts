@@ -182,7 +182,6 @@ describe('trap 33: what a failed sync dropped is seen by the next process, and t
       })
       expect(count).toBeGreaterThan(least)
     },
-    60_000,
   )
 
   test('a second life may be stopped, or lose its power, at any change', async () => {

@@ -309,8 +309,5 @@ function isPrefixOf(found: readonly ModelBatch[], version: readonly ModelBatch[]
   return from >= 0 && found.every((each, index) => version[from + index]?.crc === each.crc)
 }
 
-test(
-  `random work with power cuts and failed syncs loses nothing that was flushed and keeps the log a prefix (${SEEDS} seeds)`,
-  () => forSeeds(SEEDS, (seed) => new Run(seed).steps(STEPS)),
-  120_000,
-)
+test(`random work with power cuts and failed syncs loses nothing that was flushed and keeps the log a prefix (${SEEDS} seeds)`, () =>
+  forSeeds(SEEDS, (seed) => new Run(seed).steps(STEPS)))

@@ -200,11 +200,8 @@ class Run {
   }
 }
 
-test(
-  `what is known of producers is a replay of the log, whatever happens to it (${SEEDS} seeds)`,
-  () => forSeeds(SEEDS, (seed) => new Run(seed).steps(STEPS)),
-  60_000,
-)
+test(`what is known of producers is a replay of the log, whatever happens to it (${SEEDS} seeds)`, () =>
+  forSeeds(SEEDS, (seed) => new Run(seed).steps(STEPS)))
 
 const sent = (sequence: number, records = 2, valueBytes = 10): Buffer =>
   batch({ records, valueBytes, producerId: 1, producerEpoch: 0, baseSequence: sequence })

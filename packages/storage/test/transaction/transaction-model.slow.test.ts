@@ -321,8 +321,5 @@ function textOf(records: readonly FoundRecord[]): string {
   return records.map((record) => `${record.offset} ${record.key}=${record.value}`).join('\n')
 }
 
-test(
-  `readers of committed records get what a plain list says, whatever happens to the replicas (${SEEDS} seeds)`,
-  () => forSeeds(SEEDS, (seed) => new Run(seed).steps(STEPS)),
-  240_000,
-)
+test(`readers of committed records get what a plain list says, whatever happens to the replicas (${SEEDS} seeds)`, () =>
+  forSeeds(SEEDS, (seed) => new Run(seed).steps(STEPS)))

@@ -41,7 +41,7 @@ test('a user of a secured cluster has the rights that the test gave it, and no o
   await expect(cluster.addUser('admin')).rejects.toThrow("the testkit's own")
   await expect(cluster.addUser('ann', { read: ['cards'] } as never)).rejects.toThrow('there are: produce,')
   await expect(cluster.addUser('ann', { produce: 'cards' } as never)).rejects.toThrow('must be an array')
-}, 60_000)
+})
 
 test('the nodes of a secured cluster can be killed, cut off and restarted', async () => {
   await using cluster = await startCluster({ secure: true, brokers: 3 })
@@ -58,7 +58,7 @@ test('the nodes of a secured cluster can be killed, cut off and restarted', asyn
   cluster.heal(3)
   await sending
   expect(await cluster.waitForRecords('orders', 6, WAIT)).toHaveLength(6)
-}, 60_000)
+})
 
 test('a simulation refuses to be secured, and names the alternative', async () => {
   await expect(simulate({ secure: true } as never, () => {})).rejects.toThrow(
