@@ -251,20 +251,20 @@ describe('millrace produce and consume', () => {
   })
 
   test('Ctrl-C ends a command that cannot reach the cluster', async () => {
-    // Takes connections, and never says a word.
-    const silent = createServer().listen(0, '127.0.0.1')
-    await once(silent, 'listening')
-    const { port } = silent.address() as AddressInfo
     const commands = ['consume waiting', 'produce waiting', 'broker decommission 1']
     for (const command of commands) {
+      // Takes connections, and never says a word. A shared one could report a late connection of the last command.
+      const silent = createServer().listen(0, '127.0.0.1')
+      await once(silent, 'listening')
+      const { port } = silent.address() as AddressInfo
       const connected = once(silent, 'connection')
       const args = [MAIN, ...command.split(' '), '--bootstrap', `127.0.0.1:${port}`]
       const child = spawn(process.execPath, ['--conditions=source', ...args])
       await connected
       child.kill('SIGINT')
       expect(await once(child, 'exit'), command).toEqual([130, null])
+      silent.close()
     }
-    silent.close()
   })
 
   test('a refused record ends a produce that waits for input', async () => {

@@ -159,7 +159,8 @@ describe('millrace broker', () => {
     const lines: string[] = []
     createInterface(child.stdout!).on('line', (line) => lines.push(line))
     const exited = once(child, 'exit')
-    rmSync(data, { recursive: true })
+    // One step: a file that the broker writes meanwhile would make a removal fail.
+    renameSync(data, join(folder, 'taken-away'))
     expect(await exited).toEqual([70, null])
     await vi.waitFor(() => expect(lines.at(-1)).toContain(`The data folder ${data} is gone`), 60_000)
     expect(existsSync(data)).toBe(false)

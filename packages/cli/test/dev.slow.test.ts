@@ -1,13 +1,14 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { cpSync, existsSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { freePort } from '../../../test/rig/free-port.ts'
+import { PATIENT_WITH_BROKERS } from '../../../test/rig/patient-settings.ts'
 import { callCli, runCli } from './run-cli.ts'
 
 const MAIN = fileURLToPath(new URL('../src/main.ts', import.meta.url))
@@ -101,6 +102,7 @@ async function basePort(): Promise<string> {
 }
 
 const SMALL = ['--controllers', '1', '--brokers', '1']
+const PATIENTLY = Object.entries(PATIENT_WITH_BROKERS).flatMap(([key, ms]) => ['--set', `${key}=${ms}`])
 
 describe('millrace dev', () => {
   test('run with a copy of its folder on other ports is another cluster, beside the original', async () => {
@@ -122,7 +124,7 @@ describe('millrace dev', () => {
   })
 
   test('is a cluster after one line, which later runs bring back with its records, apart or in one process', async () => {
-    const first = await startDev(...SMALL, '--data', folder, '--base-port', await basePort())
+    const first = await startDev(...SMALL, ...PATIENTLY, '--data', folder, '--base-port', await basePort())
     const { bootstrap, nodes } = first.ready
     expect(nodes).toEqual([
       {
@@ -166,10 +168,13 @@ describe('millrace dev', () => {
     await Promise.all(strangers.map((stranger) => once(stranger, 'listening')))
     const second = await startDev('--data', folder)
     for (const stranger of strangers) stranger.close()
-    expect(second.events).toMatchObject([
-      { event: 'port-taken', id: 101 },
-      { event: 'port-taken', id: 1 },
-    ])
+    // Events come through another pipe than the first line.
+    await expect
+      .poll(() => second.events)
+      .toMatchObject([
+        { event: 'port-taken', id: 101 },
+        { event: 'port-taken', id: 1 },
+      ])
     expect(second.ready.bootstrap).not.toBe(bootstrap)
     const kept = { topics: [{ name: 'kept', partitions: 2 }] }
     expect(await json('topic list', second.ready.bootstrap)).toMatchObject(kept)
@@ -206,7 +211,9 @@ describe('millrace dev', () => {
   test('ends when its folder is removed, and makes none in its place', async () => {
     const dev = await startDev(...SMALL, '--data', folder, '--base-port', await basePort())
     const exited = once(dev.child, 'exit')
-    rmSync(folder, { recursive: true })
+    // One step: a file that a node writes meanwhile would make a removal fail.
+    renameSync(folder, `${folder}-gone`)
+    onTestFinished(() => rmSync(`${folder}-gone`, { recursive: true }))
     expect(await exited).toEqual([1, null])
     await vi.waitFor(
       () => expect(dev.events.at(-1)).toMatchObject({ error: { code: 'DATA_FOLDER_GONE' } }),
@@ -246,7 +253,7 @@ describe('millrace dev', () => {
   test('of three and three survives the loss of the leading controller, and votes can be moved', async () => {
     // A removed voter that runs would ask for its vote again.
     const stay = ['--set', 'controller.quorum.auto.join.enable=false']
-    const dev = await startDev('--data', folder, '--base-port', await basePort(), ...stay)
+    const dev = await startDev('--data', folder, '--base-port', await basePort(), ...stay, ...PATIENTLY)
     const { bootstrap, nodes } = dev.ready
     expect(nodes.map(({ id }) => id)).toEqual([101, 102, 103, 1, 2, 3])
     expect(await json('topic create usual', bootstrap)).toMatchObject({ replicationFactor: 3 })

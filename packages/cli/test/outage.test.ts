@@ -1,12 +1,13 @@
 import { Admin } from '@millrace/client'
 import { type RunningCluster, startCluster } from '@millrace/server'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { PATIENT_WITH_BROKERS } from '../../../test/rig/patient-settings.ts'
 import { callCli } from './run-cli.ts'
 
 let cluster: RunningCluster
 
 beforeAll(async () => {
-  cluster = await startCluster({ controllers: 1, brokers: 2 })
+  cluster = await startCluster({ controllers: 1, brokers: 2, settings: PATIENT_WITH_BROKERS })
   vi.stubEnv('MILLRACE_BOOTSTRAP', cluster.bootstrap)
   await callCli(['topic', 'create', 'half', '--partitions', '2', '--replication-factor', '1'])
 })
@@ -15,7 +16,7 @@ afterAll(async () => {
   await cluster.close()
 })
 
-const call = (command: string) => callCli([...command.split(' '), '--timeout', '1000'])
+const call = (command: string) => callCli(command.split(' '))
 
 test("a controller's address is told from a broker's", async () => {
   const { listen } = cluster.nodes.find(({ role }) => role === 'controller')!
@@ -34,7 +35,7 @@ test('an outage is not taken for a wrong address, and partitions are shown witho
     const [topic] = await admin.describeTopics(['half'])
     expect(topic!.partitions.map(({ leader }) => leader)).toContain(-1)
   }, 60_000)
-  expect(await call('consume half --exit-at-end')).toMatchObject({
+  expect(await call('consume half --exit-at-end --timeout 1000')).toMatchObject({
     code: 1,
     stderr: expect.stringMatching(/no leader.*\nThe cluster was reached\..*partition list --leaderless/),
   })
@@ -42,7 +43,7 @@ test('an outage is not taken for a wrong address, and partitions are shown witho
   await cluster.stop(101)
   const unknown = 'no controller answers: which partitions move to other brokers is not known'
   for (const command of ['topic describe half', 'partition list half']) {
-    expect(await callCli(command.split(' '))).toMatchObject({
+    expect(await call(command)).toMatchObject({
       code: 0,
       stdout: expect.stringMatching(/ none .* no leader \(offline: 2\)/),
       stderr: `${unknown}\n`,

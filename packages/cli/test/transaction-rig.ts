@@ -38,7 +38,8 @@ export async function openTransaction(
   transactionalId: string,
   topic: string,
 ): Promise<() => Promise<void>> {
-  const producer = new Producer({ bootstrap, transactionalId })
+  // Tests keep it open for a whole file, and move the wall clock ahead.
+  const producer = new Producer({ bootstrap, transactionalId, transactionTimeoutMs: 600_000 })
   const [written, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
   const ending = producer.transaction(async (tx) => {
     await tx.send(topic, { value: 'open' })

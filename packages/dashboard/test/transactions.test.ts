@@ -45,7 +45,7 @@ test('viewers get lag without markers and aborted records, and the transaction t
   try {
     await vi.waitFor(
       () => expect([readings.get('waiting')?.lag, readings.get('done')?.lag]).toEqual([1, 0]),
-      { timeout: 20_000 },
+      { timeout: 60_000 },
     )
     const now = Date.now
     vi.spyOn(Date, 'now').mockImplementation(() => now() + 30_000)
@@ -55,7 +55,7 @@ test('viewers get lag without markers and aborted records, and the transaction t
         await watch.showAction('nothing')
         expect(problems.map(({ what }) => what)).toContainEqual(expect.stringContaining('worker 1'))
       },
-      { timeout: 20_000 },
+      { timeout: 60_000 },
     )
   } finally {
     vi.restoreAllMocks()

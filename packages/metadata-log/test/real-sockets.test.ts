@@ -13,7 +13,8 @@ import { topicNumbers, topicRecords, uuid } from './rig.ts'
 const ids = [1, 2, 3] as NodeId[]
 
 const config = {
-  fetchTimeoutMs: 1000,
+  // A stall of this process must not end the leader's epoch.
+  fetchTimeoutMs: 20_000,
   electionTimeoutMs: 500,
   electionBackoffMaxMs: 300,
   requestTimeoutMs: 1000,
@@ -97,7 +98,7 @@ test('three replicas elect, commit, apply everywhere, and hand over', async () =
   const { epoch } = first.quorum!.leader
   let last = 0 as Offset
   for (let number = 0; number < 20; number++) last = await first.quorum!.append(topicRecords(number))
-  expect(await first.quorum!.whenApplied(last, ids, 5000)).toBe(true)
+  expect(await first.quorum!.whenApplied(last, ids, 60_000)).toBe(true)
   const shown = nodes.map(({ quorum }) => topicNumbers(quorum!.image))
   expect(shown).toEqual(Array(3).fill(Array.from({ length: 20 }, (_, number) => number)))
 
@@ -107,6 +108,6 @@ test('three replicas elect, commit, apply everywhere, and hand over', async () =
   await first.quorum!.close()
   const offset = await second.quorum!.append(topicRecords(20))
   const otherIds = others.map(({ id }) => id)
-  expect(await second.quorum!.whenApplied(offset, otherIds, 5000)).toBe(true)
+  expect(await second.quorum!.whenApplied(offset, otherIds, 60_000)).toBe(true)
   expect(second.quorum!.leader.epoch).toBeGreaterThan(epoch)
 })

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest'
 import { offset, type Conn } from '@millrace/base'
-import { nodeClientEnv, nodeEnv } from '@millrace/base/node'
+import { nodeClientEnv, nodeEnv, nodeTimers } from '@millrace/base/node'
 import { advertisedVersions, LateAnswer, type ResponseInputOf } from '@millrace/protocol'
 import { connect, Server, type Answer, type ClientConnection } from '@millrace/net'
 
@@ -56,10 +56,14 @@ function fetchAnswer(records: Buffer): ResponseInputOf<'Fetch'> {
   return { responses: [{ topic: 'flights', partitions: [partition] }] }
 }
 
-async function dial(port: number, wire: 'kafka' | 'native' | 'auto'): Promise<ClientConnection> {
+async function dial(
+  port: number,
+  wire: 'kafka' | 'native' | 'auto',
+  timers = nodeTimers,
+): Promise<ClientConnection> {
   const endpoint = { host: HOST, port }
-  const env = nodeClientEnv()
-  const client = await connect({ env, endpoint, clientId: 'test', wire, connectTimeoutMs: 5000 })
+  const env = { ...nodeClientEnv(), timers }
+  const client = await connect({ env, endpoint, clientId: 'test', wire, connectTimeoutMs: 60_000 })
   clients.push(client)
   return client
 }
@@ -71,7 +75,7 @@ const produce = (records: Buffer) => ({
   topicData: [{ name: 'flights', partitionData: [{ index: 0, records }] }],
 })
 const fetchRequest = { maxWaitMs: 0, minBytes: 0, topics: [] }
-const timeout = { timeoutMs: 10_000 }
+const timeout = { timeoutMs: 60_000 }
 
 function pattern(bytes: number): Buffer {
   const buffer = Buffer.alloc(bytes)
@@ -129,6 +133,14 @@ describe('over real sockets', () => {
   })
 
   it('an answer that came while this process stood still is no late one', async () => {
+    const timeoutMs = 100
+    // The deadline starts when the server has the request. A stall before that would make the answer really late.
+    let onDeadline: () => void
+    const after: typeof nodeTimers.after = (delayMs, callback) => {
+      if (delayMs !== timeoutMs) return nodeTimers.after(delayMs, callback)
+      onDeadline = callback
+      return nodeTimers.after(0, () => {})
+    }
     const standStill = (): void => {
       const untilMs = performance.now() + 200
       while (performance.now() < untilMs);
@@ -137,6 +149,7 @@ describe('over real sockets', () => {
       env: nodeEnv(),
       dispatch({ api }) {
         if (api === 'ApiVersions') return { apiKeys: advertisedVersions('broker'), nativeWire: 1 }
+        nodeTimers.after(timeoutMs, onDeadline)
         // When the answer has been sent, and before it is read: timers come first then.
         process.nextTick(() => setImmediate(standStill))
         return { brokers: [], topics: [] }
@@ -144,8 +157,8 @@ describe('over real sockets', () => {
     })
     servers.push(server)
     const { port } = await server.listen({ host: HOST, port: 0, name: 'main' })
-    const client = await dial(port, 'native')
-    expect(await client.request('Metadata', { topics: null }, { timeoutMs: 100 })).toMatchObject({
+    const client = await dial(port, 'native', { ...nodeTimers, after })
+    expect(await client.request('Metadata', { topics: null }, { timeoutMs })).toMatchObject({
       topics: [],
     })
   })

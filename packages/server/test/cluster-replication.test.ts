@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { PATIENT } from '../../../test/rig/patient-settings.ts'
 import { Admin } from '../../client/src/index.ts'
 import { Consumer } from '../../consumer-client/src/index.ts'
 import { Producer } from '../../producer-client/src/index.ts'
@@ -8,7 +9,7 @@ const TOPIC = 'ledger'
 const RECORDS_BEFORE_AND_AFTER = 200
 
 test('every record that was acknowledged by three replicas is there, in order and once, when their leader has gone and come back', async () => {
-  await using cluster = await startCluster({ settings: { 'flush.policy': 'commit' } })
+  await using cluster = await startCluster({ settings: { ...PATIENT, 'flush.policy': 'commit' } })
   await using admin = new Admin({ bootstrap: cluster.bootstrap })
   const configs = { 'min.insync.replicas': '2' }
   await admin.createTopics([{ name: TOPIC, partitions: 1, replicationFactor: 3, configs }])

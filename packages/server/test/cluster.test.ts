@@ -2,7 +2,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { DiskError } from '@millrace/base'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
+import { PATIENT, PATIENT_WITH_BROKERS } from '../../../test/rig/patient-settings.ts'
 import { Admin } from '../../client/src/index.ts'
 import { type ClusterNode, type RunningCluster, startCluster } from '../src/cluster.ts'
 
@@ -15,8 +16,9 @@ afterEach(() => rmSync(folder, { recursive: true }))
 const brokersOf = ({ nodes }: RunningCluster) => nodes.filter(({ role }) => role === 'broker')
 const controllersOf = ({ nodes }: RunningCluster) => nodes.filter(({ role }) => role === 'controller')
 
-function activeOf(cluster: RunningCluster): ClusterNode | undefined {
-  return controllersOf(cluster).find(({ server }) => server?.quorum.isActive)
+/** Waits, because a stall of this process can start an election at any time. */
+function activeOf(cluster: RunningCluster): Promise<ClusterNode> {
+  return vi.waitUntil(() => controllersOf(cluster).find(({ server }) => server?.quorum.isActive), 60_000)
 }
 
 /** Waits until what running nodes have applied satisfies `condition`; told after every commit and election. */
@@ -58,7 +60,7 @@ async function create(at: ClusterNode, name: string, partitions = 3): Promise<vo
 
 describe('a cluster in one process', () => {
   test('has its brokers serve, and every one of them takes changes that all know once they are answered', async () => {
-    await using cluster = await startCluster()
+    await using cluster = await startCluster({ settings: PATIENT })
     expect(brokersOf(cluster).map(({ id }) => id)).toEqual([1, 2, 3])
     expect(controllersOf(cluster).map(({ id }) => id)).toEqual([101, 102, 103])
     expect(cluster.bootstrap).toBe(
@@ -78,20 +80,20 @@ describe('a cluster in one process', () => {
   })
 
   test('elects another controller when the active one stops, and goes on deciding', async () => {
-    await using cluster = await startCluster()
+    await using cluster = await startCluster({ settings: PATIENT_WITH_BROKERS })
     const [broker] = brokersOf(cluster)
     await create(broker!, 'before')
-    const old = activeOf(cluster)!
+    const old = await activeOf(cluster)
     await cluster.stop(old.id)
     await create(broker!, 'after')
-    expect(activeOf(cluster)!.id).not.toBe(old.id)
+    expect((await activeOf(cluster)).id).not.toBe(old.id)
     await cluster.restart(old.id)
     await until(cluster, () => knows(old, 'after'))
     expect(await topicsAt(broker!)).toEqual(['after', 'before'])
   })
 
   test('moves leaderships away from a broker that stops, and gives them back', async () => {
-    await using cluster = await startCluster({ brokers: 2 })
+    await using cluster = await startCluster({ brokers: 2, settings: PATIENT })
     const [first, second] = brokersOf(cluster) as [ClusterNode, ClusterNode]
     await create(first, 't', 4)
     await cluster.stop(second.id)
@@ -126,10 +128,10 @@ describe('a cluster in one process', () => {
   })
 
   test('makes a controller whose disk was lost a voter again, which counts when another one goes', async () => {
-    await using cluster = await startCluster({ brokers: 1 })
+    await using cluster = await startCluster({ brokers: 1, settings: PATIENT_WITH_BROKERS })
     const [broker] = brokersOf(cluster) as [ClusterNode]
     await create(broker, 'before')
-    const active = activeOf(cluster)!
+    const active = await activeOf(cluster)
     const victim = controllersOf(cluster).find(({ id }) => id !== active.id)!
     await cluster.stop(victim.id)
     rmSync(victim.data, { recursive: true })
@@ -139,6 +141,10 @@ describe('a cluster in one process', () => {
     while (!(await admin.describeQuorum()).voters.some((voter) => voter.directoryId === directoryId)) {
       // Each answer takes a round trip; that it becomes a voter is not committed as a record of the metadata.
     }
+    // The leader lists the new voter before the others have that record, and without it they could not elect.
+    await expect
+      .poll(async () => (await admin.describeQuorum()).voters.map(({ lag }) => lag))
+      .toEqual([0, 0, 0])
     await until(cluster, () => knows(victim, 'before'))
     await cluster.stop(active.id)
     await create(broker, 'after')

@@ -90,6 +90,8 @@ describe('the real world', () => {
     )
     const before = env.clock.monoMs()
     expect(env.clock.monoMs()).toBeGreaterThanOrEqual(before)
-    expect(Math.abs(env.clock.wallMs() - Date.now())).toBeLessThan(1000)
+    const [earlierMs, wallMs, laterMs] = [Date.now(), env.clock.wallMs(), Date.now()]
+    expect(wallMs).toBeGreaterThanOrEqual(earlierMs)
+    expect(wallMs).toBeLessThanOrEqual(laterMs)
   })
 })

@@ -175,8 +175,9 @@ describe('TCP', () => {
       const endpoint = await listen(sink)
       const probe = dial(endpoint)
       await probe.opened
-      const delays = await keepAliveDelaysSec(endpoint.port)
-      expect(delays).toHaveLength(2)
+      let delays: number[] = []
+      // The kernel's list can skip or repeat a line while other processes open and close sockets.
+      await expect.poll(async () => (delays = await keepAliveDelaysSec(endpoint.port))).toHaveLength(2)
       for (const delaySec of delays) {
         expect(delaySec).toBeGreaterThan(0)
         expect(delaySec).toBeLessThanOrEqual(60)
@@ -410,6 +411,8 @@ describe('TCP', () => {
     const endpoint = await listen(echo)
     const probe = dial(endpoint)
     await probe.opened
+    // A connection that is not accepted yet would be reset.
+    await expect.poll(() => conns.length).toBe(2)
     await new Promise<void>((done) => closers.pop()!.close(done))
     await listen(sink, endpoint.port)
     probe.conn.write([pattern(100)])

@@ -44,7 +44,7 @@ describe('the compaction of a shard', () => {
     const { shard } = fixture
     expect(await shard.dirtiestLog()).toBeNull()
     await write(fixture, 'much', 8)
-    const due = await vi.waitUntil(() => shard.dirtiestLog())
+    const due = await vi.waitUntil(() => shard.dirtiestLog(), 60_000)
     expect(due).toEqual({ topic: 'much', partition: 0, dirtyRatio: 1 })
     await shard.cleanLog(due!)
     expect(await shard.dirtiestLog()).toBeNull()

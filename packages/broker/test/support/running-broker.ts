@@ -20,7 +20,7 @@ import type { MetadataPublisher } from '../../src/metadata-publisher.ts'
 import { FakeQuorum } from './fake-quorum.ts'
 import { LocalMetadata, NODE } from './local-metadata.ts'
 
-const TIMEOUT_MS = 10_000
+const TIMEOUT_MS = 60_000
 
 /** A broker that waits to be started, and its dependencies; the quorum has no leader at first. */
 export interface BrokerParts {

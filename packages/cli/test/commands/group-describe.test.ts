@@ -1,8 +1,9 @@
 import { Admin } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
-import { startCluster, startEmbeddedServer } from '@millrace/server'
+import { type ClusterNode, startCluster, startEmbeddedServer } from '@millrace/server'
 import { expect, test, vi } from 'vitest'
+import { PATIENT_WITH_BROKERS } from '../../../../test/rig/patient-settings.ts'
 import { callCli } from '../run-cli.ts'
 
 test('group describe tells members apart that have the same client id', async () => {
@@ -32,7 +33,7 @@ test('group describe tells members apart that have the same client id', async ()
 })
 
 test('groups and topics are described while partitions have no leader, or one that knows no end', async () => {
-  await using cluster = await startCluster({ controllers: 1, brokers: 3 })
+  await using cluster = await startCluster({ controllers: 1, brokers: 3, settings: PATIENT_WITH_BROKERS })
   const { bootstrap } = cluster
   const call = (command: string) =>
     callCli([...command.split(' '), '--bootstrap', bootstrap, '--timeout', '3000'])
@@ -52,7 +53,11 @@ test('groups and topics are described while partitions have no leader, or one th
   await using producer = new Producer({ bootstrap, acks: 1 })
   await producer.send('safe', { value: 'late' })
   await cluster.restart(leader!)
-  await vi.waitFor(() => admin.describeGroups(['readers']), 30_000)
+  // The commands may ask the third broker, which learns of the restart in its own time.
+  const fencedAt = ({ server }: ClusterNode) =>
+    [...(server?.quorum.image.brokers.values() ?? [])].filter(({ fenced }) => fenced).map(({ id }) => id)
+  await expect.poll(() => new Set(cluster.nodes.flatMap(fencedAt))).toEqual(new Set([follower]))
+  await vi.waitFor(() => admin.describeGroups(['readers']), 60_000)
 
   const group = await call('group describe readers')
   const topic = await call('topic describe safe')

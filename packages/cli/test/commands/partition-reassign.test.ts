@@ -2,6 +2,7 @@ import { Admin } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
 import { type RunningCluster, startCluster } from '@millrace/server'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
+import { PATIENT_WITH_BROKERS } from '../../../../test/rig/patient-settings.ts'
 import { callCli, type CliResult } from '../run-cli.ts'
 
 const VALUE = 'x'.repeat(100_000)
@@ -12,7 +13,7 @@ let cluster: RunningCluster
 let admin: Admin
 
 beforeAll(async () => {
-  cluster = await startCluster({ controllers: 1, brokers: 2 })
+  cluster = await startCluster({ controllers: 1, brokers: 2, settings: PATIENT_WITH_BROKERS })
   admin = new Admin({ bootstrap: cluster.bootstrap })
   vi.stubEnv('MILLRACE_BOOTSTRAP', cluster.bootstrap)
 })

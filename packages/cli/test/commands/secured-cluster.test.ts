@@ -150,9 +150,7 @@ test('--consumer covers the transactional ids of a transform', async () => {
   await producer.send('coins', { value: '1' })
   await using consumer = new Consumer({ ...teller, group: 'bank' })
   await using run = consumer.transform('coins', ({ value }, output) => output.send('sums', { value }))
-  const isCommitted = expect
-    .poll(() => run.status(), { timeout: 30_000 })
-    .toMatchObject({ handled: 1, lag: 0 })
+  const isCommitted = expect.poll(() => run.status()).toMatchObject({ handled: 1, lag: 0 })
   await Promise.race([run.done, isCommitted])
 })
 

@@ -2,13 +2,14 @@ import { Admin } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
 import { startCluster } from '@millrace/server'
 import { expect, onTestFinished, test } from 'vitest'
+import { PATIENT_WITH_BROKERS } from '../../../../test/rig/patient-settings.ts'
 import { callCli } from '../run-cli.ts'
 
 test('a transaction that cannot end names the partitions that take no marker', async () => {
   const cluster = await startCluster({
     controllers: 1,
     brokers: 2,
-    settings: { 'transaction.state.log.min.isr': 1 },
+    settings: { ...PATIENT_WITH_BROKERS, 'transaction.state.log.min.isr': 1 },
   })
   onTestFinished(() => cluster.close())
   const { bootstrap } = cluster

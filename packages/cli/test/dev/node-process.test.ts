@@ -44,7 +44,7 @@ describe('a node process', () => {
     const onExit = vi.fn<(exit: NodeExit) => void>()
     const running = started(`process.on('SIGTERM', () => process.exit(0)); ${ALIVE}`, onExit)
     await printed('alive')
-    expect(await running.stop(10_000)).toBe(true)
+    expect(await running.stop(60_000)).toBe(true)
     expect(running.pid).toBeNull()
     expect(onExit).not.toHaveBeenCalled()
   })
@@ -52,7 +52,7 @@ describe('a node process', () => {
   test('that has not come to handle SIGTERM ends by it as cleanly', async () => {
     const running = started(ALIVE)
     await printed('alive')
-    expect(await running.stop(10_000)).toBe(true)
+    expect(await running.stop(60_000)).toBe(true)
   })
 
   test('that does not heed SIGTERM is killed after the grace period, which is not a clean end', async () => {

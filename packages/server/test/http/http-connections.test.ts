@@ -32,7 +32,7 @@ test('a full port serves a health check, at the cost of the oldest unfinished re
     }
     expect(await textAt('/healthz')).toBe('alive\n')
     const closed = (): number[] => sockets.flatMap((socket, at) => (socket.closed ? at : []))
-    await expect.poll(closed, { timeout: 20_000 }).toEqual([0])
+    await expect.poll(closed).toEqual([0])
     released.resolve()
     expect(await late).toBe('late\n')
   } finally {

@@ -40,9 +40,7 @@ describe('HTTPS', () => {
     expect(await new Visitor(server.httpUrl!).ask('/readyz')).toEqual([200, 'ready'])
     expect(await subjectAt(server.httpListener!)).toContain('CN=node')
     copyFileSync(store('server-only.pem'), file)
-    await expect
-      .poll(() => subjectAt(server.httpListener!), { timeout: 10_000, interval: 250 })
-      .toBe('CN=server')
+    await expect.poll(() => subjectAt(server.httpListener!), { interval: 250 }).toBe('CN=server')
   })
 
   test('can require a client certificate', async () => {
@@ -97,7 +95,9 @@ describe('the metrics of a secured cluster', () => {
     expect((await visitor.ask('/metrics'))[0]).toBe(401)
     expect((await scrape(`${TOKEN}x`))[0]).toBe(401)
     // The markers are not counted.
-    expect(await scrape(TOKEN)).toEqual([200, expect.stringMatching(/^kafka_consumergroup_lag\{.*\} 2$/m)])
+    await expect
+      .poll(() => scrape(TOKEN))
+      .toEqual([200, expect.stringMatching(/^kafka_consumergroup_lag\{.*\} 2$/m)])
     expect(await visitor.ask('/readyz')).toEqual([200, 'ready'])
     expect(log.text()).not.toContain(TOKEN)
   })

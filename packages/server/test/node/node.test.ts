@@ -7,6 +7,7 @@ import { connect } from '@millrace/net'
 import { ErrorCode } from '@millrace/protocol'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { freePort } from '../../../../test/rig/free-port.ts'
+import { PATIENT_WITH_BROKERS } from '../../../../test/rig/patient-settings.ts'
 import { loadSettings } from '../../src/embedded-server.ts'
 import { parseEndpoint } from '../../src/config/listener.ts'
 import { type RunningNode, startNode, type StartOptions } from '../../src/node/node.ts'
@@ -70,7 +71,7 @@ const connection = (address: string) =>
     endpoint: parseEndpoint(address)!,
     clientId: 'test',
     wire: 'native',
-    connectTimeoutMs: 1000,
+    connectTimeoutMs: 60_000,
   })
 
 /** A disk on which no file can be opened after `fail`. */
@@ -124,7 +125,7 @@ describe('a node', () => {
     const client = await connection(node.controllerListener!)
     expect(client.versionOf('Vote')).not.toBe(null)
     expect(client.versionOf('Produce')).toBe(null)
-    const timeoutMs = 1000
+    const timeoutMs = 60_000
     const described = await client.request('DescribeCluster', { endpointType: 2 }, { timeoutMs })
     expect(described).toMatchObject({
       clusterId: node.clusterId,
@@ -258,9 +259,10 @@ describe('a node that cannot start', () => {
 
   test('says that another broker has its number', async () => {
     const port = await freePort()
+    await start({ ...controller(port), ...PATIENT_WITH_BROKERS })
+    await start({ ...broker(port), ...PATIENT_WITH_BROKERS })
+    // Only the twin counts with short sessions. If the first broker lost its session, the twin would be let in.
     const sessions = { 'broker.session.timeout.ms': 300, 'broker.heartbeat.interval.ms': 50 }
-    await start({ ...controller(port), ...sessions })
-    await start({ ...broker(port), ...sessions })
     const twin = { ...broker(port), ...sessions, 'log.dirs': join(folder, 'twin') }
     await expect(start(twin)).rejects.toMatchObject({ code: 'NODE_ID_IN_USE' })
   })

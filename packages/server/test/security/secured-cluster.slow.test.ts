@@ -14,7 +14,6 @@ import { CA, keptLog, principalSeen, showing, store, temporaryFolder } from './s
 type Settings = Readonly<Record<string, string | number>>
 
 const CANARY = 'canary-9f3c51'
-const WAIT = { timeout: 30_000 }
 const TOPIC = { name: 'ledger', partitions: 3, replicationFactor: 3, configs: { 'min.insync.replicas': '2' } }
 const STORES = { 'ssl.keystore.location': store('node.pem'), 'ssl.truststore.location': CA }
 const LOGIN = {
@@ -132,7 +131,7 @@ test.each<[string, (authority: Authority) => Promise<Settings>]>([
   )
   const ended = Promise.allSettled(starts)
   try {
-    await expect.poll(() => cluster.log.text(), WAIT).toContain(advice)
+    await expect.poll(() => cluster.log.text()).toContain(advice)
   } finally {
     stop.abort()
     await ended
@@ -179,8 +178,8 @@ test('an open cluster becomes a secured one in rolling restarts, and no send fai
           ...authorizer,
           'security.transition': transition,
         })
-        await expect.poll(inSync, WAIT).toEqual([3, 3, 3])
-        await expect.poll(() => sent.length, WAIT).toBeGreaterThan(before)
+        await expect.poll(inSync).toEqual([3, 3, 3])
+        await expect.poll(() => sent.length).toBeGreaterThan(before)
       }
     }
     await Promise.all([load(), restarts().finally(() => done.abort())])

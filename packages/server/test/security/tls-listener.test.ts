@@ -11,7 +11,6 @@ import { Producer } from '../../../producer-client/src/index.ts'
 import { startEmbeddedServer } from '../../src/embedded-server.ts'
 import { CA, keptLog, principalSeen, showing, SSL_NODE, store, temporaryFolder } from './secured-node.ts'
 
-const WAIT = { timeout: 20_000 }
 const MUTUAL = { ...SSL_NODE, 'ssl.client.auth': 'required' }
 
 function portOf(bootstrap: string): number {
@@ -159,7 +158,7 @@ describe('client certificates', () => {
     await using server = await startEmbeddedServer({ settings, log })
     expect(await principalSeen({ bootstrap: server.bootstrap, tls: showing('node.pem') })).toBe('User:NODE')
     await refused(server.bootstrap, showing('revoked.pem'))
-    await expect.poll(() => log.text(), WAIT).toContain('no rule in ssl.principal.mapping.rules matches')
+    await expect.poll(() => log.text()).toContain('no rule in ssl.principal.mapping.rules matches')
   })
 
   test.each([
@@ -196,7 +195,7 @@ describe('client certificates', () => {
     const settings = { ...SSL_NODE, 'ssl.client.auth': clientAuth, 'ssl.crl.location': store('crl.pem') }
     await using server = await startEmbeddedServer({ settings, log })
     await refused(server.bootstrap, await identity())
-    await expect.poll(() => log.text(), WAIT).toContain(reason)
+    await expect.poll(() => log.text()).toContain(reason)
     expect(await principalSeen({ bootstrap: server.bootstrap, tls: showing('node.pem') })).toBe(
       'User:CN=node,O=Acme',
     )
@@ -233,7 +232,7 @@ test('certificates change under load without an error: by a swapped link, and on
     }
     const step = (): Promise<unknown> => round().catch((error: unknown) => error)
     let outcome: unknown
-    await expect.poll(async () => (outcome = await step()), WAIT).not.toBe(false)
+    await expect.poll(async () => (outcome = await step())).not.toBe(false)
     expect(outcome).toBe(true)
   }
   await link('second')

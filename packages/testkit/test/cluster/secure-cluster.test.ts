@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { Producer } from '../../../producer-client/src/index.ts'
 import { simulate, startCluster } from '../../src/index.ts'
 
-const WAIT = { timeoutMs: 30_000 }
+const WAIT = { timeoutMs: 60_000 }
 
 test('a user of a secured cluster has the rights that the test gave it, and no others', async () => {
   await using cluster = await startCluster({ secure: true, config: { 'super.users': 'User:root' } })

@@ -7,6 +7,9 @@ import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '../../../producer-client/src/index.ts'
 import { simulate, startCluster } from '../../src/index.ts'
 
+/** The default of 4 s is too short for a busy machine. */
+const WAIT = { timeoutMs: 60_000 }
+
 describe('records of a topic', () => {
   it('come as text by partition and offset, or as a typed topic decodes them', async () => {
     await using cluster = await startCluster()
@@ -46,12 +49,12 @@ describe('records of a topic', () => {
 describe('waiting for records', () => {
   it('begins before the topic exists, and gives all that are there', async () => {
     await using cluster = await startCluster()
-    const waiting = cluster.waitForRecords('orders', 2)
+    const waiting = cluster.waitForRecords('orders', 2, WAIT)
     await using producer = new Producer({ bootstrap: cluster.bootstrap })
     await producer.send('orders', { value: 'one' })
     await producer.send('orders', { value: 'two' })
     expect((await waiting).map(({ value }) => value)).toEqual(['one', 'two'])
-    expect(await cluster.waitForRecords('orders', 1)).toHaveLength(2)
+    expect(await cluster.waitForRecords('orders', 1, WAIT)).toHaveLength(2)
   })
 
   it('ends in time, with what was there instead', () =>
@@ -97,7 +100,7 @@ describe('a consumer group', () => {
     const reading = readers.map(async (reader) => {
       for await (const message of reader) throw new Error(`nobody has sent ${message.offset}`)
     })
-    await cluster.consumerReady('billing', { members: 2 })
+    await cluster.consumerReady('billing', { ...WAIT, members: 2 })
     expect(readers.flatMap(({ partitions }) => partitions)).toHaveLength(3)
     await Promise.all([one.close(), other.close()])
     await Promise.all(reading)

@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { PATIENT_WITH_BROKERS } from '../../../../../test/rig/patient-settings.ts'
 import { openTransaction, transactionalTopic, whenStableAt } from '../../../../cli/test/transaction-rig.ts'
 import { Admin } from '../../../../client/src/index.ts'
 import { Consumer } from '../../../../consumer-client/src/index.ts'
@@ -28,7 +29,7 @@ test('a cluster tells who wrote and read how much, how far groups are behind, an
     controllers: 1,
     brokers: 2,
     // Only a shard with its own thread has a heap to tell of.
-    settings: { 'http.listeners': '127.0.0.1:0', shards: '1' },
+    settings: { ...PATIENT_WITH_BROKERS, 'http.listeners': '127.0.0.1:0', shards: '1' },
   })
   const { bootstrap, nodes } = cluster
   const [controller, ...brokers] = nodes
@@ -46,10 +47,13 @@ test('a cluster tells who wrote and read how much, how far groups are behind, an
     'billing',
     [0, 1, 2, 3].map((partition) => ({ topic: 'flights', partition, offset: 3 })),
   )
-  const all = await scrapeAll()
+  let all: Map<string, number>[] = []
+  // A scrape leaves out the partitions of a leader that takes more than half a second to answer.
+  const lag = async (): Promise<number> =>
+    sum((all = await scrapeAll()), 'kafka_consumergroup_lag{consumergroup="billing",topic="flights"}')
+  await expect.poll(lag).toBe(28)
   expect(sum(all, 'kafka_server_brokertopicmetrics_messagesin_total{topic="flights"}')).toBe(40)
   expect(sum(all, 'kafka_server_brokertopicmetrics_messagesin_total')).toBe(40)
-  expect(sum(all, 'kafka_consumergroup_lag{consumergroup="billing",topic="flights"}')).toBe(28)
   expect(sum(all, 'kafka_server_replicamanager_underreplicatedpartitions')).toBe(0)
   expect(sum(all, 'kafka_network_requestmetrics_totaltimems_count{request="Produce"}')).toBeGreaterThan(0)
   expect(sum(all, 'kafka_log_log_logendoffset{topic="flights",partition="3"}')).toBe(10)
@@ -65,11 +69,11 @@ test('a cluster tells who wrote and read how much, how far groups are behind, an
   await admin.deleteRecords(
     [10, 8, 8, 2].map((before, partition) => ({ topic: 'flights', partition, before })),
   )
-  expect(sum(await scrapeAll(), 'kafka_consumergroup_lag{consumergroup="billing",topic="flights"}')).toBe(11)
+  await expect.poll(lag).toBe(11)
 
   // kafkajs resets a group by committing -1 or -2, which is no position in the log.
   await admin.alterGroupOffsets('billing', [{ topic: 'flights', partition: 3, offset: -1 }])
-  expect(sum(await scrapeAll(), 'kafka_consumergroup_lag{consumergroup="billing",topic="flights"}')).toBe(4)
+  await expect.poll(lag).toBe(4)
 
   const decided = await scrape(controller!.server?.httpListener)
   expect(decided.get('kafka_controller_kafkacontroller_activecontrollercount')).toBe(1)
@@ -91,7 +95,7 @@ test('a cluster tells who wrote and read how much, how far groups are behind, an
     expect(left.get('kafka_server_replicamanager_underreplicatedpartitions')).toBeGreaterThanOrEqual(2)
     expect(left.get('kafka_server_replicamanager_isrshrinks_total')).toBeGreaterThan(0)
     expect(left.get('millrace_replicamanager_elections_total')).toBeGreaterThan(0)
-  }, 30_000)
+  }, 60_000)
 })
 
 test('a broker names the transaction that holds readers up, and counts no markers as lag', async () => {
@@ -104,12 +108,13 @@ test('a broker names the transaction that holds readers up, and counts no marker
     ['done', 7],
   ] as const)
     await admin.alterGroupOffsets(group, [{ topic: 'paid', partition: 0, offset }])
-  const lags = await scrape(httpListener)
-  expect(
-    ['new', 'done'].map((group) =>
-      lags.get(`kafka_consumergroup_lag{consumergroup="${group}",topic="paid"}`),
-    ),
-  ).toEqual([3, 0])
+  const lags = async () => {
+    const samples = await scrape(httpListener)
+    return ['new', 'done'].map((group) =>
+      samples.get(`kafka_consumergroup_lag{consumergroup="${group}",topic="paid"}`),
+    )
+  }
+  await expect.poll(lags).toEqual([3, 0])
 
   const commit = await openTransaction(bootstrap, 'worker', 'paid')
   const { producerId } = (await admin.describeTransactions(['worker']))[0]!
