@@ -141,7 +141,10 @@ export class BrokerWatch {
     const current = image()
     // This process was paused and could not receive heartbeats, so the brokers' silence means nothing.
     if (nowMs - dueMs > sessionTimeoutMs / 2 && current !== null) this.#sessions.reset(current, nowMs)
-    this.#endSessions()
+    // After a shorter pause, heartbeats may be waiting in the sockets. Timers fire first, so let those be read.
+    env.timers.endOfTurn(() => {
+      if (this.#isActive) this.#endSessions()
+    })
   }
 
   #endSessions(): void {

@@ -41,6 +41,8 @@ let controller: ActiveController
 let silence: CloseReason | null
 /** How far the clock is ahead of the timers. */
 let heldUpMs: number
+/** Requests that wait in sockets. They are read after the timers, and before the end of the turn. */
+let unread: (() => void)[]
 
 beforeEach(() => {
   world = new VirtualWorld()
@@ -49,7 +51,12 @@ beforeEach(() => {
   const rng = seededRng(1)
   let byte = 0
   const entropy = { bytes: (length: number) => new Uint8Array(length).fill((byte += 1)) }
-  const { timers, log } = world
+  const { log } = world
+  unread = []
+  const endOfTurn = (callback: () => void): void => {
+    for (const read of [...unread.splice(0), callback]) world.timers.endOfTurn(read)
+  }
+  const timers = { ...world.timers, endOfTurn }
   silence = null
   heldUpMs = 0
   const clock = { ...world.clock, monoMs: () => world.clock.monoMs() + heldUpMs }
@@ -330,6 +337,14 @@ describe('the session of a broker', () => {
     await world.advance(SESSION_MS)
     expect([isFenced(1), isFenced(2)]).toEqual([false, false])
     await beatFor(2 * SESSION_MS, 1)
+    expect([isFenced(1), isFenced(2)]).toEqual([false, true])
+  })
+
+  test('does not end while its heartbeat waits in a socket after a short pause', async () => {
+    await world.advance(SESSION_MS - 1)
+    heldUpMs = SESSION_MS / 4
+    unread.push(() => void beat(1))
+    await world.advance(2)
     expect([isFenced(1), isFenced(2)]).toEqual([false, true])
   })
 
