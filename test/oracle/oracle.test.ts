@@ -49,8 +49,17 @@ const comparison = new Comparison(
 )
 const script = join(root, 'scripts/kafka')
 
-/** Compacted topics are looked at all the time. */
-const SETTINGS = { 'log.cleaner.backoff.ms': 100, ...GROUP_SETTINGS, ...TRANSACTION_SETTINGS }
+const HOUR_MS = 3_600_000
+const SETTINGS = {
+  // Compacted topics are looked at all the time.
+  'log.cleaner.backoff.ms': 100,
+  // The records have old timestamps, so a retention check would delete them in the middle of a scenario.
+  'log.retention.check.interval.ms': HOUR_MS,
+  ...GROUP_SETTINGS,
+  ...TRANSACTION_SETTINGS,
+}
+/** By default Kafka first checks retention after 30 s, whatever the interval. */
+const KAFKA_SETTINGS = { ...SETTINGS, ...KAFKA_TRANSACTION_SETTINGS, 'log.initial.task.delay.ms': HOUR_MS }
 
 let broker: BrokerProcess
 let kafkaPort: number | null = null
@@ -66,7 +75,7 @@ beforeAll(async () => {
     ...process.env,
     KAFKA_PORT: String(port),
     KAFKA_DATA: join(root, '.cache/kafka-oracle'),
-    KAFKA_PROPERTIES: Object.entries({ ...SETTINGS, ...KAFKA_TRANSACTION_SETTINGS })
+    KAFKA_PROPERTIES: Object.entries(KAFKA_SETTINGS)
       .map(([key, value]) => `${key}=${value}`)
       .join('\n'),
   }
