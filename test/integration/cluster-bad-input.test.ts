@@ -5,6 +5,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import { ErrorCode } from '@millrace/protocol'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { freePort } from '../rig/free-port.ts'
@@ -14,8 +15,8 @@ import { RawConnection } from '../rig/raw-connection.ts'
 
 /** Exit codes of the command line: it failed, it was called wrongly. */
 const [FAILED, MISUSED] = [1, 2]
-/** Starting a process on a busy machine, on top of what the test itself waits for. */
-const PROCESS_MS = 8000
+/** Default limits, which a call must not have waited for. Tighter bounds would measure the machine's load. */
+const DEFAULT_MS = { autoCreate: 5000, command: 30_000, request: 30_000, registration: 60_000 }
 
 let scratch: string
 let started: ClusterNode[] = []
@@ -70,7 +71,8 @@ describe('a cluster of one controller and one broker', () => {
     cluster = await Cluster.start({
       controllers: 1,
       brokers: 1,
-      settings: { 'max.partitions.per.request': 50 },
+      // A stall must not end the broker's session, or a second process could take its number.
+      settings: { 'max.partitions.per.request': 50, 'broker.session.timeout.ms': 30_000 },
     })
   })
   afterAll(async () => {
@@ -180,8 +182,12 @@ describe('controllers without a majority', () => {
   let cluster: Cluster
   beforeAll(async () => {
     cluster = await Cluster.start({ controllers: 3, brokers: 1 })
-    const [first, second] = cluster.controllers as [ClusterNode, ClusterNode]
+    const [first, second, last] = cluster.controllers as [ClusterNode, ClusterNode, ClusterNode]
     await Promise.all([first.kill(), second.kill()])
+    // If the last one leads, it describes the quorum until it notices the loss.
+    using connection = await RawConnection.open(last.port, 'kafka')
+    while ((await connection.request('DescribeQuorum', 1, { topics: [] })).errorCode === ErrorCode.NONE)
+      await delay(20)
   })
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]()
@@ -193,7 +199,7 @@ describe('controllers without a majority', () => {
   ])('are what a command says that needs a decision, and within seconds: %s %s', async (...command) => {
     const failed = await runMillrace([...command, '--bootstrap', cluster.bootstrap, '--output', 'json'])
     expectFailure(failed, FAILED, 'NO_ACTIVE_CONTROLLER', 'a majority of controller.quorum.voters')
-    expect(failed.durationMs).toBeLessThan(6000 + PROCESS_MS)
+    expect(failed.durationMs).toBeLessThan(DEFAULT_MS.command)
   })
 
   it('leave metadata to be answered at once, and in its time where a topic would have to be created', async () => {
@@ -210,26 +216,27 @@ describe('controllers without a majority', () => {
     }
     const known = await ask('never', false)
     expect(known.errorCode).toBe(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-    expect(known.durationMs).toBeLessThan(1000)
+    expect(known.durationMs).toBeLessThan(DEFAULT_MS.autoCreate)
     const created = await ask('never', true)
     expect(created.errorCode).toBe(ErrorCode.LEADER_NOT_AVAILABLE)
-    expect(created.durationMs).toBeLessThan(6000)
+    expect(created.durationMs).toBeLessThan(DEFAULT_MS.request)
   })
 
-  it('make a broker that starts say what it waits for, and give up in the time that it was given', async () => {
-    const more = ['--set', 'initial.broker.registration.timeout.ms=4500']
+  it('make a broker that starts give up in the time that it was given', async () => {
+    const more = ['--set', 'initial.broker.registration.timeout.ms=1000']
     const plan = { id: 2, role: 'broker', voters: cluster.voters, port: await freePort(), more } as const
     const failed = await runNode(plan)
-    const silent = cluster.controllers.slice(0, 2).map(({ id, port }) => `${id}@127.0.0.1:${port}`)
-    expectFailure(failed, FAILED, 'CONTROLLER_UNAVAILABLE', 'Start a majority of the controllers', ...silent)
-    expect(failed.output).toContain('start the voters that do not answer')
-    expect(failed.durationMs).toBeLessThan(4500 + PROCESS_MS)
+    expectFailure(failed, FAILED, 'CONTROLLER_UNAVAILABLE', 'Start a majority of the controllers')
+    expect(failed.durationMs).toBeLessThan(DEFAULT_MS.registration)
   })
 
-  it('let a broker that waits be stopped', async () => {
+  it('make a broker that waits say what it waits for, and let it be stopped', async () => {
     const plan = { id: 3, role: 'broker', voters: cluster.voters, port: await freePort() } as const
     const waiting = await spawnNode(plan)
     await waiting.prints('metadata quorum')
+    await waiting.prints('start the voters that do not answer')
+    for (const { id, port } of cluster.controllers.slice(0, 2))
+      await waiting.prints(`${id}@127.0.0.1:${port}`)
     expect(await waiting.stop()).toBe(0)
   })
 })

@@ -3,6 +3,7 @@
  * must be there afterwards, on every broker. QUORUM_KILLS sets how many kills of the active controller (default 3).
  */
 import { setTimeout as delay } from 'node:timers/promises'
+import type { QuorumReplica } from '@millrace/client'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { Cluster, type ClusterNode } from '../rig/cluster.ts'
 import { TopicLedger } from '../rig/topic-ledger.ts'
@@ -70,14 +71,21 @@ describe('three controllers and three brokers as processes', () => {
 
   it('elects another controller while the active one is stopped by SIGSTOP, and the old one steps down', async () => {
     await survives(cluster, 'pause', async (ledger) => {
-      const leader = await active(cluster)
+      await using admin = cluster.admin()
+      const { leaderId, leaderEpoch: oldEpoch } = await admin.describeQuorum()
+      const leader = cluster.node(leaderId)
       leader.pause()
       try {
-        const next = await anotherLeader(cluster, leader)
+        await anotherLeader(cluster, leader)
         await ledger.nextAcknowledged(2)
         leader.resume()
         await ledger.nextAcknowledged(2)
-        expect((await active(cluster)).id).toBe(next.id)
+        const { highWatermark, leaderEpoch } = await admin.describeQuorum()
+        expect(leaderEpoch).toBeGreaterThan(oldEpoch)
+        // Any stall may bring another election, so it is open which controller leads by now.
+        await expect
+          .poll(async () => (await voterOf(cluster, leader)).logEndOffset)
+          .toBeGreaterThanOrEqual(highWatermark)
       } finally {
         leader.resume()
       }
@@ -106,12 +114,14 @@ describe('three controllers and three brokers as processes', () => {
     await survives(cluster, 'wipe', async (ledger) => {
       const leader = await active(cluster)
       const victim = cluster.controllers.find(({ id }) => id !== leader.id)!
-      const lostDirectory = await voterDirectory(cluster, victim)
+      const lostDirectory = (await voterOf(cluster, victim)).directoryId
       await victim.kill()
       victim.wipe()
       await ledger.nextAcknowledged(2)
       await victim.spawn()
       await isVoterAgain(cluster, victim, lostDirectory)
+      // The leader shows a voter before the change is committed. The second creation is behind that change in the log.
+      await ledger.nextAcknowledged(2)
       // With it as a voter the quorum bears the loss of another one.
       await leader.kill()
       await ledger.nextAcknowledged(2)
@@ -159,10 +169,10 @@ async function brokersSeen(broker: ClusterNode, count: number): Promise<void> {
   while ((await admin.describeCluster()).brokers.length !== count) await delay(20)
 }
 
-async function voterDirectory(cluster: Cluster, node: ClusterNode): Promise<string> {
+async function voterOf(cluster: Cluster, node: ClusterNode): Promise<QuorumReplica> {
   await using admin = cluster.admin()
   const { voters } = await admin.describeQuorum()
-  return voters.find(({ id }) => id === node.id)!.directoryId
+  return voters.find(({ id }) => id === node.id)!
 }
 
 async function isVoterAgain(cluster: Cluster, node: ClusterNode, lostDirectory: string): Promise<void> {

@@ -76,6 +76,8 @@ export class ClusterNode {
   #child: ChildProcess | null = null
   #isPaused = false
   #output = ''
+  /** Where the latest process's part of `#output` begins. */
+  #outputStart = 0
 
   constructor(parts: NodeParts) {
     const { id, role, data, port, main = COMPILED_MAIN, args } = parts
@@ -125,6 +127,7 @@ export class ClusterNode {
     })
     this.#child = child
     this.#isPaused = false
+    this.#outputStart = this.#output.length
     // Signals that end the parent, as when its terminal closes, don't reach the node either.
     if (this.#hasOwnGroup) child.once('exit', bequeath(['sh', '-c', `kill -KILL ${child.pid}`], process.env))
     child.stdout!.on('data', (text: Buffer) => (this.#output += text.toString()))
@@ -142,9 +145,18 @@ export class ClusterNode {
   }
 
   /** Waits until the process has printed this. */
-  async prints(text: string, timeoutMs = 100_000): Promise<void> {
+  prints(text: string, timeoutMs = 100_000): Promise<void> {
+    return this.#printsFrom(0, text, timeoutMs)
+  }
+
+  /** Waits until the latest process has finished its start. A broker listens earlier, while it is still fenced. */
+  ready(timeoutMs = 100_000): Promise<void> {
+    return this.#printsFrom(this.#outputStart, `${this.role} is ready`, timeoutMs)
+  }
+
+  async #printsFrom(position: number, text: string, timeoutMs: number): Promise<void> {
     const deadline = performance.now() + timeoutMs
-    while (!this.#output.includes(text)) {
+    while (!this.#output.includes(text, position)) {
       if (!this.alive) throw new Error(`node ${this.id} ended before it said "${text}":\n${this.#output}`)
       if (performance.now() > deadline)
         throw new Error(`node ${this.id} never said "${text}":\n${this.#output}`)
@@ -307,9 +319,10 @@ export class Cluster implements AsyncDisposable {
     return new Admin({ bootstrap: this.bootstrap })
   }
 
-  /** Spawns every node that does not run, and waits until all brokers see each other. */
+  /** Spawns every node that does not run, and waits until all brokers serve and see each other. */
   async startAll(): Promise<void> {
     await Promise.all(this.nodes.filter(({ alive }) => !alive).map((node) => node.spawn()))
+    for (const broker of this.brokers) await broker.ready()
     await this.allBrokersKnown()
   }
 

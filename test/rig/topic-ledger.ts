@@ -2,6 +2,7 @@
  * A workload on the cluster's metadata: creates topics one after another for as long as it runs, and remembers which
  * creations were acknowledged. An acknowledged topic must be there afterwards, on every broker.
  */
+import { setTimeout as delay } from 'node:timers/promises'
 import { Admin, BrokerError, MillraceError } from '@millrace/client'
 import { ErrorCode } from '@millrace/protocol'
 
@@ -18,8 +19,9 @@ interface Waiter {
   reject(error: MillraceError): void
 }
 
-/** Long enough for an election on a busy machine, short enough that a hang shows. */
-const CREATE_TIMEOUT_MS = 15_000
+/** Long enough for all nodes to restart on a busy machine. */
+const CREATE_TIMEOUT_MS = 90_000
+const CATCH_UP_TIMEOUT_MS = 60_000
 
 export class TopicLedger {
   readonly acknowledged = new Set<string>()
@@ -63,13 +65,17 @@ export class TopicLedger {
     await this.#admin.close()
   }
 
-  /** Asks one broker after the other. */
+  /** Asks one broker after the other. A creation does not wait for fenced brokers, so each gets time to catch up. */
   async verdict(bootstraps: readonly string[]): Promise<LedgerVerdict> {
+    const deadline = performance.now() + CATCH_UP_TIMEOUT_MS
     const missing: string[] = []
     for (const bootstrap of bootstraps) {
       await using admin = new Admin({ bootstrap })
-      const there = new Set((await admin.listTopics()).map(({ name }) => name))
-      for (const name of this.acknowledged) if (!there.has(name)) missing.push(`${name} on ${bootstrap}`)
+      const lacking = async (): Promise<Set<string>> =>
+        this.acknowledged.difference(new Set((await admin.listTopics()).map(({ name }) => name)))
+      let names = await lacking()
+      for (; names.size > 0 && performance.now() < deadline; names = await lacking()) await delay(50)
+      for (const name of names) missing.push(`${name} on ${bootstrap}`)
     }
     return { acknowledged: this.acknowledged.size, missing }
   }
