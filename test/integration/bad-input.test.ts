@@ -33,11 +33,13 @@ async function createTopic(connection: RawConnection, name: string): Promise<num
   return response.topics[0]!.errorCode
 }
 
-/** What lies in the data folder; a topic that was deleted before may only now lose its name. */
-/** But for checkpoints that are being written. */
+/**
+ * What lies in the data folder, except checkpoints, which the broker creates at any time. The folder of a topic that was
+ * deleted before may only now lose its name.
+ */
 function foldersAndFiles(): string[] {
   return readdirSync(broker.data)
-    .filter((name) => !name.endsWith('.tmp'))
+    .filter((name) => !name.endsWith('.tmp') && !name.endsWith('-checkpoint'))
     .map((name) => name.replace(/\.[0-9a-f]{32}-delete$/, ''))
     .sort()
 }

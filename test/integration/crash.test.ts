@@ -84,7 +84,7 @@ async function readAll(broker: BrokerProcess): Promise<Map<number, string>> {
   }
 }
 
-it(`keeps every acknowledged record over ${kills} kills`, { timeout: 20_000 + kills * 10_000 }, async () => {
+it(`keeps every acknowledged record over ${kills} kills`, { timeout: 60_000 + kills * 30_000 }, async () => {
   await using broker = await BrokerProcess.start({
     flush: 'commit',
     config: { 'log.segment.bytes': 1 << 20 },

@@ -11,21 +11,23 @@ from kafka import KafkaConsumer, KafkaProducer, TopicPartition
 bootstrap, topic = sys.argv[1:3]
 records = 500
 result = {}
+# By default a client fails if the broker does not reveal its version within two seconds.
+connection = {"bootstrap_servers": bootstrap, "api_version_auto_timeout_ms": 60000}
 
 for acks in (0, 1, "all"):
-    producer = KafkaProducer(bootstrap_servers=bootstrap, acks=acks, linger_ms=5)
+    producer = KafkaProducer(acks=acks, linger_ms=5, **connection)
     for i in range(records):
         future = producer.send(topic, key=b"k%d" % i, value=b"%s-%d" % (str(acks).encode(), i), partition=0)
     producer.flush()
     if acks != 0:
-        result["last offset acks=%s" % acks] = future.get(10).offset
+        result["last offset acks=%s" % acks] = future.get(60).offset
     producer.close()
 
 partition = TopicPartition(topic, 0)
 
 
 def read_from(start, count):
-    consumer = KafkaConsumer(bootstrap_servers=bootstrap, consumer_timeout_ms=10000)
+    consumer = KafkaConsumer(consumer_timeout_ms=60000, **connection)
     consumer.assign([partition])
     start(consumer)
     values = []
@@ -46,10 +48,10 @@ result["from offset 1200"] = read_from(lambda c: c.seek(partition, 1200), 1)[0]
 marker = int(time.time() * 1000) + 1
 while time.time() * 1000 <= marker:
     pass
-producer = KafkaProducer(bootstrap_servers=bootstrap, acks="all")
-producer.send(topic, value=b"after", key=b"x", partition=0).get(10)
+producer = KafkaProducer(acks="all", **connection)
+producer.send(topic, value=b"after", key=b"x", partition=0).get(60)
 producer.close()
-consumer = KafkaConsumer(bootstrap_servers=bootstrap)
+consumer = KafkaConsumer(**connection)
 found = consumer.offsets_for_times({partition: marker})[partition]
 result["offset by time"] = found.offset
 result["end offset"] = consumer.end_offsets([partition])[partition]

@@ -72,7 +72,8 @@ describe.runIf(kcat !== null)('kcat', () => {
   })
 
   it('commits a transaction, and reads it as committed', async () => {
-    const flags = ['-b', broker.bootstrap, '-t', 'kcat-transaction']
+    // -m also limits the wait for a producer id, which includes the creation of the coordinator's topic. Its default is 5 s.
+    const flags = ['-b', broker.bootstrap, '-t', 'kcat-transaction', '-m', '60']
     const produced = await runTool(kcat!, [...flags, '-P', '-X', 'transactional.id=t'], Buffer.from('x\ny\n'))
     expect(produced.code, produced.stderr).toBe(0)
     const consumed = await runTool(kcat!, [

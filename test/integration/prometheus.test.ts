@@ -39,8 +39,11 @@ describe.skipIf(promtool === null)('promtool', () => {
     await using admin = new Admin({ bootstrap: server.bootstrap })
     await producer.send('orders', { value: 'one' })
     await admin.alterGroupOffsets('a "quoted\\ name', [{ topic: 'orders', partition: 0, offset: 0 }])
-    const metrics = await (await fetch(`http://${server.httpListener}/metrics`)).text()
-    expect(metrics).toContain('kafka_consumergroup_lag{')
+    let metrics = ''
+    // A scrape leaves the lag out if the partition's leader is slow to answer.
+    await expect
+      .poll(async () => (metrics = await (await fetch(`http://${server.httpListener}/metrics`)).text()))
+      .toContain('kafka_consumergroup_lag{')
     // promtool reserves the suffix of these two metrics, but their names and types are already released.
     const released = /^.*(leaderelectionrateandtimems|socketservermetrics_connection)_count\b.*\n/gm
     await expectAccepted(['check', 'metrics'], Buffer.from(metrics.replaceAll(released, '')))
