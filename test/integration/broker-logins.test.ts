@@ -40,7 +40,7 @@ let broker: BrokerProcess
 let keyServer: Server
 let ca: string
 let identity: Identity
-let ports: Record<'mutual' | 'bare' | 'http', number>
+let ports: Record<'mutual' | 'bare' | 'lasting' | 'http', number>
 
 function file(name: string, content: string): string {
   writeFileSync(join(folder, name), content)
@@ -49,6 +49,9 @@ function file(name: string, content: string): string {
 
 const addressOf = (login: Login): string =>
   login === 'certificate' ? `127.0.0.1:${ports.mutual}` : broker.bootstrap
+/** Sessions don't end there. kcat and kafka-python can't renew one, and fail if they take longer than it lasts. */
+const lastingAddressOf = (login: Login): string =>
+  `127.0.0.1:${login === 'certificate' ? ports.mutual : ports.lasting}`
 const tlsOf = (login: Login): object => ({ ca, ...(login === 'certificate' && identity) })
 
 function ours(login: Login, user = USER): ClientOptions {
@@ -57,10 +60,10 @@ function ours(login: Login, user = USER): ClientOptions {
   return { bootstrap: addressOf(login), tls: tlsOf(login), sasl, noBrokerTimeoutMs: 60_000 }
 }
 
-async function counted(name: string): Promise<number> {
+async function counted(name: string, listener = 'SASL_SSL'): Promise<number> {
   const text = await (await fetch(`http://127.0.0.1:${ports.http}/metrics`)).text()
   return Number(
-    new RegExp(`socketservermetrics_${name}_total\\{listener="SASL_SSL"\\} (\\d+)`).exec(text)?.[1],
+    new RegExp(`socketservermetrics_${name}_total\\{listener="${listener}"\\} (\\d+)`).exec(text)?.[1],
   )
 }
 
@@ -70,15 +73,21 @@ beforeAll(async () => {
   const own = await authority.issue(['127.0.0.1'])
   ca = authority.cert
   identity = await authority.issue(['some-client'])
-  ports = { mutual: await freePort(), bare: await freePort(), http: await freePort() }
+  ports = {
+    mutual: await freePort(),
+    bare: await freePort(),
+    lasting: await freePort(),
+    http: await freePort(),
+  }
   const keyPort = await freePort()
   keyServer = createServer((_request, response) => response.end(TokenIssuer.keySet(issuer)))
   await once(keyServer.listen(keyPort, '127.0.0.1'), 'listening')
   broker = await BrokerProcess.start({
     listeners: (address) =>
-      `SASL_SSL://${address},SSL://127.0.0.1:${ports.mutual},SASL_PLAINTEXT://127.0.0.1:${ports.bare}`,
+      `SASL_SSL://${address},SSL://127.0.0.1:${ports.mutual},SASL_PLAINTEXT://127.0.0.1:${ports.bare},LASTING://127.0.0.1:${ports.lasting}`,
     config: {
       shards: 2,
+      'listener.security.protocol.map': 'LASTING:SASL_SSL',
       'inter.broker.listener.name': 'SASL_SSL',
       'http.listeners': `127.0.0.1:${ports.http}`,
       'offsets.topic.num.partitions': 1,
@@ -192,7 +201,7 @@ describe.each(LOGINS)('with %s', (login) => {
     const flags = Object.entries(settings).flatMap(([key, value]) => ['-X', `${key}=${value}`])
     const { code, stderr } = await runTool(
       kcat!,
-      ['-P', '-t', 'kcat', '-b', addressOf(login), ...flags],
+      ['-P', '-t', 'kcat', '-b', lastingAddressOf(login), ...flags],
       Buffer.from('one'),
     )
     if (login === 'OAUTHBEARER') expect(stderr).toContain('invalid_token')
@@ -204,7 +213,7 @@ test.runIf(python !== null)(
   'kafka-python logs in with each mechanism, without SaslAuthenticate',
   async () => {
     const logins = LOGINS.map((login) => ({
-      bootstrap_servers: addressOf(login),
+      bootstrap_servers: lastingAddressOf(login),
       ssl_cafile: join(folder, 'ca.pem'),
       ...(login === 'certificate'
         ? {
@@ -223,7 +232,9 @@ test.runIf(python !== null)(
     const script = join(import.meta.dirname, 'broker-logins/kafka-python.py')
     const { stdout, stderr } = await runTool(python!, [script], Buffer.from(JSON.stringify(logins)))
     expect(String(stdout).trim(), stderr).toBe('[0, 1, 2, 3, 4]')
-    expect(await counted('successful_authentication_no_reauth')).toBeGreaterThanOrEqual(MECHANISMS.length)
+    expect(await counted('successful_authentication_no_reauth', 'LASTING')).toBeGreaterThanOrEqual(
+      MECHANISMS.length,
+    )
   },
 )
 
@@ -304,7 +315,9 @@ test.runIf(process.platform === 'linux')(
   },
 )
 
-test('no password or token is in the log or the data folder', () => {
+test('no password or token is in the log or the data folder', async () => {
+  // A running broker may rename a file between the listing and the read.
+  await broker.kill()
   const files = readdirSync(broker.data, { recursive: true, withFileTypes: true }).filter((entry) =>
     entry.isFile(),
   )

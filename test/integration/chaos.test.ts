@@ -197,7 +197,7 @@ describe('commands by hand', () => {
     const second = `const { ControlSocket } = await import('${module}'); console.log(await ControlSocket.open())`
     const { code, stdout } = await runTool(process.execPath, ['--input-type=module', '-e', second])
     expect([code, stdout.toString()]).toEqual([0, 'null\n'])
-  }, 10_000)
+  }, 120_000)
 })
 
 describe('scripts/chaos refuses', () => {

@@ -212,14 +212,16 @@ describe.each(deployments)('a consumer group on $name', ({ start }) => {
     const { topic, group } = await fresh()
     await send(topic, 0, 6)
     const told: string[] = []
+    const release = Promise.withResolvers<void>()
     const stuck = new Member(
       { topic, group, maxPollIntervalMs: 1000 },
       { onLost: (partitions) => void told.push(`${partitions.length} lost`) },
-      () => new Promise((resolve) => setTimeout(resolve, told.length > 0 ? 0 : 3000)),
+      () => release.promise,
     )
     await vi.waitFor(() => expect(told).toEqual(['6 lost']), WAIT)
     const other = new Member({ topic, group })
     await vi.waitFor(() => expect(new Set(other.values).size).toBeGreaterThanOrEqual(3), WAIT)
+    release.resolve()
     await vi.waitFor(() => expect(new Set(sorted(stuck, other))).toEqual(new Set(range(6))), WAIT)
     await Promise.all([stuck.consumer.close(), other.consumer.close()])
   })

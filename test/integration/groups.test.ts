@@ -12,7 +12,7 @@ import { runTool } from '../rig/tool.ts'
 
 const PARTITIONS = 6
 /** For a member to start, to join and to get its first records on a machine that is busy. */
-const PATIENCE = { timeout: 40_000, interval: 50 }
+const PATIENCE = { timeout: 120_000, interval: 50 }
 
 const deployments: { name: string; start(): Promise<AsyncDisposable & { readonly bootstrap: string }> }[] = [
   { name: 'one broker with two shards', start: () => BrokerProcess.start({ config: { shards: 2 } }) },
@@ -102,7 +102,6 @@ describe.each(deployments)('against $name', ({ start }) => {
       await expect.poll(() => next.values.length, PATIENCE).toBe(work.sent - done)
       expect(next.values.every((value) => Number(value) >= done)).toBe(true)
     },
-    180_000,
   )
 
   it("is administered by Kafka's own tool", async () => {
@@ -145,23 +144,19 @@ describe.each(deployments)('against $name', ({ start }) => {
   })
 })
 
-it.each(['kcat', 'kafkajs'])(
-  'a group of %s outlives each broker, its coordinator included',
-  async (name) => {
-    await using cluster = await Cluster.start()
-    await using work = await Work.start(cluster.bootstrap, name, 3)
-    const client = groupClients.find((candidate) => candidate.name === name)!
-    const member = client.command(cluster.bootstrap, `of-${name}`, work.topic)
-    if (member === null) return
-    await using first = new GroupMember(member)
-    await using second = new GroupMember(member)
+it.each(['kcat', 'kafkajs'])('a group of %s outlives each broker, its coordinator included', async (name) => {
+  await using cluster = await Cluster.start()
+  await using work = await Work.start(cluster.bootstrap, name, 3)
+  const client = groupClients.find((candidate) => candidate.name === name)!
+  const member = client.command(cluster.bootstrap, `of-${name}`, work.topic)
+  if (member === null) return
+  await using first = new GroupMember(member)
+  await using second = new GroupMember(member)
+  await work.isSharedBy([first, second])
+  for (const broker of cluster.brokers) {
+    await broker.kill()
     await work.isSharedBy([first, second])
-    for (const broker of cluster.brokers) {
-      await broker.kill()
-      await work.isSharedBy([first, second])
-      await cluster.startAll()
-    }
-    await work.isDoneBy([first, second])
-  },
-  240_000,
-)
+    await cluster.startAll()
+  }
+  await work.isDoneBy([first, second])
+})

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer, string, topic } from '@millrace/producer-client'
-import { accepts, root } from '../rig/broker-process.ts'
+import { root } from '../rig/broker-process.ts'
 import { freePort } from '../rig/free-port.ts'
 import { bin, compile, install, npmEnv, pack, run } from '../rig/installed-packages.ts'
 
@@ -48,11 +48,13 @@ it(
     const broker = spawn('npx', ['--no-install', ...args], {
       cwd: folder,
       env: npmEnv,
-      stdio: 'ignore',
+      stdio: ['ignore', 'pipe', 'ignore'],
       detached: true,
     })
+    let output = ''
+    broker.stdout.on('data', (text: Buffer) => (output += text.toString()))
     try {
-      await expect.poll(() => accepts(port), { timeout: 60_000 }).toBe(true)
+      await expect.poll(() => output, { timeout: 60_000 }).toContain('broker is ready')
       const { stdout } = await run(process.execPath, ['app.js', `127.0.0.1:${port}`], { cwd: folder })
       expect(stdout).toMatch(/SFO BOS 13 \d 0/)
     } finally {

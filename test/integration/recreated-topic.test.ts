@@ -11,7 +11,8 @@ import { findTool, runTool } from '../rig/tool.ts'
 const kcat = findTool('kcat', 'kcat')
 const PARTITIONS = [0, 1, 2, 3]
 const ROUNDS = 5
-const PATIENCE = { timeout: 30_000 }
+/** Producers must not give the topic up, however long it is gone. */
+const GONE_MS_MAX = 60_000
 
 let broker: BrokerProcess
 let admin: Admin
@@ -68,7 +69,7 @@ async function expectSurvival(
   try {
     for (let round = 0; round <= ROUNDS; round++) {
       if (round > 0) await createAgain(topic)
-      await expect.poll(() => isEveryPartitionUsed(topic), PATIENCE).toBe(true)
+      await expect.poll(() => isEveryPartitionUsed(topic)).toBe(true)
     }
   } finally {
     clearInterval(load)
@@ -91,6 +92,8 @@ it.runIf(kcat !== null)('librdkafka continues, and stores each record once and i
   // The default partitioner sends these keys to partitions 0 to 3.
   const keys = ['4', '0', '5', '1']
   const flags = ['-b', broker.bootstrap, '-P', '-t', 'rd', '-K', ':']
+  // librdkafka fails its records once metadata lacks the topic. By default it asks 250 ms after a refusal.
+  flags.push('-X', `topic.metadata.refresh.fast.interval.ms=${GONE_MS_MAX}`)
   const child = spawn(kcat!, [...flags, '-X', 'enable.idempotence=true', '-X', 'linger.ms=1'])
   const closed = once(child, 'close')
   let stderr = ''
@@ -109,7 +112,7 @@ it.runIf(kcat !== null)('librdkafka continues, and stores each record once and i
 
 it.runIf(kcat !== null)('our producer continues, and stores each record once and in order', async () => {
   await create('own')
-  await using producer = new Producer({ bootstrap: broker.bootstrap })
+  await using producer = new Producer({ bootstrap: broker.bootstrap, unknownTopicTimeoutMs: GONE_MS_MAX })
   const sends: Promise<unknown>[] = []
   const send = (number: number) =>
     producer.send('own', { partition: number % PARTITIONS.length, value: String(number) })

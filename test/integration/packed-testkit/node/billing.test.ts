@@ -8,17 +8,25 @@ test('a producer goes on after its broker was killed', async () => {
   await using cluster = await startCluster()
   await cluster.createTopic('orders')
   const bootstrapBrokers = [cluster.bootstrap]
-  const producer = new Producer({ clientId: 'shop', bootstrapBrokers, serializers: stringSerializers })
+  // By default, these clients give up when the broker is away for three seconds.
+  const retries = 50
+  const producer = new Producer({
+    clientId: 'shop',
+    bootstrapBrokers,
+    retries,
+    serializers: stringSerializers,
+  })
   const consumer = new Consumer({
     clientId: 'billing',
     groupId: 'billing',
     bootstrapBrokers,
+    retries,
     deserializers: stringDeserializers,
   })
   const orders = await consumer.consume({ topics: ['orders'], mode: 'latest' })
   const firstOrder = once(orders, 'data')
   orders.resume()
-  await cluster.consumerReady('billing')
+  await cluster.consumerReady('billing', { timeoutMs: 50_000 })
 
   await producer.send({ messages: [{ topic: 'orders', key: 'ada', value: 'tea' }] })
   assert.equal((await firstOrder)[0].value, 'tea')

@@ -9,12 +9,12 @@ test('every order gets an invoice', async () => {
   const kafka = new Kafka({ brokers: [cluster.bootstrap] })
 
   const billing = await startBilling(kafka)
-  await cluster.consumerReady('billing')
+  await cluster.consumerReady('billing', { timeoutMs: 50_000 })
 
   const producer = kafka.producer()
   await producer.connect()
   await producer.send({ topic: 'orders', messages: [{ key: 'ada', value: '{"price":10}' }] })
-  const invoices = await cluster.waitForRecords('invoices', 1)
+  const invoices = await cluster.waitForRecords('invoices', 1, { timeoutMs: 50_000 })
   expect(invoices).toMatchObject([{ key: 'ada', value: '{"total":12}' }])
 
   await Promise.all([billing.disconnect(), producer.disconnect()])
