@@ -76,13 +76,13 @@ describe('three controllers and three brokers as processes', () => {
       const leader = cluster.node(leaderId)
       leader.pause()
       try {
-        await anotherLeader(cluster, leader)
+        const next = await anotherLeader(cluster, leader)
         await ledger.nextAcknowledged(2)
         leader.resume()
         await ledger.nextAcknowledged(2)
         const { highWatermark, leaderEpoch } = await admin.describeQuorum()
         expect(leaderEpoch).toBeGreaterThan(oldEpoch)
-        // Any stall may bring another election, so it is open which controller leads by now.
+        expect((await active(cluster)).id).toBe(next.id)
         await expect
           .poll(async () => (await voterOf(cluster, leader)).logEndOffset)
           .toBeGreaterThanOrEqual(highWatermark)
