@@ -4,13 +4,15 @@
  * client that then asks for the partition's end waits for the high watermark, so that the end includes its own records.
  *
  * Owns: the acknowledged end offset, and the waits for it. Must not know: the requests.
- * Invariant: no wait exceeds `WAIT_MS_MAX`, so a stuck follower can't block a response.
+ * Invariant: every wait has a limit, so a stuck follower or disk can't block a response.
  */
 import type { Offset } from '@millrace/base'
 import type { Deadline, Deadlines } from './deadlines.ts'
 
-/** Longer than a sync or a round of replication, but still an acceptable delay for a response. */
+/** Longer than a round of replication, but still an acceptable delay for a response. */
 const WAIT_MS_MAX = 500
+/** A partition's only replica waits for nothing but its disk. A sync on a busy disk can take seconds. */
+const ONLY_REPLICA_WAIT_MS_MAX = 5000
 
 interface Wait {
   readonly endOffset: Offset
@@ -37,7 +39,7 @@ export class AcknowledgedEnd {
   }
 
   /** Resolves when everything acknowledged so far can be read, or on timeout. */
-  whenReadable(): Promise<void> {
+  whenReadable(isOnlyReplica = false): Promise<void> {
     return new Promise((resolve) => {
       const settle = (): void => {
         this.#waits.delete(wait)
@@ -46,7 +48,7 @@ export class AcknowledgedEnd {
       }
       const wait: Wait = {
         endOffset: this.#endOffset,
-        deadline: this.#deadlines.after(WAIT_MS_MAX, settle),
+        deadline: this.#deadlines.after(isOnlyReplica ? ONLY_REPLICA_WAIT_MS_MAX : WAIT_MS_MAX, settle),
         onReadable: settle,
       }
       this.#waits.add(wait)

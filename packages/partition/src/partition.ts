@@ -204,7 +204,7 @@ export class Partition implements ReplicaEvents {
   whenReadable(): Promise<void> | null {
     // Include batches that arrived earlier in the same read of the connection.
     this.writeStaged()
-    return this.isAheadOfReaders ? this.#acknowledged.whenReadable() : null
+    return this.isAheadOfReaders ? this.#acknowledged.whenReadable(this.isOnlyReplica) : null
   }
 
   /** Appends one batch. `append` settles when the producer may be answered, which is at once if the batch is refused. */

@@ -138,12 +138,23 @@ describe('ListOffsets', () => {
     expect(await asked).toMatchObject({ offset: 1 })
   })
 
-  it('tells the end that there is when the disk, or a follower, takes too long', async () => {
+  it('waits for a disk that takes seconds', async () => {
     await using fixture = await ShardFixture.open({ topics: { t: 1 }, flushPolicy: 'commit' })
     fixture.broker.faulty.holdSyncs()
     await fixture.produce('t', 0, batchOf(['unflushed']), { acks: 1 })
     const asked = listOffset(fixture, -1)
-    fixture.broker.time.advance(500)
+    fixture.broker.time.advance(4999)
+    await new Promise(setImmediate)
+    fixture.broker.faulty.releaseSyncs()
+    expect(await asked).toMatchObject({ errorCode: 0, offset: 1 })
+  })
+
+  it('tells the end that there is when the disk takes too long', async () => {
+    await using fixture = await ShardFixture.open({ topics: { t: 1 }, flushPolicy: 'commit' })
+    fixture.broker.faulty.holdSyncs()
+    await fixture.produce('t', 0, batchOf(['unflushed']), { acks: 1 })
+    const asked = listOffset(fixture, -1)
+    fixture.broker.time.advance(5000)
     expect(await asked).toMatchObject({ errorCode: 0, offset: 0 })
     fixture.broker.faulty.releaseSyncs()
   })
