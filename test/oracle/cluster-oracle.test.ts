@@ -78,7 +78,7 @@ beforeAll(async () => {
   await Promise.all(
     both.flatMap((cluster) => listed.map(({ key, scenario }) => cluster.begin(key, scenario))),
   )
-}, 240_000)
+})
 
 afterAll(async () => {
   await running.disposeAsync()
@@ -89,6 +89,7 @@ async function startMillrace(): Promise<ClusterProcesses> {
   const cluster = await Cluster.start({ controllers: 1, settings: MILLRACE_SETTINGS })
   return {
     port: (broker) => cluster.node(broker).port,
+    pid: (broker) => cluster.node(broker).pid,
     kill: (broker) => cluster.node(broker).kill(),
     spawn: (broker) => cluster.node(broker).spawn(),
     [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
@@ -97,7 +98,7 @@ async function startMillrace(): Promise<ClusterProcesses> {
 
 for (const phase of PHASES) {
   describe(phase, () => {
-    beforeAll(() => Promise.all([millrace.enter(phase), kafka?.enter(phase)]), 120_000)
+    beforeAll(() => Promise.all([millrace.enter(phase), kafka?.enter(phase)]))
 
     it.each(listed.filter((entry) => entry.phase === phase).map(({ key }) => [key]))('%s', async (key) => {
       const [ours, theirs] = await Promise.all([millrace.observe(key), kafka?.observe(key)])

@@ -27,8 +27,8 @@ export interface ClusterWorld {
   topicName(hint: string): string
   /** Brokers that have not been killed. */
   readonly live: readonly number[]
-  /** Resolves when the next broker is gone, before anybody has noticed. */
-  readonly killed: Promise<void>
+  /** The step runs while the next broker to be killed is frozen: it does nothing any more, and nobody has noticed. */
+  beforeKill(step: () => Promise<void>): void
 }
 
 export interface ClusterScenario {
@@ -64,7 +64,7 @@ export function atSurvivor(name: string, run: Scenario['run']): ClusterScenario 
 }
 
 /** Between two looks: a hundred scenarios that wait must not keep the brokers from what they wait for. */
-const LOOK_INTERVAL_MS = 20
+export const LOOK_INTERVAL_MS = 20
 
 type Replicas = readonly (readonly number[])[]
 type MetadataPartition = ResponseOf<'Metadata'>['topics'][number]['partitions'][number]
@@ -106,6 +106,18 @@ export async function createAssigned(
   replicas.forEach(([leader], index) => leaders.set(leader!, [...(leaders.get(leader!) ?? []), index]))
   for (const [leader, indexes] of leaders) await served(await world.at(leader), name, indexes)
   return name
+}
+
+/**
+ * Waits until the replicas of all live brokers follow the metadata that their brokers have shown so far. Kafka shows a
+ * change first, and then applies it partition by partition, before it turns to the next change.
+ */
+export async function metadataApplied(world: ClusterWorld): Promise<void> {
+  await createAssigned(
+    world,
+    'next-change',
+    world.live.map((broker) => [broker]),
+  )
 }
 
 /** Waits until the leader of these partitions serves them. */

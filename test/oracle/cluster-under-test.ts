@@ -2,6 +2,7 @@
  * Leads three brokers of one kind through the phases. Tracks the running brokers, the started scenarios and their
  * connections.
  */
+import { readFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { ErrorCode } from '@millrace/protocol'
 import { accepts } from '../rig/broker-process.ts'
@@ -13,6 +14,7 @@ import {
   createAssigned,
   FIRST_KILLED,
   knownEverywhere,
+  metadataApplied,
   partitionsOf,
   type Phase,
   SECOND_KILLED,
@@ -24,6 +26,7 @@ import { plain, type World } from './scenario.ts'
 /** Its processes. */
 export interface ClusterProcesses extends AsyncDisposable {
   port(broker: number): number
+  pid(broker: number): number
   kill(broker: number): Promise<void>
   spawn(broker: number): Promise<void>
 }
@@ -32,8 +35,8 @@ export class ClusterUnderTest implements AsyncDisposable {
   readonly #processes: ClusterProcesses
   readonly #begun = new Map<string, Promise<() => Promise<unknown>>>()
   readonly #connections = new Set<RawConnection>()
+  readonly #beforeKill: (() => Promise<void>)[] = []
   #live: readonly number[] = BROKERS
-  #killed = Promise.withResolvers<void>()
   #names = 0
   /** A topic with one preferred partition per broker. Its state stands for that of all topics. */
   #sentinel = ''
@@ -90,16 +93,13 @@ export class ClusterUnderTest implements AsyncDisposable {
   #world(): ClusterWorld {
     const worlds = new Map<number, World>()
     const topicName = (hint: string): string => `${hint}-${++this.#names}`
-    // Getters of this cluster, not of the object: scenarios read them in later phases.
+    // A getter of this cluster, not of the object: scenarios read it in later phases.
     const live = (): readonly number[] => this.#live
-    const killed = (): Promise<void> => this.#killed.promise
     return {
       get live() {
         return live()
       },
-      get killed() {
-        return killed()
-      },
+      beforeKill: (step) => void this.#beforeKill.push(step),
       topicName,
       at: async (broker) => {
         const known = worlds.get(broker)
@@ -119,10 +119,10 @@ export class ClusterUnderTest implements AsyncDisposable {
   }
 
   async #kill(broker: number): Promise<void> {
+    await freeze(this.#processes.pid(broker))
+    await Promise.all(this.#beforeKill.splice(0).map((step) => step()))
     await this.#processes.kill(broker)
     this.#live = this.#live.filter((id) => id !== broker)
-    this.#killed.resolve()
-    this.#killed = Promise.withResolvers<void>()
     await this.#brokersKnown()
     await this.#settled()
   }
@@ -159,5 +159,13 @@ export class ClusterUnderTest implements AsyncDisposable {
       if (errorCode !== ErrorCode.NONE) throw new Error(`partition ${partitionIndex} has no leader`)
       await served(await this.#world().at(leaderId), this.#sentinel, [partitionIndex])
     }
+    await metadataApplied(this.#world())
   }
+}
+
+async function freeze(pid: number): Promise<void> {
+  process.kill(pid, 'SIGSTOP')
+  // On Linux, the other threads run on until one thread has had the CPU time to take the signal.
+  if (process.platform !== 'linux') return
+  while (!readFileSync(`/proc/${pid}/stat`, 'utf8').includes(') T ')) await delay(1)
 }

@@ -5,6 +5,7 @@ import {
   createAssigned,
   each,
   knownEverywhere,
+  metadataApplied,
   partitionsOf,
   prepared,
   served,
@@ -87,6 +88,7 @@ export const epochs: ClusterScenarios = {
   'all live': [
     clusterScenario('at the leader, a follower and a stranger before any change of leader', async (world) => {
       const topic = await createAssigned(world, 'calm', [[1, 2]])
+      await metadataApplied(world)
       return each(world, [1, 2, 3], (at) => believing(at, topic, { none: -1, current: 0, future: 1 }))
     }),
     clusterScenario('fetches at the leader and at a stranger before any change of leader', async (world) => {
@@ -96,6 +98,7 @@ export const epochs: ClusterScenarios = {
     }),
     clusterScenario('fetches at a follower', async (world) => {
       const topic = await createAssigned(world, 'follower', [[1, 2]])
+      await metadataApplied(world)
       return fetching(await world.at(2), topic, { none: -1, current: 0, future: 1 })
     }),
     clusterScenario(

@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises'
 import {
   atSurvivor,
   clusterScenario,
@@ -6,6 +7,8 @@ import {
   createAssigned,
   each,
   knownEverywhere,
+  LOOK_INTERVAL_MS,
+  metadataApplied,
   prepared,
   served,
 } from '../cluster-scenario.ts'
@@ -67,7 +70,18 @@ async function toEach(leader: World, topics: readonly string[]): Promise<unknown
   return answers
 }
 
-/** Sends as soon as a broker is gone, and hears the answer in the phase after. */
+/** Waits until the leader's log has a record. It asks on another connection, because the first waits for its answer. */
+async function appended(leader: World, topic: string): Promise<void> {
+  const connection = await leader.open()
+  const body = { topics: [{ topic, partitions: [0] }] }
+  for (;;) {
+    const { results } = await connection.request('DescribeLogDirs', 4, body as never)
+    if (results[0]!.topics[0]!.partitions[0]!.partitionSize > 0) return
+    await delay(LOOK_INTERVAL_MS)
+  }
+}
+
+/** Sends a record that a dying broker will never copy, and hears the answer in the phase after. */
 function whileItDies(
   name: string,
   replicas: readonly number[],
@@ -80,7 +94,11 @@ function whileItDies(
     async (world) => {
       const topic = await createAssigned(world, 'dying', [replicas], minIsr(count))
       const leader = await world.at(replicas[0]!)
-      const answer = world.killed.then(() => produce(leader, topic, batch(), { acks, timeoutMs }))
+      const { promise: answer, resolve } = Promise.withResolvers<unknown>()
+      world.beforeKill(async () => {
+        resolve(produce(leader, topic, batch(), { acks, timeoutMs }))
+        await appended(leader, topic)
+      })
       return { topic, leader, answer }
     },
     async (_, { topic, leader, answer }) => ({ answer: await answer, afterwards: await ends(leader, topic) }),
@@ -147,7 +165,7 @@ export const producing: ClusterScenarios = {
           all: await produceWithHint(at, topic, -1),
         })),
     ),
-    whileItDies('acks of all while a follower dies, enough being left', [1, 3], -1, 1, 10_000),
+    whileItDies('acks of all while a follower dies, enough being left', [1, 3], -1, 1, 60_000),
     whileItDies('acks of all while a follower dies, too few being left', [1, 3], -1, 2, 6000),
     whileItDies('acks of 1 while a follower dies', [1, 3], 1, 2, 6000),
     prepared(
@@ -185,6 +203,7 @@ export const producing: ClusterScenarios = {
         for (const topic of topics) {
           await knownEverywhere(world, topic, ([partition]) => partition!.isrNodes.length === 3)
         }
+        await metadataApplied(world)
         return toEach(await world.at(1), topics)
       },
     ),

@@ -162,6 +162,7 @@ export const reassigning: ClusterScenarios = {
       const answer = await reassign(at, [{ topic, replicas: [1, 3] }])
       const listed = await list(at, topic)
       const isInAll = (await list(at, null)).some(({ adding }) => adding.includes(3))
+      await knownEverywhere(world, topic, ([partition]) => partition!.replicaNodes.length === 3)
       const during = await replicasOf(world, topic)
       const cancelled = await reassign(at, [{ topic, replicas: null }])
       await knownEverywhere(world, topic, ([partition]) => partition!.replicaNodes.length === 2)
@@ -199,6 +200,7 @@ export const reassigning: ClusterScenarios = {
         const at = await world.at(2)
         await knownEverywhere(world, topic, ([partition]) => partition!.isrNodes.length === 2)
         const answer = await reassign(at, [{ topic, replicas: [2, 3] }])
+        await knownEverywhere(world, topic, ([partition]) => partition!.replicaNodes.join() !== '1,2,3')
         return { answer, listed: await list(at, topic), during: await replicasOf(world, topic) }
       },
     ),
