@@ -12,7 +12,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'v
 import { ACTIONS } from '../../packages/dashboard/src/actions/action-table.ts'
 import { type RunningServer, startEmbeddedServer } from '../../packages/server/src/index.ts'
 import { COMPILED_MAIN } from '../rig/cluster.ts'
-import { openBrowser, openPage } from '../rig/dashboard-page.ts'
+import { noticesShown, openBrowser, openPage } from '../rig/dashboard-page.ts'
 
 const browser = await openBrowser()
 const HTTP = { 'http.listeners': '127.0.0.1:0' }
@@ -379,8 +379,8 @@ function ready(page: Page, name: string): Locator {
   return page.getByRole('dialog').getByRole('button', { name, disabled: false })
 }
 
-function notice(page: Page, text: string): Promise<void> {
-  return page.locator('.notice').getByText(text).waitFor()
+async function notice(page: Page, text: string): Promise<void> {
+  await expect.poll(() => noticesShown(page)).toContain(text)
 }
 
 /** Runs the command that the dialog shows, in a shell. */

@@ -18,47 +18,43 @@ const SETTINGS = {
 
 afterAll(() => browser?.close())
 
-it.skipIf(browser === null)(
-  'a user logs in, sees what is theirs, and logs out',
-  { timeout: 120_000 },
-  async () => {
-    await using server = await startEmbeddedServer({ settings: SETTINGS })
-    const sasl = { mechanism: 'scram-sha-512', username: 'admin', password: PASSWORD } as const
-    await using admin = new Admin({ bootstrap: server.bootstrap, sasl })
-    await using producer = new Producer({ bootstrap: server.bootstrap, sasl })
-    await admin.createTopics([{ name: 'orders' }, { name: 'invoices' }, { name: 'salaries' }])
-    await producer.send('orders', { value: 'two lamps' })
-    await admin.setScramUsers([{ name: 'ann', password: PASSWORD }])
-    const ofAnn = { principal: 'User:ann', resourceType: 'topic' } as const
-    await admin.createAcls([
-      { ...ofAnn, operation: 'read', resourceName: 'orders' },
-      { ...ofAnn, operation: 'describe', resourceName: 'invoices' },
-    ])
+it.skipIf(browser === null)('a user logs in, sees what is theirs, and logs out', async () => {
+  await using server = await startEmbeddedServer({ settings: SETTINGS })
+  const sasl = { mechanism: 'scram-sha-512', username: 'admin', password: PASSWORD } as const
+  await using admin = new Admin({ bootstrap: server.bootstrap, sasl })
+  await using producer = new Producer({ bootstrap: server.bootstrap, sasl })
+  await admin.createTopics([{ name: 'orders' }, { name: 'invoices' }, { name: 'salaries' }])
+  await producer.send('orders', { value: 'two lamps' })
+  await admin.setScramUsers([{ name: 'ann', password: PASSWORD }])
+  const ofAnn = { principal: 'User:ann', resourceType: 'topic' } as const
+  await admin.createAcls([
+    { ...ofAnn, operation: 'read', resourceName: 'orders' },
+    { ...ofAnn, operation: 'describe', resourceName: 'invoices' },
+  ])
 
-    const { page, failures } = await openPage(browser!, `${server.httpUrl}/?topic=orders`)
-    const logIn = async (password: string): Promise<void> => {
-      await page.getByLabel('User').fill('ann')
-      await page.getByLabel('Password').fill(password)
-      await page.keyboard.press('Enter')
-    }
-    await logIn('wrong')
-    await page.getByRole('alert').getByText('The user or the password is wrong').waitFor()
-    await logIn(PASSWORD)
-    await page.getByText('Logged in as ann').waitFor()
-    await page.getByText('two lamps').waitFor()
-    await page.getByRole('link', { name: 'invoices' }).click()
-    await page.getByText('you need the permission Read').waitFor()
-    await page.getByText('Connect a client').click()
-    await page.getByText('MILLRACE_SASL_USERNAME=ann').waitFor()
-    expect(await page.locator('body').textContent()).not.toMatch(/salaries|canary|Delete topic|New record/)
+  const { page, failures } = await openPage(browser!, `${server.httpUrl}/?topic=orders`)
+  const logIn = async (password: string): Promise<void> => {
+    await page.getByLabel('User').fill('ann')
+    await page.getByLabel('Password').fill(password)
+    await page.keyboard.press('Enter')
+  }
+  await logIn('wrong')
+  await page.getByRole('alert').getByText('The user or the password is wrong').waitFor()
+  await logIn(PASSWORD)
+  await page.getByText('Logged in as ann').waitFor()
+  await page.getByText('two lamps').waitFor()
+  await page.getByRole('link', { name: 'invoices' }).click()
+  await page.getByText('you need the permission Read').waitFor()
+  await page.getByText('Connect a client').click()
+  await page.getByText('MILLRACE_SASL_USERNAME=ann').waitFor()
+  expect(await page.locator('body').textContent()).not.toMatch(/salaries|canary|Delete topic|New record/)
 
-    await page.getByRole('button', { name: 'Log out' }).click()
-    await logIn(PASSWORD)
-    await page.getByRole('link', { name: 'orders' }).waitFor()
-    await admin.deleteScramUsers(['ann'])
-    await page.getByText('no longer accepts your password').waitFor()
-    expect(await page.locator('body').textContent()).not.toContain('orders')
-    // The browser reports each refusal, and each stream that the end of a session broke off.
-    expect(failures.filter((text) => !text.startsWith('Failed to load resource'))).toEqual([])
-  },
-)
+  await page.getByRole('button', { name: 'Log out' }).click()
+  await logIn(PASSWORD)
+  await page.getByRole('link', { name: 'orders' }).waitFor()
+  await admin.deleteScramUsers(['ann'])
+  await page.getByText('no longer accepts your password').waitFor()
+  expect(await page.locator('body').textContent()).not.toContain('orders')
+  // The browser reports each refusal, and each stream that the end of a session broke off.
+  expect(failures.filter((text) => !text.startsWith('Failed to load resource'))).toEqual([])
+})

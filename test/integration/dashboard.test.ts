@@ -6,13 +6,23 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import { Admin } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import { Producer } from '@millrace/producer-client'
+import type { RequestOf } from '@millrace/protocol'
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { tapRequests } from '../../packages/producer-client/test/transaction/request-tap.ts'
 import { Cluster } from '../rig/cluster.ts'
-import { openBrowser, openPage, serveDashboard, type ServedDashboard } from '../rig/dashboard-page.ts'
+import {
+  noticesShown,
+  openBrowser,
+  openPage,
+  serveDashboard,
+  type ServedDashboard,
+} from '../rig/dashboard-page.ts'
 import { installedMain } from '../rig/installed-main.ts'
 
 const browser = await openBrowser()
@@ -31,12 +41,17 @@ describe.skipIf(browser === null)('the dashboard', () => {
     cluster = await Cluster.start({
       controllers: 1,
       main: installedMain(),
-      settings: { 'default.replication.factor': 3, 'min.insync.replicas': 2 },
+      settings: {
+        'default.replication.factor': 3,
+        'min.insync.replicas': 2,
+        // A slow broker must not be fenced. A killed one is noticed at once, because its port refuses.
+        'broker.session.timeout.ms': 30_000,
+      },
     })
     bootstrap = cluster.brokers.map(({ publicPort }) => `127.0.0.1:${publicPort}`).join(',')
     served = await serveDashboard({ bootstrap })
     producer = new Producer({ bootstrap })
-  }, 120_000)
+  })
 
   afterAll(async () => {
     await producer?.close()
@@ -100,7 +115,7 @@ describe.skipIf(browser === null)('the dashboard', () => {
     const { page, failures } = await open('/?topic=flights&record=0-0')
     await page.getByRole('button', { name: 'Send again' }).click()
     await page.getByRole('dialog').getByRole('button', { name: 'Send' }).click()
-    await page.locator('.notice').getByText('Sent to flights: partition 0, offset 1').waitFor()
+    await expect.poll(() => noticesShown(page)).toContain('Sent to flights: partition 0, offset 1')
     await page.getByRole('button', { name: 'Edit and send' }).click()
     await page.getByLabel('Value', { exact: true }).fill('edited')
     await page.getByRole('button', { name: 'Send', exact: true }).click()
@@ -182,16 +197,21 @@ describe.skipIf(browser === null)('the dashboard', () => {
     )
     const { page, failures } = await open('/?topic=many')
     await page.getByText('New ones appear as they come').waitFor()
-    globalThis.gc?.()
-    const before = memory()
+    const before = liveMemory()
     let most = 0
-    const sampling = setInterval(() => (most = Math.max(most, memory() - before)), 20)
+    const sampling = setInterval(() => {
+      // How much garbage there is depends on when the collector last ran, so garbage must not break the limit.
+      const used = memory() - before
+      most = Math.max(most, used < SEARCH_MEMORY_MAX ? used : liveMemory() - before)
+    }, 20)
+    const finishSearches = holdLastStep()
     await page.getByRole('searchbox', { name: /Filter/ }).fill('$.id = -1')
     await page.getByText(/Searching… [\d,]+ of 1,000,001 records, back to/).waitFor()
     await page.getByRole('button', { name: 'Stop' }).click()
     await page.getByText(/Stopped after [\d,]+ of/).waitFor()
+    finishSearches()
     await page.getByRole('searchbox', { name: /Filter/ }).fill('key:needle')
-    await page.getByText('needle', { exact: true }).waitFor({ timeout: 60_000 })
+    await page.getByText('needle', { exact: true }).waitFor()
     await page.getByText(/Searched all [\d,]+ records: 1 match/).waitFor()
     clearInterval(sampling)
     console.log(`searching ${RECORDS} records took ${(most / 1024 / 1024).toFixed(0)} MB at most`)
@@ -210,7 +230,7 @@ describe.skipIf(browser === null)('the dashboard', () => {
     await page
       .getByRole('status')
       .getByText(/Group .*slow.* falls behind on .*flights/)
-      .waitFor({ timeout: 60_000 })
+      .waitFor()
     await page
       .getByText('2 more can share the work')
       .or(page.getByText('more consumers would be idle'))
@@ -228,7 +248,7 @@ describe.skipIf(browser === null)('the dashboard', () => {
     const { page, failures } = await open()
     await page.setViewportSize({ width: 375, height: 800 })
     const problem = page.locator('.problems li').filter({ hasText: group })
-    await problem.getByRole('link', { name: /first record that waits/ }).waitFor({ timeout: 90_000 })
+    await problem.getByRole('link', { name: /first record that waits/ }).waitFor()
     expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(375)
     await problem.getByRole('link', { name: /first record that waits/ }).click()
     await page.getByRole('article').getByText('a', { exact: true }).waitFor()
@@ -263,6 +283,32 @@ describe.skipIf(browser === null)('the dashboard', () => {
 function memory(): number {
   const { heapUsed, external } = process.memoryUsage()
   return heapUsed + external
+}
+
+function liveMemory(): number {
+  setFlagsFromString('--expose-gc')
+  const collect = runInNewContext('gc') as () => void
+  // The second collection waits until the buffers of the first are freed.
+  collect()
+  collect()
+  return memory()
+}
+
+/**
+ * Keeps searches from reading the oldest records, so that none can end before a slow browser has stopped it.
+ * @returns a function that lets them go on
+ */
+function holdLastStep(): () => void {
+  const { promise, resolve } = Promise.withResolvers<void>()
+  const { rules } = tapRequests()
+  rules.set('Fetch', (send: () => Promise<unknown>, { topics }: RequestOf<'Fetch'>) => {
+    const isLast = topics.some(({ partitions }) => partitions.some(({ fetchOffset }) => fetchOffset === 0))
+    return isLast ? promise.then(send) : undefined
+  })
+  return () => {
+    rules.delete('Fetch')
+    resolve()
+  }
 }
 
 async function write(producer: Producer, signal: AbortSignal): Promise<void> {

@@ -16,6 +16,17 @@ const FLAGS = [
   '--disable-sync',
 ]
 
+/** For what hangs, not for a busy machine. */
+const WAIT_MAX_MS = 120_000
+
+/** A notice goes away after a few seconds, so the page keeps their texts for a test that looks late. */
+const KEEP_NOTICES = `{
+  const shown = (globalThis.noticesShown = new Set())
+  new MutationObserver(() => {
+    for (const notice of document.querySelectorAll('.notice')) shown.add(notice.textContent)
+  }).observe(document, { subtree: true, childList: true, characterData: true })
+}`
+
 /** Null, with a loud line, where there is none. */
 export async function openBrowser(): Promise<Browser | null> {
   const executablePath = findTool('chromium', 'chromium')
@@ -53,6 +64,8 @@ export async function openPage(
   url: string,
 ): Promise<{ readonly page: Page; readonly failures: string[] }> {
   const page = await browser.newPage({ viewport: { width: 1400, height: 1000 } })
+  page.setDefaultTimeout(WAIT_MAX_MS)
+  await page.addInitScript(KEEP_NOTICES)
   const failures: string[] = []
   page.on('pageerror', (error) => failures.push(error.message))
   page.on('console', (message) => {
@@ -60,4 +73,9 @@ export async function openPage(
   })
   await page.goto(url)
   return { page, failures }
+}
+
+/** The notices that the page has shown since it was loaded, one in each line. */
+export function noticesShown(page: Page): Promise<string> {
+  return page.evaluate("[...noticesShown].join('\\n')")
 }
