@@ -11,6 +11,8 @@ import { JavaProgram, kafkaClassPath } from './java-program.ts'
 const MINUTE_MS = 60_000
 const SETTINGS = {
   shards: 0,
+  // A slow broker must not be fenced. A killed one is noticed at once, because its port refuses.
+  'broker.session.timeout.ms': 30_000,
   'default.replication.factor': 3,
   'min.insync.replicas': 2,
   'offsets.topic.num.partitions': 1,

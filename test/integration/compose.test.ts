@@ -46,7 +46,7 @@ beforeAll(async () => {
     `image of ${Math.round(bytes / 1e6)} MB ready after ${seconds(builtMs - startMs)}, ` +
       `six containers healthy ${seconds(upMs)} later`,
   )
-}, 480_000)
+})
 
 afterAll(async () => {
   // undefined where nothing was brought up

@@ -43,12 +43,14 @@ export function transactions(broker: () => BrokerUnderTest): void {
     await long.commit()
     await transact(other, 'abort', '-')
     await send(plain, 'f')
+    const read = async (isolationLevel: IsolationLevel): Promise<string> =>
+      (await valuesOf(bootstrap, topic, { isolationLevel })).join('')
+    // Markers are written after the answer to EndTxn. A late one would take an offset inside the open transaction.
+    await expect.poll(() => read('read_committed')).toBe('abcdef')
     const open = await other.transaction()
     await send(open, 'g')
     await send(plain, 'h')
-    const read = async (isolationLevel: IsolationLevel): Promise<string> =>
-      (await valuesOf(bootstrap, topic, { isolationLevel })).join('')
-    await expect.poll(() => read('read_committed'), { timeout: 30_000 }).toBe('abcdef')
+    expect(await read('read_committed')).toBe('abcdef')
     expect(await read('read_uncommitted')).toBe('ab--c-de-fgh')
     const end = async (isolationLevel?: IsolationLevel): Promise<number> =>
       (await admin.listOffsets([{ topic, partition: 0, at: 'end' }], { isolationLevel }))[0]!.offset

@@ -266,7 +266,7 @@ export class ComposeCluster implements AsyncDisposable {
   }
 
   /** Waits until every container says so. */
-  async healthy(timeoutMs = 60_000): Promise<void> {
+  async healthy(timeoutMs = 120_000): Promise<void> {
     const format = '{{.Name}} {{.State.Status}} {{.State.Health.Status}}'
     const deadline = performance.now() + timeoutMs
     for (;;) {
