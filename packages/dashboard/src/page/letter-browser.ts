@@ -8,6 +8,8 @@ export class LetterBrowser {
   readonly letter: Question<LetterDetails>
   /** The last letter of each earlier page. */
   readonly #turned: LetterPlace[] = []
+  /** The page that was shown at the last turn. Another click on it must not turn again. */
+  #turnedFrom: LetterPage | null = null
   #open: LetterPlace | null = null
   /** How many letters waited when the list was read. */
   #waiting: number | null = null
@@ -31,8 +33,10 @@ export class LetterBrowser {
   }
 
   turn(isForwards: boolean): void {
-    const last = this.page.answer?.letters.at(-1)
-    if (this.page.isWaiting) return
+    const { answer, isWaiting } = this.page
+    if (isWaiting && answer === this.#turnedFrom) return
+    this.#turnedFrom = answer
+    const last = answer?.letters.at(-1)
     if (isForwards && last !== undefined)
       this.#turned.push({ partition: last.partition, offset: last.offset })
     else this.#turned.pop()
