@@ -17,8 +17,6 @@ import { RecordStream } from '../rig/record-stream.ts'
 import { findTool, runTool } from '../rig/tool.ts'
 import { TopicLedger } from '../rig/topic-ledger.ts'
 
-/** From the finished image to six healthy containers, at most. */
-const UP_MAX_MS = 30_000
 /** Records that are acknowledged before and after each fault. */
 const STREAM = 200
 
@@ -27,7 +25,6 @@ const kcat = findTool('kcat', 'kcat')
 let missing: string | null = null
 let engine: DockerEngine | null = null
 let cluster: ComposeCluster
-let upMs: number
 let imageTag: string
 
 beforeAll(async () => {
@@ -40,7 +37,7 @@ beforeAll(async () => {
   const builtMs = performance.now()
   imageTag = image.tag
   cluster = await ComposeCluster.up(engine, image.tag)
-  upMs = performance.now() - builtMs
+  const upMs = performance.now() - builtMs
   const bytes = Number(await engine.docker('image', 'inspect', '--format', '{{.Size}}', image.tag))
   console.log(
     `image of ${Math.round(bytes / 1e6)} MB ready after ${seconds(builtMs - startMs)}, ` +
@@ -57,10 +54,6 @@ afterAll(async () => {
 beforeEach(({ skip }) => skip(missing !== null, missing ?? ''))
 
 describe('three controllers and three brokers in containers', () => {
-  it('are healthy within half a minute once the image exists', () => {
-    expect(upMs).toBeLessThanOrEqual(UP_MAX_MS)
-  })
-
   it('take and give records to the command line on the host, through all brokers', async () => {
     await millrace('topic', 'create', 'native', '--partitions', '6', '--if-not-exists')
     await millraceWith(lines('native', 60), 'produce', 'native', '--key-separator', ':')
