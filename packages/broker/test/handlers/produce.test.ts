@@ -41,7 +41,7 @@ describe('Produce', () => {
     await turn()
     expect(flushed).toBe(false)
     const early = fixture.fetch('t', 0, 0)
-    fixture.broker.time.advance(500)
+    fixture.broker.time.advance(5000)
     expect((await early).highWatermark).toBe(0)
     fixture.broker.faulty.releaseSyncs()
     expect(await all).toMatchObject({ errorCode: 0, baseOffset: 1 })
