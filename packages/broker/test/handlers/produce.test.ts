@@ -37,7 +37,9 @@ describe('Produce', () => {
       baseOffset: 0,
     })
     let flushed = false
-    const all = fixture.produce('t', 0, batchOf(['b']), { acks: -1 }).finally(() => (flushed = true))
+    const all = fixture
+      .produce('t', 0, batchOf(['b']), { acks: -1, timeoutMs: 30_000 })
+      .finally(() => (flushed = true))
     await turn()
     expect(flushed).toBe(false)
     const early = fixture.fetch('t', 0, 0)
