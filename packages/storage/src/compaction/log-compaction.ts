@@ -152,8 +152,10 @@ export class LogCompaction {
 
   /** How much there is to compact, and whether it is due. @throws DiskError */
   range({ nowWallMs, highWatermark, replicatedEndOffset }: CleaningLimits): CleanableRange {
-    const { log, segments, producers, config, compactions, isSound } = this.#parts
-    if (!isSound() || this.#map !== null) return { segments: 0, dirtyRatio: 0, isDue: false }
+    const { log, segments, producers, config, compactions, flusher, isSound } = this.#parts
+    // While a truncation is held, every run would be abandoned, and the cleaner would start the next at once.
+    if (!isSound() || flusher.isHeld || this.#map !== null)
+      return { segments: 0, dirtyRatio: 0, isDue: false }
     const lastStableOffset = producers.transactions.table.lastStableOffset(highWatermark)
     const range = cleanableRange(segments.all, {
       config: config(),

@@ -12,6 +12,7 @@ import {
   pool,
   segmentFiles,
   simDisk,
+  TestCheckpoints,
   time,
 } from '../rig.ts'
 import {
@@ -29,10 +30,11 @@ const COMPACTED = { cleanupPolicy: ['compact'] } as const
 
 class Fixture {
   readonly disk: SimDisk = simDisk()
+  readonly checkpoints = new TestCheckpoints()
   log: Log
 
   constructor(config: OpenOptions['config'] = {}) {
-    this.log = openLog(this.disk, { config: { ...COMPACTED, ...config } })
+    this.log = openLog(this.disk, { config: { ...COMPACTED, ...config }, checkpoints: this.checkpoints })
   }
 
   /** One segment with one batch for each list. */
@@ -266,6 +268,19 @@ describe('while a log is compacted', () => {
     }
     await expect(fixture.clean({ beforePass })).rejects.toThrow(AbandonedCleaningError)
     expect(fixture.records[0]).toBe('0 a=1')
+  })
+
+  it('no run is due before a truncation is on disk, because each would be abandoned', () => {
+    const fixture = new Fixture()
+    fixture.segment([set('a', '1')])
+    fixture.segment([set('a', '2')], [set('a', '3')])
+    const limits = { nowWallMs: NOW, highWatermark: offset(2), replicatedEndOffset: offset(0) }
+    const held: (() => void)[] = (fixture.checkpoints.held = [])
+    fixture.log.truncateTo(offset(2))
+    expect(fixture.log.compaction.range(limits).isDue).toBe(false)
+    for (const complete of held) complete()
+    expect(flush(fixture.log, fixture.disk)).toBeNull()
+    expect(fixture.log.compaction.range(limits).isDue).toBe(true)
   })
 })
 
