@@ -185,7 +185,7 @@ export class FetchRead {
     if (lastFetchedEpoch >= 0) {
       const { leaderEpoch: epoch, endOffset } = log.endOffsetForEpoch(lastFetchedEpoch)
       // The reader's epoch is newer than any that this leader knows.
-      if (endOffset === NO_OFFSET) return this.#failed(request, ErrorCode.OFFSET_OUT_OF_RANGE)
+      if (endOffset === NO_OFFSET) return this.#aheadOfLog(request)
       if (epoch !== lastFetchedEpoch || endOffset < fetchOffset) {
         this.mustAnswer = true
         // Tell the reader where its log diverges from this one (KIP-595).
@@ -194,8 +194,17 @@ export class FetchRead {
     }
     // This check comes after the epoch check. A reader that is ahead of a truncated log then gets the diverging epoch,
     // which tells it where to continue.
-    if (fetchOffset > log.logEndOffset) return this.#failed(request, ErrorCode.OFFSET_OUT_OF_RANGE)
+    if (fetchOffset > log.logEndOffset) return this.#aheadOfLog(request)
     return this.#readLog(partition, request)
+  }
+
+  /**
+   * A broker without a session may have been replaced, and the reader's offset may be valid at the new leader.
+   * OFFSET_OUT_OF_RANGE would make the reader give that offset up.
+   */
+  #aheadOfLog(request: PartitionRequest): PartitionResponse {
+    const isSure = this.#dependencies.cluster.standing === 'in-session'
+    return this.#failed(request, isSure ? ErrorCode.OFFSET_OUT_OF_RANGE : ErrorCode.NOT_LEADER_OR_FOLLOWER)
   }
 
   #readLog(partition: Partition, request: PartitionRequest): PartitionResponse {

@@ -383,6 +383,23 @@ describe('Fetch', () => {
     expect((await fetchAfter(9, 1)).errorCode).toBe(ErrorCode.OFFSET_OUT_OF_RANGE)
   })
 
+  it('sends a reader that is ahead of the log elsewhere if another broker may lead by now', async () => {
+    await using fixture = await ShardFixture.open({ topics: { t: 1 } })
+    await fixture.produce('t', 0, batchOf(['a', 'b']))
+    const errors = async () => {
+      const places = [{ fetchOffset: 0 }, { fetchOffset: 3 }, { fetchOffset: 3, lastFetchedEpoch: 1 }]
+      const partitions = places.map((place) => ({ partition: 0, partitionMaxBytes: 1000, ...place }))
+      const body = { maxWaitMs: 0, minBytes: 1, topics: [{ topic: 't', partitions }] }
+      const { responses } = await fixture.send('Fetch', body, { version: 12 })
+      return responses[0]!.partitions.map(({ errorCode }) => errorCode)
+    }
+    const { NONE, NOT_LEADER_OR_FOLLOWER, OFFSET_OUT_OF_RANGE } = ErrorCode
+    await fixture.shard.setStanding('session-over')
+    expect(await errors()).toEqual([NONE, NOT_LEADER_OR_FOLLOWER, NOT_LEADER_OR_FOLLOWER])
+    await fixture.shard.setStanding('in-session')
+    expect(await errors()).toEqual([NONE, OFFSET_OUT_OF_RANGE, OFFSET_OUT_OF_RANGE])
+  })
+
   it('names topics by id from version 13 on', async () => {
     await using fixture = await ShardFixture.open({ topics: { t: 1 } })
     await fixture.produce('t', 0, batchOf(['a']))
