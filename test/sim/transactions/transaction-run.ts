@@ -201,7 +201,13 @@ export class TransactionRun implements Disposable {
   async #examineCoordinators(env: Env): Promise<void> {
     const { bootstrap, checks } = this.#options.cluster
     await using admin = new Admin({ env, bootstrap })
-    for (const { transactionalId, state } of await admin.listTransactions({ states: OPEN_STATES }))
+    let open = await admin.listTransactions({ states: OPEN_STATES })
+    if (open.length > 0) {
+      // TCP may have retransmitted a dead writer's request only now. The transaction that it began gets its time.
+      await pause(env, this.#options.load.timeoutMs + GRACE_MS)
+      open = await admin.listTransactions({ states: OPEN_STATES })
+    }
+    for (const { transactionalId, state } of open)
       checks.violate('transaction-ends', `${transactionalId} is still in the state ${state}`)
     await this.history.book.lookUpOffsets(admin)
     for (const transactionalId of this.#clients.transactionalIds) {
