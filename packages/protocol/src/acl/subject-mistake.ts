@@ -1,0 +1,141 @@
+/**
+ * Finds principals that are a certificate's subject in a spelling that no login produces. Brokers compare principals
+ * as text, and spell a subject as RFC 2253 does. keytool and openssl print it differently. Pure.
+ */
+import { escapedNameValue, NAME_KEYWORDS } from '@millrace/base'
+
+export interface SubjectMistake {
+  /** The principal that the certificate gets, with `User:`. Null if the text does not say enough. */
+  readonly principal: string | null
+  /** The cause and the remedy, as a clause for an error message. */
+  readonly text: string
+}
+
+interface Attribute {
+  readonly key: string
+  /** As it was written, with its quotes and escapes. */
+  readonly value: string
+}
+
+const PRINTABLE_STRING = 0x13
+const IA5_STRING = 0x16
+const EMAIL = { oid: '1.2.840.113549.1.9.1', tag: IA5_STRING }
+/** Attributes that are printed as the hex of their encoding, where the standard allows only one encoding. */
+const ENCODED: ReadonlyMap<string, { readonly oid: string; readonly tag: number }> = new Map([
+  ['EMAILADDRESS', EMAIL],
+  ['EMAIL', EMAIL],
+  ['E', EMAIL],
+  ['SERIALNUMBER', { oid: '2.5.4.5', tag: PRINTABLE_STRING }],
+  ['DNQUALIFIER', { oid: '2.5.4.46', tag: PRINTABLE_STRING }],
+  ['DNQ', { oid: '2.5.4.46', tag: PRINTABLE_STRING }],
+])
+/** Other names of the attributes that have a keyword: openssl's long ones, and `S` from Windows. */
+const KEYWORDS: ReadonlyMap<string, string> = new Map([
+  ...NAME_KEYWORDS,
+  ...[...NAME_KEYWORDS.values()].map((keyword) => [keyword, keyword] as const),
+  ['COMMONNAME', 'CN'],
+  ['COUNTRYNAME', 'C'],
+  ['LOCALITYNAME', 'L'],
+  ['STATEORPROVINCENAME', 'ST'],
+  ['S', 'ST'],
+  ['STREETADDRESS', 'STREET'],
+  ['ORGANIZATIONNAME', 'O'],
+  ['ORGANIZATIONALUNITNAME', 'OU'],
+  ['USERID', 'UID'],
+  ['DOMAINCOMPONENT', 'DC'],
+])
+
+const OID = /^\d+(?:\.\d+)+$/
+const HEX_VALUE = /^#(?:[\da-f]{2})+$/i
+/** The label that openssl or keytool prints before a subject. */
+const LABEL = /^(?:subject\s*[=:]|owner:)\s*/i
+const KEY = String.raw`\s*([A-Za-z\d][A-Za-z\d.]*)\s*=`
+/** A separator ends a value only if a key follows, because people leave the comma of `Acme, Inc.` unescaped. */
+const attributePattern = (separators: string): RegExp =>
+  new RegExp(
+    String.raw`${KEY}\s*("(?:\\.|[^\\"])*"|(?:\\.|[^\\])*?)\s*(?:([${separators}])(?=${KEY})|,?$)`,
+    'gsy',
+  )
+const WITH_COMMAS = attributePattern(',;+')
+const WITH_SLASHES = attributePattern('/+')
+
+/**
+ * Assumes that the principal is the whole subject. `ssl.principal.mapping.rules` can produce any spelling, and a SASL
+ * user can have any name, so a caller that refuses the principal must offer a way around.
+ *
+ * @param principal with or without `User:`
+ * @returns null if the principal is no subject, or is spelled as a login spells it
+ */
+export function subjectMistake(principal: string): SubjectMistake | null {
+  const name = principal.replace(/^User:/, '')
+  const subject = name
+    .replace(/^\s*(["'])(.*)\1\s*$/s, '$2')
+    .trimStart()
+    .replace(LABEL, '')
+  const hasSlashes = subject.startsWith('/')
+  const parts = hasSlashes ? partsOf(subject.slice(1), WITH_SLASHES) : partsOf(subject, WITH_COMMAS)
+  if (!parts.flat().some(({ key, value }) => value !== '' && isKnown(key))) return null
+  const cause = "a certificate's principal is its subject as RFC 2253 spells it"
+  const unknown = parts.flat().find((attribute) => spelled(attribute) === null)
+  if (unknown !== undefined) {
+    const remedy = `${unknown.key} appears there as OID=#HEX. The broker's log of a refused request shows the whole principal`
+    return { principal: null, text: `${cause}, and ${remedy}` }
+  }
+  const written = parts.map((part) => part.map(spelled).join('+'))
+  if (written.join(',') === name) return null
+  // Unless it is asked for RFC 2253, openssl prints the parts in the opposite order.
+  const isReversed = hasSlashes || /^[\w.]+\s+=\s/.test(subject)
+  const [likely, other] = [written, written.toReversed()].map((list) => `User:${list.join(',')}`)
+  if (isReversed) return { principal: other!, text: `${cause}, with the last part first: write ${other}` }
+  // Since version 3.2, openssl separates the parts as keytool does, so only the order tells them apart.
+  const isOrderOpen = /, [\w.]+=/.test(subject) && likely !== other
+  const orReversed = isOrderOpen ? ` (or ${other} if openssl printed it, which reverses the order)` : ''
+  return {
+    principal: likely!,
+    text: `${cause}, with upper-case keywords and no spaces between the parts: write ${likely}${orReversed}`,
+  }
+}
+
+/** @returns the parts of the name, each with the attributes that `+` joins; none if the text is no name */
+function partsOf(subject: string, pattern: RegExp): Attribute[][] {
+  const parts: Attribute[][] = [[]]
+  for (const [, key, value, separator] of subject.matchAll(pattern)) {
+    parts.at(-1)!.push({ key: key!, value: value! })
+    if (separator === undefined) return parts
+    if (separator !== '+') parts.push([])
+  }
+  return []
+}
+
+function normalKey(key: string): string {
+  return key.toUpperCase().replace(/^OID\./, '')
+}
+
+function isKnown(key: string): boolean {
+  return KEYWORDS.has(normalKey(key)) || ENCODED.has(normalKey(key))
+}
+
+/** @returns null if the spelling depends on how the certificate encodes the value */
+function spelled({ key, value }: Attribute): string | null {
+  const normal = normalKey(key)
+  const keyword = KEYWORDS.get(normal)
+  const encoded = ENCODED.get(normal) ?? [...ENCODED.values()].find(({ oid }) => oid === normal)
+  if (HEX_VALUE.test(value)) {
+    const type = keyword ?? encoded?.oid ?? (OID.test(normal) ? normal : null)
+    return type === null ? null : `${type}=${value.toLowerCase()}`
+  }
+  const text = unescaped(value)
+  if (keyword !== undefined) return `${keyword}=${escapedNameValue(text)}`
+  if (encoded === undefined || !/^[ -~]{0,255}$/.test(text)) return null
+  const header = text.length < 0x80 ? [encoded.tag, text.length] : [encoded.tag, 0x81, text.length]
+  return `${encoded.oid}=#${Buffer.concat([Buffer.from(header), Buffer.from(text)]).toString('hex')}`
+}
+
+/** openssl prints each byte of a character beyond ASCII as `\C3` or `\xC3`. */
+function unescaped(value: string): string {
+  return value
+    .replace(/^"(.*)"$/s, '$1')
+    .replaceAll(/((?:\\x?[\dA-Fa-f]{2})+)|\\(.)/gs, (_, bytes?: string, character?: string) =>
+      bytes === undefined ? character! : Buffer.from(bytes.replaceAll(/\\x?/g, ''), 'hex').toString(),
+    )
+}
