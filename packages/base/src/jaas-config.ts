@@ -1,8 +1,16 @@
-/** Java's `sasl.jaas.config`: `LoginModule required name="value" …;`. */
+/** Java's notation for logins: `LoginModule required name="value" …;`, and files with `Section { … };` around it. */
 
-const HEAD = /^([\w.$]+)\s+(?:required|requisite|sufficient|optional)\b/i
+const HEAD = /^\s*([\w.$]+)\s+(?:required|requisite|sufficient|optional)\b/i
 const OPTION =
   /\s*(?:"((?:[^"\\]|\\.)*)"|([^\s"'“”‘’;=]+))\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s"'“”‘’;]+))/gy
+const QUOTED = String.raw`"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'`
+/** Quoted text is matched too, because a password may look like a comment. The slashes of a bare URL begin none. */
+const QUOTED_OR_COMMENT = new RegExp(
+  String.raw`(${QUOTED})|(?<=^|[\s;{}"'/])(?:\/\/.*|\/\*[^]*?\*\/)|^[ \t]*#.*`,
+  'gm',
+)
+const STATEMENT = new RegExp(`((?:${QUOTED}|[^"';])+)(?:;|$)`, 'gy')
+const SECTION = new RegExp(String.raw`\s*"?([\w.-]+)"?\s*\{((?:${QUOTED}|[^"'{}])*)\}\s*;?`, 'gy')
 const ESCAPES: Readonly<Record<string, string>> = {
   a: '\x07',
   b: '\b',
@@ -25,10 +33,34 @@ export const JAAS_FORM =
 
 /** @returns null if the text is not one login module with its options */
 export function parseJaas(value: string): JaasConfig | null {
+  const modules = parseJaasModules(value)
+  return modules?.length === 1 ? modules[0]! : null
+}
+
+/** @returns null if the text is not one or more login modules with their options */
+export function parseJaasModules(value: string): JaasConfig[] | null {
+  const text = withoutComments(value)
+  if (text === '' || text.replace(STATEMENT, '') !== '') return null
+  const modules = [...text.matchAll(STATEMENT)].map(([, statement]) => parseModule(statement!))
+  return modules.every((module) => module !== null) ? modules : null
+}
+
+/** @returns the sections of a JAAS file, without comments; null if the file has anything else */
+export function jaasSections(file: string): { name: string; body: string }[] | null {
+  const text = withoutComments(file)
+  if (text.replace(SECTION, '') !== '') return null
+  return [...text.matchAll(SECTION)].map(([, name, body]) => ({ name: name!, body: body!.trim() }))
+}
+
+function withoutComments(text: string): string {
+  return text.replaceAll(QUOTED_OR_COMMENT, (_match, quoted: string | undefined) => quoted ?? ' ').trim()
+}
+
+function parseModule(value: string): JaasConfig | null {
   const [head = '', module = ''] = HEAD.exec(value) ?? []
   const rest = value.slice(head.length)
   const pairs = [...rest.matchAll(OPTION)]
-  if (head === '' || !/^\s*;?\s*$/.test(rest.replace(OPTION, ''))) return null
+  if (head === '' || rest.replace(OPTION, '').trim() !== '') return null
   return {
     module: module.slice(module.lastIndexOf('.') + 1),
     options: new Map(

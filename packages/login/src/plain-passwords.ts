@@ -39,6 +39,10 @@ export class PlainPasswords {
     const configured = [this.#users.nodeLogin(user, security)?.password, settings.plainUsers.get(user)]
     // The password is not empty, so it never matches the stand-in.
     if (configured.some((known = '') => isSameKey(given, this.#digest(known)))) return grant(user)
+    if (settings.hasOnlyListedUsers === true)
+      return configured.some(Boolean)
+        ? refusal('wrong password', user)
+        : refusal("the user is not in the listener's sasl.jaas.config")
     const unready = this.#users.unready(user, settings)
     if (unready !== null) return unready
     const verifier = this.#users.verifier(user, null)

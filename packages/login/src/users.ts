@@ -54,10 +54,10 @@ export class Users {
     return this.#source.node?.ownPrincipals.includes(`User:${name}`) ?? false
   }
 
-  /** @returns the nodes' login, if this is its name. Its password is valid on every listener. */
-  nodeLogin(name: string, { nodeLogin }: ListenerSecurity): NodeLogin | undefined {
-    const logins = [nodeLogin, this.#source.node?.brokers?.login ?? undefined]
-    return logins.find((login) => login?.username === name)
+  /** @returns the nodes' login, if this is its name and it is valid on this listener */
+  nodeLogin(name: string, { nodeLogin, sasl }: ListenerSecurity): NodeLogin | undefined {
+    const login = nodeLogin ?? sasl?.sharedNodeLogin
+    return login?.username === name ? login : undefined
   }
 
   /** @returns null if the image can tell whether this user exists */

@@ -251,8 +251,8 @@ describe("the nodes' user", () => {
   })
 
   it("is the only one with the nodes' principals: a stored user of such a name is refused", async () => {
-    const node = { brokers: { login: nodeLogin }, ownPrincipals: ['User:node', 'User:CN=node'] }
-    const rig = new LoginRig({ node: node as never })
+    const node = { ownPrincipals: ['User:node', 'User:CN=node'] }
+    const rig = new LoginRig({ node: node as never, sasl: { sharedNodeLogin: nodeLogin } })
     rig.publish(credential('node', PASSWORD), credential('CN=node', PASSWORD))
     const answers = [
       await (await rig.client()).scram('node'),

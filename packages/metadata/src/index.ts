@@ -68,7 +68,7 @@ export {
 } from './feature-level.ts'
 export { hasTransactions, TRANSACTIONS_LEVEL } from './transactions-level.ts'
 export { describeFeatures } from './describe-features.ts'
-export { parseListenerKey, scopeName } from './config/listener-key.ts'
+export { type ListenerKey, parseListenerKey } from './config/listener-key.ts'
 export { describeAcls, NO_AUTHORIZER } from './describe-acls.ts'
 export { usersSecret, usersSecretRecord } from './image/users-secret.ts'
 export { describeCredentials } from './describe-credentials.ts'

@@ -1,6 +1,6 @@
 /** How listeners are secured, and how a node dials others. Plain values, because they are sent to worker threads. */
 import type { TlsSettings } from '@millrace/base'
-import type { SaslSettings } from './sasl-settings.ts'
+import type { NodeLogin, SaslSettings } from './sasl-settings.ts'
 
 /** In the order of their numbers in a broker's registration. */
 export const SECURITY_PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const
@@ -22,12 +22,6 @@ export interface ListenerSecurity {
 }
 
 export const NO_SECURITY: ListenerSecurity = { protocol: 'PLAINTEXT' }
-
-export interface NodeLogin {
-  readonly mechanism: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512'
-  readonly username: string
-  readonly password: string
-}
 
 /** How this node reaches the brokers, or the controllers. They reach this node in the same way. */
 export interface NodeRoute {

@@ -13,7 +13,7 @@ import {
 } from '@millrace/base'
 import type { ClientConnection } from './client-connection.ts'
 import { ConnectionError } from './connection-error.ts'
-import type { NodeLogin } from './listener-security.ts'
+import type { NodeLogin } from './sasl-settings.ts'
 import { type Credential, logIn, type LoginLimits, type LoginLink, passwordCredential } from './log-in.ts'
 
 /** Other nodes choose the salts, so the number of hashes is limited. */

@@ -3,10 +3,20 @@
 export const SASL_MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'] as const
 export type SaslMechanism = (typeof SASL_MECHANISMS)[number]
 
+export interface NodeLogin {
+  readonly mechanism: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512'
+  readonly username: string
+  readonly password: string
+}
+
 export interface SaslSettings {
   readonly mechanisms: readonly SaslMechanism[]
   /** Passwords by user name, from `sasl.jaas.config`. */
   readonly plainUsers: ReadonlyMap<string, string>
+  /** Whether PLAIN refuses the stored users. Default: false. */
+  readonly hasOnlyListedUsers?: boolean
+  /** The brokers' login, if the configuration gives it for this listener too. */
+  readonly sharedNodeLogin?: NodeLogin | undefined
   /** `initial.user.name` */
   readonly firstUser: string | null
   /** `connections.max.reauth.ms`. A mechanism without an entry has no limit. */

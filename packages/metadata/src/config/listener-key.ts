@@ -7,7 +7,7 @@ export interface ListenerKey {
   /** The key's name without the prefix. */
   readonly name: string
   readonly key: ConfigKey
-  /** The `scopeName` of the listener, or of `LISTENER.MECHANISM`. */
+  /** `LISTENER` or `LISTENER.MECHANISM`, as it was written. */
   readonly scope: string
 }
 
@@ -22,12 +22,7 @@ export function parseListenerKey(
   for (const [name, key] of table.entries()) {
     if (key.scope === undefined || !rest.endsWith(`.${name}`)) continue
     if (longest === null || name.length > longest.name.length)
-      longest = { name, key, scope: scopeName(rest.slice(0, -name.length - 1)) }
+      longest = { name, key, scope: rest.slice(0, -name.length - 1) }
   }
   return longest
-}
-
-/** Ignores case and the kind of separator, because the name of an environment variable can't show them. */
-export function scopeName(text: string): string {
-  return text.toLowerCase().replaceAll(/[-_.]+/g, '.')
 }

@@ -1,6 +1,6 @@
 /** Builds one listener's security from its keys. It reads no files. */
 import { resolve } from 'node:path'
-import { JAAS_FORM, type KeyStores, parseJaas, type TlsSettings } from '@millrace/base'
+import type { KeyStores, TlsSettings } from '@millrace/base'
 import {
   hasLogin,
   hasTls,
@@ -12,7 +12,7 @@ import {
 import { protocolOf } from './listener-protocols.ts'
 import { type ListenerValues, listenerValues } from './listener-values.ts'
 import { invalidValue, type LoadedConfig } from './load-config.ts'
-import { saslSettings } from './sasl-settings.ts'
+import { loginOptions, saslSettings } from './sasl-settings.ts'
 
 /** The nodes that a listener is for, besides clients. */
 export type ListenerPeers = 'brokers' | 'controllers' | null
@@ -115,10 +115,8 @@ function nodeLogin(
   const mechanism = loaded.values[mechanismKey(peers)] ?? loaded.values[mechanismKey('brokers')]
   if (mechanism === null) return undefined
   const own = listenerValues(loaded, name, mechanism)
-  const text = own.values['sasl.jaas.config']
-  const jaas = text === null ? undefined : parseJaas(text)
-  if (jaas === null) throw invalidValue('sasl.jaas.config', own, `it can't be read. ${JAAS_FORM}`)
-  const username = own.values['sasl.node.username'] ?? jaas?.options.get('username')
-  const password = own.values['sasl.node.password'] ?? jaas?.options.get('password')
+  const options = loginOptions(own, mechanism)
+  const username = own.values['sasl.node.username'] ?? options.get('username')
+  const password = own.values['sasl.node.password'] ?? options.get('password')
   return username && password ? { mechanism, username, password } : undefined
 }

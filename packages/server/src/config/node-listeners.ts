@@ -4,8 +4,10 @@ import { type Endpoint, formatEndpoint } from '@millrace/base'
 import type { ListenerConfig } from '@millrace/broker'
 import type { ListenerSecurity } from '@millrace/net'
 import { isLoopback, isWildcard, parseListener, PLAINTEXT } from './listener.ts'
-import { controllerListenerName, protocolOf, requireKnownScopes } from './listener-protocols.ts'
+import { withOwnLogins } from './listener-logins.ts'
+import { controllerListenerName, protocolOf } from './listener-protocols.ts'
 import { type ListenerPeers, listenerSecurity } from './listener-security.ts'
+import { requireKnownScopes } from './listener-values.ts'
 import { StartupError } from '../startup/startup-error.ts'
 import { invalidValue, type LoadedConfig } from './load-config.ts'
 import type { NodeRoles } from './node-roles.ts'
@@ -33,7 +35,7 @@ export function nodeListeners(loaded: LoadedConfig, roles: NodeRoles): NodeListe
     portProblem(bound)
   if (problem !== null) throw invalidValue('listeners', loaded, problem)
   for (const name of bound.keys()) protocolOf(name, loaded)
-  requireKnownScopes(loaded, bound.keys())
+  requireKnownScopes(loaded)
   const strangers = [...advertised.keys()].filter((name) => !bound.has(name))
   if (strangers.length > 0) {
     throw invalidValue(
@@ -77,8 +79,9 @@ function brokerListeners(
       wanted === null ? `not set: choose the listener for other nodes from ${choice}` : `not among ${choice}`
     throw invalidValue(key, loaded, problem)
   }
-  const clientListeners = names.filter((name) => name !== own).map((name) => configOf(name, null))
-  return { listener: configOf(own, 'brokers'), clientListeners }
+  const others = names.filter((name) => name !== own).map((name) => configOf(name, null))
+  const [listener, ...clientListeners] = withOwnLogins(loaded, [configOf(own, 'brokers'), ...others])
+  return { listener: listener!, clientListeners }
 }
 
 type Named = ReadonlyMap<string, Endpoint>

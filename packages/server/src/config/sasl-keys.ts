@@ -19,7 +19,7 @@ export const loginKeys = {
     'sasl.enabled.mechanisms': listKey({
       default: ['SCRAM-SHA-256', 'SCRAM-SHA-512'],
       values: SASL_MECHANISMS,
-      text: 'The mechanisms with which clients may log in. PLAIN takes the users of `sasl.jaas.config`, and all users that have a SCRAM password.',
+      text: 'The mechanisms with which clients may log in. PLAIN takes the users of `sasl.jaas.config`, and all users that have a SCRAM password. It takes only the former if the listener has some and no SCRAM, while another listener has SCRAM.',
     }),
     'connection.failed.authentication.delay.ms': duration(
       100,

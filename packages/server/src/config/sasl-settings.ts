@@ -1,6 +1,6 @@
 /** Builds the settings of a listener's logins, and the first user, from their keys. It reads no files. */
-import { JAAS_FORM, parseJaas } from '@millrace/base'
-import type { BearerSettings, NodeSecurity, SaslMechanism, SaslSettings } from '@millrace/net'
+import { JAAS_FORM, type JaasConfig, parseJaasModules } from '@millrace/base'
+import type { BearerSettings, NodeLogin, NodeSecurity, SaslMechanism, SaslSettings } from '@millrace/net'
 import { type ListenerValues, listenerValues } from './listener-values.ts'
 import { invalidValue, type LoadedConfig } from './load-config.ts'
 
@@ -68,12 +68,27 @@ export function firstUser(loaded: LoadedConfig, { brokers, controllers }: NodeSe
   return { name, password }
 }
 
-function plainUsers(own: ListenerValues): Map<string, string> {
+function loginModules(own: ListenerValues): JaasConfig[] {
   const text = own.values['sasl.jaas.config']
-  if (text === null) return new Map()
-  const jaas = parseJaas(text)
-  if (jaas === null) throw invalidValue('sasl.jaas.config', own, `it can't be read. ${JAAS_FORM}`)
-  const users = [...jaas.options].filter(([name]) => name.startsWith(USER_PREFIX))
+  const modules = text === null ? [] : parseJaasModules(text)
+  if (modules === null) throw invalidValue('sasl.jaas.config', own, `it can't be read. ${JAAS_FORM}`)
+  return modules
+}
+
+export function moduleNameOf(mechanism: NodeLogin['mechanism']): string {
+  return mechanism === 'PLAIN' ? 'PlainLoginModule' : 'ScramLoginModule'
+}
+
+/** The options for one mechanism. A single module serves every mechanism. @throws StartupError CONFIG_INVALID */
+export function loginOptions(own: ListenerValues, mechanism: NodeLogin['mechanism']): Map<string, string> {
+  const modules = loginModules(own)
+  const fitting = modules.filter(({ module }) => modules.length === 1 || module === moduleNameOf(mechanism))
+  // As in Kafka, the first module that has an option decides.
+  return new Map(fitting.toReversed().flatMap(({ options }) => [...options]))
+}
+
+function plainUsers(own: ListenerValues): Map<string, string> {
+  const users = [...loginOptions(own, 'PLAIN')].filter(([name]) => name.startsWith(USER_PREFIX))
   const [empty] = users.find(([, password]) => password === '') ?? []
   if (empty !== undefined) throw invalidValue('sasl.jaas.config', own, `give ${empty} a password`)
   return new Map(users.map(([name, password]) => [name.slice(USER_PREFIX.length), password]))

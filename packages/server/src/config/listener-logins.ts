@@ -1,0 +1,49 @@
+/**
+ * Decides on which of a broker's listeners the nodes' login and the stored users count.
+ *
+ * Invariant: a login that is given only for one listener opens no other listener.
+ */
+import { parseJaasModules } from '@millrace/base'
+import type { ListenerConfig } from '@millrace/broker'
+import type { NodeLogin, SaslSettings } from '@millrace/net'
+import { listenerValues } from './listener-values.ts'
+import type { LoadedConfig } from './load-config.ts'
+import { moduleNameOf } from './sasl-settings.ts'
+
+/** @param listeners all listeners of a broker, beginning with the one for other brokers */
+export function withOwnLogins(loaded: LoadedConfig, listeners: readonly ListenerConfig[]): ListenerConfig[] {
+  const login = listeners[0]?.security?.nodeLogin
+  const hasScram = listeners.some(({ security }) => offersScram(security?.sasl))
+  return listeners.map((listener) => {
+    const { name, security } = listener
+    if (security?.sasl === undefined) return listener
+    const { sasl } = security
+    // The operator has put SCRAM's users on another listener, and has listed the users of this one.
+    const hasOnlyListedUsers = hasScram && !offersScram(sasl) && sasl.plainUsers.size > 0
+    const isShared =
+      login !== undefined &&
+      (isGivenFor(name, sasl, login, loaded) || (login.username === sasl.firstUser && !hasOnlyListedUsers))
+    const own = { ...sasl, hasOnlyListedUsers, sharedNodeLogin: isShared ? login : undefined }
+    return { ...listener, security: { ...security, sasl: own } }
+  })
+}
+
+function offersScram(sasl: SaslSettings | undefined): boolean {
+  return sasl?.mechanisms.some((mechanism) => mechanism.startsWith('SCRAM')) ?? false
+}
+
+/** Whether the keys that apply to this listener name the same login. */
+function isGivenFor(listener: string, sasl: SaslSettings, login: NodeLogin, loaded: LoadedConfig): boolean {
+  return sasl.mechanisms.some((mechanism) => {
+    if (mechanism === 'OAUTHBEARER') return false
+    const own = listenerValues(loaded, listener, mechanism)
+    // As in Kafka, a listener's own line for PLAIN lets in only its `user_NAME` entries.
+    const isList = mechanism === 'PLAIN' && own.overridden.has('sasl.jaas.config')
+    const modules = isList ? null : parseJaasModules(own.values['sasl.jaas.config'] ?? '')
+    const options = modules?.find(({ module }) => module === moduleNameOf(mechanism))?.options
+    return (
+      login.username === (own.values['sasl.node.username'] ?? options?.get('username')) &&
+      login.password === (own.values['sasl.node.password'] ?? options?.get('password'))
+    )
+  })
+}

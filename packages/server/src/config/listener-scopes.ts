@@ -1,0 +1,53 @@
+/** Finds the listener, and the mechanism, that the prefix of a key names. A prefix counts for one listener only. */
+import { SASL_MECHANISMS } from '@millrace/net'
+import type { ConfigKey } from '@millrace/base'
+import { CONTROLLER, parseListener, PLAINTEXT } from './listener.ts'
+
+export interface Scope {
+  readonly listener: string
+  /** Null if the key is for the whole listener. */
+  readonly mechanism: string | null
+}
+
+interface ListenerKeys {
+  readonly listeners: readonly string[]
+  readonly 'controller.listener.names': readonly string[]
+  readonly 'listener.security.protocol.map': readonly string[]
+}
+
+/** The listeners that this node opens or dials. */
+export function usedListeners(values: ListenerKeys): string[] {
+  const bound = values.listeners
+    .map(parseListener)
+    .flatMap((listener) => ('problem' in listener ? [] : (listener.name ?? PLAINTEXT)))
+  const [controller = CONTROLLER] = values['controller.listener.names']
+  return [...new Set([...bound, controller.toUpperCase()])]
+}
+
+/** A listener in the protocol map counts as existing, so that brokers and controllers can share their settings. */
+export function knownListeners(values: ListenerKeys): string[] {
+  const mapped = values['listener.security.protocol.map'].map((entry) => entry.split(':')[0]!.trim())
+  return [...new Set([...usedListeners(values), ...mapped.map((name) => name.toUpperCase())])]
+}
+
+/**
+ * The name of an environment variable can't show the kind of a separator. So other separators are accepted, unless the
+ * text names a scope exactly.
+ * @param written the text between `listener.name.` and the key
+ * @returns several scopes if the text is ambiguous
+ */
+export function scopesNamed(
+  written: string,
+  kind: ConfigKey['scope'],
+  listeners: readonly string[],
+): Scope[] {
+  const mechanisms = kind === 'mechanism' ? [null, ...SASL_MECHANISMS] : [null]
+  const all = listeners.flatMap((listener) => mechanisms.map((mechanism) => ({ listener, mechanism })))
+  const matching = (normal: (text: string) => string): Scope[] =>
+    all.filter(({ listener, mechanism }) => {
+      const name = mechanism === null ? listener : `${listener}.${mechanism}`
+      return normal(name) === normal(written)
+    })
+  const exact = matching((text) => text.toLowerCase())
+  return exact.length > 0 ? exact : matching((text) => text.toLowerCase().replaceAll(/[-_.]+/g, '.'))
+}
