@@ -1,11 +1,5 @@
-export {
-  aclText,
-  CLUSTER_RESOURCE_NAME,
-  completeAcl,
-  decodeAcl,
-  encodeAcl,
-  neverMatches,
-} from './admin/acl.ts'
+export { aclText, CLUSTER_RESOURCE_NAME, completeAcl, decodeAcl, encodeAcl } from './admin/acl.ts'
+export { neverMatches, principalMismatch } from './admin/never-matches.ts'
 export { shellWord } from './missing-acl.ts'
 export type {
   Acl,
@@ -42,6 +36,7 @@ export type {
   GroupListing,
   GroupMemberDescription,
 } from './admin/group-operations.ts'
+export { listGroupOffsets } from './admin/group-operations.ts'
 export { describeTopics, isUnderReplicated } from './admin/describe-topics.ts'
 export type { PartitionDescription, TopicDescription } from './admin/describe-topics.ts'
 export type { ElectionOutcome, ElectionType } from './admin/elect-leaders.ts'

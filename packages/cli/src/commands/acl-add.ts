@@ -3,14 +3,15 @@ import { withAdmin } from '../connection/client-session.ts'
 import { addConnectionOptions } from '../options/options.ts'
 import { defineCommand } from '../program/command.ts'
 import { type ChangeOptions, hostAddresses, permissionOf } from '../security/acl-change.ts'
-import { requireMatchableAcl, requireMatchableUser } from '../security/acl-mistakes.ts'
+import { addMatchOption, listNotes, type MatchOptions } from '../security/acl-mistakes.ts'
+import { requireMatchableAcls, requireMatchableUser } from '../security/acl-mistakes.ts'
 import { requireSeparateRetries, unknownUserNotes } from '../security/acl-mistakes.ts'
 import { addResourceOptions, addRightOptions, principalOf, USER_HELP } from '../security/acl-options.ts'
 import { rightsOf } from '../security/acl-rights.ts'
 import { aclTable } from '../security/acl-table.ts'
 import { plural } from '../terminal/units.ts'
 
-interface Options extends ChangeOptions {
+interface Options extends ChangeOptions, MatchOptions {
   readonly dryRun?: true
 }
 
@@ -29,6 +30,7 @@ export default defineCommand<Options>({
       .option('--deny', 'forbid the operations, whatever other ACLs allow')
       .option('--host <address>', 'only from this IP address; may be repeated (default: any)', hostAddresses)
       .option('--dry-run', 'only show the ACLs that would be added')
+    addMatchOption(command)
     addRightOptions(command)
     addResourceOptions(command)
     addConnectionOptions(command)
@@ -37,18 +39,21 @@ export default defineCommand<Options>({
   async run({ args: [user = ''], options, output }) {
     const subject = { principal: principalOf(user), permission: permissionOf(options) }
     const { rights, warnings: ofRights } = rightsOf(options)
-    requireMatchableUser(user)
+    requireMatchableUser(user, options)
     const hosts = [...new Set(options.host ?? ['*'])]
     const acls = hosts.flatMap((host) => rights.map((right): Acl => ({ ...subject, ...right, host })))
-    acls.forEach(requireMatchableAcl)
+    requireMatchableAcls(acls, options)
     const executed = options.dryRun === undefined
     const { added, warnings } = await withAdmin(options, async (admin) => {
       await requireSeparateRetries(admin, acls)
       const ofUser = await unknownUserNotes(admin, subject.principal)
       const existing = new Set((await admin.describeAcls(subject)).map(aclText))
       // All are sent, because the broker that listed them may not know of a recent deletion yet.
-      if (executed) await admin.createAcls(acls)
-      return { added: acls.filter((acl) => !existing.has(aclText(acl))), warnings: [...ofRights, ...ofUser] }
+      if (executed) await admin.createAcls(acls, { allowUnmatchable: options.allowUnmatchable })
+      return {
+        added: acls.filter((acl) => !existing.has(aclText(acl))),
+        warnings: [...ofRights, ...listNotes(acls), ...ofUser],
+      }
     })
     if (added.length > 0 || output.format === 'json')
       output.result({ added, warnings, executed }, () => aclTable(added))

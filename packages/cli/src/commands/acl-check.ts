@@ -1,4 +1,4 @@
-import { type Acl, aclText, decodeAcl, encodeAcl } from '@millrace/client'
+import { type Acl, aclText, decodeAcl, encodeAcl, principalMismatch } from '@millrace/client'
 import { type AccessDecision, AclIndex, decideAccess } from '@millrace/protocol'
 import { withAdmin } from '../connection/client-session.ts'
 import { addConnectionOptions } from '../options/options.ts'
@@ -65,6 +65,8 @@ export default defineCommand<Options>({
         'note: the broker does not show super.users and allow.everyone.if.no.acl.found, so this assumes that neither is set',
       )
     const { principal, host } = subject
+    const mismatch = principalMismatch(principal)
+    if (mismatch !== null) output.note(`note: probably no client has this principal: ${mismatch}`)
     if (host === '*' && acls.some((acl) => acl.host !== '*' && [principal, 'User:*'].includes(acl.principal)))
       output.note('note: some ACLs for this user name a host; add --host to include them')
     if (denied === 0) return

@@ -5,10 +5,12 @@ import { withAdmin } from '../connection/client-session.ts'
 import { addConnectionOptions, collect } from '../options/options.ts'
 import { defineCommand } from '../program/command.ts'
 import { type ChangeOptions, permissionOf } from '../security/acl-change.ts'
+import { keptLetterNotes, openedNotes } from '../security/acl-leftovers.ts'
 import { addResourceOptions, addRightOptions, isSameResource } from '../security/acl-options.ts'
 import { principalOf, resourcesOf, USER_HELP } from '../security/acl-options.ts'
 import { rightsOf } from '../security/acl-rights.ts'
 import { aclTable } from '../security/acl-table.ts'
+import { plainText } from '../terminal/plain-text.ts'
 import { plural } from '../terminal/units.ts'
 
 interface Options extends ChangeOptions {
@@ -41,14 +43,16 @@ export default defineCommand<Options>({
     const isChosen = chooser(options)
     const hosts = options.host?.map(canonicalHost)
     const executed = options.execute === true
-    const deleted = await withAdmin(options, async (admin) => {
+    const { deleted, warnings } = await withAdmin(options, async (admin) => {
       const all = await admin.describeAcls(subject)
       const plan = all.filter((acl) => isChosen(acl) && (hosts?.includes(canonicalHost(acl.host)) ?? true))
+      const notes = [...keptLetterNotes(plan, all), ...(await openedNotes(admin, plan))]
       if (executed) await admin.deleteAcls(plan)
-      return plan
+      return { deleted: plan, warnings: notes }
     })
     if (deleted.length > 0 || output.format === 'json')
-      output.result({ deleted, executed }, () => aclTable(deleted))
+      output.result({ deleted, warnings, executed }, () => aclTable(deleted))
+    for (const warning of warnings) output.note(`note: ${plainText(warning)}`)
     const count = plural(deleted.length, 'ACL')
     if (deleted.length === 0) output.note('no ACL matches; `millrace acl list` shows which there are')
     else output.note(executed ? `deleted ${count}` : `nothing was changed: add --execute to delete ${count}`)
@@ -58,7 +62,8 @@ export default defineCommand<Options>({
 /** Resources and operations that the options leave out match any. */
 function chooser(options: Options): (acl: Acl) => boolean {
   if (options.producer === true || options.consumer === true || options.retryDelays !== undefined) {
-    const { rights } = rightsOf(options)
+    // Earlier releases gave `*` and prefixes of groups their retry topics without being asked.
+    const { rights } = rightsOf({ ...options, ...(options.consumer && { retries: options.retries ?? true }) })
     const isRight = (acl: Acl): boolean =>
       rights.some((right) => isSameResource(right, acl) && right.operation === acl.operation)
     // Without --retry-delays, the topic of any delay counts like the topic of the delay 0.

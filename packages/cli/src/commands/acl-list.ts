@@ -1,10 +1,11 @@
-import type { Acl } from '@millrace/client'
+import { type Acl, neverMatches } from '@millrace/client'
 import { withAdmin } from '../connection/client-session.ts'
 import { addConnectionOptions } from '../options/options.ts'
 import { defineCommand } from '../program/command.ts'
-import { type AclResource, addResourceOptions, principalOf } from '../security/acl-options.ts'
+import { type AclResource, addResourceOptions, coversResource, principalOf } from '../security/acl-options.ts'
 import { type ResourceOptions, resourcesOf } from '../security/acl-options.ts'
 import { aclTable } from '../security/acl-table.ts'
+import { plainText } from '../terminal/plain-text.ts'
 
 export default defineCommand<ResourceOptions>({
   examples: ['millrace acl list', 'millrace acl list billing', 'millrace acl list --topic orders'],
@@ -27,15 +28,13 @@ export default defineCommand<ResourceOptions>({
     if (acls.length === 0)
       output.note(all.length === 0 ? 'no ACLs yet; `millrace acl add` makes some' : 'no ACL matches')
     if (acls.length > 0 || output.format === 'json') output.result({ acls }, () => aclTable(acls))
+    // Other tools and earlier releases store such ACLs without a word.
+    for (const problem of acls.map(neverMatches))
+      if (problem !== null) output.note(`note: ${plainText(problem)}`)
   },
 })
 
 /** Whether some resource is covered by both. */
 function overlap(resource: AclResource, acl: Acl): boolean {
-  return resource.resourceType === acl.resourceType && (covers(resource, acl) || covers(acl, resource))
-}
-
-function covers({ resourceName, patternType }: AclResource, other: AclResource): boolean {
-  if (patternType === 'prefixed') return other.resourceName.startsWith(resourceName)
-  return resourceName === '*' || resourceName === other.resourceName
+  return coversResource(resource, acl) || coversResource(acl, resource)
 }

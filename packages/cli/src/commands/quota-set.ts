@@ -3,11 +3,12 @@ import { withAdmin } from '../connection/client-session.ts'
 import { addConnectionOptions, byteRate } from '../options/options.ts'
 import { usageError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
+import { addMatchOption, type MatchOptions } from '../security/acl-mistakes.ts'
 import { requireMatchableUser, unknownUserNotes } from '../security/acl-mistakes.ts'
 import { addEntityOptions, entityOf, type EntityOptions, quotaTable } from '../security/quota-options.ts'
 import { QUOTA_OF_OPTION, QUOTA_OPTIONS, type QuotaOption } from '../security/quota-options.ts'
 
-type Options = EntityOptions & Readonly<Partial<Record<QuotaOption, number>>>
+type Options = EntityOptions & MatchOptions & Readonly<Partial<Record<QuotaOption, number>>>
 
 export default defineCommand<Options>({
   examples: [
@@ -17,6 +18,7 @@ export default defineCommand<Options>({
 
   configure(command) {
     addEntityOptions(command)
+    addMatchOption(command)
     command
       .optionsGroup('Quotas, on each broker (those left out stay as they are):')
       .option('--produce-rate <bytes>', 'bytes a second that may be produced, such as 10MB', byteRate)
@@ -31,7 +33,7 @@ export default defineCommand<Options>({
 
   async run({ options, output }) {
     const entity = entityOf(options)
-    if (options.user !== undefined) requireMatchableUser(options.user)
+    if (options.user !== undefined) requireMatchableUser(options.user, options)
     const given = QUOTA_OPTIONS.filter((name) => options[name] !== undefined)
     if (given.length === 0)
       throw usageError('the quota is missing', 'Give --produce-rate, --consume-rate or --request-percentage.')

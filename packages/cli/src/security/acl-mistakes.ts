@@ -1,27 +1,51 @@
 /** Finds rules that would not do what their author expects. Only new rules are checked, so that old ones can be deleted. */
 import { nearestName } from '@millrace/base'
 import { type Acl, type Admin, BrokerError, MillraceError, neverMatches, shellWord } from '@millrace/client'
+import { principalMismatch } from '@millrace/client'
 import { aclPresets } from '@millrace/consumer-client'
+import type { Command } from 'commander'
 import { CliError, usageError } from '../program/cli-error.ts'
 
+/** A SASL user, a group or the result of `ssl.principal.mapping.rules` can have any name, however unlikely. */
+const AS_IT_IS = 'If it is right as it is, add --allow-unmatchable.'
+
+export interface MatchOptions {
+  readonly allowUnmatchable?: true
+}
+
+export function addMatchOption(command: Command): void {
+  command.option(
+    '--allow-unmatchable',
+    'accept a name that looks like a mistake, such as a subject with spaces',
+  )
+}
+
 /** @param user as it was typed @throws CliError */
-export function requireMatchableUser(user: string): void {
-  const name = user.replace(/^user:/i, '')
-  if (name.trim() === '') throw usageError('the name of the user is empty')
-  if (name !== user && !user.startsWith('User:'))
-    throw usageError(
-      `${user} would never match, because principals are case-sensitive`,
-      `Write User:${name}.`,
-    )
-  if (name !== '*' && name.endsWith('*'))
-    throw usageError(`${user} would never match, because names of users have no wildcard`, 'Name each user.')
+export function requireMatchableUser(user: string, { allowUnmatchable }: MatchOptions): void {
+  if (user.replace(/^user:/i, '').trim() === '') throw usageError('the name of the user is empty')
+  const problem = allowUnmatchable ? null : principalMismatch(user)
+  if (problem !== null) throw usageError(`${JSON.stringify(user)} would never match: ${problem}`, AS_IT_IS)
 }
 
 /** @throws CliError */
-export function requireMatchableAcl(acl: Acl): void {
-  requireNoWildcard(acl)
-  const problem = neverMatches(acl)
-  if (problem !== null) throw usageError(problem)
+export function requireMatchableAcls(acls: readonly Acl[], { allowUnmatchable }: MatchOptions): void {
+  if (allowUnmatchable) return
+  for (const acl of acls) {
+    requireNoWildcard(acl)
+    const problem = neverMatches(acl)
+    if (problem !== null) throw usageError(problem, AS_IT_IS)
+  }
+}
+
+/** A group's name may have a comma, but `--operation` takes a list, so people expect that of other options too. */
+export function listNotes(acls: readonly Acl[]): string[] {
+  const notes = acls
+    .filter(({ resourceName }) => resourceName.includes(','))
+    .map(
+      ({ resourceType, resourceName }) =>
+        `${JSON.stringify(resourceName)} is one ${resourceType}; for several, repeat --${resourceType}`,
+    )
+  return [...new Set(notes)]
 }
 
 /** A group's name may have a `*`, but on a command line it is almost certainly meant as a wildcard. */

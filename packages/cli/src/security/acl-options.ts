@@ -20,7 +20,7 @@ export interface RightOptions extends ResourceOptions {
   readonly operation?: readonly AclOperation[]
   readonly producer?: true
   readonly consumer?: true
-  /** False with `--no-retries`. */
+  /** True with `--retries`, false with `--no-retries`. */
   readonly retries?: boolean
   readonly retryDelays?: readonly number[]
 }
@@ -66,7 +66,11 @@ export function addRightOptions(command: Command): void {
     )
     .option(
       '--consumer',
-      "what a consumer needs: read the topics in the groups, and use the groups' retry and dead-letter topics and the transactional ids",
+      'what a consumer needs: read the topics in the groups, and use the transactional ids and the retry and dead-letter topics of the groups that are named in full',
+    )
+    .option(
+      '--retries',
+      "with --consumer: also the retry and dead-letter topics of all groups that match '*' or a prefix",
     )
     .option('--no-retries', 'with --consumer: leave out the retry and dead-letter topics')
     .option(
@@ -131,4 +135,10 @@ export function isSameResource(one: AclResource, other: AclResource): boolean {
     one.resourceName === other.resourceName &&
     one.patternType === other.patternType
   )
+}
+
+export function coversResource(wide: AclResource, other: AclResource): boolean {
+  if (wide.resourceType !== other.resourceType) return false
+  if (wide.patternType === 'prefixed') return other.resourceName.startsWith(wide.resourceName)
+  return wide.resourceName === '*' || wide.resourceName === other.resourceName
 }

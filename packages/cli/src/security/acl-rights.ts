@@ -37,7 +37,7 @@ export function rightsOf(options: RightOptions): Rights {
   const groups = resources.filter(({ resourceType }) => resourceType === 'group')
   const copies =
     options.consumer === true && options.retries !== false
-      ? groups.map((group) => aclPresets.retries(group, options.retryDelays))
+      ? groups.map((group) => aclPresets.retries(group, options.retryDelays, options.retries))
       : []
   const all = [...rights, ...copies.flatMap((copy) => copy.rights)]
   return {
@@ -58,6 +58,7 @@ function requireComplete(
       '--consumer needs a topic and a group',
       'Add --topic and --group. A reader without a group needs only --operation read.',
     )
+  if (retries === true && consumer === undefined) throw usageError('--retries goes only with --consumer')
   if (retryDelays !== undefined && (consumer === undefined || retries === false))
     throw usageError('--retry-delays goes only with --consumer, and without --no-retries')
   if (retryDelays !== undefined && resources.some(isSeveralGroups))

@@ -44,12 +44,53 @@ describe('acl', () => {
   })
 
   test.each([
-    ['--group-prefix team-', 'retry.team-x.500', []],
-    ['--group-prefix team.', 'dlq.team.x', [expect.stringContaining('retry topics of the group team')]],
-    ['--group *', 'dlq.other', []],
-  ])('--consumer %s covers %s', async (groups, topic, warnings) => {
-    expect(await json(`acl add bob --consumer --topic orders ${groups}`)).toMatchObject({ warnings })
-    expect(await isAllowed(`bob --operation write --topic ${topic}`)).toBe(true)
+    ['bob', '--group-prefix team-', 'retry.team-x.500'],
+    ['bea', '--group-prefix team.', 'dlq.team.x'],
+    ['ben', '--group *', 'dlq.other'],
+  ])('--consumer for %s with %s opens %s only with --retries', async (user, groups, topic) => {
+    const rights = `${user} --consumer --topic orders ${groups}`
+    const plain = await json(`acl add ${rights}`)
+    expect(plain.warnings).toEqual([expect.stringContaining('add --retries')])
+    expect(await isAllowed(`${user} --operation describe --topic ${topic}`)).toBe(false)
+    expect((await json(`acl add ${rights} --retries`)).warnings).toContainEqual(
+      expect.stringContaining('this opens'),
+    )
+    expect(await isAllowed(`${user} --operation read,write --topic ${topic}`)).toBe(true)
+    await json(`acl delete ${rights} --execute`)
+    expect((await json(`acl list ${user}`)).acls).toEqual([])
+  })
+
+  test("the changelog's commands find and remove what earlier releases gave for all groups", async () => {
+    await json('acl add old --consumer --topic orders --group * --retries')
+    expect((await cli('acl list')).stdout).toMatch(/User:old .* dlq\. +prefixed/)
+    await json('acl delete old --topic-prefix dlq. --topic-prefix retry. --execute')
+    expect(await isAllowed('old --operation describe --topic dlq.hr')).toBe(false)
+    expect(await isAllowed('old --consumer --no-retries --topic orders --group any')).toBe(true)
+  })
+
+  test('delete says that a user who loses a group keeps its dead letters', async () => {
+    await json('acl add kim --consumer --topic orders --group k')
+    expect((await json('acl delete kim --group k')).warnings).toEqual([expect.stringContaining('dlq.k')])
+    expect((await json('acl delete kim --consumer --topic orders --group k')).warnings).toEqual([])
+  })
+
+  test('a subject with spaces is refused with its right spelling, stored on demand, and then pointed out', async () => {
+    const run = (...words: string[]) => callCli([...words, '--bootstrap', server.bootstrap])
+    const add = ['acl', 'add', 'CN=ann, O=Acme', '--deny', '--operation', 'all', '--topic', 'cards']
+    const stderr = expect.stringContaining('write User:CN=ann,O=Acme')
+    expect(await run(...add)).toMatchObject({ code: 2, stderr })
+    expect(await run(...add, '--allow-unmatchable')).toMatchObject({ code: 0 })
+    expect(await cli('acl list --topic cards')).toMatchObject({ code: 0, stderr })
+    expect(await run('acl', 'check', 'CN=ann, O=Acme', '--producer', '--topic', 't')).toMatchObject({
+      stderr,
+    })
+    await run('acl', 'delete', 'CN=ann, O=Acme', '--deny', '--execute')
+    expect((await json('acl list --topic cards')).acls).toEqual([])
+  })
+
+  test('add says that a name with commas is one name', async () => {
+    const { warnings } = await json('acl add lee --deny --operation read --group a,b --dry-run')
+    expect(warnings).toEqual([expect.stringContaining('repeat --group')])
   })
 
   test('check names the rule that decides, and fails if something is denied', async () => {
@@ -104,6 +145,8 @@ describe('acl', () => {
     ['--deny --operation read --topic-prefix *', "--topic '*'"],
     ['--deny --operation read --group-prefix team*', '--group-prefix'],
     ['--deny --operation read --topic a,b', 'can never match'],
+    ['--deny --operation read --group ${GROUP}', '${GROUP} is taken literally'],
+    ['--producer --topic t --retries', 'goes only with --consumer'],
     ['--producer --topic t --retry-delays 1000', 'goes only with --consumer'],
     ['--consumer --topic t --group-prefix g --retry-delays 1000', 'whole name'],
     ['--consumer --topic t --group g --retry-delays 1s', 'milliseconds'],
@@ -120,6 +163,9 @@ test.each([
   ['acl add USER:v --deny --operation read --topic t', 'User:v'],
   ['acl add team-* --deny --operation read --topic t', 'wildcard'],
   ['acl add User: --deny --operation read --topic t', 'empty'],
+  ['acl add ${APP} --deny --operation read --topic t', 'taken literally'],
+  ['acl add /O=Acme/CN=v --deny --operation read --topic t', 'User:CN=v,O=Acme'],
+  ['quota set --user cn=v --produce-rate 1MB', 'User:CN=v'],
   ['quota set --user user:v --produce-rate 1MB', 'User:v'],
   ['quota set --user team-* --produce-rate 1MB', 'wildcard'],
 ])('%s would never apply, and is refused', async (line, remedy) => {
@@ -150,9 +196,18 @@ describe("a group's retry topics stay its own", () => {
     await json(`acl add ${consumer('both', 'car.4wd')}`)
   })
 
+  test("a right on all groups does not excuse a prefix that reaches another group's retry topics", async () => {
+    await json(`acl add ${consumer('van-other', 'van.4wd')}`)
+    await json(`acl add ${consumer('van-user', '*')}`)
+    expect(await cli(`acl add ${consumer('van-user', 'van')}`)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('retry topics of the group "van.4wd"'),
+    })
+  })
+
   test('a prefix of groups does not reach the group with the shorter name', async () => {
     await json(`acl add ${consumer('boss', 'crew')}`)
-    expect(await cli('acl add hand --consumer --topic t --group-prefix crew.')).toMatchObject({
+    expect(await cli('acl add hand --consumer --topic t --group-prefix crew. --retries')).toMatchObject({
       code: 1,
       stderr: expect.stringContaining('retry topics of the group "crew"'),
     })
@@ -167,6 +222,17 @@ describe("a group's retry topics stay its own", () => {
     await json(`acl delete ${consumer('exact', 'bus')} --execute`)
     expect((await json('acl list exact')).acls).toEqual([])
   })
+})
+
+test('delete says when the last ACL of a resource keeps everyone out', async () => {
+  const settings = { 'authorizer.class.name': 'StandardAuthorizer', 'allow.everyone.if.no.acl.found': 'true' }
+  await using open = await startEmbeddedServer({ settings })
+  const run = (line: string) => callCli([...line.split(' '), '--bootstrap', open.bootstrap])
+  await run('acl add ann --operation read --topic cards --topic shop.orders')
+  await run('acl add bob --operation read --topic-prefix shop.')
+  const { stderr } = await run('acl delete ann')
+  expect(stderr).toContain('opens the topic cards to everyone')
+  expect(stderr).not.toContain('shop.orders')
 })
 
 describe('quota', () => {

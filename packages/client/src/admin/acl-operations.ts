@@ -3,8 +3,9 @@ import type { Cluster } from '../cluster/cluster.ts'
 import { outcomeOf, settle } from '../cluster/settle.ts'
 import { ConfigError } from '../errors.ts'
 import type { CallScope } from '../retry/call-scope.ts'
-import { aclText, completeAcl, decodeAcl, encodeAcl, encodeAclFilter, neverMatches } from './acl.ts'
+import { aclText, completeAcl, decodeAcl, encodeAcl, encodeAclFilter } from './acl.ts'
 import type { Acl, AclFilter, NewAcl } from './acl.ts'
+import { neverMatches } from './never-matches.ts'
 import { requireSuccess } from './quorum-operations.ts'
 import { requireList } from './require-list.ts'
 
@@ -18,7 +19,8 @@ export async function createAcls(
   requireList('createAcls', acls, example)
   const complete = acls.map(completeAcl)
   const problem = complete.map(neverMatches).find((text) => text !== null)
-  if (problem !== undefined && !allowUnmatchable) throw new ConfigError(problem)
+  if (problem !== undefined && !allowUnmatchable)
+    throw new ConfigError(`${problem}. If it is right as it is, pass allowUnmatchable: true`)
   const byText = new Map(complete.map((acl) => [aclText(acl), encodeAcl(acl)]))
   await settle(cluster, { what: 'create ACLs', keys: [...byText.keys()] }, scope, async (pending, signal) => {
     const creations = pending.map((text) => {

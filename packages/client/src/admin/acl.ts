@@ -96,28 +96,6 @@ export function completeAcl(acl: NewAcl): Acl {
   return { principal, permission, operation, resourceType, resourceName, patternType, host }
 }
 
-/**
- * Brokers store ACLs that no request can match. Such an ACL that denies protects nothing.
- * @returns the problem and its remedy; null if the ACL can match
- */
-export function neverMatches(acl: Acl): string | null {
-  const problem = mismatchOf(acl)
-  return problem === null ? null : `${aclText(acl)}: this ACL can never match: ${problem}`
-}
-
-function mismatchOf({ principal, resourceType, resourceName, patternType, host }: Acl): string | null {
-  if (/^(?!User:)[Uu][Ss][Ee][Rr]:/.test(principal)) return 'begin the principal with "User:"'
-  if (!/^(?:\*|\d{1,3}(?:\.\d{1,3}){3}|[\da-f]*:[\da-f:.]+(?:%[\w.-]+)?)$/i.test(host))
-    return 'give one IP address as the host, or "*"'
-  if (resourceName === '*')
-    return patternType === 'prefixed' ? 'for all names, give "*" with the patternType "literal"' : null
-  // The names of groups and transactional ids may have any character.
-  if (resourceType !== 'topic' || /^[\w.-]*$/.test(resourceName)) return null
-  return resourceName.includes('*')
-    ? '* is a wildcard only on its own. Give the beginning of the names with the patternType "prefixed"'
-    : "a topic's name has only ASCII letters, digits, '.', '_' and '-'. Name each topic separately"
-}
-
 /** Such as `allow read on topic "flights" for User:billing`. */
 export function aclText(acl: Acl): string {
   const { principal, permission, operation, resourceType, resourceName, patternType, host } = acl

@@ -20,11 +20,13 @@ export const aclPresets: {
   /** A run reads a topic's configuration, so that its retry topics are as durable and take records as large. A transform has a transactional id. */
   readonly consumer: Operations
   /**
-   * What `consumer.run` and a redrive need on the retry and dead-letter topics of a group, or of several.
+   * What `consumer.run` and a redrive need on the retry and dead-letter topics of a group.
+   * `*` and a prefix of groups get nothing unless `isAskedFor`: those topics hold copies of whatever the groups read, while a
+   * right on a group opens no records.
    * @param delaysMs the run's `retry.delaysMs`. Without them, prefixes allow every delay: check them with `overlaps`.
    * @throws ConfigError
    */
-  readonly retries: (group: AclResource, delaysMs?: readonly number[]) => Rights
+  readonly retries: (group: AclResource, delaysMs?: readonly number[], isAskedFor?: boolean) => Rights
   /** Where new ACLs would let the prefixes of one group's retry topics reach the topics of another group. */
   readonly overlaps: typeof retryOverlaps
 } = {
@@ -42,7 +44,11 @@ export const aclPresets: {
 const COPIES: readonly AclOperation[] = ['read', 'write', 'create']
 const TOPIC_CHARACTERS = /^[A-Za-z0-9._-]+$/
 
-function copyRights({ resourceName: group, patternType }: AclResource, delaysMs?: readonly number[]): Rights {
+function copyRights(
+  { resourceName: group, patternType }: AclResource,
+  delaysMs?: readonly number[],
+  isAskedFor = false,
+): Rights {
   const isAll = group === '*' && patternType === 'literal'
   if (delaysMs !== undefined && (isAll || patternType === 'prefixed'))
     throw new ConfigError('retry delays need the whole name of each group, without a prefix or *')
@@ -59,11 +65,23 @@ function copyRights({ resourceName: group, patternType }: AclResource, delaysMs?
   const letters = [...COPIES, 'describe-configs' as const]
   if (isAll || patternType === 'prefixed') {
     const prefix = isAll ? '' : group
+    const groups = isAll ? 'all groups' : `all groups that start with "${prefix}"`
+    const reach = `the retry and dead-letter topics of ${groups}, which hold records of every topic that those groups read`
+    if (!isAskedFor)
+      return {
+        rights: [],
+        warnings: [
+          `this leaves out ${reach}. If consumer.run needs them, name its group in full, or add --retries`,
+        ],
+      }
     // The prefix `a.` leaves out the group `a`, but `retry.a.` covers that group's retry topics.
     const [, shorter] = /^(.+)\.\d*$/.exec(prefix) ?? []
     return {
       rights: [...on(topics(`retry.${prefix}`), COPIES), ...on(topics(deadLetterTopic(prefix)), letters)],
-      warnings: shorter === undefined ? [] : [`this also covers retry topics of the group ${shorter}`],
+      warnings: [
+        `this opens ${reach}`,
+        ...(shorter === undefined ? [] : [`this also covers retry topics of the group ${shorter}`]),
+      ],
     }
   }
   // One prefix for each first digit of a delay. The prefix `retry.a.` would also cover the topics of the group `a.b`.

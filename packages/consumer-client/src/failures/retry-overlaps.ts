@@ -3,6 +3,7 @@
  * the prefix `retry.pay.3`, for the delays of the group `pay`, also matches `retry.pay.3ds.1000` of `pay.3ds`. Pure.
  */
 import type { Acl } from '@millrace/client'
+import { redrivenTopic } from './topic-names.ts'
 
 type Topics = Pick<Acl, 'resourceName' | 'patternType'>
 
@@ -50,7 +51,7 @@ export function retryOverlaps(
       const isInside = !isOfGroups && topics.resourceName.startsWith(prefix)
       // The prefix of groups `a.` leaves out the group `a`, but `retry.a.` matches that group's retry topics.
       const isAround = isOfGroups && group !== null && prefix.replace(/\d*$/, '') === `${RETRY}${group}.`
-      if (!(isInside || isAround) || isSettled(own, neighbour)) continue
+      if (!(isInside || isAround) || isSettled(own, neighbour, prefix)) continue
       const reached =
         group === null ? `topic ${topics.resourceName}` : `retry topics of the group ${JSON.stringify(group)}`
       const text = `${principal} would reach the ${reached} through its prefix ${prefix}`
@@ -83,8 +84,12 @@ function neighboursOf(acls: readonly Acl[], topics: readonly string[]): Neighbou
   return [...new Map(found.map((one) => [JSON.stringify(one), one])).values()]
 }
 
-/** Whether the principal is meant to have the neighbour's topics, or is denied them. */
-function isSettled(own: readonly Acl[], { group, resourceName, patternType }: Neighbour): boolean {
+/** Whether the principal has the neighbour's topics without this prefix, or is denied them. A right on the group is not enough. */
+function isSettled(
+  own: readonly Acl[],
+  { group, resourceName, patternType }: Neighbour,
+  prefix: string,
+): boolean {
   return own.some((acl) => {
     if (acl.permission === 'deny') {
       const isWide = patternType === 'literal' || acl.patternType === 'prefixed'
@@ -93,7 +98,8 @@ function isSettled(own: readonly Acl[], { group, resourceName, patternType }: Ne
     }
     if (group === null)
       return allows(acl, 'topic') && acl.patternType === 'literal' && covers(acl, resourceName)
-    return allows(acl, 'group') && ['read', 'all'].includes(acl.operation) && covers(acl, group)
+    const isWriter = allows(acl, 'topic') && ['write', 'all'].includes(acl.operation)
+    return isWriter && acl.resourceName !== prefix && covers(acl, redrivenTopic(group))
   })
 }
 

@@ -8,8 +8,10 @@ export interface UserRights {
   readonly produce?: readonly string[] | undefined
   /** Topics to read, as with `millrace acl add --consumer`. */
   readonly consume?: readonly string[] | undefined
-  /** Groups to join, with their retry and dead-letter topics. */
+  /** Groups to join. A group that is named in full comes with its retry and dead-letter topics. */
   readonly groups?: readonly string[] | undefined
+  /** As `--retries` and `--no-retries`: true gives these topics for `*` and prefixes too, and false for no group. */
+  readonly retries?: boolean | undefined
   /** Limits the groups' retry topics to these delays, as `--retry-delays` does. Default: any delay. */
   readonly retryDelaysMs?: readonly number[] | undefined
   readonly transactionalIds?: readonly string[] | undefined
@@ -27,14 +29,17 @@ export interface UserOptions {
 
 type Resource = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>
 
-const KEYS = ['produce', 'consume', 'groups', 'retryDelaysMs', 'transactionalIds', 'acls']
+const KEYS = ['produce', 'consume', 'groups', 'retries', 'retryDelaysMs', 'transactionalIds', 'acls']
 
 /** @throws TypeError, which names the wrong option */
 export function aclsOf(name: string, rights: UserRights): NewAcl[] {
   for (const [key, value] of Object.entries(rights)) {
     if (!KEYS.includes(key)) throw new TypeError(`a user has no right ${key}; there are: ${KEYS.join(', ')}`)
-    if (value !== undefined && !Array.isArray(value)) throw new TypeError(`${key} must be an array`)
+    if (value === undefined) continue
+    if (key === 'retries' && typeof value !== 'boolean') throw new TypeError('retries must be true or false')
+    if (key !== 'retries' && !Array.isArray(value)) throw new TypeError(`${key} must be an array`)
   }
+  if (name === '*') throw new TypeError('a user cannot be named *, because its ACLs would apply to everyone')
   const groups = resources('group', rights.groups)
   const on = (preset: 'producer' | 'consumer', some: readonly Resource[]): Omit<NewAcl, 'principal'>[] =>
     some.flatMap((resource) =>
@@ -44,7 +49,9 @@ export function aclsOf(name: string, rights: UserRights): NewAcl[] {
     ...on('producer', resources('topic', rights.produce)),
     ...on('producer', resources('transactional-id', rights.transactionalIds)),
     ...on('consumer', [...resources('topic', rights.consume), ...groups]),
-    ...groups.flatMap((group) => aclPresets.retries(group, rights.retryDelaysMs).rights),
+    ...(rights.retries === false ? [] : groups).flatMap(
+      (group) => aclPresets.retries(group, rights.retryDelaysMs, rights.retries).rights,
+    ),
     ...(rights.acls ?? []),
   ].map((acl) => ({ ...acl, principal: `User:${name}` }))
 }

@@ -1,0 +1,36 @@
+/** Finds access that a deletion of ACLs leaves or creates, although its author means to take access away. */
+import { type Acl, aclText, type Admin } from '@millrace/client'
+import { deadLetterTopic } from '@millrace/consumer-client'
+import { accessPolicy } from './access-policy.ts'
+import { coversResource, isSameResource } from './acl-options.ts'
+
+/** @param all the ACLs of the same user and permission */
+export function keptLetterNotes(deleting: readonly Acl[], all: readonly Acl[]): string[] {
+  const kept = all.filter((acl) => !deleting.includes(acl))
+  const notes = deleting
+    .filter(({ permission, resourceType }) => permission === 'allow' && resourceType === 'group')
+    .filter((group) => !kept.some((acl) => isSameResource(acl, group)))
+    .flatMap(({ resourceName }) => {
+      const topic = deadLetterTopic(resourceName === '*' ? '' : resourceName)
+      return kept.filter((acl) => acl.resourceType === 'topic' && acl.resourceName === topic)
+    })
+    .map(
+      ({ principal, resourceName }) =>
+        `${principal} keeps its rights on ${resourceName}; with --consumer, the retry and dead-letter topics go too`,
+    )
+  return [...new Set(notes)]
+}
+
+/** With `allow.everyone.if.no.acl.found`, a resource is open to everyone once its last ACL is gone. */
+export async function openedNotes(admin: Admin, deleting: readonly Acl[]): Promise<string[]> {
+  if (deleting.length === 0 || (await accessPolicy(admin))?.allowsEveryoneWithoutAcl !== true) return []
+  const gone = new Set(deleting.map(aclText))
+  const kept = (await admin.describeAcls()).filter((acl) => !gone.has(aclText(acl)))
+  const notes = deleting
+    .filter((resource) => !kept.some((acl) => coversResource(acl, resource)))
+    .map(
+      ({ resourceType, resourceName, patternType }) =>
+        `without these ACLs, allow.everyone.if.no.acl.found opens the ${resourceType} ${patternType === 'prefixed' ? 'prefix ' : ''}${resourceName} to everyone`,
+    )
+  return [...new Set(notes)]
+}

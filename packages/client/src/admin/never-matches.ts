@@ -1,0 +1,59 @@
+/** Finds ACLs that brokers store, but that no request matches. Such an ACL that denies protects nothing. Pure. */
+import { subjectMistake } from '@millrace/protocol'
+import { type Acl, aclText } from './acl.ts'
+
+const TOPIC_LENGTH_MAX = 249
+/** A variable of a shell, Kubernetes or a template that nothing has replaced. */
+const PLACEHOLDER = /\$\{[^}]*\}|\$\(\w+\)|\{\{.*\}\}/
+/** What a line of a file brings along, such as a carriage return or a byte order mark. */
+const INVISIBLE = /^\s|(?<!\\)\s$|[\p{Cc}\u200B\uFEFF]/u
+const OCTET = String.raw`(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)`
+const HOST = new RegExp(String.raw`^(?:\*|${OCTET}(?:\.${OCTET}){3}|[\da-f]*:[\da-f:.]+(?:%[\w.-]+)?)$`, 'i')
+
+/** @returns the problem and its remedy; null if the ACL can match */
+export function neverMatches(acl: Acl): string | null {
+  const problem = principalMismatch(acl.principal) ?? hostMismatch(acl.host) ?? resourceMismatch(acl)
+  return problem === null ? null : `${aclText(acl)}: this ACL can never match: ${problem}`
+}
+
+/** @returns why no client has this principal, and the remedy; null if one can have it */
+export function principalMismatch(principal: string): string | null {
+  if (/^(?!User:)[Uu][Ss][Ee][Rr]:/.test(principal))
+    return `principals are case-sensitive: write User:${principal.slice('User:'.length)}`
+  const name = principal.replace(/^User:/, '')
+  if (/(?:^|[,;\s])User:/.test(name)) return 'a principal has one "User:". Name each user separately'
+  if (name !== '*' && name.endsWith('*'))
+    return 'names of users have no wildcard, except for "User:*". Name each user'
+  return placeholderMismatch(name) ?? subjectMistake(principal)?.text ?? invisibleMismatch(name)
+}
+
+function hostMismatch(host: string): string | null {
+  if (/^(?:0\.0\.0\.0|[0:]+)$/.test(host)) return `no client has the address ${host}. For any host, give "*"`
+  return HOST.test(host) ? null : 'give one IP address as the host, or "*"'
+}
+
+function resourceMismatch({ resourceType, resourceName, patternType }: Acl): string | null {
+  if (resourceName === '*')
+    return patternType === 'prefixed' ? 'for all names, give "*" with the patternType "literal"' : null
+  const problem = placeholderMismatch(resourceName) ?? invisibleMismatch(resourceName)
+  // The names of groups and transactional ids may have any character.
+  if (problem !== null || resourceType !== 'topic') return problem
+  if (resourceName.length > TOPIC_LENGTH_MAX)
+    return `a topic's name has at most ${TOPIC_LENGTH_MAX} characters`
+  if (/^[\w.-]*$/.test(resourceName)) return null
+  return resourceName.includes('*')
+    ? '* is a wildcard only on its own. Give the beginning of the names with the patternType "prefixed"'
+    : "a topic's name has only ASCII letters, digits, '.', '_' and '-'. Name each topic separately"
+}
+
+function placeholderMismatch(name: string): string | null {
+  const [placeholder] = PLACEHOLDER.exec(name) ?? []
+  return placeholder === undefined ? null : `${placeholder} is taken literally. Put its value in its place`
+}
+
+function invisibleMismatch(name: string): string | null {
+  const [character] = INVISIBLE.exec(name) ?? []
+  if (character === undefined) return null
+  const code = character.codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0')
+  return `${JSON.stringify(name)} has a blank at one end or an invisible character (U+${code}). Remove it`
+}
