@@ -5741,6 +5741,20 @@ interface RedriveOptions extends LetterSelection {
    * without the failure's headers, where every group sees the message again.
    */
   readonly to?: 'group' | 'source' | undefined;
+  /**
+   * With `to: 'source'`, a letter is sent only to a topic in which the group has a committed offset, or to one of these.
+   * Name a topic here if the group's offsets have expired.
+   */
+  readonly allowSources?: readonly string[] | undefined;
+}
+/** Letters that a redrive to the source leaves, because their headers name a topic that the group is not known to read. */
+interface HeldLetters {
+  readonly letters: number;
+  /** The first 10 legal names of such topics. */
+  readonly topics: readonly string[];
+  readonly first: LetterPlace;
+  /** The same facts and their possible causes, for people. */
+  readonly text: string;
 }
 interface RedriveResult {
   readonly sent: number;
@@ -5766,6 +5780,8 @@ interface RedrivePlan {
   readonly otherErrors: number;
   /** Records that can't be sent, because their headers name no group or origin, or because they lack the message. */
   readonly unreadable: number;
+  /** Letters that would stay; they are not among `letters`. Missing if there are none. */
+  readonly held?: HeldLetters;
   /** Pass it to `redrive`, to leave out the letters that arrive after this plan. */
   readonly until: readonly LetterPlace[];
 }
@@ -5830,6 +5846,14 @@ export declare class HandlerError extends MillraceError {
   constructor({ topic, partition, offset }: TopicPartition & {
     readonly offset: number;
   }, what: string, cause: unknown);
+}
+/** A redrive to the source has left letters whose headers name a topic that the group is not known to read. It has sent the rest. */
+export declare class HeldLettersError extends MillraceError {
+  static readonly [KIND] = "HeldLettersError";
+  readonly name = "HeldLettersError";
+  readonly held: HeldLetters;
+  readonly sent: number;
+  constructor(held: HeldLetters, sent: number);
 }
 /**
  * The memory of one answer, shared by the chunks in it and recycled when the last one is released. Leaving it to the
@@ -6469,6 +6493,7 @@ export declare class DeadLetters {
    * send the rest. A crash can double letters, and so can two processes that redrive at the same time.
    *
    * @throws MillraceError `CREATE_FAILED` or `WRITE_FAILED`, with the remedy
+   * @throws HeldLettersError after the other letters are sent, if some name a source that the group is not known to read
    */
   redrive(options?: RedriveOptions): Promise<RedriveResult>;
 }
@@ -7616,11 +7641,13 @@ export declare const aclPresets: {
   /** A run reads a topic's configuration, so that its retry topics are as durable and take records as large. A transform has a transactional id. */
   readonly consumer: Operations;
   /**
-   * What `consumer.run` and a redrive need on the retry and dead-letter topics of a group, or of several.
+   * What `consumer.run` and a redrive need on the retry and dead-letter topics of a group.
+   * `*` and a prefix of groups get nothing unless `isAskedFor`: those topics hold copies of whatever the groups read, while a
+   * right on a group opens no records.
    * @param delaysMs the run's `retry.delaysMs`. Without them, prefixes allow every delay: check them with `overlaps`.
    * @throws ConfigError
    */
-  readonly retries: (group: AclResource, delaysMs?: readonly number[]) => Rights;
+  readonly retries: (group: AclResource, delaysMs?: readonly number[], isAskedFor?: boolean) => Rights;
   /** Where new ACLs would let the prefixes of one group's retry topics reach the topics of another group. */
   readonly overlaps: typeof retryOverlaps;
 };
@@ -7945,10 +7972,19 @@ type WireName = 'kafka' | 'native';
 /** The settings of a listener's logins. Plain values, because they are sent to worker threads. */
 declare const SASL_MECHANISMS: readonly ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'];
 type SaslMechanism = (typeof SASL_MECHANISMS)[number];
+interface NodeLogin {
+  readonly mechanism: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512';
+  readonly username: string;
+  readonly password: string;
+}
 interface SaslSettings {
   readonly mechanisms: readonly SaslMechanism[];
   /** Passwords by user name, from `sasl.jaas.config`. */
   readonly plainUsers: ReadonlyMap<string, string>;
+  /** Whether PLAIN refuses the stored users. Default: false. */
+  readonly hasOnlyListedUsers?: boolean;
+  /** The brokers' login, if the configuration gives it for this listener too. */
+  readonly sharedNodeLogin?: NodeLogin | undefined;
   /** `initial.user.name` */
   readonly firstUser: string | null;
   /** `connections.max.reauth.ms`. A mechanism without an entry has no limit. */
@@ -7988,11 +8024,6 @@ interface ListenerSecurity {
   readonly nodeLogin?: NodeLogin | undefined;
   /** `security.transition` is set: the listener also accepts connections without TLS and without a login. */
   readonly isInTransition?: boolean | undefined;
-}
-interface NodeLogin {
-  readonly mechanism: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512';
-  readonly username: string;
-  readonly password: string;
 }
 /** The sender of a request and how it connected. A plain value, passed unchanged to other threads and to the controller. */
 interface Requester {
@@ -8292,4 +8323,4 @@ export declare function startServer(options: ServerOptions): Promise<RunningServ
  * ```
  */
 export declare function startEmbeddedServer(options?: ServerOptions): Promise<RunningServer>;
-export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, IsolationLevel, LetterCount, LetterPlace, LetterSelection, ListLettersOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PlannedError, Position, ProducerDescription, ProducerOptions, ProducerRecord, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StoredRange, SubscribeOptions, TableChange, TableOptions, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, Unfinished, ValidateOptions, VoterKey };
+export type { Acks, Acl, AclFilter, AclOperation, AclPatternType, AclPermission, AclResourceType, Assignment, AssignorName, Attempt, BatchAttempt, BatchHandler, BatchOf, BearerToken, BrokerDescription, BulkRecords, CallOptions, ClientEvent, ClientEventName, ClientIdentity, ClientOptions, ClientQuotas, ClusterDescription, ClusterNode, ClusterOptions, CommittedOffset, Compression, ConfigAlteration, ConfigDescription, ConfigEntry, ConfigResource, ConfigSource, ConfigType, ConsumerOptions, CreateTopicsOptions, CreatedTopic, DeadLetter, DeadLettersOptions, DeleteRecordsTarget, DeletedRecords, DescribeClusterOptions, DescribeConfigsOptions, Disposal, ElectionOutcome, ElectionType, EncodedField, Failure, FencedProducer, FoundOffset, GroupDescription, GroupListing, GroupMemberDescription, GroupOffset, GroupOffsets, GroupOptions, GroupReaderStatus, Handler, HandlerOptions, HeaderEntry, HeaderValue, HeadersInput, HeldLetters, IsolationLevel, LetterCount, LetterPlace, LetterSelection, ListLettersOptions, ListTransactionsOptions, Logger, MessageHeader, MessageOf, MissingTopic, NewAcl, NewPartitions, NewTopic, NewVoter, OffsetQuery, OffsetReset, OffsetSpec, OngoingReassignment, OpenTelemetryApi, Origin, Output, PartitionDescription, PartitionFunction, PartitionOffset, PartitionOffsets, PartitionReassignment, PartitionRef, PartitionRequest, PartitionerOption, PasswordLogin, PlannedError, Position, ProducerDescription, ProducerOptions, ProducerRecord, QuorumDescription, QuorumEndpoint, QuorumReplica, QuotaAlteration, QuotaEntity, QuotaKey, RawInput, RawMessage, RawTopic, ReadOptions, ReaderReset, ReaderStatus, ReaderWait, RecordResult, RedriveOptions, RedrivePlan, RedriveResult, ReplicaCompaction, ReplicaDescription, ReplicaDescriptions, RetryOptions, RunBatchesOptions, RunOptions, RunStatus, RunningCluster, RunningNode, RunningServer, SaslOptions, SchemaInput, SchemaIssue, SchemaOutput, SchemaResult, ScramMechanism, ScramPassword, ScramUser, SendManyResult, Serde, ServerOptions, StandardSchema, StartupErrorCode, StoredRange, SubscribeOptions, TableChange, TableOptions, TlsOptions, TokenLogin, Topic, TopicDescription, TopicListing, TopicPartition, TopicSerdes, Transaction, TransactionDescription, TransactionListing, TransactionToAbort, TransformHandler, TransformOptions, Unfinished, ValidateOptions, VoterKey };

@@ -16,6 +16,7 @@ export const {
   DeadLetters,
   GroupReader,
   HandlerError,
+  HeldLettersError,
   Message,
   MessageBatch,
   MillraceError,

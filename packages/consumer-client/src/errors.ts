@@ -2,6 +2,7 @@
 import { KIND } from '@millrace/base'
 import { MillraceError } from '@millrace/client'
 import type { TopicPartition } from '@millrace/client'
+import type { HeldLetters } from './failures/dead-letter-types.ts'
 
 /** The next record to read is not there: it was deleted by retention, or never written. */
 export class OffsetOutOfRangeError extends MillraceError {
@@ -94,5 +95,21 @@ export class HandlerError extends MillraceError {
     this.topic = topic
     this.partition = partition
     this.offset = offset
+  }
+}
+
+/** A redrive to the source has left letters whose headers name a topic that the group is not known to read. It has sent the rest. */
+export class HeldLettersError extends MillraceError {
+  static override readonly [KIND] = 'HeldLettersError'
+  override readonly name = 'HeldLettersError'
+  readonly held: HeldLetters
+  readonly sent: number
+
+  constructor(held: HeldLetters, sent: number) {
+    const remedy =
+      'If the letters are genuine, name the topic in allowSources. If not, leave them out with a filter'
+    super('LETTERS_HELD', `${held.text}. ${remedy}. Other letters sent: ${sent}`, false)
+    this.held = held
+    this.sent = sent
   }
 }

@@ -15,6 +15,7 @@ export { GroupReader } from './group/group-reader.ts'
 export type {
   DeadLetter,
   DeadLettersOptions,
+  HeldLetters,
   LetterCount,
   LetterPlace,
   LetterSelection,
@@ -26,7 +27,13 @@ export type {
 } from './failures/dead-letter-types.ts'
 export { aclPresets } from './failures/acl-presets.ts'
 export { DeadLetters } from './failures/dead-letters.ts'
-export { CorruptBatchError, HandlerError, OffsetOutOfRangeError, UnreadableBatchError } from './errors.ts'
+export {
+  CorruptBatchError,
+  HandlerError,
+  HeldLettersError,
+  OffsetOutOfRangeError,
+  UnreadableBatchError,
+} from './errors.ts'
 export { readFailure } from './failures/failure-headers.ts'
 export type { Failure, Origin } from './failures/failure-headers.ts'
 export { deadLetterTopic, redrivenTopic, retryTopic } from './failures/topic-names.ts'

@@ -1,13 +1,22 @@
-import type { DeadLetters, RedriveOptions, RedrivePlan } from '@millrace/consumer-client'
+import { MillraceError, shellWord } from '@millrace/client'
+import type {
+  DeadLetters,
+  HeldLetters,
+  HeldLettersError,
+  RedriveOptions,
+  RedrivePlan,
+} from '@millrace/consumer-client'
 import { Option } from 'commander'
 import {
   addLetterOptions,
   isFiltered,
   type LetterOptions,
+  placeText,
   selectionOf,
 } from '../dead-letters/letter-options.ts'
 import { planText } from '../dead-letters/letter-text.ts'
 import { addConnectionOptions } from '../options/options.ts'
+import { CliError } from '../program/cli-error.ts'
 import { defineCommand } from '../program/command.ts'
 import type { Output } from '../terminal/output.ts'
 import { plural } from '../terminal/units.ts'
@@ -27,7 +36,8 @@ export default defineCommand<Options>({
   interruptible: true,
 
   configure(command) {
-    const to = "group: only this group's `run` gets them; source: every group of the original topic does"
+    const to =
+      "group: only this group's `run` gets them; source: every group of the original topic does, if this group reads it or --source names it"
     command
       .argument('<group>', 'name of the group, which may be running')
       .addOption(new Option('--to <target>', to).choices(['group', 'source']).default('group'))
@@ -37,17 +47,23 @@ export default defineCommand<Options>({
   },
 
   async run({ args: [group = ''], options, output, signal }) {
-    const selection = { ...selectionOf(options), to: options.to, signal }
+    const allowSources = options.to === 'source' && options.source !== undefined ? [options.source] : []
+    const selection = { ...selectionOf(options), to: options.to, allowSources, signal }
     const executed = options.execute === true
     const { withDeadLetters } = await import('../dead-letters/letter-session.ts')
     await withDeadLetters(group, options, output, async (letters) => {
       const plan = await letters.plan(selection)
       if (output.format === 'text') showPlan(plan, options, output)
-      const sent =
-        executed && plan.letters > 0 ? await send(letters, { ...selection, until: plan.until }, output) : 0
-      if (output.format === 'json') output.result({ ...plan, executed, sent }, String)
+      const { sent, held } =
+        executed && plan.letters > 0
+          ? await send(letters, { ...selection, until: plan.until }, output)
+          : { sent: 0, held: plan.held }
+      if (output.format === 'json') output.result({ ...plan, held, executed, sent }, String)
       if (plan.letters > 0)
         output.note(executed ? `sent ${plural(sent, 'dead letter')}` : 'nothing was sent: add --execute')
+      if (held === undefined) return
+      if (executed) throw new CliError('LETTERS_HELD', held.text, heldHint(group, held))
+      output.note(`warning: ${held.text}. ${heldHint(group, held)}`)
     })
   },
 })
@@ -55,7 +71,7 @@ export default defineCommand<Options>({
 function showPlan(plan: RedrivePlan, options: Options, output: Output): void {
   const { letters, unreadable, group, topic } = plan
   if (letters > 0) output.result(plan, () => planText(plan))
-  else {
+  else if (plan.held === undefined) {
     const none = isFiltered(options) ? 'matches' : options.at === undefined ? 'waits' : 'waits at this place'
     const again = options.includeRedriven === true ? '' : '; --include-redriven sends redriven letters again'
     output.note(`nothing to send: no dead letter of group ${group} in ${topic} ${none}${again}`)
@@ -67,10 +83,20 @@ function showPlan(plan: RedrivePlan, options: Options, output: Output): void {
     )
 }
 
-async function send(letters: DeadLetters, options: RedriveOptions, output: Output): Promise<number> {
+function heldHint(group: string, { first }: HeldLetters): string {
+  const show = `millrace dead-letters show ${shellWord(group)} ${placeText(first)}`
+  return `\`${show}\` shows the letter. If it is genuine, name its topic with --source TOPIC.`
+}
+
+async function send(
+  letters: DeadLetters,
+  options: RedriveOptions,
+  output: Output,
+): Promise<{ readonly sent: number; readonly held?: HeldLetters }> {
   try {
-    return (await letters.redrive(options)).sent
+    return await letters.redrive(options)
   } catch (error) {
+    if (error instanceof MillraceError && error.code === 'LETTERS_HELD') return error as HeldLettersError
     const next =
       options.includeRedriven === true
         ? 'with --include-redriven, the same command sends them again'

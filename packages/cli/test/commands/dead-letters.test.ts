@@ -109,6 +109,25 @@ test('a message that fails again is a new letter, with its first origin and no m
   ])
 })
 
+test('a letter whose header names a topic that the group does not read stays, until --source names it', async () => {
+  await failing('tidy')
+  await json('topic create payments --partitions 1')
+  await using producer = new Producer({ bootstrap: server.bootstrap })
+  const origin = Object.entries({ group: 'tidy', topic: 'payments', partition: '0', offset: '0' })
+  const headers = origin.map(([key, value]) => ({ key: `__dlq.errors.${key}`, value }))
+  await producer.send('dlq.tidy', { value: 'made up', headers })
+  const payments = () => json('consume payments --from beginning --exit-at-end')
+  const redrive = 'dead-letters redrive tidy --to source'
+  const stderr = expect.stringContaining('1 dead letter stays in dlq.tidy, at 0:3. Its header names payments')
+  expect(await cli(redrive)).toMatchObject({ code: 0, stderr })
+  const first = await cli(`${redrive} --execute --output json`)
+  expect([first.code, jsonLines(first.stdout)[0]]).toMatchObject([1, { sent: 3, held: { letters: 1 } }])
+  expect(await cli(`${redrive} --execute`)).toMatchObject({ code: 1, stderr })
+  expect(await payments()).toEqual([])
+  await json(`${redrive} --source payments --execute`)
+  expect(await payments()).toMatchObject([{ value: 'made up' }])
+})
+
 test('letters in a named topic go back to their source as the records that they were', async () => {
   await failing('audit', { deadLetter: 'failed' })
   await failing('mail', { deadLetter: 'failed' })

@@ -49,6 +49,21 @@ export interface RedriveOptions extends LetterSelection {
    * without the failure's headers, where every group sees the message again.
    */
   readonly to?: 'group' | 'source' | undefined
+  /**
+   * With `to: 'source'`, a letter is sent only to a topic in which the group has a committed offset, or to one of these.
+   * Name a topic here if the group's offsets have expired.
+   */
+  readonly allowSources?: readonly string[] | undefined
+}
+
+/** Letters that a redrive to the source leaves, because their headers name a topic that the group is not known to read. */
+export interface HeldLetters {
+  readonly letters: number
+  /** The first 10 legal names of such topics. */
+  readonly topics: readonly string[]
+  readonly first: LetterPlace
+  /** The same facts and their possible causes, for people. */
+  readonly text: string
 }
 
 export interface RedriveResult {
@@ -72,6 +87,8 @@ export interface RedrivePlan {
   readonly otherErrors: number
   /** Records that can't be sent, because their headers name no group or origin, or because they lack the message. */
   readonly unreadable: number
+  /** Letters that would stay; they are not among `letters`. Missing if there are none. */
+  readonly held?: HeldLetters
   /** Pass it to `redrive`, to leave out the letters that arrive after this plan. */
   readonly until: readonly LetterPlace[]
 }

@@ -18,6 +18,7 @@ import { LetterScan, requirePlace, requireSelection } from './letter-scan.ts'
 import { takeSnapshot } from './redrive-notes.ts'
 import { planRedrive } from './redrive-plan.ts'
 import { redrive } from './redrive.ts'
+import { requireAllowSources } from './source-guard.ts'
 import { deadLetterTopic, redrivenTopic, requireTopicName } from './topic-names.ts'
 
 const SELECTION_NAMES = ['filter', 'at', 'includeRedriven', 'until', 'timeoutMs', 'signal']
@@ -100,7 +101,7 @@ export class DeadLetters {
   async plan(options: RedriveOptions = {}): Promise<RedrivePlan> {
     const selection = this.#checked('plan', options)
     return await this.#call(options, async (call) =>
-      planRedrive(await LetterScan.start(call, selection), options.to ?? 'group'),
+      planRedrive(await LetterScan.start(call, selection), selection),
     )
   }
 
@@ -110,6 +111,7 @@ export class DeadLetters {
    * send the rest. A crash can double letters, and so can two processes that redrive at the same time.
    *
    * @throws MillraceError `CREATE_FAILED` or `WRITE_FAILED`, with the remedy
+   * @throws HeldLettersError after the other letters are sent, if some name a source that the group is not known to read
    */
   async redrive(options: RedriveOptions = {}): Promise<RedriveResult> {
     const selection = this.#checked('redrive', options)
@@ -132,13 +134,14 @@ export class DeadLetters {
 
   /** A misspelled `filter` would send every letter, so an unknown option is an error here. */
   #checked(what: string, options: RedriveOptions): RedriveOptions {
-    const known = [...SELECTION_NAMES, 'to']
+    const known = [...SELECTION_NAMES, 'to', 'allowSources']
     const unknown = Object.keys(options).find((name) => !known.includes(name))
     if (unknown !== undefined)
       throw new ConfigError(`${what} has no option ${unknown}: it has ${known.join(', ')}`)
     if (options.to !== undefined && options.to !== 'group' && options.to !== 'source')
       throw new ConfigError(`to must be 'group' or 'source', not ${JSON.stringify(options.to)}`)
     requireSelection(options)
+    requireAllowSources(options)
     return { ...options }
   }
 

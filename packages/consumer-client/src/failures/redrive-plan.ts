@@ -1,12 +1,15 @@
 /** Counts what a redrive would send, in bounded memory. */
-import type { PlannedError, RedrivePlan } from './dead-letter-types.ts'
+import type { PlannedError, RedriveOptions, RedrivePlan } from './dead-letter-types.ts'
 import type { LetterScan } from './letter-scan.ts'
+import { SourceGuard } from './source-guard.ts'
 import { retryTopic } from './topic-names.ts'
 
 /** Messages often contain an id, so there can be as many different errors as letters. */
 const ERRORS_MAX = 1000
 
-export async function planRedrive(scan: LetterScan, to: 'group' | 'source'): Promise<RedrivePlan> {
+export async function planRedrive(scan: LetterScan, options: RedriveOptions): Promise<RedrivePlan> {
+  const { to = 'group' } = options
+  const guard = await SourceGuard.start(scan.call, options)
   const { group, topic } = scan.call
   const counts = { letters: 0, redriven: 0, otherErrors: 0, unreadable: 0 }
   const sources = new Map<string, number>()
@@ -14,7 +17,7 @@ export async function planRedrive(scan: LetterScan, to: 'group' | 'source'): Pro
   for await (const verdicts of scan.verdicts()) {
     for (const verdict of verdicts) {
       if (verdict === 'unreadable') counts.unreadable++
-      if (typeof verdict === 'string') continue
+      if (typeof verdict === 'string' || !guard.admit(verdict)) continue
       const { origin, exception, message } = verdict.failure
       counts.letters++
       if (verdict.isRedriven) counts.redriven++
@@ -27,12 +30,14 @@ export async function planRedrive(scan: LetterScan, to: 'group' | 'source'): Pro
       else counts.otherErrors++
     }
   }
+  const { held } = guard
   const targetOf = (source: string): string => (to === 'source' ? source : retryTopic(group, 0))
   return {
     group,
     topic,
     to,
     ...counts,
+    ...(held !== null && { held }),
     sources: mostFirst(
       [...sources].map(([source, letters]) => ({ topic: source, target: targetOf(source), letters })),
     ),

@@ -6,6 +6,7 @@
  * and skips none.
  */
 import { abortable, MillraceError } from '@millrace/client'
+import { HeldLettersError } from '../errors.ts'
 import { CopyWriter } from './copy-writer.ts'
 import type { Copy } from './copy-writer.ts'
 import { createCopyTopics, createRedrivenTopic } from './create-topics.ts'
@@ -16,7 +17,8 @@ import type { Stretch } from './letter-scan.ts'
 import type { OffsetRange } from './offset-set.ts'
 import { NOTE_OFFSETS_MAX } from './redrive-notes.ts'
 import type { RedriveNote } from './redrive-notes.ts'
-import { redrivenTopic, retryTopic, topicNameProblem } from './topic-names.ts'
+import { SourceGuard } from './source-guard.ts'
+import { redrivenTopic, retryTopic } from './topic-names.ts'
 
 const ROUND_LETTERS_MAX = 2000
 const ROUND_BYTES_MAX = 4 * 1024 * 1024
@@ -79,6 +81,7 @@ export async function redrive(call: LetterCall, options: RedriveOptions): Promis
   try {
     let scan = await LetterScan.start(call, options)
     if (scan.stretches.length === 0) return { sent: 0 }
+    const guard = await SourceGuard.start(call, options)
     const notes = redrivenTopic(call.group)
     if (scan.snapshot.progress.size === 0) {
       if ((await call.describe(notes)) === null)
@@ -86,7 +89,7 @@ export async function redrive(call: LetterCall, options: RedriveOptions): Promis
       // The topic may have existed all along, unknown to a broker that was behind.
       scan = await LetterScan.start(call, { ...options, until: options.until ?? endsOf(scan) })
     }
-    return await new Redrive(scan, writer, options).run()
+    return await new Redrive(scan, writer, guard, options).run()
   } finally {
     await writer.close()
   }
@@ -100,6 +103,7 @@ class Redrive {
   readonly #scan: LetterScan
   readonly #call: LetterCall
   readonly #writer: CopyWriter
+  readonly #guard: SourceGuard
   readonly #options: RedriveOptions
   /** Partition counts of the topics that are known to exist. */
   readonly #targets = new Map<string, number>()
@@ -113,10 +117,11 @@ class Redrive {
   #sent = 0
   #unreadable = 0
 
-  constructor(scan: LetterScan, writer: CopyWriter, options: RedriveOptions) {
+  constructor(scan: LetterScan, writer: CopyWriter, guard: SourceGuard, options: RedriveOptions) {
     this.#scan = scan
     this.#call = scan.call
     this.#writer = writer
+    this.#guard = guard
     this.#options = options
   }
 
@@ -144,6 +149,8 @@ class Redrive {
       host.cluster.warnings.warn(text, text, { group, topic, records: this.#unreadable })
     }
     if (this.#failure !== null) throw this.#failure.error
+    const { held } = this.#guard
+    if (held !== null) throw new HeldLettersError(held, this.#sent)
     return { sent: this.#sent }
   }
 
@@ -156,7 +163,8 @@ class Redrive {
       for (const record of records) {
         if (this.#round.isFull) await this.#endRound()
         this.#requireRunning()
-        const verdict = this.#scan.judge(record)
+        const judged = this.#scan.judge(record)
+        const verdict = typeof judged === 'string' || this.#guard.admit(judged) ? judged : 'left'
         if (typeof verdict === 'string') {
           if (verdict === 'left') this.#round.holes.push(record.offset)
           if (verdict === 'unreadable') this.#unreadable++
@@ -205,8 +213,7 @@ class Redrive {
   }
 
   async #findSource({ failure: { origin }, partition, offset }: DeadLetter): Promise<void> {
-    const isLegal = topicNameProblem(origin.topic) === null
-    const count = (isLegal ? await this.#call.describe(origin.topic) : null)?.partitions ?? 0
+    const count = (await this.#call.describe(origin.topic))?.partitions ?? 0
     this.#targets.set(origin.topic, count)
     if (origin.partition < count) return
     const gone = `${count === 0 ? 'topic' : `partition ${origin.partition} of`} ${JSON.stringify(origin.topic)}`

@@ -1,4 +1,5 @@
 /** A fake cluster with the topics `orders` and `dlq.billing`, and ways to put letters in and to see what was sent. */
+import { parseBootstrap } from '@millrace/client'
 import { Consumer } from '@millrace/consumer-client'
 import type { ConsumerOptions, DeadLetter, Failure, MessageHeader } from '@millrace/consumer-client'
 import { readRecords, RecordBatchBuilder } from '@millrace/record'
@@ -36,11 +37,32 @@ export class LetterRig {
   readonly cluster: FakeCluster
   readonly warnings: string[] = []
   readonly consumer: Consumer
+  /** The answer about the group's committed offsets: their topics, or an error code. */
+  committed: readonly string[] | number = ['orders', 'trips']
   #timestamp = 0
 
   private constructor(cluster: FakeCluster) {
     this.cluster = cluster
     this.consumer = this.newConsumer()
+    cluster.intercept('FindCoordinator', (_, brokerId) => {
+      const found = {
+        errorCode: 0,
+        errorMessage: null,
+        nodeId: brokerId,
+        ...parseBootstrap(cluster.bootstrap)[0]!,
+      }
+      return { ...found, coordinators: [{ ...found, key: 'billing' }] }
+    })
+    cluster.intercept('OffsetFetch', () => {
+      const { committed } = this
+      const partitions = [{ partitionIndex: 0, committedOffset: 8, metadata: '', errorCode: 0 }]
+      const topics =
+        typeof committed === 'number'
+          ? []
+          : committed.map((name) => ({ name, topicId: cluster.topics.get(name)?.topicId, partitions }))
+      const answer = { errorCode: typeof committed === 'number' ? committed : 0, topics }
+      return { ...answer, groups: [{ ...answer, groupId: 'billing' }] }
+    })
   }
 
   static async start(partitions = 1): Promise<LetterRig> {

@@ -246,12 +246,48 @@ describe('a redrive that is cut short', () => {
   ])('a source that is gone is an error: %o', async (origin, text) => {
     const rig = await LetterRig.start()
     rig.add(['a', { value: 'b', failure: { origin: { ...origin, offset: 0 } } }])
-    await expect(rig.redrive({ to: 'source' })).rejects.toThrow(text)
+    await expect(rig.redrive({ to: 'source', allowSources: ['deleted'] })).rejects.toThrow(text)
     expect((await rig.list()).map(({ offset }) => offset)).toEqual([1])
   })
 })
 
+describe('a redrive to the source writes only where the group reads, or where the caller says', () => {
+  const from = (topic: string) => ({ value: topic, failure: { origin: { topic, partition: 0, offset: 0 } } })
+
+  test('a letter that names another topic stays and is reported, and the others are sent', async () => {
+    const rig = await LetterRig.start()
+    rig.cluster.createTopic('payments')
+    rig.add(['a', from('payments'), 'b', from('\x1b[2J')])
+    const held = { letters: 2, topics: ['payments'], first: { partition: 0, offset: 1 } }
+    const plan = await rig.until(rig.consumer.deadLetters().plan({ to: 'source' }))
+    expect(plan).toMatchObject({ letters: 2, sources: [{ topic: 'orders' }], held })
+    await expect(rig.redrive({ to: 'source' })).rejects.toMatchObject({ code: 'LETTERS_HELD', sent: 2, held })
+    expect([rig.values('orders'), rig.values('payments')]).toEqual([['a', 'b'], []])
+    expect((await rig.list()).map(({ offset }) => offset)).toEqual([1, 3])
+    const again = rig.redrive({ to: 'source', allowSources: ['payments'] })
+    await expect(again).rejects.toMatchObject({ sent: 1, message: expect.stringContaining('no legal topic') })
+    expect(rig.values('payments')).toEqual(['payments'])
+  })
+
+  test('a caller that may not see the group learns that, and can name the topic', async () => {
+    const rig = await LetterRig.start()
+    rig.committed = ErrorCode.GROUP_AUTHORIZATION_FAILED
+    rig.add(['a'])
+    await expect(rig.redrive({ to: 'source' })).rejects.toThrow('needs describe on group billing')
+    expect(await rig.redrive({ to: 'source', allowSources: ['orders'] })).toEqual({ sent: 1 })
+  })
+
+  test('the report names at most 10 topics', async () => {
+    const rig = await LetterRig.start()
+    rig.add(numbers(0, 30).map((number) => from(`topic-${number}`)))
+    const { held } = await rig.until(rig.consumer.deadLetters().plan({ to: 'source' }))
+    expect([held!.letters, held!.topics.length]).toEqual([30, 10])
+  })
+})
+
 test.each([
+  [{ to: 'source', allowSources: 'orders' }, 'allowSources must be a list'],
+  [{ to: 'source', allowSources: ['*'] }, 'Name each topic in full'],
   [{ to: 'orders' }, "to must be 'group' or 'source'"],
   [{ filters: isOdd }, 'redrive has no option filters'],
   [{ filter: 'declined' }, 'filter must be a function'],

@@ -1,6 +1,6 @@
 /** Lists a group's dead letters, plans a redrive, and carries it out. The consumer client does the work. */
 import { HttpError } from '@millrace/base/node/http-routes'
-import type { Consumer, DeadLetter } from '@millrace/consumer-client'
+import { type Consumer, type DeadLetter, HeldLettersError } from '@millrace/consumer-client'
 import { RequestFields } from '../http/request-fields.ts'
 import { recordPreview, recordView } from '../records/record-fields.ts'
 import type {
@@ -31,10 +31,23 @@ export const redrive: Action<RedriveRequest> = {
   },
   async run({ consumer }, { group, at, to, until }) {
     const options = { at: at ?? undefined, to, until, timeoutMs: REDRIVE_TIMEOUT_MS }
-    const { sent } = await consumer.deadLetters({ group }).redrive(options)
+    const { sent, held } = await consumer
+      .deadLetters({ group })
+      .redrive(options)
+      .then(
+        (result) => ({ ...result, held: null }),
+        (error: unknown) => {
+          if (error instanceof HeldLettersError) return error
+          throw error
+        },
+      )
     if (sent === 0)
-      throw new HttpError(409, 'nothing was sent, because the letters were redriven in the meantime')
-    return `Redrove ${plural(sent, 'dead letter')} of group ${nameIn(group)}`
+      throw new HttpError(
+        409,
+        held?.text ?? 'nothing was sent, because the letters were redriven in the meantime',
+      )
+    const done = `Redrove ${plural(sent, 'dead letter')} of group ${nameIn(group)}`
+    return held === null ? done : `${done}. ${held.text}`
   },
 }
 
@@ -83,7 +96,8 @@ export async function planRedrive(
     .plan({ at: at ?? undefined, to, timeoutMs: READ_TIMEOUT_MS, signal })
   const { letters, unreadable, until } = plan
   const targets = [...new Set(plan.sources.map(({ target }) => target))]
-  return { ...question, until, letters, unreadable, targets, errors: plan.errors.slice(0, ERRORS_SHOWN) }
+  const errors = plan.errors.slice(0, ERRORS_SHOWN)
+  return { ...question, until, letters, unreadable, targets, errors, heldText: plan.held?.text ?? null }
 }
 
 function parseRedriveQuestion(fields: RequestFields): RedriveQuestion {

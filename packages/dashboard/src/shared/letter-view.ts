@@ -54,4 +54,6 @@ export interface RedrivePlanView extends RedriveRequest {
   }[]
   /** Records of the topic that can't be sent, because they aren't whole dead letters. */
   readonly unreadable: number
+  /** Says which letters stay, because their headers name a topic that the group is not known to read. Null if none do. */
+  readonly heldText: string | null
 }

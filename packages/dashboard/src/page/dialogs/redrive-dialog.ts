@@ -52,11 +52,14 @@ export function redriveDialog(context: PageContext, group: string, at: LetterPla
 }
 
 function planView({ store }: PageContext, plan: RedrivePlanView): Child {
-  const { group, to, letters, targets, errors, unreadable } = plan
+  const { group, to, letters, targets, errors, unreadable, heldText } = plan
   const leftOut =
     unreadable > 0 &&
     caution(`Left out: ${plural(unreadable, 'record')} without a dead letter’s headers or its message.`)
-  if (letters === 0) return [h('p', { key: 'summary' }, 'No letter waits here any more.'), leftOut]
+  const held =
+    heldText !== null &&
+    caution(`${heldText}. To send genuine letters, add --source TOPIC to the command below.`)
+  if (letters === 0) return [held || h('p', { key: 'summary' }, 'No letter waits here any more.'), leftOut]
   const others = errors.reduce((rest, error) => rest - error.letters, letters)
   const rows = errors.map((error): Child[] => [count(error.letters), errorText(error)])
   const isIdle = [...store.readings.values()].some(
@@ -73,6 +76,7 @@ function planView({ store }: PageContext, plan: RedrivePlanView): Child {
       isIdle && ' The group has no members now, and gets the messages when it runs again.',
     ),
     to === 'source' && caution('Every group that reads the original topic handles these messages again.'),
+    held,
     leftOut,
   ]
 }
