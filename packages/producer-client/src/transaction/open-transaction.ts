@@ -113,11 +113,10 @@ export class OpenTransaction {
   }
 
   #track(sending: Promise<unknown>): Promise<unknown> {
-    // Nothing reports the refusal of a late send, so it must stay an unhandled rejection.
-    if (this.#isSealed) {
-      this.fail(endedError())
-      return sending
-    }
+    // The call succeeds without this send. Only its own rejection tells of it, so that must stay unhandled.
+    if (this.#isPrepared) return sending
+    // Otherwise the call reports the failure. A body that runs on after a timeout must not end the process with its sends.
+    if (this.#isSealed) this.fail(endedError())
     this.#pendingCount++
     sending.then(this.#onStored, this.#onFailed)
     return sending

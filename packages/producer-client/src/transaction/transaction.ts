@@ -2,7 +2,10 @@
 import type { CallOptions, GroupOffsets, RawInput, Topic } from '@millrace/client'
 import type { BulkRecords, ProducerRecord, RecordResult, SendManyResult } from '../producer-record.ts'
 
-/** After the body has ended, every method fails with `TRANSACTION_ENDED`. */
+/**
+ * After the body has ended or timed out, every method fails with `TRANSACTION_ENDED`. If the transaction is aborted, such a
+ * send is never an unhandled rejection.
+ */
 export interface Transaction {
   /** Aborts when the transaction has failed or timed out. Pass it to slow calls in the body. */
   readonly signal: AbortSignal

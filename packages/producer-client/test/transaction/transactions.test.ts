@@ -290,6 +290,49 @@ it('refuses a nested transaction at once, but not a call from outside or after t
     expect(await stored()).toEqual(['2 3', '2 3'])
   }))
 
+/** The simulator fails on an unhandled rejection, which would end a real process. */
+it.each([
+  ['its timeout', 'TRANSACTION_TIMED_OUT', () => {}],
+  ["the caller's signal", 'gone', ({ caller }) => caller.abort('gone')],
+  ["the call's timeoutMs", 'TIMEOUT', () => {}, 500],
+  ['a failed send', 'CONFIG', ({ tx }) => void tx.send('a', { value: '-', partition: 9 })],
+  ['a failure of another branch of the body', 'broken', ({ body }) => body.reject('broken')],
+])('ignores what a body still sends after %s has aborted it', (_, expected, disturb, timeoutMs) =>
+  inSimulation({}, async ({ sim, producer, stored }) => {
+    const one = producer({ transactionTimeoutMs: 1000 })
+    await one.transaction(both('1'))
+    const caller = new AbortController()
+    const body = Promise.withResolvers()
+    const late = Promise.withResolvers()
+    const sendSlowly = async (tx) => {
+      void tx.send('a', { value: '-' })
+      disturb({ tx, caller, body })
+      await sim.sleep(expected === 'CONFIG' ? 500 : 3000)
+      void tx.send('a', { value: '-' })
+      void tx.sendMany('b', [{ value: '-' }])
+      late.resolve(failure(tx.send('a', { value: '-' })))
+    }
+    const error = await failure(
+      one.transaction((tx) => Promise.race([sendSlowly(tx), body.promise]), {
+        signal: caller.signal,
+        timeoutMs,
+      }),
+    )
+    expect(error.code ?? error).toBe(expected)
+    expect(await late.promise).toBeInstanceOf(Error)
+    await one.transaction(both('2'))
+    expect(await stored()).toEqual(['1 2', '1 2'])
+  }),
+)
+
+it('does not hide a send that comes after the commit', async () => {
+  const running = inSimulation({}, async ({ sim, producer }) => {
+    await producer().transaction((tx) => void sim.sleep(3000).then(() => void tx.send('a', { value: '-' })))
+    await sim.sleep(5000)
+  })
+  await expect(running).rejects.toThrow('this transaction has ended')
+})
+
 it('points to sendMany for a list of records', () =>
   inSimulation({}, async ({ producer }) => {
     const one = producer()
