@@ -1,8 +1,9 @@
-/** Idempotent producers of three libraries go on sending while their topic is deleted and created again. */
+/** Idempotent producers of four libraries go on sending while their topic is deleted and created again. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { Admin } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
+import * as platformatic from '@platformatic/kafka'
 import kafkajs from 'kafkajs'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { BrokerProcess } from '../rig/broker-process.ts'
@@ -94,6 +95,8 @@ it.runIf(kcat !== null)('librdkafka continues, and stores each record once and i
   const flags = ['-b', broker.bootstrap, '-P', '-t', 'rd', '-K', ':']
   // librdkafka fails its records once metadata lacks the topic. By default it asks 250 ms after a refusal.
   flags.push('-X', `topic.metadata.refresh.fast.interval.ms=${GONE_MS_MAX}`)
+  // A binding's own name must make no difference.
+  flags.push('-X', 'client.software.name=karafka')
   const child = spawn(kcat!, [...flags, '-X', 'enable.idempotence=true', '-X', 'linger.ms=1'])
   const closed = once(child, 'close')
   let stderr = ''
@@ -123,19 +126,53 @@ it.runIf(kcat !== null)('our producer continues, and stores each record once and
   )
 })
 
-it('kafkajs is refused until the application creates a new producer', async () => {
+it.runIf(kcat !== null)('kafkajs continues without a retry, in which it would lose records', async () => {
   await create('js')
   const kafka = new kafkajs.Kafka({ brokers: [broker.bootstrap], logLevel: kafkajs.logLevel.NOTHING })
-  const [old, fresh] = [kafka.producer({ idempotent: true }), kafka.producer({ idempotent: true })]
-  const record = { topic: 'js', messages: [{ partition: 0, value: 'a' }] }
+  // A retry would give these records to other partitions, under sequences that some of those have stored.
+  const producer = kafka.producer({
+    idempotent: true,
+    createPartitioner: kafkajs.Partitioners.DefaultPartitioner,
+  })
+  const send = (...values: number[]) =>
+    producer.send({ topic: 'js', messages: values.map((value) => ({ value: String(value) })) })
   try {
-    await Promise.all([old.connect(), fresh.connect()])
-    await old.send(record)
+    await producer.connect()
+    await send(0, 0, 0, 0)
     await createAgain('js')
-    for (let i = 0; i < 2; i++)
-      await expect(old.send(record)).rejects.toMatchObject({ type: 'UNKNOWN_PRODUCER_ID' })
-    expect(await fresh.send(record)).toMatchObject([{ baseOffset: '0' }])
+    // This waits until every partition has a leader.
+    expect(await stored('js')).toEqual([[], [], [], []])
+    await send(1, 2, 3)
+    await send(4, 5, 6)
+    expect((await stored('js')).flat().toSorted((a, b) => a - b)).toEqual([1, 2, 3, 4, 5, 6])
   } finally {
-    await Promise.all([old.disconnect(), fresh.disconnect()])
+    await producer.disconnect()
+  }
+})
+
+it.runIf(kcat !== null)('@platformatic/kafka continues, and stores each record once', async () => {
+  await create('plt')
+  const producer = new platformatic.Producer({
+    clientId: 'plt',
+    bootstrapBrokers: [broker.bootstrap],
+    idempotent: true,
+    retryDelay: 10,
+  })
+  const send = (value: number, partitions: number[]) =>
+    producer.send({
+      messages: partitions.map((partition) => ({
+        topic: 'plt',
+        partition,
+        value: Buffer.from(String(value)),
+      })),
+    })
+  try {
+    await send(0, PARTITIONS)
+    await createAgain('plt')
+    await send(1, [0, 1])
+    await send(2, PARTITIONS)
+    expect(await stored('plt')).toEqual([[1, 2], [1, 2], [2], [2]])
+  } finally {
+    await producer.close()
   }
 })

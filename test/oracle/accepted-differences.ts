@@ -154,17 +154,6 @@ export const acceptedClusterDifferences: ReadonlyMap<string, AcceptedDifference>
     },
   ],
   [
-    'all live: idempotence: a producer that nothing is known of',
-    {
-      reason:
-        'it begins at sequence 0, as before Kafka 2.5: else the second of two batches in flight could be stored while the first was refused',
-      millrace: {
-        fromTheStart: { error: 'NONE', baseOffset: 0 },
-        inTheMiddle: { error: 'UNKNOWN_PRODUCER_ID', baseOffset: -1 },
-      },
-    },
-  ],
-  [
     'one dead: describing: metadata of version 0',
     {
       reason:

@@ -23,11 +23,6 @@ export const transactionDifferences = [
     '7 commit v3 by A/1: NONE',
   ),
   differing(
-    'sequences in transactions (older)',
-    "a producer's first batch must have sequence 0, or it could overtake a batch that was refused",
-    '3 produce v11 #3 by A/0 to 1: UNKNOWN_PRODUCER_ID -1',
-  ),
-  differing(
     'a group that has only offsets of a transaction',
     'a group without members and offsets takes no memory; Kafka keeps it until it next looks for expired groups',
     '6 group: GROUP_ID_NOT_FOUND Dead',

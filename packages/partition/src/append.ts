@@ -5,7 +5,7 @@
  * the log, so the client does not know the outcome.
  */
 import { NO_OFFSET, NO_TIMESTAMP } from '@millrace/base'
-import type { Endpoint, Offset, ProducerEpoch, ProducerId, TimestampMs } from '@millrace/base'
+import type { Offset, ProducerEpoch, ProducerId, TimestampMs } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import type { FirstSequence } from '@millrace/storage'
 
@@ -34,15 +34,23 @@ export interface ClaimedTransaction {
   verify(): Promise<VerificationFailure | null>
 }
 
+/** A batch's place among its producer's batches (`ResumedProducers`). */
+export interface ClaimedSequence {
+  /**
+   * The sequences that the batch may have if the log doesn't know its producer.
+   * @param isLogNew whether an earlier batch may have gone to a former leader, or come before the partition existed
+   */
+  firstSequence(isLogNew: boolean): FirstSequence
+  onRefused(): void
+}
+
 export class Append {
   readonly requiredAcks: RequiredAcks
-  /** The client's end of the connection, if the client may resume its sequence (`ResumedProducers`); otherwise null. */
-  readonly resendsFrom: Endpoint | null
   readonly #onSettled: (append: Append) => void
   #settled = false
 
-  /** The sequences that this batch may have if the log doesn't know its producer. `ResumedProducers` sets it on arrival. */
-  firstSequence: FirstSequence = 'zero'
+  /** Null: if the log doesn't know the batch's producer, the batch must have sequence 0. */
+  sequence: ClaimedSequence | null = null
   /** The caller must set this if the batch is transactional. */
   transaction: ClaimedTransaction | null = null
   /** Set when the batch is staged; stays −1 when it is refused. */
@@ -57,12 +65,7 @@ export class Append {
   tellsLogStart = false
   refusedRecords: readonly RefusedRecord[] = []
 
-  constructor(
-    requiredAcks: RequiredAcks,
-    onSettled: (append: Append) => void,
-    resendsFrom: Endpoint | null = null,
-  ) {
-    this.resendsFrom = resendsFrom
+  constructor(requiredAcks: RequiredAcks, onSettled: (append: Append) => void) {
     this.requiredAcks = requiredAcks
     this.#onSettled = onSettled
   }
@@ -85,6 +88,7 @@ export class Append {
     this.errorCode = errorCode
     this.errorMessage = message
     this.refusedRecords = refusedRecords
+    this.sequence?.onRefused()
     this.#onSettled(this)
   }
 }

@@ -20,6 +20,8 @@ export const RETRY_HERE = ErrorCode.NOT_ENOUGH_REPLICAS
 const PIPELINE_MS = 2000
 /** How long after the end of a leadership clients with stale metadata may still send appends here. */
 const FORMER_LEADER_MS = 5000
+/** How long clients wait for a former leader's answer: the default of `request.timeout.ms`. */
+const NEW_LEADER_MS = 30_000
 
 export class FailoverGrace {
   readonly #clock: Clock
@@ -28,6 +30,7 @@ export class FailoverGrace {
   /** The time at which a new producer was last refused for lack of memory. */
   #noRoomAtMs = -Infinity
   #isLeader = false
+  #ledSinceMs = -Infinity
   #ledUntilMs = -Infinity
 
   constructor(clock: Clock) {
@@ -42,6 +45,11 @@ export class FailoverGrace {
     return this.#clock.monoMs() - this.#ledUntilMs <= FORMER_LEADER_MS
   }
 
+  /** Whether producers may still have batches in flight that they sent before this replica led. */
+  get isNewLeader(): boolean {
+    return this.#clock.monoMs() - this.#ledSinceMs < NEW_LEADER_MS
+  }
+
   /** Whether a batch was refused a moment ago, so that a gap in a producer's sequence may be our own doing. */
   get hasRefusedRecently(): boolean {
     return this.#clock.monoMs() - this.#refusedAtMs < PIPELINE_MS
@@ -49,6 +57,7 @@ export class FailoverGrace {
 
   onRole(role: ReplicaRole): void {
     if (this.#isLeader && role !== 'leader') this.#ledUntilMs = this.#clock.monoMs()
+    if (!this.#isLeader && role === 'leader') this.#ledSinceMs = this.#clock.monoMs()
     this.#isLeader = role === 'leader'
   }
 
@@ -70,9 +79,8 @@ export class FailoverGrace {
     if (refusal === 'unknown-producer-id' && nowMs - this.#noRoomAtMs < PIPELINE_MS)
       append.fail(RETRY_HERE, message)
     else if (!isFinal && this.hasRefusedRecently) append.fail(this.#refusedWith, message)
-    // librdkafka can take UNKNOWN_PRODUCER_ID as fatal. Its retry will be accepted instead (`ResumedProducers`).
-    else if (refusal === 'unknown-producer-id' && append.resendsFrom !== null)
-      append.fail(RETRY_HERE, message)
+    // The producer's retry will be accepted (`ResumedProducers`).
+    else if (refusal === 'unknown-producer-id' && append.sequence !== null) append.fail(RETRY_HERE, message)
     else refuseProducer(append, verdict)
   }
 }

@@ -15,7 +15,7 @@ import { ErrorCode } from '@millrace/protocol'
 import type { PartitionImage } from '@millrace/metadata'
 import type { AckError, AckWait, ReplicaRole } from '@millrace/replication'
 import type { BatchError } from '@millrace/record'
-import type { AbortedTransaction, Log, ProducerVerdict } from '@millrace/storage'
+import type { AbortedTransaction, FirstSequence, Log, ProducerVerdict } from '@millrace/storage'
 import { ReplicaDriver } from './replica/replica-driver.ts'
 import { errorCodeOf } from './replica/replica-error.ts'
 import type { ReplicaCheckpoint, ReplicaEvents, ReplicaDependencies } from './replica/replica-dependencies.ts'
@@ -23,7 +23,6 @@ import { FailoverGrace, RETRY_HERE } from './failover-grace.ts'
 import { OwnAppends } from './own-appends.ts'
 import type { PartitionObserver } from './partition-observer.ts'
 import { PartitionTransactions } from './partition-transactions.ts'
-import { ResumedProducers } from './resumed-producers.ts'
 import { batchLimitsAt } from './topic-settings.ts'
 import type { TopicSettings } from './topic-settings.ts'
 import { TopicTraffic } from './topic-traffic.ts'
@@ -94,7 +93,6 @@ export class Partition implements ReplicaEvents {
   #verificationQueue: VerificationQueue | null = null
   readonly #early: EarlyAppends
   readonly #grace: FailoverGrace
-  readonly #resumed: ResumedProducers
   readonly #acknowledged: AcknowledgedEnd
   #image: PartitionImage
   #settings: TopicSettings
@@ -124,7 +122,6 @@ export class Partition implements ReplicaEvents {
     this.transactions = new PartitionTransactions(this.log)
     this.own = new OwnAppends(this, this.#unread, logger, clock)
     this.#grace = new FailoverGrace(clock)
-    this.#resumed = new ResumedProducers(clock)
     this.#validationQueue = new ValidationQueue(waitingBytes, (append, batch, verdict) => {
       this.#onVerdict(append, batch, verdict)
       // Staged batches are normally written after a connection's read. This callback runs outside of any read, so it
@@ -209,7 +206,6 @@ export class Partition implements ReplicaEvents {
 
   /** Appends one batch. `append` settles when the producer may be answered, which is at once if the batch is refused. */
   append(batch: Buffer, append: Append): void {
-    this.#resumed.onArrival(batch, append)
     if (!this.isLed) {
       if (!this.#mayLeadSoon || !this.#early.add(batch, append))
         this.#grace.refuse(append, ErrorCode.NOT_LEADER_OR_FOLLOWER)
@@ -445,7 +441,8 @@ export class Partition implements ReplicaEvents {
   #newVerificationQueue(): VerificationQueue {
     const { waitingBytes, stagedWrites } = this.#dependencies
     return new VerificationQueue({
-      log: this.log,
+      isOutOfSequence: (append, batch) =>
+        this.log.checkProducers(batch, undefined, this.#firstSequence(append)).kind === 'refused',
       transactions: this.transactions,
       grace: this.#grace,
       shardBytes: waitingBytes,
@@ -458,12 +455,13 @@ export class Partition implements ReplicaEvents {
     })
   }
 
+  #firstSequence({ sequence }: Append): FirstSequence {
+    return sequence?.firstSequence(this.log.logEndOffset === 0 || this.#grace.isNewLeader) ?? 'zero'
+  }
+
   #stage(append: Append, batch: Buffer): void {
-    const verdict = this.log.checkProducers(batch, this.#admitProducer, append.firstSequence)
-    if (verdict.kind === 'refused') {
-      if (verdict.refusal === 'unknown-producer-id') this.#resumed.onUnknown(batch, append)
-      return this.#grace.refuseProducer(append, verdict)
-    }
+    const verdict = this.log.checkProducers(batch, this.#admitProducer, this.#firstSequence(append))
+    if (verdict.kind === 'refused') return this.#grace.refuseProducer(append, verdict)
     if (verdict.kind === 'duplicate') return this.#stageDuplicate(append, verdict)
     const info = this.#appendToLog(append, batch)
     if (info === null) return

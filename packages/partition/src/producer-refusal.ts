@@ -6,7 +6,7 @@ import type { Append } from './append.ts'
 const CODES: Readonly<Record<ProducerRefusal, number>> = {
   'out-of-order-sequence': ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
   'invalid-producer-epoch': ErrorCode.INVALID_PRODUCER_EPOCH,
-  'unknown-producer-id': ErrorCode.UNKNOWN_PRODUCER_ID,
+  'unknown-producer-id': ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
   'outside-transaction': ErrorCode.INVALID_TXN_STATE,
   // Every client retries this error with the same sequence, and knows that nothing was stored.
   'no-room': ErrorCode.NOT_ENOUGH_REPLICAS,

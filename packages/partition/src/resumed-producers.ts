@@ -1,73 +1,102 @@
 /**
- * Lets librdkafka continue in the middle of its sequence when the log doesn't know the producer, because the topic was
- * created again or the producer has expired. Other clients get UNKNOWN_PRODUCER_ID and restart at 0. librdkafka takes
- * that error as fatal if the batch has had another error before.
+ * Decides where a producer may begin in a log that doesn't know it, because the topic was created again or the producer
+ * has expired. Kafka 4.2 accepts any sequence there, and clients rely on that. But a batch must not overtake an earlier one
+ * that was refused: the earlier one could never be stored, and librdkafka would report it as delivered.
  *
- * The first batch that arrives can't be accepted, because an earlier one may have been refused or lost. So the batch gets a
- * retriable error. librdkafka then waits for all answers, and resends from its oldest unfinished batch. A sequence that
- * does not rise on the same connection therefore marks the oldest batch, which overtakes nothing.
+ * So a batch that may follow a refused one gets a retriable error. Clients then wait for all answers, and resend from their
+ * oldest unfinished batch. A sequence that does not rise therefore marks the oldest batch, which overtakes nothing.
  *
- * Owns: the last refused batch of each unknown producer. Must not know: the log, error codes.
+ * Owns: one shard's last refused batch of each producer and partition. Must not know: logs, error codes.
  * Invariant: a refusal counts only for the producer's very next batch. If that batch fails for any reason, the batches
  * behind it don't pass for the oldest.
  */
-import type { Clock, Endpoint, ProducerEpoch, ProducerId } from '@millrace/base'
-import { RecordBatchView, subtractFromSequence } from '@millrace/record'
-import type { Append } from './append.ts'
+import type { Clock, Endpoint, ProducerEpoch } from '@millrace/base'
+import { subtractFromSequence } from '@millrace/record'
+import type { RecordBatchView } from '@millrace/record'
+import type { FirstSequence } from '@millrace/storage'
+import type { ClaimedSequence } from './append.ts'
+
+export interface BatchSender {
+  /** The client's end of the connection. */
+  readonly remote: Endpoint
+  /** Whether the client may have batches of one partition in flight to several shards or brokers. */
+  readonly mayPipeline: boolean
+}
 
 interface RefusedBatch {
   readonly from: Endpoint
   readonly producerEpoch: ProducerEpoch
   readonly baseSequence: number
+  /** The sequence of the first batch in this run of refusals on one connection. */
+  readonly oldestSequence: number
   /** On the monotonic clock. */
   readonly refusedAtMs: number
 }
 
 /** Further producers keep retrying until there is room. Evicting recent refusals instead could starve all producers. */
-const PRODUCERS_MAX = 256
-/** A refusal of this age may be evicted. By default, librdkafka backs off for at most a second. */
+const REFUSALS_MAX = 4096
+/** A refusal of this age may be evicted. By default, clients back off for at most a second. */
 const ABANDONED_MS = 10_000
 /** Sequences wrap at 2^31. Of two sequences, the earlier one is less than this far behind the other. */
 const HALF_OF_SEQUENCES = 2 ** 30
 
 export class ResumedProducers {
   readonly #clock: Clock
-  /** Oldest refusal first. Null until the first refusal, which most partitions never have. */
-  #refused: Map<ProducerId, RefusedBatch> | null = null
+  /** Oldest refusal first. */
+  readonly #refused = new Map<string, RefusedBatch>()
 
   constructor(clock: Clock) {
     this.#clock = clock
   }
 
-  /** Sets `append.firstSequence`. Call it for every batch, before anything can refuse the batch. */
-  onArrival(batch: Buffer, append: Append): void {
-    const from = append.resendsFrom
-    if (from === null || this.#refused === null || this.#refused.size === 0) return
-    const { producerId, producerEpoch, baseSequence } = new RecordBatchView(batch)
-    const last = this.#refused.get(producerId)
-    if (last === undefined) return
-    this.#refused.delete(producerId)
-    const isSameConnection = last.from.port === from.port && last.from.host === from.host
-    if (!isSameConnection || last.producerEpoch !== producerEpoch) return
-    const isResent = subtractFromSequence(last.baseSequence, baseSequence) < HALF_OF_SEQUENCES
-    // Behind a refused batch, sequence 0 is a wrap and not a beginning.
-    append.firstSequence = isResent ? 'any' : 'none'
+  /** Call it for every batch with a producer id before anything can refuse the batch, also if the partition is unknown. */
+  onArrival(topic: string, partition: number, batch: RecordBatchView, sender: BatchSender): ClaimedSequence {
+    const { producerId, producerEpoch, baseSequence } = batch
+    const key = (): string => `${producerId} ${partition} ${topic}`
+    const last = this.#find(key, producerEpoch)
+    if (last !== undefined) this.#refused.delete(key())
+    const isSameConnection = last?.from.port === sender.remote.port && last.from.host === sender.remote.host
+    // A closed connection's batches can arrive late. So on another connection, only the oldest batch counts as resent.
+    const isResent = isSameConnection
+      ? !precedes(last.baseSequence, baseSequence)
+      : last?.oldestSequence === baseSequence
+    return {
+      firstSequence: (isLogNew: boolean): FirstSequence => {
+        // This refusal came while the batch waited, for example for its validation.
+        const since = this.#find(key, producerEpoch)
+        if (since !== undefined && precedes(since.oldestSequence, baseSequence)) return 'none'
+        if (isResent) return 'any'
+        // Behind a refused batch, sequence 0 is a wrap and not a beginning.
+        if (last !== undefined && precedes(last.oldestSequence, baseSequence)) return 'none'
+        return isLogNew && sender.mayPipeline ? 'zero' : 'any'
+      },
+      onRefused: (): void => {
+        const before = this.#find(key, producerEpoch) ?? (isSameConnection && !isResent ? last : undefined)
+        const isBehind = before !== undefined && precedes(before.oldestSequence, baseSequence)
+        const oldestSequence = isBehind ? before.oldestSequence : baseSequence
+        const refusedAtMs = this.#clock.monoMs()
+        this.#add(key(), { from: sender.remote, producerEpoch, baseSequence, oldestSequence, refusedAtMs })
+      },
+    }
   }
 
-  /** The batch is about to be refused, because the log doesn't know its producer. */
-  onUnknown(batch: Buffer, append: Append): void {
-    const from = append.resendsFrom
-    // If the request has timed out, the producer's next batch may have arrived already.
-    if (from === null || append.settled) return
-    const { producerId, producerEpoch, baseSequence } = new RecordBatchView(batch)
-    const refused = (this.#refused ??= new Map<ProducerId, RefusedBatch>())
-    const refusedAtMs = this.#clock.monoMs()
-    refused.delete(producerId)
-    if (refused.size >= PRODUCERS_MAX) {
-      const [oldestId, oldest] = refused.entries().next().value!
-      if (refusedAtMs - oldest.refusedAtMs < ABANDONED_MS) return
-      refused.delete(oldestId)
-    }
-    refused.set(producerId, { from, producerEpoch, baseSequence, refusedAtMs })
+  #find(key: () => string, producerEpoch: ProducerEpoch): RefusedBatch | undefined {
+    const found = this.#refused.size === 0 ? undefined : this.#refused.get(key())
+    return found?.producerEpoch === producerEpoch ? found : undefined
   }
+
+  #add(key: string, batch: RefusedBatch): void {
+    const refused = this.#refused
+    refused.delete(key)
+    if (refused.size >= REFUSALS_MAX) {
+      const [oldestKey, oldest] = refused.entries().next().value!
+      if (batch.refusedAtMs - oldest.refusedAtMs < ABANDONED_MS) return
+      refused.delete(oldestKey)
+    }
+    refused.set(key, batch)
+  }
+}
+
+function precedes(sequence: number, other: number): boolean {
+  return subtractFromSequence(sequence, other) >= HALF_OF_SEQUENCES
 }

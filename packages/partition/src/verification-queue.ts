@@ -9,14 +9,14 @@
 import { ownedCopy } from '@millrace/base'
 import type { ProducerId } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
-import type { Log } from '@millrace/storage'
 import type { Append, ClaimedTransaction, VerificationFailure } from './append.ts'
 import { type FailoverGrace, RETRY_HERE } from './failover-grace.ts'
 import type { PartitionTransactions, VerificationGuard } from './partition-transactions.ts'
 import type { WaitingBytes } from './waiting-bytes.ts'
 
 export interface VerificationQueueOptions {
-  readonly log: Pick<Log, 'checkProducers'>
+  /** Whether the log's producer state refuses the batch. */
+  readonly isOutOfSequence: (append: Append, batch: Buffer) => boolean
   readonly transactions: PartitionTransactions
   readonly grace: FailoverGrace
   readonly shardBytes: WaitingBytes
@@ -50,7 +50,7 @@ export class VerificationQueue {
 
   /** Stages, holds or refuses a valid transactional batch. A batch that is held is copied. */
   admit(append: Append, batch: Buffer): void {
-    const { log, transactions, grace, shardBytes, stage } = this.#options
+    const { isOutOfSequence, transactions, grace, shardBytes, stage } = this.#options
     const transaction = append.transaction!
     const { producerId, producerEpoch } = transaction
     const underWay = this.#underWay.get(producerId)
@@ -58,10 +58,7 @@ export class VerificationQueue {
     // The log's own check takes batches of an open transaction, and refuses those of an old epoch.
     const needsNoWord = transactions.refusal(producerId, producerEpoch, null) !== ErrorCode.INVALID_TXN_STATE
     // A batch behind a refused one must get its retriable error now. After a verification the grace may be over.
-    const isBehindRefused =
-      !needsNoWord &&
-      grace.hasRefusedRecently &&
-      log.checkProducers(batch, undefined, append.firstSequence).kind === 'refused'
+    const isBehindRefused = !needsNoWord && grace.hasRefusedRecently && isOutOfSequence(append, batch)
     if (needsNoWord || isBehindRefused) return stage(append, batch)
     if (!shardBytes.take(batch.length)) return grace.refuse(append, RETRY_HERE, NO_ROOM)
     const verification: Verification = {

@@ -65,7 +65,7 @@ describe('a batch that comes again', () => {
 
 describe('a batch that does not follow', () => {
   it.each([
-    ['unknown producer', sent('b', 5), ErrorCode.UNKNOWN_PRODUCER_ID],
+    ['unknown producer', sent('b', 5), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER],
     ['gap', sent('c', 2), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER],
     ['older epoch', sent('d', 0, 0), ErrorCode.INVALID_PRODUCER_EPOCH],
   ])('is refused: %s', (kind, batch, errorCode) => {

@@ -1,35 +1,57 @@
 /** A producer that the log doesn't know continues in the middle of its sequence, as after a topic was created again. */
 import type { Endpoint } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
+import { RecordBatchView } from '@millrace/record'
 import { describe, expect, it } from 'vitest'
 import { Append } from '../src/append.ts'
+import { ResumedProducers } from '../src/resumed-producers.ts'
 import { PartitionRig } from './partition-rig.ts'
 import { batchOf } from './support/batches.ts'
 
-const { NONE, NOT_ENOUGH_REPLICAS: RETRY, UNKNOWN_PRODUCER_ID } = ErrorCode
+const { NONE, NOT_ENOUGH_REPLICAS: RETRY } = ErrorCode
 const LAST_SEQUENCE = 2 ** 31 - 1
 
 interface Sender {
   readonly producerId?: number
   readonly producerEpoch?: number
-  readonly from?: Endpoint | null
+  readonly from?: Endpoint
+  readonly mayPipeline?: boolean
+  readonly isDamaged?: boolean
 }
 
-const newRig = (): PartitionRig => new PartitionRig({ 'flush.policy': 'os' })
+class Rig extends PartitionRig {
+  readonly resumed = new ResumedProducers(this.time)
+}
 
-/** Sends a pipeline with one batch for each sequence. The sequence is also the record's value. @returns the error codes */
-function send(rig: PartitionRig, sequences: readonly number[], sender: Sender = {}): number[] {
-  const { producerId = 4000, producerEpoch = 0, from = { host: 'client', port: 1 } } = sender
+const newRig = (): Rig => new Rig({ 'flush.policy': 'os' })
+
+/** A batch reaches the shard. Its sequence is also its record's value. */
+function arrive(rig: Rig, baseSequence: number, sender: Sender = {}): [Buffer, Append] {
+  const {
+    producerId = 4000,
+    producerEpoch = 0,
+    from = { host: 'client', port: 1 },
+    mayPipeline = true,
+  } = sender
+  const batch = batchOf([String(baseSequence)], { producerId, producerEpoch, baseSequence })
+  if (sender.isDamaged) batch[batch.length - 2]! ^= 1
+  const append = new Append(1, () => {})
+  append.sequence = rig.resumed.onArrival('t', 0, new RecordBatchView(batch), { remote: from, mayPipeline })
+  return [batch, append]
+}
+
+/** Sends a pipeline with one batch for each sequence. @returns the error codes */
+function send(rig: Rig, sequences: readonly number[], sender: Sender = {}): number[] {
   const appends = sequences.map((baseSequence) => {
-    const append = new Append(1, () => {}, from)
-    rig.partition.append(batchOf([String(baseSequence)], { producerId, producerEpoch, baseSequence }), append)
+    const [batch, append] = arrive(rig, baseSequence, sender)
+    rig.partition.append(batch, append)
     return append
   })
   rig.write()
   return appends.map(({ errorCode }) => errorCode)
 }
 
-describe('an unknown producer that resends in order', () => {
+describe('an unknown producer that may pipeline, in a new log', () => {
   it('is asked to retry, and then continues its sequence, with each batch stored once', () => {
     const rig = newRig()
     expect(send(rig, [7, 8, 9])).toEqual([RETRY, RETRY, RETRY])
@@ -55,11 +77,10 @@ describe('an unknown producer that resends in order', () => {
   it('does not overtake a resent batch that was refused before the sequence check', () => {
     const rig = newRig()
     send(rig, [7, 8])
-    const damaged = batchOf(['7'], { producerId: 4000, producerEpoch: 0, baseSequence: 7 })
-    damaged[damaged.length - 2]! ^= 1
-    const append = new Append(1, () => {}, { host: 'client', port: 1 })
-    rig.partition.append(damaged, append)
-    expect([append.errorCode, ...send(rig, [8])]).toEqual([ErrorCode.CORRUPT_MESSAGE, RETRY])
+    expect([...send(rig, [7], { isDamaged: true }), ...send(rig, [8])]).toEqual([
+      ErrorCode.CORRUPT_MESSAGE,
+      RETRY,
+    ])
     send(rig, [7, 8])
     expect(rig.values()).toEqual(['7', '8'])
   })
@@ -82,8 +103,17 @@ describe('an unknown producer that resends in order', () => {
     ['producer', { producerId: 4001 }],
   ])('has not resent a batch that comes from another %s', (_, sender) => {
     const rig = newRig()
-    send(rig, [8])
+    send(rig, [7, 8])
     expect(send(rig, [8], sender)).toEqual([RETRY])
+  })
+
+  it('continues although it connects again for each try', () => {
+    const rig = newRig()
+    const tries = [1, 2].map((port) => send(rig, [7, 8], { from: { host: 'client', port } }))
+    expect(tries).toEqual([
+      [RETRY, RETRY],
+      [NONE, NONE],
+    ])
   })
 
   it('continues at a later batch if it has given up on the refused ones', () => {
@@ -101,17 +131,49 @@ describe('an unknown producer that resends in order', () => {
   it('waits while too many others are remembered, until one continues or has been silent for long', () => {
     const rig = newRig()
     const twice = (producerId: number): number[] => send(rig, [7, 7], { producerId })
-    for (let producerId = 0; producerId < 256; producerId++) send(rig, [7], { producerId })
-    expect(twice(300)).toEqual([RETRY, RETRY])
+    for (let producerId = 0; producerId < 4096; producerId++) send(rig, [7], { producerId })
+    expect(twice(5000)).toEqual([RETRY, RETRY])
     expect(send(rig, [7], { producerId: 5 })).toEqual([NONE])
-    expect(twice(300)).toEqual([RETRY, NONE])
-    send(rig, [7], { producerId: 301 })
-    expect(twice(302)).toEqual([RETRY, RETRY])
+    expect(twice(5000)).toEqual([RETRY, NONE])
+    send(rig, [7], { producerId: 5001 })
+    expect(twice(5002)).toEqual([RETRY, RETRY])
     rig.time.advance(10_000)
-    expect(twice(302)).toEqual([RETRY, NONE])
+    expect(twice(5002)).toEqual([RETRY, NONE])
   })
 })
 
-it('any other unknown producer must begin at sequence 0, however often it tries', () => {
-  expect(send(newRig(), [7, 7], { from: null })).toEqual([UNKNOWN_PRODUCER_ID, UNKNOWN_PRODUCER_ID])
+function usedRig(ledForMs: number): Rig {
+  const rig = newRig()
+  send(rig, [0], { producerId: 1 })
+  rig.time.advance(ledForMs)
+  return rig
+}
+
+it('an unknown producer may still have a batch on its way to the former leader', () => {
+  expect(send(usedRig(29_000), [7, 7])).toEqual([RETRY, NONE])
+})
+
+describe.each<[string, () => Rig, Sender]>([
+  ['in a log that has held records', () => usedRig(30_000), {}],
+  ['that does not pipeline, in a new log', newRig, { mayPipeline: false }],
+])('an unknown producer %s', (_, makeRig, sender) => {
+  it('continues at once', () => {
+    expect(send(makeRig(), [7, 8], sender)).toEqual([NONE, NONE])
+  })
+
+  it('does not overtake a batch that was refused before it reached the partition', () => {
+    const rig = makeRig()
+    arrive(rig, 7, sender)[1].fail(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, null)
+    expect(send(rig, [8, 9], sender)).toEqual([RETRY, RETRY])
+    expect(send(rig, [7, 8, 9], sender)).toEqual([NONE, NONE, NONE])
+  })
+
+  it('does not overtake a batch that is refused while it waits', () => {
+    const rig = makeRig()
+    const [first, second, third] = [7, 8, 9].map((sequence) => arrive(rig, sequence, sender))
+    for (const [, append] of [first!, third!]) append.fail(RETRY, null)
+    rig.partition.append(...second!)
+    expect(second![1].errorCode).toBe(RETRY)
+    expect(send(rig, [7, 8, 9], sender)).toEqual([NONE, NONE, NONE])
+  })
 })

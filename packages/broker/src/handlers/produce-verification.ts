@@ -23,13 +23,9 @@ const PASSING: ReadonlySet<number> = new Set([
   ErrorCode.OPERATION_NOT_ATTEMPTED,
 ])
 
-/**
- * The error that the producer gets for a batch of its transaction. In the newer protocol each transaction starts at
- * sequence 0, so a producer that the log doesn't know has left a gap, as Kafka reports it.
- */
-export function transactionalBatchError(errorCode: number, apiVersion: number): number {
-  const isGap = errorCode === ErrorCode.UNKNOWN_PRODUCER_ID && apiVersion >= ADDS_SINCE_VERSION
-  return isGap ? ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER : errorCode
+/** In the newer protocol, each transaction starts at sequence 0. So a producer that the log doesn't know may not resume. */
+export function beginsAtZero(apiVersion: number): boolean {
+  return apiVersion >= ADDS_SINCE_VERSION
 }
 
 /** @returns null if the batch may begin its transaction in the partition */

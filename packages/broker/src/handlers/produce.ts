@@ -10,26 +10,26 @@
  *   this follower's election before the follower itself has.
  */
 import { NO_OFFSET } from '@millrace/base'
-import type { Endpoint, Uuid } from '@millrace/base'
-import { isInternalTopic } from '@millrace/metadata'
+import type { Clock, Uuid } from '@millrace/base'
+import { invalidTopicName, isInternalTopic } from '@millrace/metadata'
 import type { RequestContext, Requester } from '@millrace/net'
 import { ErrorCode, LateAnswer, NO_RESPONSE } from '@millrace/protocol'
 import type { Handler, NoResponse, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import { batchSizeAt, CompressionType, RECORD_BATCH_HEADER_BYTES, RecordBatchView } from '@millrace/record'
-import { Append } from '@millrace/partition'
-import type { Deadlines, Partition, RequiredAcks } from '@millrace/partition'
-import { isLibrdkafka } from '../librdkafka-names.ts'
+import { Append, ResumedProducers } from '@millrace/partition'
+import type { BatchSender, Deadlines, Partition, RequiredAcks } from '@millrace/partition'
 import type { TransactionVerifier } from '../transactions/transaction-verifier.ts'
 import { appendedPartition } from '../view/topic-table.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import type { TopicEntry, TopicTable } from '../view/topic-table.ts'
 import { LeaderHints } from './leader-hints.ts'
-import { transactionalBatchError, verifyBatch } from './produce-verification.ts'
+import { beginsAtZero, verifyBatch } from './produce-verification.ts'
 
 type ProduceResponse = ResponseInputOf<'Produce'>
 type PartitionResponse = ProduceResponse['responses'][number]['partitionResponses'][number]
 
 interface ProduceDependencies {
+  readonly clock: Clock
   readonly topics: TopicTable
   readonly cluster: ClusterView
   readonly deadlines: Deadlines
@@ -37,12 +37,14 @@ interface ProduceDependencies {
 }
 
 export function produceHandler({
+  clock,
   topics,
   cluster,
   deadlines,
   verifier,
 }: ProduceDependencies): Handler<'Produce', RequestContext> {
   const view = new RecordBatchView(Buffer.alloc(0))
+  const resumed = new ResumedProducers(clock)
 
   /** Reads the producer from `view`. */
   const claimedTransaction = (
@@ -61,18 +63,22 @@ export function produceHandler({
     if (acks !== -1 && acks !== 0 && acks !== 1)
       return everyPartition(request, ErrorCode.INVALID_REQUIRED_ACKS)
     const produce = new ProduceProgress(acks, cluster, context.requester)
+    const sender = senderOf(context.requester)
     for (const { name, topicId, partitionData } of request.topicData) {
       const topic = topics.find(name, topicId)
       const topicError = topicErrorOf(topic, name, apiVersion)
+      const mayExist = topic !== undefined || invalidTopicName(name) === null
       produce.beginTopic(name, topicId)
       for (const { index, records } of partitionData) {
         const partition = topicError ?? appendedPartition(topic, index)
         const append = produce.beginPartition(index, typeof partition === 'number' ? null : partition)
+        const problem = shapeProblem(view, records, apiVersion, transactionalId)
+        if (problem === null && mayExist && mayResume(view, apiVersion))
+          append.sequence = resumed.onArrival(topic?.name ?? name, index, view, sender)
         if (typeof partition === 'number') {
           append.fail(partition, null)
           continue
         }
-        const problem = shapeProblem(view, records, apiVersion, transactionalId)
         if (problem !== null) {
           append.fail(problem.errorCode, problem.message)
           continue
@@ -84,6 +90,18 @@ export function produceHandler({
     }
     return answer(produce, request, context, deadlines)
   }
+}
+
+/**
+ * A refusal for safety's sake is harmless for clients that pipeline, and these give their software's name (KIP-511).
+ * kafkajs gives none. It sends one request at a time, and can lose records if only a part of a request is refused.
+ */
+function senderOf({ remote, clientSoftwareName = '' }: Requester): BatchSender {
+  return { remote, mayPipeline: clientSoftwareName !== '' }
+}
+
+function mayResume(batch: RecordBatchView, apiVersion: number): boolean {
+  return batch.producerId >= 0 && !(batch.isTransactional && beginsAtZero(apiVersion))
 }
 
 /** The error for all partitions of a topic; null if each partition must be looked up separately. */
@@ -126,8 +144,6 @@ class ProduceProgress {
   readonly #acks: RequiredAcks
   readonly #cluster: ClusterView
   readonly #listener: string
-  readonly #apiVersion: number
-  readonly #resendsFrom: Endpoint | null
   readonly #topics: {
     readonly name: string
     readonly topicId: Uuid
@@ -145,9 +161,6 @@ class ProduceProgress {
     this.#acks = acks
     this.#cluster = cluster
     this.#listener = requester.listener
-    this.#apiVersion = requester.apiVersion
-    // Only librdkafka needs to resume, and is known to resend in order. See `ResumedProducers`.
-    this.#resendsFrom = isLibrdkafka(requester.clientSoftwareName) ? requester.remote : null
   }
 
   get settled(): boolean {
@@ -159,7 +172,7 @@ class ProduceProgress {
   }
 
   beginPartition(index: number, partition: Partition | null): Append {
-    const append = new Append(this.#acks, this.#onAppendSettled, this.#resendsFrom)
+    const append = new Append(this.#acks, this.#onAppendSettled)
     this.#unsettled++
     this.#topics.at(-1)!.partitions.push({ index, partition, append })
     return append
@@ -193,7 +206,7 @@ class ProduceProgress {
       name,
       topicId,
       partitionResponses: partitions.map((partition) => {
-        const response = partitionResponse(partition, this.#apiVersion)
+        const response = partitionResponse(partition)
         if (hints === null) return response
         return { ...response, ...hints.of(response.errorCode, name, topicId, response.index) }
       }),
@@ -208,14 +221,11 @@ interface PartitionProgress {
   readonly append: Append
 }
 
-function partitionResponse(
-  { index, partition, append }: PartitionProgress,
-  apiVersion: number,
-): PartitionResponse {
+function partitionResponse({ index, partition, append }: PartitionProgress): PartitionResponse {
   const { errorCode, baseOffset, logAppendTimeMs, errorMessage, refusedRecords } = append
   return {
     index,
-    errorCode: append.transaction === null ? errorCode : transactionalBatchError(errorCode, apiVersion),
+    errorCode,
     baseOffset,
     logAppendTimeMs,
     logStartOffset:

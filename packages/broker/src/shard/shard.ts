@@ -338,6 +338,7 @@ export class Shard implements ShardControl {
     const config = this.#config
     const controller = this.#controllerThrough(supervisor)
     return localHandlers({
+      clock: this.#env.clock,
       topics,
       pool,
       config,

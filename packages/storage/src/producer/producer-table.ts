@@ -18,7 +18,7 @@ export type ProducerRefusal =
   | 'out-of-order-sequence'
   /** INVALID_PRODUCER_EPOCH: another process has the producer id by now. */
   | 'invalid-producer-epoch'
-  /** UNKNOWN_PRODUCER_ID: the log doesn't know this producer, and the batch is not its first. */
+  /** The log doesn't know this producer, and the batch is not its first. */
   | 'unknown-producer-id'
   /** INVALID_TXN_STATE: the producer has a transaction open, and the batch is not transactional. */
   | 'outside-transaction'
@@ -38,8 +38,8 @@ export type ProducerVerdict =
   | { readonly kind: 'refused'; readonly refusal: ProducerRefusal; readonly message: string }
 
 /**
- * Where a producer that the log doesn't know may begin. `any` is for a batch that is known to be its producer's oldest
- * unfinished one. `none` is for a batch that is known to follow a refused one.
+ * Where a producer that the log doesn't know may begin. `any` is for a batch that overtakes no earlier one. `zero` is for a
+ * batch that might, and `none` for one that is known to follow a refused one.
  */
 export type FirstSequence = 'zero' | 'any' | 'none'
 
@@ -87,9 +87,6 @@ export class ProducerTable {
 
   /**
    * Whether a leader may append these validated batches. Changes nothing.
-   *
-   * It applies Kafka's rules, plus one from before Kafka 2.5: by default, an unknown producer must begin at sequence 0.
-   * Without that rule, a producer's second request could be stored although its first was refused.
    *
    * @param admit is called only for a producer that is new to this log
    * @param start the sequences at which such a producer may begin
@@ -163,7 +160,7 @@ function checkBatch(
   const { producerEpoch, baseSequence } = batch
   if (entry === undefined) {
     const mayBegin = start === 'any' ? baseSequence >= 0 : start === 'zero' && baseSequence === 0
-    return mayBegin ? APPEND : refuse('unknown-producer-id', 'the producer is unknown', batch)
+    return mayBegin ? APPEND : refuse('unknown-producer-id', 'an earlier batch may be missing', batch)
   }
   if (producerEpoch < entry.producerEpoch)
     return refuse('invalid-producer-epoch', `epoch ${entry.producerEpoch} has appended since`, batch)
