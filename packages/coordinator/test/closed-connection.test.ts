@@ -42,6 +42,16 @@ describe('a closed connection', () => {
     expectToStayFor(4000)
   })
 
+  it('shortens the session of a member that has sent no heartbeat yet', () => {
+    const driver = new GroupDriver()
+    stableGroup(driver, 1, { heartbeatsInBackground: true })
+    driver.close(1)
+    driver.advance(4999)
+    expect(describeGroup(driver).members).toHaveLength(1)
+    driver.advance(1)
+    expect(describeGroup(driver).members).toHaveLength(0)
+  })
+
   it('shortens the session no more than group.reconnect.timeout.ms allows', () => {
     const { driver, expectToStayFor } = beating(true, new GroupDriver({ reconnectTimeoutMs: 10_000 }))
     driver.close(1)

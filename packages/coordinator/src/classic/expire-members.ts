@@ -120,10 +120,9 @@ function loseConnection(
 /**
  * Estimates the member's heartbeat interval, which clients don't report. One measured gap is not enough,
  * because it can be too short: the first gap after SyncGroup, or a gap between heartbeats from two threads.
+ * Until two are measured, the usual interval counts. A guess that is too short costs one rebalance; a long one would
+ * stall partitions whenever a worker crashes at its start.
  */
-function heartbeatIntervalMs({ heartbeatGapsMs, sessionTimeoutMs }: ClassicMember): number {
-  // No gap was measured yet. Assume the longest interval that Kafka's documentation allows: a third of the
-  // session timeout.
-  if (heartbeatGapsMs.length === 0) return Math.ceil(sessionTimeoutMs / 3)
-  return Math.max(...heartbeatGapsMs, heartbeatGapsMs.length === 1 ? USUAL_HEARTBEAT_MS : 0)
+function heartbeatIntervalMs({ heartbeatGapsMs }: ClassicMember): number {
+  return Math.max(...heartbeatGapsMs, heartbeatGapsMs.length < 2 ? USUAL_HEARTBEAT_MS : 0)
 }
