@@ -5,26 +5,24 @@
  * Owns: the nodes, and their folder unless the caller supplied it. Invariant: a node keeps its address and its data
  * over restarts.
  */
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import {
   bootstrapOf,
-  formatEndpoint,
   listenersAtPlace,
   type ListeningRole,
   type Logger,
-  type Net,
   nodeSettings,
   planRoles,
-  randomUuid,
 } from '@millrace/base'
-import { nodeEnv, silentLog } from '@millrace/base/node'
-import { claimPort } from '@millrace/net'
+import { silentLog } from '@millrace/base/node'
+import { claimAddresses, type ClusterAddresses, portOf } from './cluster-addresses.ts'
 import type { ProcessRole } from './config/node-roles.ts'
 import { loadSettings, TEST_SETTINGS } from './embedded-server.ts'
 import type { RunningNode } from './node/node.ts'
 import { startConfigured } from './server.ts'
+import { StartupError } from './startup/startup-error.ts'
 
 export interface ClusterOptions {
   /** Number of controllers; 3 by default. Their ids are 101, 102, … */
@@ -62,9 +60,8 @@ export interface RunningCluster extends AsyncDisposable {
   close(): Promise<void>
 }
 
-const HOST = '127.0.0.1'
-/** File in the cluster's folder that stores the cluster id and the addresses. */
-const CLUSTER_FILE = 'cluster.json'
+/** A claimed port can still be taken by a program that names it, and on other systems than Linux by any program. */
+const PORT_CHOICES_MAX = 5
 
 /**
  * Starts a cluster; resolves when every broker serves.
@@ -80,15 +77,50 @@ const CLUSTER_FILE = 'cluster.json'
  * @throws StartupError
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<RunningCluster> {
-  const { controllers = 3, brokers = 3, data, settings = {}, log = silentLog } = options
-  const folder = data === undefined ? mkdtempSync(join(tmpdir(), 'millrace-cluster-')) : resolve(data)
+  const { controllers = 3, brokers = 3, data, log = silentLog } = options
   const roles = planRoles({ brokers, controllers })
   const ids = roles.map(({ id }) => id)
-  const { clusterId, addresses } = await remembered(folder, ids)
-  const plan = roles.map((entry) => ({ ...entry, listen: addresses[entry.id]! }))
+  const kept = data === undefined ? null : resolve(data)
+  const chosenNow = new Set<number>()
+  let unlucky: readonly number[] = []
+  for (let choice = 1; ; choice++) {
+    const folder = kept ?? mkdtempSync(join(tmpdir(), 'millrace-cluster-'))
+    const claimed = await claimAddresses(folder, ids, unlucky)
+    const plan = roles.map((entry) => ({ ...entry, listen: claimed.addresses[entry.id]! }))
+    const nodes = newNodes(plan, folder, claimed, options)
+    const cluster = new Cluster(nodes, () => {
+      claimed.release()
+      if (kept === null) rmSync(folder, { recursive: true, force: true })
+    })
+    try {
+      await Promise.all(nodes.map((node) => node.start()))
+      return cluster
+    } catch (error) {
+      await cluster.close().catch((failure: unknown) => {
+        log.error({ error: failure }, 'a cluster that did not start could not be closed cleanly')
+      })
+      for (const id of claimed.newIds) chosenNow.add(id)
+      // Only the unlucky node moves, because the controllers may have founded the quorum at their addresses.
+      unlucky = [...chosenNow].filter((id) => isInUse(claimed.addresses[id]!, error))
+      if (unlucky.length === 0 || choice === PORT_CHOICES_MAX) throw error
+    }
+  }
+}
+
+function isInUse(address: string, error: unknown): boolean {
+  return error instanceof StartupError && error.code === 'ADDRESS_IN_USE' && error.message.includes(address)
+}
+
+function newNodes(
+  plan: readonly ListeningRole[],
+  folder: string,
+  { clusterId, addresses }: ClusterAddresses,
+  { settings = {}, log = silentLog }: ClusterOptions,
+): Node[] {
+  const ids = plan.map(({ id }) => id)
   const http = settings['http.listeners']
-  const taken = new Set(Object.values(addresses).map((address) => Number(address.split(':').at(-1))))
-  const nodes = plan.map((entry) => {
+  const taken = new Set(Object.values(addresses).map(portOf))
+  return plan.map((entry) => {
     const { id, role } = entry
     const place = ids.toSorted((a, b) => a - b).indexOf(id)
     const nodeData = join(folder, `${role}-${id}`)
@@ -104,16 +136,6 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
       'log.dirs': nodeData,
     })
   })
-  const cluster = new Cluster(nodes, data === undefined ? folder : null)
-  try {
-    await Promise.all(nodes.map((node) => node.start()))
-    return cluster
-  } catch (error) {
-    await cluster.close().catch((failure: unknown) => {
-      log.error({ error: failure }, 'a cluster that did not start could not be closed cleanly')
-    })
-    throw error
-  }
 }
 
 class Node implements ClusterNode {
@@ -179,13 +201,13 @@ class Node implements ClusterNode {
 
 class Cluster implements RunningCluster {
   readonly nodes: readonly Node[]
-  /** Temporary folder, removed when the cluster closes. */
-  readonly #temporary: string | null
+  /** Frees the ports, and the folder if it is temporary. */
+  readonly #release: () => void
   #closing: Promise<void> | null = null
 
-  constructor(nodes: readonly Node[], temporary: string | null) {
+  constructor(nodes: readonly Node[], release: () => void) {
     this.nodes = nodes
-    this.#temporary = temporary
+    this.#release = release
   }
 
   get bootstrap(): string {
@@ -221,7 +243,7 @@ class Cluster implements RunningCluster {
       const nodes = this.nodes.filter((node) => node.role === role)
       outcomes.push(...(await Promise.allSettled(nodes.map((node) => node.stop()))))
     }
-    if (this.#temporary !== null) rmSync(this.#temporary, { recursive: true, force: true })
+    this.#release()
     const failure = outcomes.find((outcome) => outcome.status === 'rejected')
     if (failure !== undefined) throw failure.reason
   }
@@ -231,39 +253,4 @@ class Cluster implements RunningCluster {
     if (found === undefined) throw new Error(`there is no node ${id} in this cluster`)
     return found
   }
-}
-
-interface Remembered {
-  readonly clusterId: string
-  /** `host:port` by node id. */
-  readonly addresses: Readonly<Record<string, string>>
-}
-
-/**
- * Reuses the cluster id and addresses stored in this folder, because the quorum remembers its voters' addresses.
- * Missing ones are chosen and stored for the next start.
- */
-async function remembered(folder: string, ids: readonly number[]): Promise<Remembered> {
-  const { net, entropy } = nodeEnv()
-  const file = join(folder, CLUSTER_FILE)
-  const known = existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as Remembered) : null
-  const missing = ids.filter((id) => known?.addresses[id] === undefined)
-  const ports = await freePorts(net, missing.length)
-  const added = missing.map((id, i) => [id, formatEndpoint({ host: HOST, port: ports[i]! })])
-  const cluster = {
-    clusterId: known?.clusterId ?? randomUuid(entropy),
-    addresses: { ...known?.addresses, ...Object.fromEntries(added) } as Remembered['addresses'],
-  }
-  mkdirSync(folder, { recursive: true })
-  writeFileSync(file, `${JSON.stringify(cluster, null, 2)}\n`)
-  return cluster
-}
-
-/** Holds all ports until the last is chosen, so that they differ. */
-async function freePorts(net: Net, count: number): Promise<number[]> {
-  const claims = await Promise.all(
-    Array.from({ length: count }, () => claimPort(net, { host: HOST, port: 0 })),
-  )
-  for (const claim of claims) claim.release()
-  return claims.map(({ port }) => port)
 }

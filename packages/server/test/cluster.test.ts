@@ -1,7 +1,9 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { DiskError } from '@millrace/base'
+import { silentLog } from '@millrace/base/node'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { PATIENT, PATIENT_WITH_BROKERS } from '../../../test/rig/patient-settings.ts'
 import { Admin } from '../../client/src/index.ts'
@@ -117,6 +119,25 @@ describe('a cluster in one process', () => {
     expect(second.nodes[0]!.server!.clusterId).toBe(clusterId)
     for (const broker of brokersOf(second)) expect(await topicsAt(broker)).toEqual(['kept'])
     expect(existsSync(join(folder, 'broker-1', 'meta.properties'))).toBe(true)
+  })
+
+  test.each([1, 101])('chooses again if another program takes the port of node %i', async (id) => {
+    const thief = createServer((socket) => socket.destroy())
+    let port = 0
+    // The cluster makes its nodes' loggers after it has chosen their ports, and before they listen.
+    const child = () => {
+      if (port > 0) return silentLog
+      const { addresses } = JSON.parse(readFileSync(join(folder, 'cluster.json'), 'utf8'))
+      thief.listen((port = Number(addresses[id].split(':')[1])), '127.0.0.1')
+      return silentLog
+    }
+    try {
+      await using cluster = await startCluster({ data: folder, brokers: 1, log: { ...silentLog, child } })
+      expect(cluster.nodes.map(({ listen }) => listen)).not.toContain(`127.0.0.1:${port}`)
+      await create(brokersOf(cluster)[0]!, 'works')
+    } finally {
+      thief.close()
+    }
   })
 
   test('restarts all nodes at once', async () => {

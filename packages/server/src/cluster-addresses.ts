@@ -1,0 +1,69 @@
+/**
+ * The id and the addresses of a cluster in this process. They are stored in the cluster's folder, because the quorum
+ * remembers its voters' addresses.
+ */
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { formatEndpoint, NetError, randomUuid } from '@millrace/base'
+import { nodeEnv } from '@millrace/base/node'
+import { type ClaimedPort, claimPort } from '@millrace/net'
+
+interface Stored {
+  readonly clusterId: string
+  /** `host:port` by node id. */
+  readonly addresses: Readonly<Record<string, string>>
+}
+
+export interface ClusterAddresses extends Stored {
+  /** The nodes that had no address before. */
+  readonly newIds: readonly number[]
+  /** Until this is called, the system gives the ports to nobody else, even while their nodes are down. */
+  readonly release: () => void
+}
+
+const HOST = '127.0.0.1'
+const CLUSTER_FILE = 'cluster.json'
+
+/**
+ * Reuses the stored addresses, and chooses and stores the missing ones.
+ * @param chooseAgain nodes for which a stored address does not count
+ */
+export async function claimAddresses(
+  folder: string,
+  ids: readonly number[],
+  chooseAgain: readonly number[],
+): Promise<ClusterAddresses> {
+  const { net, entropy } = nodeEnv()
+  const file = join(folder, CLUSTER_FILE)
+  const known = existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as Stored) : null
+  const addresses = { ...known?.addresses }
+  const newIds = ids.filter((id) => addresses[id] === undefined || chooseAgain.includes(id))
+  const claims: ClaimedPort[] = []
+  const release = (): void => claims.splice(0).forEach((claim) => claim.release())
+  try {
+    for (const id of ids.filter((each) => !newIds.includes(each))) {
+      try {
+        claims.push(await claimPort(net, { host: HOST, port: portOf(addresses[id]!) }))
+      } catch (error) {
+        // The node's start reports that its port is in use, with advice.
+        if (!(error instanceof NetError)) throw error
+      }
+    }
+    for (const id of newIds) {
+      const claim = await claimPort(net, { host: HOST, port: 0 })
+      claims.push(claim)
+      addresses[id] = formatEndpoint({ host: HOST, port: claim.port })
+    }
+    const stored: Stored = { clusterId: known?.clusterId ?? randomUuid(entropy), addresses }
+    mkdirSync(folder, { recursive: true })
+    writeFileSync(file, `${JSON.stringify(stored, null, 2)}\n`)
+    return { ...stored, newIds, release }
+  } catch (error) {
+    release()
+    throw error
+  }
+}
+
+export function portOf(address: string): number {
+  return Number(address.split(':').at(-1))
+}
