@@ -1,5 +1,12 @@
 /** AlterClientQuotas: sets and removes quotas (KIP-546). Each entity is changed completely or not at all. */
-import { mayWrite, type MetadataImage, type MetadataRecord, QUOTA_NAMES, quotaKey } from '@millrace/metadata'
+import {
+  inKafkasOrder,
+  mayWrite,
+  type MetadataImage,
+  type MetadataRecord,
+  QUOTA_NAMES,
+  quotaKey,
+} from '@millrace/metadata'
 import { ErrorCode, metadataRecord, type RequestOf, type ResponseInputOf } from '@millrace/protocol'
 import { type Decision, type DecisionContext, type Refusal, refusal } from './decision.ts'
 
@@ -32,7 +39,7 @@ export function handleAlterClientQuotas(
         : (invalidEntity(entity) ?? invalidOps(ops))
     const refused = ofAll ?? (problem === null ? null : refusal(ErrorCode.INVALID_REQUEST, problem))
     if (refused === null && !validateOnly) records.push(...changes(first!, image))
-    return { entity, ...refused }
+    return { entity: inKafkasOrder(entity), ...refused }
   })
   return { records, response: { entries: results } }
 }

@@ -51,3 +51,11 @@ test('nothing is stored while a node could not read it', () => {
   expect(alter(cluster, [entry('user', 'a')])).toMatchObject([{ errorCode: ErrorCode.UNSUPPORTED_VERSION }])
   expect(stored(cluster)).toEqual([])
 })
+
+test('answers name the client id before the user, as Kafka does', () => {
+  const cluster = clusterAt(2)
+  const [user, client] = [entry('user', 'ann'), entry('client-id', 'shop')]
+  const expected = [{ entity: [...client.entity, ...user.entity] }]
+  expect(alter(cluster, [{ ...user, entity: [...user.entity, ...client.entity] }])).toMatchObject(expected)
+  expect(stored(cluster)).toMatchObject(expected)
+})

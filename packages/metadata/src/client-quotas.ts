@@ -19,10 +19,15 @@ export function describeClientQuotas(request: Request, { quotas }: SecurityImage
   const matching = [...quotas.values()].filter(({ entity }) => matches(entity, request))
   const byEntity = Map.groupBy(matching, ({ entity }) => quotaKey({ entity, key: '' }))
   const entries = Array.from(byEntity.values(), (records) => ({
-    entity: records[0]!.entity,
+    entity: inKafkasOrder(records[0]!.entity),
     values: records.map(({ key, value }) => ({ key, value })),
   }))
   return { entries }
+}
+
+/** Kafka answers with the client id before the user, however the request named them. */
+export function inKafkasOrder(entity: ClientQuotaImage['entity']): ClientQuotaImage['entity'] {
+  return entity.toSorted((a, b) => Number(a.entityType === 'user') - Number(b.entityType === 'user'))
 }
 
 function matches(entity: ClientQuotaImage['entity'], { components, strict }: Request): boolean {

@@ -1,5 +1,5 @@
 export type { MetadataRecord } from '@millrace/protocol'
-export { describeClientQuotas, QUOTA_NAMES, type QuotaName } from './client-quotas.ts'
+export { describeClientQuotas, inKafkasOrder, QUOTA_NAMES, type QuotaName } from './client-quotas.ts'
 export { ConfigTable } from './config/config-table.ts'
 export { describeConfigs, type DescribingBroker } from './config/describe-configs.ts'
 export {
