@@ -69,7 +69,7 @@ export class ControllerLink implements ControllerChannel<ForwardedApi> {
       const outcome = await route.request(api, request, ask)
       if (outcome.kind === 'answered') {
         if (!errorCodesIn(api, outcome.response).some(isOfNoController)) return outcome.response
-        reason = 'the node asked is not the controller'
+        reason = 'the node asked is not the controller, or no broker is live yet'
       } else if (outcome.kind === 'unknown') {
         const errorMessage = `the outcome is not known: ${outcome.reason}`
         return refuse(api, request, { errorCode: ErrorCode.REQUEST_TIMED_OUT, errorMessage })

@@ -38,7 +38,7 @@ export const membershipArea = configArea(
       min: 0,
       max: INT_MAX,
       unit: 'ms',
-      text: 'How long a request for the controller waits at a broker while no controller is active, as in an election. After this time the broker answers NOT_CONTROLLER. (ours)',
+      text: 'How long a request for the controller waits at a broker while no controller is active, as in an election, or a request for new partitions while no broker is live. After this time the broker answers NOT_CONTROLLER. (ours)',
     }),
     'controller.retry.backoff.ms': intKey({
       default: 20,

@@ -27,6 +27,7 @@ import {
   growInternalTopics,
   topicIdsNeeded,
 } from '@millrace/controller'
+import { isAvailable } from '@millrace/metadata'
 import { MetadataLogError, type MetadataQuorum, NotControllerError } from '@millrace/metadata-log'
 import type { Requester } from '@millrace/net'
 import {
@@ -85,6 +86,11 @@ const NO_ACTIVE_EPOCH = -1
 const NOT_ACTIVE = {
   errorCode: ErrorCode.NOT_CONTROLLER,
   errorMessage: 'This node is not the active controller.',
+}
+/** Brokers and clients retry this error. Kafka's INVALID_REPLICATION_FACTOR would be final for them. */
+const NO_LIVE_BROKER = {
+  errorCode: ErrorCode.NOT_CONTROLLER,
+  errorMessage: 'No broker is live yet: all are fenced, starting or stopping.',
 }
 const OUTCOME_UNKNOWN = {
   errorCode: ErrorCode.REQUEST_TIMED_OUT,
@@ -249,6 +255,8 @@ export class ActiveController implements ControllerChannel {
    */
   #decide<N extends DecidedApi>(api: N, request: RequestOf<N>, topicIds: TopicIds = []): Answer<N> {
     if (!this.#mayDecide) return refuse(api, request, NOT_ACTIVE)
+    if ((api === 'CreateTopics' || api === 'CreatePartitions') && this.#lacksLiveBrokers)
+      return refuse(api, request, NO_LIVE_BROKER)
     const waitMs = isServedOn('broker', api)
       ? (timeoutOf<N>(request) ?? this.#options.propagationTimeoutMs)
       : null
@@ -371,6 +379,11 @@ export class ActiveController implements ControllerChannel {
   get #mayDecide(): boolean {
     const { isActive, leader } = this.#options.quorum
     return isActive && leader.epoch === this.#activeEpoch
+  }
+
+  get #lacksLiveBrokers(): boolean {
+    const { brokers } = this.#options.quorum.latestImage
+    return brokers.size > 0 && ![...brokers.values()].some(isAvailable)
   }
 
   #context(topicIds: TopicIds = []): DecisionContext {

@@ -607,3 +607,18 @@ describe('a change of ACLs', () => {
     expect(await answer).toBe(ErrorCode.REQUEST_TIMED_OUT)
   })
 })
+
+test('new topics and partitions get an error that is retried while no broker is live', async () => {
+  quorum.elect()
+  await join(1)
+  await create('old')
+  await controller.request('BrokerHeartbeat', { ...heartbeat(1), wantFence: true }, context)
+  const more = { topics: [{ name: 'old', count: 4, assignments: null }], timeoutMs: 0, validateOnly: false }
+  const errors = async () => [
+    await create('new'),
+    (await controller.request('CreatePartitions', more, context)).results[0]!.errorCode,
+  ]
+  expect(await errors()).toEqual([ErrorCode.NOT_CONTROLLER, ErrorCode.NOT_CONTROLLER])
+  await beat(1)
+  expect((await errors()).map((code) => code ?? ErrorCode.NONE)).toEqual([ErrorCode.NONE, ErrorCode.NONE])
+})
