@@ -6,7 +6,7 @@ const OPTION =
 const QUOTED = String.raw`"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'`
 /** Quoted text is matched too, because a password may look like a comment. The slashes of a bare URL begin none. */
 const QUOTED_OR_COMMENT = new RegExp(
-  String.raw`(${QUOTED})|(?<=^|[\s;{}"'/])(?:\/\/.*|\/\*[^]*?\*\/)|^[ \t]*#.*`,
+  String.raw`(${QUOTED})|(?<=^|[\s;{}"']|\*\/)(?:\/\/.*|\/\*[^]*?\*\/)|^[ \t]*#.*`,
   'gm',
 )
 const STATEMENT = new RegExp(`((?:${QUOTED}|[^"';])+)(?:;|$)`, 'gy')

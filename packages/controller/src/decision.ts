@@ -82,6 +82,8 @@ export interface ControllerConfig extends ConfigOf<typeof controllerArea> {
   readonly transactionsReplicationFactor: number
   /** Whether `authorizer.class.name` is set. Default: false. */
   readonly hasAuthorizer?: boolean
+  /** `delete.topic.enable`. Default: true. */
+  readonly allowsTopicDeletion?: boolean
   /** Every key that a broker has. */
   readonly brokerKeys: ConfigTable
   /** Only the keys set in this node's file, flags and environment. */

@@ -5,6 +5,7 @@ export * from './error-code.ts'
 export * from './handlers.ts'
 export * from './late-answer.ts'
 export * from './message.ts'
+export { deletionDisabled } from './topic-deletion.ts'
 export { errorCodesIn } from './error-codes-in.ts'
 export { NATIVE_CLIENT_NAME, NATIVE_PREAMBLE, NATIVE_WIRE_VERSION } from './native/wire.ts'
 export {

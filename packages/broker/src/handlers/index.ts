@@ -10,10 +10,12 @@ import type { Deadlines } from '@millrace/partition'
 import {
   type ApiNameOn,
   apiOf,
+  deletionDisabled,
   type Handler,
   type Handlers,
   type HandlersOf,
   mapApisOn,
+  refuse,
 } from '@millrace/protocol'
 import type { ShardConfig } from '../config.ts'
 import type { ControllerChannel, ForwardedApi } from '../controller-channel.ts'
@@ -96,12 +98,13 @@ interface Routes {
   readonly deadlines: Deadlines
   readonly controller: ControllerChannel<ForwardedApi>
   readonly permissions: Permissions
+  readonly allowsTopicDeletion: boolean
 }
 
 /** The handlers for requests from clients, whether this shard, another shard or the controller answers them. */
 export function brokerHandlers(
   local: LocalHandlers,
-  { shards, coordinators, deadlines, controller, permissions }: Routes,
+  { shards, coordinators, deadlines, controller, permissions, allowsTopicDeletion }: Routes,
 ): Handlers<RequestContext> {
   const forwarded =
     <N extends ForwardedApi>(api: N): Handler<N, RequestContext> =>
@@ -116,6 +119,9 @@ export function brokerHandlers(
     ...(shards !== null && shardedHandlers(local, shards)),
     ...routed,
     ...transactionHandlers(coordinators, deadlines),
+    DeleteTopics: allowsTopicDeletion
+      ? routed.DeleteTopics
+      : (request, { requester }) => refuse('DeleteTopics', request, deletionDisabled(requester.apiVersion)),
     DescribeGroups: withGroupOperations(routed.DescribeGroups, permissions),
     // The request's bytes are views of receive memory, which is reused before the request is forwarded.
     AlterUserScramCredentials: ({ deletions, upsertions }, context) => {

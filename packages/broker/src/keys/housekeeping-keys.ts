@@ -1,5 +1,5 @@
 /** Config keys for checkpoints, compaction, retention and the expiry of producers. */
-import { configArea, doubleKey, INT_MAX, intKey, longKey } from '@millrace/base'
+import { booleanKey, configArea, doubleKey, INT_MAX, intKey, longKey } from '@millrace/base'
 
 export const housekeepingArea = configArea(
   {
@@ -21,6 +21,10 @@ export const housekeepingArea = configArea(
       max: INT_MAX,
       unit: 'ms',
       text: 'How often high watermarks are written down, and with them recovery points and log start offsets. Nothing is written while none of them changes.',
+    }),
+    'log.cleaner.enable': booleanKey({
+      default: true,
+      text: 'With `false`, this broker compacts no log. Compacted topics then grow without limit, and so do those of offsets and transactions.',
     }),
     'log.cleaner.backoff.ms': longKey({
       default: 15_000,
@@ -58,6 +62,7 @@ export const housekeepingArea = configArea(
       values['replica.high.watermark.checkpoint.interval.ms'],
     ),
     cleaner: {
+      isEnabled: values['log.cleaner.enable'],
       intervalMs: values['log.cleaner.backoff.ms'],
       keyMapBytesMax: values['log.cleaner.dedupe.buffer.size'],
       bytesPerSecondMax: values['log.cleaner.io.max.bytes.per.second'],

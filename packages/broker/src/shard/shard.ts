@@ -168,6 +168,7 @@ export class Shard implements ShardControl {
       deadlines: this.#deadlines,
       controller: this.#controllerThrough(supervisor),
       permissions: this.#permissions,
+      allowsTopicDeletion: config.allowsTopicDeletion,
     })
     this.#logins = new Logins(env, { image: () => this.#cluster.image, node: config.security })
     this.dispatch = dispatchOn('broker', handlers, [

@@ -35,7 +35,7 @@ export class Housekeeping {
   start(): void {
     this.#schedule(this.#config.checkpointIntervalMs, this.#checkpoint)
     this.#schedule(this.#config.retentionCheckIntervalMs, this.#retain)
-    this.#schedule(this.#config.cleaner.intervalMs, this.#clean)
+    if (this.#config.cleaner.isEnabled) this.#schedule(this.#config.cleaner.intervalMs, this.#clean)
   }
 
   /** While the disk is full, deletions don't wait for the next regular check. */

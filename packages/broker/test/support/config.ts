@@ -37,7 +37,7 @@ export function testConfig(dataDirectory: string, changes: Partial<BrokerConfig>
     inlineValidationBytesMax: 32 * 1024,
     bufferPoolBytesMax: 16 * 1024 * 1024,
     checkpointIntervalMs: 60_000,
-    cleaner: { intervalMs: 15_000, keyMapBytesMax: 2 ** 20, bytesPerSecondMax: Infinity },
+    cleaner: { isEnabled: true, intervalMs: 15_000, keyMapBytesMax: 2 ** 20, bytesPerSecondMax: Infinity },
     drainTimeoutMs: 1000,
     shardRestartBackoffMs: { first: 20, max: 1000 },
     jobThreads: { codec: 0, maintenance: 0 },

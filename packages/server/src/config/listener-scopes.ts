@@ -1,6 +1,6 @@
 /** Finds the listener, and the mechanism, that the prefix of a key names. A prefix counts for one listener only. */
-import { SASL_MECHANISMS } from '@millrace/net'
 import type { ConfigKey } from '@millrace/base'
+import { SASL_MECHANISMS } from '@millrace/net'
 import { CONTROLLER, parseListener, PLAINTEXT } from './listener.ts'
 
 export interface Scope {
@@ -16,7 +16,7 @@ interface ListenerKeys {
 }
 
 /** The listeners that this node opens or dials. */
-export function usedListeners(values: ListenerKeys): string[] {
+function usedListeners(values: ListenerKeys): string[] {
   const bound = values.listeners
     .map(parseListener)
     .flatMap((listener) => ('problem' in listener ? [] : (listener.name ?? PLAINTEXT)))
@@ -26,8 +26,19 @@ export function usedListeners(values: ListenerKeys): string[] {
 
 /** A listener in the protocol map counts as existing, so that brokers and controllers can share their settings. */
 export function knownListeners(values: ListenerKeys): string[] {
-  const mapped = values['listener.security.protocol.map'].map((entry) => entry.split(':')[0]!.trim())
-  return [...new Set([...usedListeners(values), ...mapped.map((name) => name.toUpperCase())])]
+  return [...new Set([...usedListeners(values), ...protocolMap(values).keys()])]
+}
+
+/** Whether this node opens or dials a listener with a login, or one with TLS. */
+export function usesProtocol(part: 'SASL' | 'SSL', values: ListenerKeys): boolean {
+  const protocols = protocolMap(values)
+  return usedListeners(values).some((name) => (protocols.get(name) ?? name).includes(part))
+}
+
+/** The entries are not checked yet. */
+function protocolMap(values: ListenerKeys): Map<string, string> {
+  const entries = values['listener.security.protocol.map'].map((entry) => entry.toUpperCase().split(':'))
+  return new Map(entries.map(([name = '', protocol = '']) => [name.trim(), protocol.trim()]))
 }
 
 /**

@@ -2,18 +2,24 @@
  * Loads the configuration. Flags override the environment, which overrides the file, which overrides defaults. Every
  * entry is checked, and each problem is reported with the place where the value was written.
  */
-import { existsSync } from 'node:fs'
-import type { ConfigValues } from '@millrace/base'
 import { StartupError } from '../startup/startup-error.ts'
+import {
+  type ChosenSettings,
+  chooseSettings,
+  isSecret,
+  type ResolvedSetting,
+  refusedSettings,
+} from './chosen-settings.ts'
 import { readConfigFile, secretFileWarning } from './config-file.ts'
-import { environmentSettings } from './environment.ts'
+import { type Environment, environmentSettings } from './environment.ts'
 import { sortProperties } from './foreign-keys.ts'
+import { readJaasFile } from './jaas-file.ts'
 import { type ImageSettings, imageSettings } from './kafka-image/image-settings.ts'
+import { knownListeners, usesProtocol } from './listener-scopes.ts'
 import { isPropertiesFile, propertiesSettings } from './properties-file.ts'
 import { isProviderKey, References } from './references.ts'
-import { configAliases, configTable, type ServerKeys } from './server-config.ts'
+import { configAliases, configTable, type ServerValues } from './server-config.ts'
 import type { Setting } from './setting.ts'
-import { writtenTextProblem } from './written-text.ts'
 import { yamlSettings } from './yaml-file.ts'
 
 const HIDDEN = '[hidden]'
@@ -21,7 +27,7 @@ const HIDDEN = '[hidden]'
 export interface ConfigSources {
   /** Path of a YAML file, or of a file like Kafka's `server.properties`. */
   readonly configFile?: string | null
-  /** Variables that begin with MILLRACE_ are read, others ignored. */
+  /** Variables that begin with MILLRACE_ are read, and the JAAS file that Java's options name. Others are ignored. */
   readonly environment?: Readonly<Record<string, string | undefined>>
   readonly flags?: readonly Setting[]
   /** Settings that replace the keys' built-in defaults. Every other source overrides them. */
@@ -34,7 +40,7 @@ export interface ConfigSources {
 }
 
 export interface LoadedConfig {
-  readonly values: ConfigValues<ServerKeys>
+  readonly values: ServerValues
   /** The text of each key that was set explicitly. A secret's text is `HIDDEN`, so the map is safe to show. */
   readonly explicit: ReadonlyMap<string, string>
   /** The real text of the secrets. It is behind a function, so that it is not printed by accident. */
@@ -51,47 +57,91 @@ export async function loadConfig(sources: ConfigSources): Promise<LoadedConfig> 
   const written = configFile === null ? [] : await fileSettings(configFile)
   const all = [defaults, written, ...later].flat()
   const references = new References(all, { ...process.env, ...sources.environment })
-  const hasVoters = all.some(({ key, value }) => key === 'controller.quorum.voters' && value.trim() !== '')
   const withoutProviders = (layer: readonly Setting[]): Setting[] =>
     layer.filter(({ key }) => !isProviderKey(key))
   const file = written.some(({ isProperty }) => isProperty)
-    ? sortProperties(withoutProviders(written), hasVoters)
+    ? sortProperties(withoutProviders(written))
     : { settings: written, ignored: [], problems: [] }
-
-  const problems = [...found.problems, ...file.problems]
-  const explicit = new Map<string, string>()
-  const origins = new Map<string, string>()
-  const secrets = new Map<string, string>()
-  const secretFiles = new Set<string>()
-  for (const setting of [defaults, file.settings, ...later].map(withoutProviders).flatMap(canonical)) {
-    const { key, origin } = setting
-    const { value, files } = await references.resolve(setting)
-    const problem = configTable.invalidEntry(key, value) ?? textProblem({ ...setting, value })
-    if (problem !== null) {
-      problems.push(`${origin}: ${problem}`)
-      continue
-    }
-    if (isSecret(key)) secrets.set(key, value.trim())
-    explicit.set(key, isSecret(key) ? HIDDEN : value.trim())
-    origins.set(key, origin)
-    const isLiteral = configFile !== null && value === setting.value && written.includes(setting)
-    for (const path of filesWithSecrets(key, value.trim(), isLiteral ? [configFile] : files))
-      secretFiles.add(path)
-  }
+  const given = [defaults, file.settings, ...later].map(withoutProviders).flatMap(canonical)
+  const chosen = await chooseSettings(given, references)
+  const problems = [...found.problems, ...file.problems, ...chosen.problems]
   if (problems.length > 0) throw invalidConfig(problems)
-  const warnings = [...found.warnings, ...[...secretFiles].flatMap((path) => secretFileWarning(path) ?? [])]
-  if (file.ignored.length > 0)
-    warnings.unshift(
-      `${configFile}: Millrace does not have these keys, and ignores them: ${file.ignored.join(', ')}`,
-    )
-  const values = configTable.resolve(secrets, explicit)
-  return { values, explicit, secrets: { reveal: () => secrets }, origins, warnings }
+  const values = valuesOf(chosen.used)
+  const refused = refusedSettings(chosen, values)
+  if (refused.length > 0) throw invalidConfig(refused)
+
+  const jaas = await jaasSettings(sources.environment ?? {}, values, references, found.isForKafka)
+  const replaced = jaas.used.filter(({ key }) => chosen.used.some((other) => other.key === key))
+  const used = [...jaas.used.filter((setting) => !replaced.includes(setting)), ...chosen.used]
+  const secretFiles = used.flatMap(({ key, value, origin, files, written: before }) => {
+    const isLiteral = value === before.value && origin.startsWith(`${configFile}:`)
+    return filesWithSecrets(key, value.trim(), isLiteral ? [configFile!] : files)
+  })
+  const warnings = [
+    ...ignoredWarning(configFile, file.ignored, chosen.foreign),
+    ...found.warnings,
+    ...chosen.warnings,
+    ...jaas.warnings,
+    ...replaced.map(({ key, origin }) => `${origin}: a section is ignored, because ${key} replaces it`),
+    ...[...new Set(secretFiles)].flatMap((path) => secretFileWarning(path) ?? []),
+  ]
+  const secrets = textsOf(used.filter(({ key }) => isSecret(key)))
+  return {
+    values: valuesOf(used),
+    explicit: new Map(used.map(({ key, value }) => [key, isSecret(key) ? HIDDEN : value.trim()])),
+    secrets: { reveal: () => secrets },
+    origins: new Map(used.map(({ key, origin }) => [key, origin])),
+    warnings,
+  }
+}
+
+function textsOf(settings: readonly ResolvedSetting[]): Map<string, string> {
+  return new Map(settings.map(({ key, value }) => [key, value.trim()]))
+}
+
+function valuesOf(settings: readonly ResolvedSetting[]): ServerValues {
+  return configTable.resolve(textsOf(settings))
+}
+
+/**
+ * @param isForKafka whether the environment is known to be that of a Kafka node. Otherwise the file may belong to
+ * another program, and does not stop the start.
+ */
+async function jaasSettings(
+  environment: Environment,
+  values: ServerValues,
+  references: References,
+  isForKafka: boolean,
+): Promise<Pick<ChosenSettings, 'used' | 'warnings'>> {
+  if (!usesProtocol('SASL', values)) return { used: [], warnings: [] }
+  try {
+    const file = readJaasFile(environment, knownListeners(values))
+    const { used, problems, warnings } = await chooseSettings(file.settings, references)
+    if (problems.length > 0) throw invalidConfig(problems)
+    return { used, warnings: [...file.warnings, ...warnings] }
+  } catch (error) {
+    if (isForKafka || !(error instanceof StartupError)) throw error
+    return { used: [], warnings: [`no user of the JAAS file can log in: ${error.message}`] }
+  }
+}
+
+/** @param unknown the keys in the file that Kafka does not have either */
+function ignoredWarning(
+  configFile: string | null,
+  unknown: readonly string[],
+  foreign: readonly Setting[],
+): string[] {
+  // If Millrace has the key, only this value is ignored.
+  const names = foreign.map(({ key, value }) => (configTable.key(key) ? `${key}=${value.trim()}` : key))
+  if (unknown.length + names.length === 0) return []
+  const place = foreign.every(({ isProperty }) => isProperty) ? `${configFile}: ` : ''
+  return [`${place}Millrace does not have these keys, and ignores them: ${[...names, ...unknown].join(', ')}`]
 }
 
 async function layersOf(sources: ConfigSources): Promise<ImageSettings> {
   const { configFile = null, environment = {}, flags = [], defaults = [], kafkaImage = null } = sources
   const later = [environmentSettings(environment), flags]
-  const given = { configFile, defaults: [], later, warnings: [], problems: [] }
+  const given = { configFile, defaults: [], later, warnings: [], problems: [], isForKafka: false }
   const layers = kafkaImage === null ? given : await imageSettings(given, environment, kafkaImage.root)
   return { ...layers, defaults: [...defaults, ...layers.defaults] }
 }
@@ -106,17 +156,6 @@ function filesWithSecrets(key: string, value: string, sources: readonly string[]
   if (/ssl\.keystore\.(?:location|key)$/.test(key) && !value.includes('-----BEGIN ')) return [value]
   // Certificates are public, although Kafka hides them like passwords.
   return isSecret(key) && !/certificate/.test(key) && value !== '' ? sources : []
-}
-
-function isSecret(key: string): boolean {
-  return configTable.key(key)?.type === 'password'
-}
-
-/** The name of an existing folder is accepted, however odd it looks. */
-function textProblem(setting: Setting): string | null {
-  if (isSecret(setting.key)) return null
-  if (setting.key === 'log.dirs' && existsSync(setting.value)) return null
-  return writtenTextProblem(setting)
 }
 
 /** @param problems one line each, beginning with the place where it is written */
@@ -145,7 +184,9 @@ export function invalidValue(
 
 /** Replaces aliases with the names in the table. If one source sets both, the table's name wins. */
 function canonical(settings: readonly Setting[]): Setting[] {
-  const renamed = settings.filter(({ key }) => configAliases.has(key))
   const plain = settings.filter(({ key }) => !configAliases.has(key))
-  return [...renamed.map((setting) => ({ ...setting, key: configAliases.get(setting.key)! })), ...plain]
+  const renamed = settings
+    .filter(({ key }) => configAliases.has(key))
+    .map((setting) => ({ ...setting, key: configAliases.get(setting.key)! }))
+  return [...renamed.filter(({ key }) => !plain.some((other) => other.key === key)), ...plain]
 }

@@ -75,6 +75,7 @@ export function nodeConfig(loaded: LoadedConfig): NodeConfig {
       nodeId: id,
       internalReplicationFactor: values['offsets.topic.replication.factor'],
       hasAuthorizer: permissions.hasAuthorizer,
+      allowsTopicDeletion: values['delete.topic.enable'],
       transactionsReplicationFactor: values['transaction.state.log.replication.factor'],
       brokerKeys: configTable,
       staticEntries: explicit,

@@ -19,7 +19,8 @@ const MAP = 'listener.security.protocol.map'
 export function nodeSecurity(loaded: LoadedConfig, roles: NodeRoles, listeners: NodeListeners): NodeSecurity {
   const hasPeers = roles.voters.some((voter) => voter !== roles.ownVoter)
   const brokers = listeners.broker === null ? null : brokersRoute(loaded, listeners.broker.listener, hasPeers)
-  const controllers = hasPeers || listeners.controller !== null ? controllersRoute(loaded, brokers) : null
+  const controllers =
+    hasPeers || listeners.controller !== null ? controllersRoute(loaded, brokers, hasPeers) : null
   return securityOf(brokers, controllers)
 }
 
@@ -36,10 +37,10 @@ export function securityOf(brokers: NodeRoute | null, controllers: NodeRoute | n
 function brokersRoute(loaded: LoadedConfig, listener: ListenerConfig, hasPeers: boolean): NodeRoute {
   const { name, security = NO_SECURITY } = listener
   if (hasPeers) requireProof(loaded, name, security, 'brokers')
-  return routeOf(loaded, name, security)
+  return routeOf(loaded, name, security, hasPeers)
 }
 
-function controllersRoute(loaded: LoadedConfig, brokers: NodeRoute | null): NodeRoute {
+function controllersRoute(loaded: LoadedConfig, brokers: NodeRoute | null, hasPeers: boolean): NodeRoute {
   const name = controllerListenerName(loaded)
   const security = listenerSecurity(loaded, name, 'controllers')
   const isOpenByDefault = security.protocol === 'PLAINTEXT' && !mappedProtocols(loaded).has(name)
@@ -52,7 +53,7 @@ function controllersRoute(loaded: LoadedConfig, brokers: NodeRoute | null): Node
     )
   }
   requireProof(loaded, name, security, 'controllers')
-  return routeOf(loaded, name, security)
+  return routeOf(loaded, name, security, hasPeers)
 }
 
 /** A secured listener for nodes needs a login or client certificates. Otherwise nodes would look like anybody else. */
@@ -74,9 +75,14 @@ function requireProof(
   }
 }
 
-function routeOf(loaded: LoadedConfig, listener: string, security: ListenerSecurity): NodeRoute {
+function routeOf(
+  loaded: LoadedConfig,
+  listener: string,
+  security: ListenerSecurity,
+  hasPeers: boolean,
+): NodeRoute {
   const { protocol, tls = null, nodeLogin: login = null } = security
-  if (login?.mechanism === 'PLAIN' && tls === null) {
+  if (hasPeers && login?.mechanism === 'PLAIN' && tls === null) {
     const problem = `PLAIN would send the nodes' password in the clear on listener ${listener}: use SASL_SSL, or SCRAM-SHA-512`
     throw invalidValue('listeners', loaded, problem)
   }

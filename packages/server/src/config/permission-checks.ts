@@ -1,11 +1,14 @@
 /** Finds permission keys that would let in everybody, or nobody, by mistake. */
 import type { ListenerConfig } from '@millrace/broker'
 import type { PermissionConfig } from '@millrace/net'
+import { subjectMistake } from '@millrace/protocol'
 import { invalidValue, type LoadedConfig } from './load-config.ts'
 
 const SUPER_USERS = 'super.users'
 /** A distinguished name has commas too, so a comma separates principals only if `User:` follows. */
 const WRONG_SEPARATOR = /[,\s]+(?=User:)/gi
+/** A rule's pattern with `, O=` as keytool prints it, or `CN = ` as openssl does. */
+const SPACED_PATTERN = /RULE:(?:[^/\\]|\\.)*?(?:, +[A-Za-z]+=|\b[A-Z]+ += )/
 
 /** @throws StartupError CONFIG_INVALID if an entry of `super.users` can match no principal */
 export function requirePrincipals(loaded: LoadedConfig, { superUsers }: PermissionConfig): void {
@@ -21,6 +24,21 @@ function principalProblem(entry: string): string | null {
   const name = entry.replace(/^\w+\s*:\s*/, '')
   if (name === '') return `${entry} has no name: write User:NAME`
   return entry === `User:${name}` ? null : `${entry} is not a principal: write User:${name}`
+}
+
+/** These only warn, because a user with a password may have any name. */
+export function subjectWarnings({ explicit }: LoadedConfig, { superUsers }: PermissionConfig): string[] {
+  const ofSuperUsers = superUsers.flatMap((entry) => {
+    const mistake = subjectMistake(entry)
+    return mistake === null ? [] : `${entry} in super.users matches no certificate, because ${mistake.text}`
+  })
+  const ofRules = [...explicit]
+    .filter(([key, rules]) => key.endsWith('ssl.principal.mapping.rules') && SPACED_PATTERN.test(rules))
+    .map(
+      ([key]) =>
+        `a pattern in ${key} expects spaces between the parts of a subject, and matches no certificate: write it as CN=ann,O=Acme`,
+    )
+  return [...ofSuperUsers, ...ofRules]
 }
 
 export function permissionWarnings(

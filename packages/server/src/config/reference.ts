@@ -77,8 +77,9 @@ Names and meanings are Apache Kafka's; keys of our own are marked *(ours)*. The 
 a bad value, and says where you set it. It also refuses quotation marks and unusual spaces that would become part of a value,
 and files that are neither UTF-8 nor UTF-16. Otherwise it could misread a folder's name and start with a new, empty folder.
 
-In a \`.properties\` file, Kafka's other keys are ignored and named in one warning. An unknown key that concerns security
-still stops the start. \`millrace config check --config FILE\` prints the resulting configuration without starting anything.
+Kafka's other keys are ignored and named in one warning, unless they
+[protect something](security.md#keys-that-stop-the-start). In a \`.properties\` file, so are unknown keys that don't concern
+security. \`millrace config check --config FILE\` prints the resulting configuration without starting anything.
 
 The Docker image also reads [the \`KAFKA_…\` variables of \`apache/kafka\`](../docker/README.md#in-place-of-apachekafka).
 

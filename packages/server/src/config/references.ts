@@ -56,7 +56,8 @@ export class References {
       throw new StartupError('CONFIG_INVALID', `${subject} ${problem}`)
     }
     const provider =
-      this.#providers.get(name) ?? refuse('an unknown provider: use ${env:NAME} or ${file:PATH}')
+      this.#providers.get(name) ??
+      refuse('an unknown provider: use ${env:NAME} or ${file:PATH}. There is no ${NAME:-default}')
     if (provider === 'env')
       return withoutMark(this.#environment[target] ?? refuse(`the variable ${target}, which is not set`))
     // The colon of a Windows drive is followed by a slash, so it does not count.

@@ -1,4 +1,5 @@
 /** All keys of the process in one table, by section, and their aliases. */
+import type { ConfigValues } from '@millrace/base'
 import { brokerArea, brokerKeys } from '@millrace/broker'
 import { controllerArea } from '@millrace/controller'
 import { ConfigTable, replicationThrottleKeys, topicDefaultKeys } from '@millrace/metadata'
@@ -27,7 +28,7 @@ const serverKeys = {
   ...shardKeys,
   ...loggingKeys,
 }
-export type ServerKeys = typeof serverKeys
+export type ServerValues = ConfigValues<typeof serverKeys>
 
 export const configTable = new ConfigTable({ ...topicDefaultKeys, ...serverKeys })
 
@@ -74,7 +75,7 @@ export const configSections: readonly ConfigSection[] = [
   section('Permissions', 'What clients may do, and who may act as a node.', brokerKeys.permissions),
   section(
     'New topics',
-    'How topics are created, and their defaults.',
+    'How topics are created and deleted, and their defaults.',
     brokerKeys.topicCreation,
     controllerArea.keys,
   ),
@@ -105,6 +106,7 @@ export const configSections: readonly ConfigSection[] = [
 
 /** Shorter or older key names, mapped to the names in the table. */
 export const configAliases: ReadonlyMap<string, string> = new Map([
+  ['broker.id', 'node.id'],
   ['log.dir', 'log.dirs'],
   ['data.dir', 'log.dirs'],
   ['flush.policy', 'log.flush.policy'],

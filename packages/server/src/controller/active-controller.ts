@@ -32,6 +32,7 @@ import { MetadataLogError, type MetadataQuorum, NotControllerError } from '@mill
 import type { Requester } from '@millrace/net'
 import {
   type ApiNameOn,
+  deletionDisabled,
   ErrorCode,
   errorCodesIn,
   isServedOn,
@@ -207,6 +208,10 @@ export class ActiveController implements ControllerChannel {
     return {
       // The compiler can't tell that each handler belongs to the API that it was made for.
       ...(declared as unknown as Handlers),
+      DeleteTopics: (request, { apiVersion }) =>
+        this.#mayDecide && this.#options.decisions.allowsTopicDeletion === false
+          ? refuse('DeleteTopics', request, deletionDisabled(apiVersion))
+          : this.#decide('DeleteTopics', request),
       // These APIs need more than a decision: they draw fresh ids, or change the brokers' sessions.
       CreateTopics: (request) => this.#createTopics(request),
       CreateAcls: (request) => this.#changeAcls('CreateAcls', request, aclIdsNeeded(request)),

@@ -1,5 +1,5 @@
 /** The warnings about a configuration that is valid. A node logs them, and `millrace config check` prints them. */
-import { type Env, formatEndpoint, type TimerId } from '@millrace/base'
+import { type Env, formatEndpoint, NO_LIMIT, type TimerId } from '@millrace/base'
 import { anonymousNodesWarning, NO_SECURITY } from '@millrace/net'
 import { httpAccess } from '../config/http-access.ts'
 import { httpListeners, httpWeakness } from '../config/http-listeners.ts'
@@ -8,7 +8,8 @@ import { listenersOf, type NodeConfig } from '../config/node-config.ts'
 import { isLocked, weaknessOf } from '../config/node-listeners.ts'
 import type { LoadedConfig } from '../config/load-config.ts'
 import { roleWarnings } from '../config/node-roles.ts'
-import { permissionWarnings } from '../config/permission-checks.ts'
+import { loginWarnings } from '../config/login-checks.ts'
+import { permissionWarnings, subjectWarnings } from '../config/permission-checks.ts'
 import type { NodeCertificates } from './node-certificates.ts'
 
 const HOUR_MS = 3_600_000
@@ -19,8 +20,25 @@ export function configWarnings(loaded: LoadedConfig, { config, warnings }: NodeC
   const ofNodes = roleWarnings(roles, quorum.autoJoin).concat(
     anonymousNodesWarning(permissions, security) ?? [],
   )
-  const ofUsers = permissionWarnings(loaded, permissions, listenersOf(config))
-  return [...loaded.warnings, ...ofNodes, ...ofUsers, ...warnings]
+  const ofUsers = [
+    ...permissionWarnings(loaded, permissions, listenersOf(config)),
+    ...subjectWarnings(loaded, permissions),
+    ...loginWarnings(loaded, config.broker),
+  ]
+  return [...loaded.warnings, ...ofNodes, ...ofUsers, ...flushWarnings(loaded), ...warnings]
+}
+
+/** The default policy flushes more often than Kafka's keys ask for. The other policies may not. */
+function flushWarnings({ explicit }: LoadedConfig): string[] {
+  const policy = explicit.get('log.flush.policy') ?? 'commit'
+  if (policy === 'commit') return []
+  const keys = ['log.flush.interval.messages', ...(policy === 'os' ? ['log.flush.interval.ms'] : [])]
+  return keys
+    .filter((key) => Number(explicit.get(key)) < NO_LIMIT)
+    .map(
+      (key) =>
+        `${key} has no effect under flush.policy=${policy}: use flush.policy=commit, or remove the key`,
+    )
 }
 
 /** The warnings about listeners that let in too much. They are repeated every hour. */

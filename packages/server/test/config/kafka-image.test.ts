@@ -129,7 +129,8 @@ test('variables without a meaning are named in one warning', async () => {
 })
 
 test.each([
-  ['KAFKA_PRINCIPAL_BUILDER_CLASS', 'hunter2', 'could weaken security'],
+  ['KAFKA_PRINCIPAL_BUILDER_CLASS', 'hunter2', "can't run Java classes"],
+  ['KAFKA_CREATE_TOPIC_POLICY_CLASS_NAME', 'hunter2', "can't run Java classes"],
   ['KAFKA_SSL_KEYSTORE_PASWORD', 'hunter2', 'could weaken security'],
   ['KAFKA_OPTS', '-Djavax.net.ssl.keyStorePassword=hunter2', 'could weaken security'],
   ['KAFKA_ZOOKEEPER_CONNECT', 'hunter2:2181', 'list the controllers'],
@@ -176,13 +177,13 @@ describe('the JAAS file of KAFKA_OPTS', () => {
   })
 
   test.each([
-    `KafkaServer { ${MODULE} ${MODULE} };`,
-    `internal.KafkaServer { ${MODULE} };`,
+    `KafkaServer { ${MODULE} }; KafkaServer { ${MODULE} };`,
+    'KafkaServer { PlainLoginModule required user_ann="${hunter2}"; };',
     `KafkaServer { ${MODULE}`,
     'KafkaServer { com.acme.LdapLoginModule required password="hunter2"; };',
   ])('is refused, but not quoted, if it is %j', async (text) => {
     const refusal = await loadConfig(withFile(text)).then(() => 'accepted', String)
-    expect(refusal).toContain('reads only the section KafkaServer')
+    expect(refusal).toMatch(/KAFKA_OPTS refers to the file .*(unusable section|not a list of sections)/)
     expect(refusal).not.toContain('hunter2')
   })
 })

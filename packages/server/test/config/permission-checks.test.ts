@@ -25,6 +25,10 @@ test.each<[Settings, string | null]>([
   [{ ...ACLS, ...LOGINS, 'super.users': 'User:root' }, 'add User:admin to super.users'],
   [{ ...ACLS, ...LOGINS, 'super.users': 'User:CN=Meier\\, Ann,O=Acme; User:admin;' }, null],
   [{ ...ACLS, 'super.users': 'User:admin,bob' }, 'User:admin,bob as one principal'],
+  [{ ...ACLS, 'super.users': 'User:admin;User:CN=a, OU=b' }, 'matches no certificate.*write User:CN=a,OU=b'],
+  [{ ...ACLS, 'super.users': 'User:OU = b, CN = a' }, 'write User:CN=a,OU=b'],
+  [{ 'listener.name.plaintext.ssl.principal.mapping.rules': 'RULE:^CN=(.*), OU=b$/$1/' }, 'expects spaces'],
+  [{ 'listener.name.plaintext.ssl.principal.mapping.rules': 'RULE:^CN=(.*), ?OU=b$/$1/, DEFAULT' }, null],
 ])('%j is warned of with %s', async (settings, warning) => {
   expect(await warningsOf(settings)).toEqual(warning === null ? [] : [expect.stringMatching(warning)])
 })

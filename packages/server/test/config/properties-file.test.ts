@@ -47,7 +47,8 @@ test.each(['server.properties', 'kafka.conf'])(
 test.each([
   ['ssl.client.auht=required', 'Did you mean ssl.client.auth?'],
   ['sssl.client.auth=required', 'Did you mean ssl.client.auth?'],
-  ['principal.builder.class=com.acme.Builder', 'Unknown configuration principal.builder.class'],
+  ['principal.builder.class=com.acme.Builder', "can't honour principal.builder.class"],
+  ['delete.topics.enable=false', 'Did you mean delete.topic.enable?'],
   ['listener.name.ssl.ssl.clientauth=required', 'Unknown configuration listener.name'],
   ['log.dris=/data', 'Did you mean log.dirs?'],
   ['log.dirs=/data # ours', 'the comment in'],

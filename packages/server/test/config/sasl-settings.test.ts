@@ -50,7 +50,8 @@ test.each([
 })
 
 test.each<[Settings, string]>([
-  [{ 'sasl.enabled.mechanisms': 'GSSAPI' }, 'is not one of'],
+  [{ 'sasl.enabled.mechanisms': 'GSSAPI' }, 'there is no Kerberos'],
+  [{ 'sasl.enabled.mechanisms': 'GSSAPI,PLAIN' }, 'is not one of'],
   [{ 'sasl.enabled.mechanisms': '' }, 'at least one mechanism'],
   [plain('user_ann="canary'), "can't be read"],
   [plain('user_ann=""'), 'give user_ann a password'],

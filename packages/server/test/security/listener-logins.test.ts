@@ -1,5 +1,5 @@
 /** What is given for one listener counts on that listener only. */
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { listenersOf, nodeConfig } from '../../src/config/node-config.ts'
 import { loadSettings, startEmbeddedServer } from '../../src/embedded-server.ts'
 import { freePort } from '../../../../test/rig/free-port.ts'
@@ -21,7 +21,7 @@ const NODE_KEYS = { 'sasl.node.username': 'node', 'sasl.node.password': 'of-node
 /** @returns the listeners and mechanisms with which the user gets in */
 async function doorsOf(username: string, settings: Settings): Promise<string[]> {
   const ports = { INT: await freePort(), EXT: await freePort() }
-  await using _server = await startEmbeddedServer({
+  const server = await startEmbeddedServer({
     settings: {
       ...SSL_NODE,
       listeners: `INT://127.0.0.1:${ports.INT},EXT://127.0.0.1:${ports.EXT}`,
@@ -33,6 +33,7 @@ async function doorsOf(username: string, settings: Settings): Promise<string[]> 
       ...settings,
     },
   })
+  onTestFinished(() => server.close())
   const tries = Object.entries(ports).flatMap(([listener, port]) =>
     (['plain', 'scram-sha-512'] satisfies Mechanism[]).map(async (mechanism) => {
       const sasl = { mechanism, username, password: `of-${username}` }

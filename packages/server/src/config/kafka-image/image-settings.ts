@@ -9,9 +9,10 @@ import { existsSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { readConfigFile } from '../config-file.ts'
 import type { Environment } from '../environment.ts'
+import { JAAS_PROPERTY } from '../java-properties.ts'
 import { propertiesSettings } from '../properties-file.ts'
 import type { Setting } from '../setting.ts'
-import { javaOptionSettings } from './java-options.ts'
+import { requireNoJavaSecurity } from './java-options.ts'
 import { asksForSecurity, type KafkaVariable, kafkaVariables, sortVariables } from './kafka-variables.ts'
 
 const MOUNTED_FILE = 'mnt/shared/config/server.properties'
@@ -42,6 +43,8 @@ export interface ImageSettings {
   readonly later: readonly (readonly Setting[])[]
   readonly warnings: readonly string[]
   readonly problems: readonly string[]
+  /** Whether the variables or the mounted file describe a Kafka node. */
+  readonly isForKafka: boolean
 }
 
 /**
@@ -73,24 +76,23 @@ export async function imageSettings(
   }
 
   const written = configFile === null ? [] : await propertiesSettings(configFile, readConfigFile(configFile))
-  const sorted = sortVariables(variables, [...written, ...own], root)
-  const jaas = javaOptionSettings(environment['KAFKA_OPTS'] ?? '')
-  const ignored = sorted.ignored.map((name) =>
-    name === 'KAFKA_OPTS' && jaas.length > 0 ? `${name} (except for its JAAS file)` : name,
-  )
+  const sorted = sortVariables(variables, root)
+  requireNoJavaSecurity(environment)
+  const ignored = variables.filter(({ name }) => sorted.ignored.includes(name))
   const settings = [
     ...sorted.settings.filter(({ key, value }) => !NODE_KEYS.has(key) || value.trim() !== ''),
     ...clusterId(environment),
   ]
   return {
     configFile,
-    defaults: [...imageDefaults([...written, ...settings, ...own], root), ...jaas],
+    defaults: imageDefaults([...written, ...settings, ...own], root),
     later: [settings, ...later],
     warnings:
       ignored.length === 0
         ? []
-        : [`these variables have no meaning for Millrace, and are ignored: ${ignored.toSorted().join(', ')}`],
+        : [`these variables have no meaning for Millrace, and are ignored: ${namesOf(ignored)}`],
     problems: sorted.problems,
+    isForKafka: true,
   }
 }
 
@@ -99,8 +101,14 @@ function isOfTheImage({ key, value, origin }: Setting): boolean {
 }
 
 function unread(variables: readonly KafkaVariable[], reason: string): string[] {
-  const names = variables.map(({ name }) => name).toSorted()
-  return names.length === 0 ? [] : [`the variables ${names.join(', ')} are ignored, because ${reason}`]
+  return variables.length === 0 ? [] : [`the variables ${namesOf(variables)} are ignored, because ${reason}`]
+}
+
+function namesOf(ignored: readonly KafkaVariable[]): string {
+  return ignored
+    .map(({ name, value }) => (value.includes(JAAS_PROPERTY) ? `${name} (except for its JAAS file)` : name))
+    .toSorted()
+    .join(', ')
 }
 
 function clusterId({ CLUSTER_ID: value = '' }: Environment): Setting[] {

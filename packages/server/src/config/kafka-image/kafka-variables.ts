@@ -4,7 +4,8 @@
  */
 import { join } from 'node:path'
 import { type Environment, variablesWithPrefix } from '../environment.ts'
-import { concernsSecurity, isKnownKey, isVital, otherNodesProblem } from '../foreign-keys.ts'
+import { concernsSecurity, isKnownKey, isVital } from '../foreign-keys.ts'
+import { kafkaKeyRule } from '../kafka-keys.ts'
 import { isProviderKey } from '../references.ts'
 import type { Setting } from '../setting.ts'
 
@@ -60,32 +61,21 @@ export function asksForSecurity({ name, key, value }: KafkaVariable): boolean {
   return concernsSecurity(name === 'KAFKA_OPTS' ? value : key)
 }
 
-/**
- * @param others the settings of all other sources
- * @param root the folder that stands for `/`
- */
-export function sortVariables(
-  variables: readonly KafkaVariable[],
-  others: readonly Setting[],
-  root: string,
-): SortedVariables {
+/** @param root the folder that stands for `/` */
+export function sortVariables(variables: readonly KafkaVariable[], root: string): SortedVariables {
   const sorted = { settings: [] as Setting[], ignored: [] as string[], problems: [] as string[] }
   // As in Kafka's image, a file in the secrets folder overrides the plain key.
   const derived: Setting[] = []
-  const all = [...others, ...variables]
-  const hasVoters = all.some(({ key, value }) => key === 'controller.quorum.voters' && value.trim() !== '')
   for (const { name, ...setting } of variables) {
     const { key, value, origin } = setting
     const special = specialSetting(name, setting, root)
-    const stray = hasVoters ? null : otherNodesProblem(setting, all)
+    const rule = kafkaKeyRule(key)
     if (special !== null) {
       if (value.trim() !== '') derived.push(special)
-    }
-    // Inserted first, so that `node.id` overrides it.
-    else if (key === 'broker.id') sorted.settings.unshift({ ...setting, key: 'node.id' })
-    else if (isKnownKey(key) || isProviderKey(key)) sorted.settings.push(setting)
-    else if (stray !== null) sorted.problems.push(stray)
-    else if (FOR_JAVA.test(name) || CLIENT_KEYS.has(key) || !isVital(key)) sorted.ignored.push(name)
+    } else if (isKnownKey(key) || isProviderKey(key) || typeof rule === 'function')
+      sorted.settings.push(setting)
+    else if (rule === 'harmless' || FOR_JAVA.test(name) || CLIENT_KEYS.has(key) || !isVital(setting))
+      sorted.ignored.push(name)
     else {
       const risk = "ignoring it could weaken security, or select another node's data"
       sorted.problems.push(`${origin}: Millrace has no ${key}, and ${risk}. Correct or remove the variable`)

@@ -1,0 +1,28 @@
+import { silentLog } from '@millrace/base/node'
+import { expect, test, vi } from 'vitest'
+import { brokerArea } from '../../src/keys/broker-areas.ts'
+import type { CheckpointWriter } from '../../src/supervisor/checkpoint-writer.ts'
+import { Housekeeping } from '../../src/supervisor/housekeeping.ts'
+import type { ShardSlot } from '../../src/supervisor/shard-slot.ts'
+import { VirtualTime } from '../../../partition/test/support/virtual-time.ts'
+
+test.each([true, false])(
+  'shards are asked for a log to compact if log.cleaner.enable is set: %s',
+  (isEnabled) => {
+    const time = new VirtualTime()
+    const ask = vi.fn<() => Promise<null>>(async () => null)
+    const { defaults } = brokerArea
+    const config = { ...defaults, cleaner: { ...defaults.cleaner, isEnabled, intervalMs: 10 } }
+    const slots = [{ ask }] as unknown as ShardSlot[]
+    const housekeeping = new Housekeeping(
+      { timers: time, log: silentLog },
+      config,
+      slots,
+      {} as CheckpointWriter,
+    )
+    housekeeping.start()
+    time.advance(10)
+    housekeeping.stop()
+    expect(ask).toHaveBeenCalledTimes(isEnabled ? 1 : 0)
+  },
+)

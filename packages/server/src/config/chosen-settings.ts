@@ -1,0 +1,103 @@
+/** Checks settings one by one, and chooses the last of each key. */
+import { existsSync } from 'node:fs'
+import { type Guard, kafkaKeyRule, kafkaValueRule } from './kafka-keys.ts'
+import { usesProtocol } from './listener-scopes.ts'
+import { placeholderPasswordProblem, placeholderWarning } from './placeholders.ts'
+import type { References } from './references.ts'
+import { configTable, type ServerValues } from './server-config.ts'
+import type { Setting } from './setting.ts'
+import { writtenTextProblem } from './written-text.ts'
+
+export interface ResolvedSetting extends Setting {
+  /** The setting before its references were replaced. */
+  readonly written: Setting
+  /** The files that its references named. */
+  readonly files: readonly string[]
+}
+
+/** A key or value of Kafka's that Millrace does not have. */
+export interface ForeignSetting extends Setting {
+  readonly rule: 'harmless' | Guard
+}
+
+export interface ChosenSettings {
+  /** One for each key, with the highest priority last. */
+  readonly used: readonly ResolvedSetting[]
+  readonly foreign: readonly ForeignSetting[]
+  readonly problems: readonly string[]
+  readonly warnings: readonly string[]
+}
+
+/** @param settings with the highest priority last @throws StartupError CONFIG_INVALID, CONFIG_UNREADABLE */
+export async function chooseSettings(
+  settings: readonly Setting[],
+  references: References,
+): Promise<ChosenSettings> {
+  const chosen = new Map<string, ResolvedSetting | ForeignSetting>()
+  const problems: string[] = []
+  for (const setting of settings) {
+    const checked = await check(setting, references)
+    if (typeof checked === 'string') problems.push(`${setting.origin}: ${checked}`)
+    else {
+      // Deleted first, so that the order is that of priority.
+      chosen.delete(setting.key)
+      chosen.set(setting.key, checked)
+    }
+  }
+  const used = [...chosen.values()].filter((setting) => 'written' in setting)
+  const foreign = [...chosen.values()].filter((setting) => 'rule' in setting)
+  const warnings = used.flatMap(({ key, value, origin }) => {
+    const warning = placeholderWarning(key, value, isSecret(key))
+    return warning === null ? [] : `${origin}: ${warning}`
+  })
+  return { used, foreign, problems, warnings }
+}
+
+/** @returns one line for each guard of Kafka's that would not be honoured, and each secret in use that is a placeholder */
+export function refusedSettings({ used, foreign }: ChosenSettings, values: ServerValues): string[] {
+  const isSet = (wanted: string): boolean => used.some(({ key }) => key === wanted)
+  const unhonoured = foreign.flatMap(({ key, value, origin, rule }) => {
+    const problem = rule === 'harmless' || value.trim() === '' ? null : rule(value.trim(), { values, isSet })
+    return problem === null ? [] : `${origin}: Millrace can't honour ${key}: ${problem}`
+  })
+  const guessable = used.flatMap(({ key, origin, written }) => {
+    const problem =
+      isSecret(key) && isInUse(key, values) ? placeholderPasswordProblem(key, written.value) : null
+    return problem === null ? [] : `${origin}: ${problem}`
+  })
+  return [...unhonoured, ...guessable]
+}
+
+function isInUse(secretKey: string, values: ServerValues): boolean {
+  if (/sasl\.(?:jaas|node)\.\w+$/.test(secretKey)) return usesProtocol('SASL', values)
+  return /ssl\.(?:key|trust)/.test(secretKey) ? usesProtocol('SSL', values) : true
+}
+
+export function isSecret(key: string): boolean {
+  return configTable.key(key)?.type === 'password'
+}
+
+/** @returns the problem if the setting is refused */
+async function check(
+  written: Setting,
+  references: References,
+): Promise<ResolvedSetting | ForeignSetting | string> {
+  const { key } = written
+  // `MILLRACE_PORT` or `port:` is a guess at one of our keys, and not a remnant of Kafka 2.
+  const isGuess = !key.includes('.') && written.isProperty !== true
+  const ofKey = configTable.key(key) === undefined && !isGuess ? kafkaKeyRule(key) : null
+  // Its references may name files that only Kafka's machines have.
+  if (ofKey === 'harmless') return { ...written, rule: ofKey }
+  const { value, files } = await references.resolve(written)
+  const setting = { ...written, value }
+  const rule = ofKey ?? kafkaValueRule(key, value)
+  if (rule !== null) return { ...setting, rule }
+  return configTable.invalidEntry(key, value) ?? textProblem(setting) ?? { ...setting, written, files }
+}
+
+/** The name of an existing folder is accepted, however odd it looks. */
+function textProblem(setting: Setting): string | null {
+  if (isSecret(setting.key)) return null
+  if (setting.key === 'log.dirs' && existsSync(setting.value)) return null
+  return writtenTextProblem(setting)
+}

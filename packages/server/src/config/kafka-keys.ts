@@ -1,0 +1,190 @@
+/**
+ * Every broker key of Apache Kafka 2.8, 3.9 and 4.2 that is not in `configTable`, and what happens if it is set. A key is
+ * harmless, or it protects data, access or a limit. A protecting key stops the start if its value would not be honoured.
+ */
+import { INT_MAX } from '@millrace/base'
+import { serverLimitsArea } from '@millrace/net'
+import { isLoopback, parseEndpoint } from './listener.ts'
+import { usesProtocol } from './listener-scopes.ts'
+import type { ServerValues } from './server-config.ts'
+
+export interface GuardContext {
+  readonly values: ServerValues
+  isSet(key: string): boolean
+}
+
+/** Gets a value that is not empty. @returns the risk and the remedy; null if ignoring the value is safe */
+export type Guard = (value: string, context: GuardContext) => string | null
+
+const LONG_MAX = '9223372036854775807'
+const KAFKAS_SECURITY = 'org.apache.kafka.common.security'
+const NAME_THE_VOTERS =
+  'list the controllers in controller.quorum.voters, as ID@HOST:PORT,…, or remove the key for a single node'
+
+/** Ignoring these leaves nothing open. `NAME.*` stands for all keys with that prefix, except those in `PROTECTING`. */
+const HARMLESS = {
+  'threads, buffers and timers of the JVM': `
+    add.partitions.to.txn.* background.threads controlled.shutdown.enable controlled.shutdown.max.retries
+    controlled.shutdown.retry.backoff.ms controller.performance.* controller.quorum.append.linger.ms
+    controller.quorum.retry.backoff.ms controller.socket.timeout.ms delete.records.purgatory.* fetch.purgatory.*
+    group.coordinator.* internal.metadata.* log.cleaner.io.buffer.* log.cleaner.threads log.dir.failure.timeout.ms
+    log.flush.start.offset.checkpoint.interval.ms log.initial.task.delay.ms max.incremental.fetch.session.cache.slots
+    num.io.threads num.network.threads num.replica.* offsets.load.buffer.size offsets.topic.compression.codec
+    producer.id.expiration.check.interval.ms producer.purgatory.* queued.max.requests replica.fetch.* replica.socket.*
+    server.max.startup.time.ms socket.connection.setup.* socket.listen.backlog.size socket.receive.buffer.bytes
+    socket.send.buffer.bytes transaction.abort.timed.out.transaction.cleanup.interval.ms
+    transaction.state.log.load.buffer.size unclean.leader.election.interval.ms`,
+  'metrics, and the windows in which rates are measured': `
+    alter.log.dirs.replication.quota.window.* auto.include.jmx.reporter controller.quota.window.* kafka.metrics.*
+    metric.reporters metrics.num.samples metrics.recording.level metrics.sample.window.ms replication.quota.window.*
+    telemetry.max.bytes`,
+  'how long the metadata log keeps records that a snapshot covers': `
+    metadata.log.segment.min.bytes metadata.log.segment.ms metadata.max.idle.interval.ms metadata.max.retention.*`,
+  'features that no client can use here': `
+    delegation.token.* eligible.leader.replicas.enable group.consumer.* group.share.* group.streams.* remote.*
+    replica.selector.class sasl.kerberos.* share.* transaction.two.phase.commit.enable unstable.*`,
+  'checks that are always made': `
+    early.start.listeners transaction.partition.verification.enable`,
+  'how a node gets its own login: a node with peers and without one refuses to start': `
+    sasl.client.callback.handler.class sasl.login.* sasl.oauthbearer.assertion.* sasl.oauthbearer.client.credentials.*
+    sasl.oauthbearer.jwt.retriever.class sasl.oauthbearer.scope sasl.oauthbearer.token.endpoint.url`,
+  "Java's implementations of TLS, and changes of key stores by AlterConfigs, which is refused here": `
+    ssl.allow.dn.changes ssl.allow.san.changes ssl.keymanager.algorithm ssl.protocol ssl.secure.random.implementation
+    ssl.trustmanager.algorithm`,
+  'ZooKeeper, old formats, and the addresses before `listeners`': `
+    advertised.host.name advertised.port broker.id.generation.enable control.plane.listener.name host.name
+    inter.broker.protocol.version log.message.downconversion.enable log.message.format.version
+    offsets.commit.required.acks password.encoder.* port reserved.broker.max.id zookeeper.*`,
+}
+
+const PROTECTING: ReadonlyMap<string, Guard> = new Map(
+  Object.entries({
+    'alter.config.policy.class.name': javaClass('no change would be checked: limit AlterConfigs with ACLs'),
+    'create.topic.policy.class.name': javaClass('no new topic would be checked: limit Create with ACLs'),
+    'client.quota.callback.class': javaClass('its quotas would not apply: set them with `millrace quota`'),
+    'principal.builder.class': javaClass(
+      'clients would get other principals: use ssl.principal.mapping.rules',
+      `${KAFKAS_SECURITY}.authenticator.DefaultKafkaPrincipalBuilder`,
+      `${KAFKAS_SECURITY}.auth.DefaultPrincipalBuilder`,
+    ),
+    'sasl.oauthbearer.jwt.validator.class': javaClass(
+      'its checks of tokens would be skipped: use the keys sasl.oauthbearer.expected.*',
+      `${KAFKAS_SECURITY}.oauthbearer.DefaultJwtValidator`,
+      `${KAFKAS_SECURITY}.oauthbearer.BrokerJwtValidator`,
+    ),
+    'security.providers': javaClass('TLS would be that of Node.js: use key stores'),
+    'ssl.provider': javaClass('TLS would be that of Node.js: use ssl.cipher.suites', 'SunJSSE'),
+    'ssl.engine.factory.class': javaClass(
+      'its certificates and checks would be missing: use key stores',
+      `${KAFKAS_SECURITY}.ssl.DefaultSslEngineFactory`,
+    ),
+    'sasl.server.max.receive.size': loginSizeProblem,
+    'max.connection.creation.rate': only(
+      String(INT_MAX),
+      'new connections would not be slowed down. Limit them with max.connections.per.ip or in a proxy, and remove the key',
+    ),
+    'max.connections.per.ip.overrides': overridesProblem,
+    'quota.consumer.default': defaultQuota(),
+    'quota.producer.default': defaultQuota(),
+    'log.message.timestamp.difference.max.ms': timestampProblem,
+    'remote.log.storage.system.enable': only(
+      'false',
+      "no record would be copied to remote storage. Make sure that the brokers' disks hold all that topics retain, and remove the key",
+    ),
+    'metadata.log.dir': (_value, { isSet }) =>
+      isSet('log.dirs')
+        ? null
+        : 'the metadata would be stored in the default folder. Set log.dirs to the folder with the data of this node',
+    'zookeeper.metadata.migration.enable': only(
+      'false',
+      'nothing would be copied from ZooKeeper. Copy the records as docs/migrating.md shows, and remove the key',
+    ),
+    // Without voters, each node would found a cluster of its own.
+    'zookeeper.connect': (_value, context) => (hasVoters(context) ? null : NAME_THE_VOTERS),
+    'controller.quorum.bootstrap.servers': (value, context) =>
+      hasVoters(context) || isOwnController(value, context) ? null : NAME_THE_VOTERS,
+  } satisfies Record<string, Guard>),
+)
+
+/** Values of keys in `configTable` that only Kafka takes. They are its defaults or mean "no limit", and count as not set. */
+const KAFKAS_VALUES: ReadonlyMap<string, 'harmless' | Guard> = new Map(
+  Object.entries({
+    'connections.max.idle.ms=-1': 'harmless',
+    'queued.max.request.bytes=-1': 'harmless',
+    'sasl.mechanism.controller.protocol=GSSAPI': 'harmless',
+    'sasl.mechanism.inter.broker.protocol=GSSAPI': 'harmless',
+    'sasl.enabled.mechanisms=GSSAPI': (_value, { values }) =>
+      usesProtocol('SASL', values) ? 'there is no Kerberos. Use SCRAM-SHA-512, PLAIN or OAUTHBEARER' : null,
+  } satisfies Record<string, 'harmless' | Guard>),
+)
+
+const HARMLESS_NAMES: ReadonlySet<string> = new Set(
+  Object.values(HARMLESS).flatMap((names) => names.trim().split(/\s+/)),
+)
+
+/** For a key that is not in `configTable`, with or without a listener's prefix. @returns null if Kafka lacks it too */
+export function kafkaKeyRule(key: string): 'harmless' | Guard | null {
+  const words = key.split('.')
+  // The listener's name, and the mechanism, may be several words. A key with a prefix has at least two.
+  const starts = key.startsWith('listener.name.') ? [...words.keys()].slice(3, -1) : [0]
+  for (const name of starts.map((start) => words.slice(start))) {
+    const families = name.slice(1).map((_word, at) => `${name.slice(0, at + 1).join('.')}.*`)
+    const guard = PROTECTING.get(name.join('.'))
+    if (guard !== undefined) return guard
+    // After a prefix, a word such as `remote` may be a part of the listener's name.
+    const fitting = families.filter((family) => starts[0] === 0 || family.startsWith('sasl.'))
+    if ([name.join('.'), ...fitting].some((entry) => HARMLESS_NAMES.has(entry))) return 'harmless'
+  }
+  return null
+}
+
+/** For a key in `configTable`. @returns null unless only Kafka takes the value */
+export function kafkaValueRule(key: string, value: string): 'harmless' | Guard | null {
+  return KAFKAS_VALUES.get(`${key}=${value.trim()}`) ?? null
+}
+
+/** @param builtIn the classes whose behaviour Millrace has */
+function javaClass(risk: string, ...builtIn: string[]): Guard {
+  return (value) =>
+    builtIn.includes(value) ? null : `it can't run Java classes, so ${risk}, and remove the key`
+}
+
+function only(honoured: string, problem: string): Guard {
+  return (value) => (value.toLowerCase() === honoured ? null : problem)
+}
+
+function defaultQuota(): Guard {
+  return only(
+    LONG_MAX,
+    'clients would have no limit. Set a default with `millrace quota`, and remove the key',
+  )
+}
+
+function loginSizeProblem(value: string): string | null {
+  const bytesMax = serverLimitsArea.defaults.unauthenticatedFrameBytesMax
+  return Number(value) >= bytesMax ? null : `a login may always have ${bytesMax} bytes. Remove the key`
+}
+
+/** A higher limit for one address protects nothing. */
+function overridesProblem(value: string, { values }: GuardContext): string | null {
+  const general = values['max.connections.per.ip']
+  if (value.split(',').every((entry) => Number(entry.split(':').at(-1)) >= general)) return null
+  return `each address could open ${general} connections. Lower max.connections.per.ip or use a firewall, and remove the key`
+}
+
+function timestampProblem(value: string, { isSet }: GuardContext): string | null {
+  const successors = ['log.message.timestamp.before.max.ms', 'log.message.timestamp.after.max.ms']
+  if (value === LONG_MAX || successors.every(isSet)) return null
+  return `timestamps would not be held to it. Set ${successors.join(' and ')}`
+}
+
+function hasVoters({ values }: GuardContext): boolean {
+  return values['controller.quorum.voters'].length > 0
+}
+
+/** Kafka's file for a single node lists the node's own controller, under `localhost`. */
+function isOwnController(value: string, { values }: GuardContext): boolean {
+  const endpoint = parseEndpoint(value)
+  if (endpoint === null || !isLoopback(endpoint.host)) return false
+  return values.listeners.some((listener) => listener.endsWith(`:${endpoint.port}`))
+}

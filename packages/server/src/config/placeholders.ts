@@ -1,0 +1,52 @@
+/**
+ * Finds placeholders that nobody has replaced, such as `${NAME}` from a shell or a template. They would be taken
+ * literally. Messages never quote a secret. Pure.
+ */
+import { parseJaasModules } from '@millrace/base'
+
+const NAME = String.raw`[A-Za-z_][\w.]*`
+/** What a shell, Java or compose would have replaced. */
+const BRACED = String.raw`\$\{[^}]*\}`
+/** An unclosed reference, and the forms of Kubernetes, Helm and Ansible. */
+const OTHER_FORMS = String.raw`\$\{\w+:.*|\$\(${NAME}[^)]*\)|\{\{.*\}\}`
+/** Random passwords contain these by chance, so in a secret they count only as its whole text. */
+const BARE = String.raw`\$[A-Z_][A-Z\d_]+\b|%[A-Z_][A-Z\d_]{2,}%`
+
+const IN_TEXT = new RegExp(`${BRACED}|${OTHER_FORMS}|${BARE}`, 'g')
+const IN_SECRET = new RegExp(`${BRACED}|${OTHER_FORMS}|^(?:${BARE})$`)
+/** It has no colon, because that would make it a reference. */
+const WHOLE_SECRET = /^["']?\$?\$\{[^:}]*\}["']?$/
+const PASSWORD_OPTION = /^(?:password$|user_)/
+
+const REMEDY = 'Write ${env:NAME} for a variable, or ${file:PATH} for a file'
+
+/**
+ * Anybody who sees the template knows such a password.
+ * @param written the secret before its references were replaced
+ * @returns null unless a whole password is a placeholder
+ */
+export function placeholderPasswordProblem(key: string, written: string): string | null {
+  const passwords = optionsOf(key, written)?.flatMap(([name, text]) =>
+    PASSWORD_OPTION.test(name) ? text : [],
+  )
+  if (!(passwords ?? [written.trim()]).some((password) => WHOLE_SECRET.test(password))) return null
+  return `${key} has a placeholder of the form \${NAME}, which would become a secret that anybody can guess. ${REMEDY}`
+}
+
+/** @returns null unless the value seems to hold a placeholder */
+export function placeholderWarning(key: string, value: string, isSecret: boolean): string | null {
+  if (isSecret) {
+    const texts = optionsOf(key, value)?.flat() ?? [value.trim()]
+    if (!texts.some((text) => IN_SECRET.test(text))) return null
+    return `${key} seems to have a placeholder, such as \${NAME} or $NAME, which is taken literally. ${REMEDY}`
+  }
+  // In a mapping rule, `${name}` stands for a named group.
+  const found = value.match(IN_TEXT)?.find((text) => !value.includes(`(?<${text.slice(2, -1)}>`))
+  return found === undefined ? null : `${found} in ${key} is taken literally. ${REMEDY}`
+}
+
+/** @returns undefined unless the value is a JAAS line */
+function optionsOf(key: string, value: string): [name: string, text: string][] | undefined {
+  const modules = key.endsWith('sasl.jaas.config') ? parseJaasModules(value) : null
+  return modules?.flatMap(({ options }) => [...options])
+}

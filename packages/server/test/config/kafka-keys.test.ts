@@ -1,0 +1,105 @@
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, expect, test } from 'vitest'
+import { checkConfig } from '../../src/config/check-config.ts'
+import { isKnownKey } from '../../src/config/foreign-keys.ts'
+import { kafkaKeyRule } from '../../src/config/kafka-keys.ts'
+import { loadConfig } from '../../src/config/load-config.ts'
+import { isProviderKey } from '../../src/config/references.ts'
+import { temporaryFolder } from '../security/secured-node.ts'
+
+const VECTORS = new URL('../../../../test/vectors/broker-keys-kafka.ndjson', import.meta.url)
+const KAFKAS_KEYS = readFileSync(VECTORS, 'utf8')
+  .trim()
+  .split('\n')
+  .map((line) => JSON.parse(line) as { key: string; default: string | null })
+const LACKING = KAFKAS_KEYS.map(({ key }) => key).filter((key) => !isKnownKey(key) && !isProviderKey(key))
+
+const folder = temporaryFolder()
+afterAll(() => folder[Symbol.dispose]())
+
+function properties(text: string): { configFile: string } {
+  const configFile = join(folder.path, 'server.properties')
+  writeFileSync(configFile, text, { mode: 0o600 })
+  return { configFile }
+}
+
+test('every broker key of Kafka works, is harmless, or has a guard', () => {
+  expect(KAFKAS_KEYS.length).toBeGreaterThan(340)
+  expect(LACKING.filter((key) => kafkaKeyRule(key) === null)).toEqual([])
+})
+
+test("a file with all of Kafka's defaults loads", async () => {
+  const lines = KAFKAS_KEYS.flatMap(({ key, default: value }) => (value === null ? [] : `${key}=${value}`))
+  const { warnings } = await loadConfig(properties([...lines, 'node.id=3'].join('\n')))
+  expect(warnings).toEqual([expect.stringContaining('queued.max.request.bytes=-1')])
+})
+
+test('a harmless key never stops the start, wherever it is set', async () => {
+  const keys = LACKING.filter((key) => kafkaKeyRule(key) === 'harmless' && key !== 'port')
+  const variables = (prefix: string): Record<string, string> =>
+    Object.fromEntries(keys.map((key) => [prefix + key.toUpperCase().replaceAll('.', '_'), 'canary']))
+  for (const sources of [
+    properties([...keys, 'port'].map((key) => `${key}=\${file:/nowhere:canary}`).join('\n')),
+    { flags: keys.map((key) => ({ key, value: 'canary', origin: '--set' })) },
+    { environment: variables('MILLRACE_') },
+    { environment: { ...variables('KAFKA_'), KAFKA_NODE_ID: '1' }, kafkaImage: { root: folder.path } },
+  ]) {
+    const { warnings } = await loadConfig(sources)
+    expect(warnings).toEqual([expect.stringMatching(/zookeeper.set.acl/i)])
+    expect(warnings[0]).not.toContain('canary')
+  }
+})
+
+/** Each guard, with a value that it refuses, and lines that it accepts. */
+const GUARDED: readonly (readonly [key: string, refused: string, accepted: string])[] = [
+  ['alter.config.policy.class.name', 'com.acme.Policy', ''],
+  ['client.quota.callback.class', 'com.acme.Quotas', ''],
+  ['controller.quorum.bootstrap.servers', 'a:9093', 'a:9093\ncontroller.quorum.voters=1@a:9093'],
+  ['create.topic.policy.class.name', 'com.acme.Policy', ''],
+  ['log.message.timestamp.difference.max.ms', '1000', '9223372036854775807'],
+  ['max.connection.creation.rate', '100', '2147483647'],
+  ['max.connections.per.ip.overrides', 'a:900,[::1]:0', 'a:900,[::1]:50\nmax.connections.per.ip=50'],
+  ['metadata.log.dir', '/metadata', '/metadata\nlog.dirs=/data'],
+  ['principal.builder.class', 'com.acme.Builder', ''],
+  ['quota.consumer.default', '1000', '9223372036854775807'],
+  ['quota.producer.default', '1000', '9223372036854775807'],
+  ['remote.log.storage.system.enable', 'true', 'False'],
+  ['sasl.oauthbearer.jwt.validator.class', 'com.acme.Validator', ''],
+  ['sasl.server.max.receive.size', '1024', '65536'],
+  ['security.providers', 'com.acme.Fips', ''],
+  ['ssl.engine.factory.class', 'com.acme.Engine', ''],
+  ['ssl.provider', 'BCFIPS', 'SunJSSE'],
+  ['zookeeper.connect', 'zk:2181', 'zk:2181\ncontroller.quorum.voters=1@a:9093'],
+  ['zookeeper.metadata.migration.enable', 'true', 'false'],
+]
+
+test('the table above has every guard', () => {
+  const guarded = LACKING.filter((key) => typeof kafkaKeyRule(key) === 'function')
+  expect(guarded.toSorted()).toEqual(GUARDED.map(([key]) => key))
+})
+
+test.each(GUARDED)('%s=%s stops the start, and a value that is honoured does not', async (key, bad, good) => {
+  await expect(loadConfig(properties(`${key}=${bad}`))).rejects.toThrow(`:1: Millrace can't honour ${key}:`)
+  expect((await loadConfig(properties(`${key}=${good}`))).warnings).toEqual([expect.stringContaining(key)])
+})
+
+test.each([
+  ['internal.num.network.threads=3', null],
+  ['internal.oauthbearer.sasl.login.callback.handler.class=com.acme.Login', null],
+  ['internal.principal.builder.class=com.acme.Builder', "can't honour"],
+  ['internal.max.connection.creation.rate=5', "can't honour"],
+  ['internal.max.connections=5', 'Unknown configuration'],
+  ['internal.remote.ssl.client.auht=required', 'Unknown configuration'],
+])('listener.name.%s is refused with: %s', async (line, problem) => {
+  const refusal = await loadConfig(properties(`listener.name.${line}`)).then(() => null, String)
+  expect(refusal).toEqual(problem && expect.stringContaining(problem))
+})
+
+test("Kafka's flush keys are warned of under a policy that may flush less often", async () => {
+  const line = 'log.flush.interval.messages=1'
+  expect((await checkConfig(properties(line))).warnings).toEqual([])
+  expect((await checkConfig(properties(`${line}\nflush.policy=os`))).warnings).toEqual([
+    expect.stringContaining('log.flush.interval.messages has no effect'),
+  ])
+})
