@@ -94,6 +94,8 @@ interface Certificates {
 interface Lifetime {
   readonly kind: 'certificate' | 'authority' | 'revocation list';
   readonly name: string;
+  /** In hex; empty for a revocation list. A renewed authority may have the name of the old one. */
+  readonly serial: string;
   /** Wall time. */
   readonly fromMs: number;
   readonly untilMs: number;
@@ -2834,6 +2836,7 @@ declare const apis: {
     includeClusterAuthorizedOperations: Field$1<boolean, boolean, true>;
     endpointType: Field$1<number, number, true>;
     includeFencedBrokers: Field$1<boolean, boolean, true>;
+    includeSecurity: Field$1<boolean, boolean, true>;
   }, {
     throttleTimeMs: Field$1<number, number, true>;
     errorCode: Field$1<number, number, true>;
@@ -2857,6 +2860,41 @@ declare const apis: {
       readonly rack?: string | null | undefined;
     }[], false>;
     clusterAuthorizedOperations: Field$1<number, number, true>;
+    security: Field$1<{
+      certificates: {
+        listener: string;
+        kind: string;
+        subject: string;
+        serial: string;
+        renewAtMs: TimestampMs;
+        expiresAtMs: TimestampMs;
+      }[];
+      transitionListeners: string[];
+      transitionClients: {
+        listener: string;
+        clientId: string;
+        address: string;
+        lacks: string;
+        lastSeenMs: TimestampMs;
+      }[];
+    } | null, {
+      readonly certificates: readonly {
+        readonly expiresAtMs: TimestampMs;
+        readonly kind: string;
+        readonly listener: string;
+        readonly renewAtMs: TimestampMs;
+        readonly serial: string;
+        readonly subject: string;
+      }[];
+      readonly transitionClients: readonly {
+        readonly address: string;
+        readonly clientId: string;
+        readonly lacks: string;
+        readonly lastSeenMs: TimestampMs;
+        readonly listener: string;
+      }[];
+      readonly transitionListeners: readonly string[];
+    } | null, true>;
   }>, {
     readonly broker: "any-shard";
     readonly controller: "any-controller";
@@ -5847,7 +5885,7 @@ export declare class HandlerError extends MillraceError {
     readonly offset: number;
   }, what: string, cause: unknown);
 }
-/** A redrive to the source has left letters whose headers name a topic that the group is not known to read. It has sent the rest. */
+/** A redrive to the source has left letters that name a topic that the group is not known to read. It has sent the rest. */
 export declare class HeldLettersError extends MillraceError {
   static readonly [KIND] = "HeldLettersError";
   readonly name = "HeldLettersError";
@@ -6895,7 +6933,10 @@ interface ProducerOptions extends ClientOptions, TracingOptions {
 type Acks = 0 | 1 | 'all';
 export declare const COMPRESSIONS: readonly ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 type Compression = (typeof COMPRESSIONS)[number];
-/** After the body has ended, every method fails with `TRANSACTION_ENDED`. */
+/**
+ * After the body has ended or timed out, every method fails with `TRANSACTION_ENDED`. If the transaction is aborted, such a
+ * send is never an unhandled rejection.
+ */
 interface Transaction {
   /** Aborts when the transaction has failed or timed out. Pass it to slow calls in the body. */
   readonly signal: AbortSignal;
@@ -7657,6 +7698,129 @@ export declare function deadLetterTopic(group: string): string;
 export declare function retryTopic(group: string, delayMs: number): string;
 /** The topic that remembers which of a group's dead letters were redriven. The group does not read it. */
 export declare function redrivenTopic(group: string): string;
+type WireName = 'kafka' | 'native';
+/** The settings of a listener's logins. Plain values, because they are sent to worker threads. */
+declare const SASL_MECHANISMS: readonly ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'];
+type SaslMechanism = (typeof SASL_MECHANISMS)[number];
+interface NodeLogin {
+  readonly mechanism: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512';
+  readonly username: string;
+  readonly password: string;
+}
+interface SaslSettings {
+  readonly mechanisms: readonly SaslMechanism[];
+  /** Passwords by user name, from `sasl.jaas.config`. */
+  readonly plainUsers: ReadonlyMap<string, string>;
+  /** Whether PLAIN refuses the stored users. Default: false. */
+  readonly hasOnlyListedUsers?: boolean;
+  /** The brokers' login, if the configuration gives it for this listener too. */
+  readonly sharedNodeLogin?: NodeLogin | undefined;
+  /** `initial.user.name` */
+  readonly firstUser: string | null;
+  /** `connections.max.reauth.ms`. A mechanism without an entry has no limit. */
+  readonly sessionMsMax: ReadonlyMap<SaslMechanism, number>;
+  readonly failureDelayMs: number;
+  /** Limit on the time from the connection's start to the end of its login. */
+  readonly timeoutMs: number;
+  /** How long a connection lasts after its user's password has changed. */
+  readonly graceMs: number;
+  /** Set if OAUTHBEARER is offered. */
+  readonly bearer: BearerSettings | null;
+}
+interface BearerSettings {
+  /** An `https:` or `file:` URL, or `http:` on loopback. */
+  readonly keySetUrl: string;
+  readonly refreshMs: number;
+  readonly retryMs: number;
+  readonly retryMsMax: number;
+  readonly issuer: string;
+  readonly audiences: readonly string[];
+  readonly skewMs: number;
+  /** The claim that holds the user's name. */
+  readonly userClaim: string;
+}
+/** In the order of their numbers in a broker's registration. */
+declare const SECURITY_PROTOCOLS: readonly ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'];
+type SecurityProtocol = (typeof SECURITY_PROTOCOLS)[number];
+interface ListenerSecurity {
+  readonly protocol: SecurityProtocol;
+  /** Set for SSL and SASL_SSL. */
+  readonly tls?: TlsSettings | undefined;
+  /** `ssl.principal.mapping.rules`, already checked. Default: the certificate's whole subject. */
+  readonly principalRules?: string | undefined;
+  /** Set for SASL_PLAINTEXT and SASL_SSL. */
+  readonly sasl?: SaslSettings | undefined;
+  /** The login of other nodes. Set only on a listener for nodes, which must accept it without stored credentials. */
+  readonly nodeLogin?: NodeLogin | undefined;
+  /** `security.transition` is set: the listener also accepts connections without TLS and without a login. */
+  readonly isInTransition?: boolean | undefined;
+}
+/** The sender of a request and how it connected. A plain value, passed unchanged to other threads and to the controller. */
+interface Requester {
+  /** From the request header; null if it has none. */
+  readonly clientId: string | null;
+  readonly apiVersion: number;
+  /** Name of the listener that accepted the connection. */
+  readonly listener: string;
+  readonly wire: WireName;
+  readonly local: Endpoint;
+  readonly remote: Endpoint;
+  /** As in Kafka's ACLs. */
+  readonly principal: string;
+  /** The client library's name, from its ApiVersions request (KIP-511). Empty or missing: it gave none. */
+  readonly clientSoftwareName?: string;
+  /** Set if only `security.transition` let the connection in. It has all rights. */
+  readonly isTransitional?: true;
+  /** Set if this process makes the request for itself. It has all rights. */
+  readonly isOwn?: true;
+  /** Set if a broker passes the request on for a client. The controller then checks that client's permissions. */
+  readonly isForwarded?: true;
+}
+interface RequestContext {
+  readonly requester: Requester;
+  /** Null if the connection is on another thread, or there is none. */
+  readonly connection: Connection | null;
+  /** Monotonic time at which the request was complete. */
+  readonly receivedAtMs: number;
+  /**
+   * Runs `callback` once the response's memory may be reused, because it was written or never will be. Call this before the
+   * response is returned or resolved.
+   */
+  afterWritten(callback: () => void): void;
+  /** Runs `callback` if the connection closes before the response is ready. */
+  onClosed(callback: () => void): void;
+}
+/** The connection that a request arrived on. */
+interface Connection {
+  readonly id: number;
+  /** Response bytes that the operating system has not taken yet. */
+  readonly unsentBytes: number;
+  /**
+   * The client library's name, from its ApiVersions request (KIP-511). It is empty or missing if the client gave no
+   * name.
+   */
+  readonly clientSoftwareName?: string;
+  /** Whether the peer may send frames of full length. */
+  authenticated: boolean;
+  /** The principal of the connection's next requests. */
+  principal: string;
+  /** The security of the listener that accepted the connection. */
+  readonly security: ListenerSecurity;
+  /** Whether the connection uses TLS. During `security.transition` it may not, although its listener does. */
+  readonly isEncrypted: boolean;
+  /** Whether a response may hold a `FileRange`. */
+  readonly sendsFiles?: boolean;
+  /** Whether only `security.transition` lets the peer in. Such a connection is `authenticated` until it begins a login. */
+  isTransitional: boolean;
+  /** If set, it is told the time that this thread spends on decoding, handling and answering the connection's requests. */
+  onBusy: ((busyMs: number) => void) | null;
+  /** A muted connection is not read, and does not count as idle (KIP-219). Its answers are still sent. */
+  setMuted(isMuted: boolean): void;
+  /** Runs `callback` when the connection is closed, by either side. */
+  whenClosed(callback: () => void): void;
+  /** Drops the connection, as Kafka does after an error of a request that gets no response (acks 0). */
+  close(reason: string): void;
+}
 type Bucket<V> = ReadonlyMap<string, V>;
 declare class PersistentMap<V> {
   #private;
@@ -7967,129 +8131,6 @@ declare class MetadataDelta {
   replay(record: MetadataRecord): void;
   /** The image after the records replayed so far. */
   apply(position: ImagePosition): MetadataImage;
-}
-type WireName = 'kafka' | 'native';
-/** The settings of a listener's logins. Plain values, because they are sent to worker threads. */
-declare const SASL_MECHANISMS: readonly ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'];
-type SaslMechanism = (typeof SASL_MECHANISMS)[number];
-interface NodeLogin {
-  readonly mechanism: 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512';
-  readonly username: string;
-  readonly password: string;
-}
-interface SaslSettings {
-  readonly mechanisms: readonly SaslMechanism[];
-  /** Passwords by user name, from `sasl.jaas.config`. */
-  readonly plainUsers: ReadonlyMap<string, string>;
-  /** Whether PLAIN refuses the stored users. Default: false. */
-  readonly hasOnlyListedUsers?: boolean;
-  /** The brokers' login, if the configuration gives it for this listener too. */
-  readonly sharedNodeLogin?: NodeLogin | undefined;
-  /** `initial.user.name` */
-  readonly firstUser: string | null;
-  /** `connections.max.reauth.ms`. A mechanism without an entry has no limit. */
-  readonly sessionMsMax: ReadonlyMap<SaslMechanism, number>;
-  readonly failureDelayMs: number;
-  /** Limit on the time from the connection's start to the end of its login. */
-  readonly timeoutMs: number;
-  /** How long a connection lasts after its user's password has changed. */
-  readonly graceMs: number;
-  /** Set if OAUTHBEARER is offered. */
-  readonly bearer: BearerSettings | null;
-}
-interface BearerSettings {
-  /** An `https:` or `file:` URL, or `http:` on loopback. */
-  readonly keySetUrl: string;
-  readonly refreshMs: number;
-  readonly retryMs: number;
-  readonly retryMsMax: number;
-  readonly issuer: string;
-  readonly audiences: readonly string[];
-  readonly skewMs: number;
-  /** The claim that holds the user's name. */
-  readonly userClaim: string;
-}
-/** In the order of their numbers in a broker's registration. */
-declare const SECURITY_PROTOCOLS: readonly ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'];
-type SecurityProtocol = (typeof SECURITY_PROTOCOLS)[number];
-interface ListenerSecurity {
-  readonly protocol: SecurityProtocol;
-  /** Set for SSL and SASL_SSL. */
-  readonly tls?: TlsSettings | undefined;
-  /** `ssl.principal.mapping.rules`, already checked. Default: the certificate's whole subject. */
-  readonly principalRules?: string | undefined;
-  /** Set for SASL_PLAINTEXT and SASL_SSL. */
-  readonly sasl?: SaslSettings | undefined;
-  /** The login of other nodes. Set only on a listener for nodes, which must accept it without stored credentials. */
-  readonly nodeLogin?: NodeLogin | undefined;
-  /** `security.transition` is set: the listener also accepts connections without TLS and without a login. */
-  readonly isInTransition?: boolean | undefined;
-}
-/** The sender of a request and how it connected. A plain value, passed unchanged to other threads and to the controller. */
-interface Requester {
-  /** From the request header; null if it has none. */
-  readonly clientId: string | null;
-  readonly apiVersion: number;
-  /** Name of the listener that accepted the connection. */
-  readonly listener: string;
-  readonly wire: WireName;
-  readonly local: Endpoint;
-  readonly remote: Endpoint;
-  /** As in Kafka's ACLs. */
-  readonly principal: string;
-  /** The client library's name, from its ApiVersions request (KIP-511). Empty or missing: it gave none. */
-  readonly clientSoftwareName?: string;
-  /** Set if only `security.transition` let the connection in. It has all rights. */
-  readonly isTransitional?: true;
-  /** Set if this process makes the request for itself. It has all rights. */
-  readonly isOwn?: true;
-  /** Set if a broker passes the request on for a client. The controller then checks that client's permissions. */
-  readonly isForwarded?: true;
-}
-interface RequestContext {
-  readonly requester: Requester;
-  /** Null if the connection is on another thread, or there is none. */
-  readonly connection: Connection | null;
-  /** Monotonic time at which the request was complete. */
-  readonly receivedAtMs: number;
-  /**
-   * Runs `callback` once the response's memory may be reused, because it was written or never will be. Call this before the
-   * response is returned or resolved.
-   */
-  afterWritten(callback: () => void): void;
-  /** Runs `callback` if the connection closes before the response is ready. */
-  onClosed(callback: () => void): void;
-}
-/** The connection that a request arrived on. */
-interface Connection {
-  readonly id: number;
-  /** Response bytes that the operating system has not taken yet. */
-  readonly unsentBytes: number;
-  /**
-   * The client library's name, from its ApiVersions request (KIP-511). It is empty or missing if the client gave no
-   * name.
-   */
-  readonly clientSoftwareName?: string;
-  /** Whether the peer may send frames of full length. */
-  authenticated: boolean;
-  /** The principal of the connection's next requests. */
-  principal: string;
-  /** The security of the listener that accepted the connection. */
-  readonly security: ListenerSecurity;
-  /** Whether the connection uses TLS. During `security.transition` it may not, although its listener does. */
-  readonly isEncrypted: boolean;
-  /** Whether a response may hold a `FileRange`. */
-  readonly sendsFiles?: boolean;
-  /** Whether only `security.transition` lets the peer in. Such a connection is `authenticated` until it begins a login. */
-  isTransitional: boolean;
-  /** If set, it is told the time that this thread spends on decoding, handling and answering the connection's requests. */
-  onBusy: ((busyMs: number) => void) | null;
-  /** A muted connection is not read, and does not count as idle (KIP-219). Its answers are still sent. */
-  setMuted(isMuted: boolean): void;
-  /** Runs `callback` when the connection is closed, by either side. */
-  whenClosed(callback: () => void): void;
-  /** Drops the connection, as Kafka does after an error of a request that gets no response (acks 0). */
-  close(reason: string): void;
 }
 interface ReplicaKey {
   readonly id: NodeId;

@@ -3,6 +3,7 @@ import { Admin } from '@millrace/client'
 import { Producer } from '@millrace/producer-client'
 import { startEmbeddedServer } from '@millrace/server'
 import { afterAll, expect, it } from 'vitest'
+import { SSL_NODE } from '../../packages/server/test/security/secured-node.ts'
 import { openBrowser, openPage } from '../rig/dashboard-page.ts'
 
 const browser = await openBrowser()
@@ -58,3 +59,26 @@ it.skipIf(browser === null)('a user logs in, sees what is theirs, and logs out',
   // The browser reports each refusal, and each stream that the end of a session broke off.
   expect(failures.filter((text) => !text.startsWith('Failed to load resource'))).toEqual([])
 })
+
+it.skipIf(browser === null)(
+  'an administrator sees who comes without a login, and when certificates expire',
+  async () => {
+    const settings = {
+      ...SETTINGS,
+      ...SSL_NODE,
+      listeners: 'SASL_SSL://127.0.0.1:0',
+      'security.transition': 'prefer',
+    }
+    await using server = await startEmbeddedServer({ settings })
+    await using old = new Admin({ bootstrap: server.bootstrap, clientId: '<b>nightly</b>' })
+    await old.listTopics()
+    const { page, failures } = await openPage(browser!, server.httpUrl!)
+    await page.getByLabel('User').fill('admin')
+    await page.getByLabel('Password').fill(PASSWORD)
+    await page.keyboard.press('Enter')
+    await page.getByText('security.transition lets everybody in on 1 broker').first().waitFor()
+    await page.getByRole('row', { name: '<b>nightly</b> 127.0.0.1 TLS and login' }).waitFor()
+    await page.getByRole('row', { name: /CN=node.* own chain \d{4}-\d\d-\d\d, in \d+ days/ }).waitFor()
+    expect(failures.filter((failure) => !failure.includes('401'))).toEqual([])
+  },
+)

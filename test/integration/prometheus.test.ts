@@ -12,6 +12,7 @@ import { findTool, runTool } from '../rig/tool.ts'
 const promtool = findTool('promtool', 'prometheus')
 
 const ACTIVE = 'kafka_controller_kafkacontroller_activecontrollercount'
+const LAST_SEEN = 'millrace_security_transition_client_last_seen_timestamp_seconds'
 const LAG = 'kafka_consumergroup_lag{consumergroup="billing",topic="orders"}'
 const MEMBERS = 'kafka_consumergroup_members{consumergroup="billing"}'
 const UP = 'up{job="millrace",instance="a"}'
@@ -67,6 +68,18 @@ describe.skipIf(promtool === null)('promtool', () => {
       { kafka_server_replicamanager_underminisrpartitioncount: '1+0x40' },
       ['WritesRefused'],
     ],
+    [
+      'a certificate is due',
+      { millrace_certificate_renewal_due_timestamp_seconds: '600+0x40' },
+      ['CertificateExpires'],
+    ],
+    [
+      'a certificate was renewed',
+      { millrace_certificate_renewal_due_timestamp_seconds: '600+0x20 9000+0x20' },
+      [],
+    ],
+    ['a client comes without a login', { [LAST_SEEN]: '0+60x40' }, ['ClientNeedsTransition']],
+    ['such a client came hours ago', { [LAST_SEEN]: '-9000+0x40' }, []],
   ])('fires the right alerts when %s', async (_, changes, firing) => {
     const test = {
       interval: '1m',

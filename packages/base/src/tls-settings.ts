@@ -63,6 +63,8 @@ export interface Certificates {
 export interface Lifetime {
   readonly kind: 'certificate' | 'authority' | 'revocation list'
   readonly name: string
+  /** In hex; empty for a revocation list. A renewed authority may have the name of the old one. */
+  readonly serial: string
   /** Wall time. */
   readonly fromMs: number
   readonly untilMs: number

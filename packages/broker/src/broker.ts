@@ -1,6 +1,7 @@
 /** A broker: the part of a process that serves partitions. */
 import type { Endpoint, Env } from '@millrace/base'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
+import type { TransitionClient } from '@millrace/net'
 import type { BrokerConfig } from './config.ts'
 import type { BrokerConnections } from './connections.ts'
 import { PooledJobs } from './node/pooled-jobs.ts'
@@ -13,6 +14,8 @@ export interface Broker {
   readonly obstacle: string | null
   /** Metrics by shard number; empty while no shard is serving. */
   metrics(): Promise<ReadonlyMap<number, ShardMetrics>>
+  /** The clients that only `security.transition` let in, once for each shard that saw them. */
+  transitionClients(): Promise<readonly TransitionClient[]>
   /** Asks this broker without a connection, which a single secured node may be unable to open. Null unless it serves. */
   listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'> | null>
   /**
@@ -37,6 +40,9 @@ export function createBroker(env: Env, config: BrokerConfig, connections: Broker
     },
     async metrics() {
       return supervisor === null ? new Map<number, ShardMetrics>() : await supervisor.metrics()
+    },
+    async transitionClients() {
+      return (await supervisor?.transitionClients()) ?? []
     },
     async listOffsets(request) {
       return supervisor === null ? null : await supervisor.listOffsets(request)

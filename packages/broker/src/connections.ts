@@ -1,6 +1,7 @@
 /** What the hosting process gives a broker, besides its configuration. */
 import type { DialNode } from '@millrace/net'
 import type { LogDirectory, SpaceWatch } from '@millrace/storage'
+import type { NodeSecurityReport } from '@millrace/protocol'
 import type { ControllerChannel } from './controller-channel.ts'
 import type { BrokerIdentity } from './lifecycle/broker-lifecycle.ts'
 import type { MetadataPublisher } from './metadata-publisher.ts'
@@ -20,4 +21,6 @@ export interface BrokerConnections {
   /** Reports whether the disk is full. If it is left out, the disk never counts as full. */
   readonly space?: Pick<SpaceWatch, 'isFull' | 'onChange' | 'onRefused'>
   readonly identity: BrokerIdentity
+  /** Reports on the whole node, for DescribeCluster. */
+  readonly describeSecurity?: (() => Promise<NodeSecurityReport>) | undefined
 }

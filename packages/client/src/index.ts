@@ -133,3 +133,4 @@ export type {
 } from './serde/standard-schema.ts'
 export { rawTopic, topic } from './serde/topic.ts'
 export type { RawTopic, Topic, TopicSerdes } from './serde/topic.ts'
+export type { NodeSecurityReport } from '@millrace/protocol'

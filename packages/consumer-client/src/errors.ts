@@ -98,7 +98,7 @@ export class HandlerError extends MillraceError {
   }
 }
 
-/** A redrive to the source has left letters whose headers name a topic that the group is not known to read. It has sent the rest. */
+/** A redrive to the source has left letters that name a topic that the group is not known to read. It has sent the rest. */
 export class HeldLettersError extends MillraceError {
   static override readonly [KIND] = 'HeldLettersError'
   override readonly name = 'HeldLettersError'

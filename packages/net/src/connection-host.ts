@@ -8,6 +8,7 @@ import type { Dispatch, Requester } from './request-context.ts'
 import type { RequestMetrics } from './request-metrics.ts'
 import type { ServerLimits } from './server-limits.ts'
 import type { StrangerMemory } from './stranger-memory.ts'
+import type { TransitionClients } from './transition-clients.ts'
 
 export interface ConnectionHost<Connection> {
   readonly limits: ServerLimits
@@ -17,6 +18,7 @@ export interface ConnectionHost<Connection> {
   readonly memory: RequestMemory
   readonly strangers: StrangerMemory
   readonly logins: LoginSource | undefined
+  readonly transitionClients: TransitionClients
   readonly unansweredProduce: UnansweredProduce
   readonly dispatch: Dispatch
   readonly metrics: RequestMetrics | null

@@ -412,6 +412,7 @@ export class ServerConnection implements LoginPeer, ConnEvents {
       this.clientSoftwareName = (request.body as RequestOf<'ApiVersions'>).clientSoftwareName.slice(0, 100)
       this.#requester = null
     }
+    if (this.#isTransitional) this.#host.transitionClients.see(this, request.api, request.clientId)
     const requester = this.#requesterOf(request)
     const isServed = !this.#authenticated || (this.#hasPlace ||= this.#host.mayStay(this, requester))
     if (!isServed && !isOwnClient(request)) {

@@ -28,6 +28,7 @@ import type { RequestMetrics } from './request-metrics.ts'
 import { ServerConnection } from './server-connection.ts'
 import { type ServerLimits, serverLimitsArea } from './server-limits.ts'
 import { StrangerMemory } from './stranger-memory.ts'
+import { type TransitionClient, TransitionClients } from './transition-clients.ts'
 
 const SWEEP_MS = 1000
 const POOLED_BYTES_MAX = 32 * 1024 * 1024
@@ -95,6 +96,7 @@ export class Server {
       memory,
       strangers: new StrangerMemory(),
       logins: options.logins,
+      transitionClients: new TransitionClients(env.clock),
       unansweredProduce: { bytes: 0 },
       dispatch,
       metrics,
@@ -111,6 +113,10 @@ export class Server {
 
   get sentBytes(): Readonly<SentBytes> {
     return this.#host.sent
+  }
+
+  transitionClients(): TransitionClient[] {
+    return this.#host.transitionClients.list()
   }
 
   get connectionCount(): number {

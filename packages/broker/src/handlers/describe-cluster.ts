@@ -1,10 +1,11 @@
 /**
  * DescribeCluster v0–2 (KIP-700, KIP-1073): the cluster id, the brokers, and one broker that stands in for the controller.
- * Fenced brokers are listed last, and only on request, because clients should not use them.
+ * Fenced brokers are listed last, and only on request, because clients should not use them. The native wire adds the
+ * node's security report.
  */
 import type { Permissions, RequestContext } from '@millrace/net'
 import { EndpointType, ErrorCode } from '@millrace/protocol'
-import type { Handler } from '@millrace/protocol'
+import type { Handler, NodeSecurityReport } from '@millrace/protocol'
 import type { ShardConfig } from '../config.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import { clusterOperations } from './authorized-operations.ts'
@@ -13,10 +14,12 @@ export function describeClusterHandler({
   config,
   cluster,
   permissions,
+  describeSecurity,
 }: {
   readonly config: Pick<ShardConfig, 'clusterId'>
   readonly cluster: ClusterView
   readonly permissions: Permissions
+  readonly describeSecurity: () => Promise<NodeSecurityReport | null>
 }): Handler<'DescribeCluster', RequestContext> {
   return (request, context) => {
     const { clusterId } = config
@@ -36,7 +39,7 @@ export function describeClusterHandler({
     const hidden = request.includeFencedBrokers ? cluster.fencedBrokers(context.requester) : []
     const shownIds = new Set(brokers.map(({ nodeId }) => nodeId))
     const listed = [...brokers, ...hidden.filter(({ nodeId }) => !shownIds.has(nodeId))]
-    return {
+    const answer = {
       clusterId,
       controllerId: cluster.controllerId(brokers),
       brokers: listed.map(({ nodeId: brokerId, host, port, rack }) => {
@@ -48,5 +51,6 @@ export function describeClusterHandler({
         clusterAuthorizedOperations: clusterOperations(permissions.of(context.requester)),
       }),
     }
+    return request.includeSecurity ? describeSecurity().then((security) => ({ ...answer, security })) : answer
   }
 }

@@ -17,6 +17,7 @@ import type {
   ShardUpdate,
 } from '../shard/shard-control.ts'
 import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
+import type { TransitionClient } from '@millrace/net'
 import type { AnnouncedPorts, BrokerStanding } from '../view/cluster-view.ts'
 import type { TopicPartition } from '@millrace/storage'
 import type { DirtyLog, LeaderLoss, PartitionCheckpoint, SupervisorCalls } from '../shard/shard-control.ts'
@@ -59,6 +60,7 @@ export class ShardThread implements LaunchedShard {
       alterPartition: (request) => supervisor.alterPartition(request),
       allocateProducerIds: (request) => supervisor.allocateProducerIds(request),
       describeConfigs: (request) => supervisor.describeConfigs(request),
+      describeSecurity: () => supervisor.describeSecurity(),
       lostFollowers: () => supervisor.lostFollowers(),
       writeRefused: (bytes) => supervisor.writeRefused(bytes),
       leaderLost: (loss) => supervisor.leaderLost(loss),
@@ -117,6 +119,10 @@ export class ShardThread implements LaunchedShard {
 
   listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'>> {
     return this.#calls.call('listOffsets', request)
+  }
+
+  transitionClients(): Promise<readonly TransitionClient[]> {
+    return this.#calls.call('transitionClients', undefined)
   }
 
   metrics(): Promise<ShardMetrics> {

@@ -36,6 +36,7 @@ const channel: SupervisorChannel = new Calls<SupervisorThreadCalls, WorkerCalls>
       const { used_heap_size: usedBytes, heap_size_limit: maxBytes } = getHeapStatistics()
       return { ...(await running().metrics()), heap: { usedBytes, maxBytes } }
     },
+    transitionClients: () => running().transitionClients(),
     listOffsets: (request) => running().listOffsets(request),
     applyRetention: () => running().applyRetention(),
     dirtiestLog: () => running().dirtiestLog(),
@@ -57,6 +58,7 @@ shard = new Shard(env, start, {
   alterPartition: (request) => channel.call('alterPartition', request) as Promise<never>,
   allocateProducerIds: (request) => channel.call('allocateProducerIds', request),
   describeConfigs: (request) => channel.call('describeConfigs', request),
+  describeSecurity: () => channel.call('describeSecurity', undefined),
   lostFollowers: () => channel.call('lostFollowers', undefined),
   writeRefused: (bytes) => channel.call('writeRefused', bytes),
   leaderLost: (loss) => channel.call('leaderLost', loss),

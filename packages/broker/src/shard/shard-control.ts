@@ -6,8 +6,8 @@ import type { NodeId, Offset, Uuid } from '@millrace/base'
 import type { ImagePosition, MetadataRecord } from '@millrace/metadata'
 import type { ShardConfig } from '../config.ts'
 import type { ForwardedApi } from '../controller-channel.ts'
-import type { Requester } from '@millrace/net'
-import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
+import type { Requester, TransitionClient } from '@millrace/net'
+import type { NodeSecurityReport, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { JournalFile, PartitionOffsets, TopicPartition } from '@millrace/storage'
 import type { AnnouncedPorts, BrokerStanding } from '../view/cluster-view.ts'
 import type { ShardMetrics } from './shard-metrics.ts'
@@ -121,6 +121,7 @@ export interface ShardControl {
   publish(update: ShardUpdate): Promise<void>
   checkpoints(): Promise<readonly PartitionCheckpoint[]>
   metrics(): Promise<ShardMetrics>
+  transitionClients(): Promise<readonly TransitionClient[]>
   /** Answers for all shards of this broker, with the node's own rights. */
   listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'>>
   /** Drops what retention allows, and rolls old segments. */
@@ -146,6 +147,8 @@ export interface SupervisorCalls {
   ): Promise<ResponseInputOf<'AllocateProducerIds'>>
   /** The supervisor answers, because shards don't have the broker's keys and settings. */
   describeConfigs(request: RequestOf<'DescribeConfigs'>): Promise<ResponseInputOf<'DescribeConfigs'>>
+  /** Null if the broker is not part of a node that makes such reports. */
+  describeSecurity(): Promise<NodeSecurityReport | null>
   /** The broker's session has expired, and a partition that it leads has lost its followers. */
   lostFollowers(): Promise<void>
   /** This shard has lost its connections to a leader, which is most likely dead, or has reconnected. */

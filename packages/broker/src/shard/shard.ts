@@ -8,7 +8,15 @@
  */
 import { BufferPool, DurationHistogram } from '@millrace/base'
 import type { DiskError, Endpoint, Env, NodeId } from '@millrace/base'
-import { dispatchOn, routeDialler, Permissions, permissionStep, RequestMetrics, Server } from '@millrace/net'
+import {
+  dispatchOn,
+  Permissions,
+  permissionStep,
+  RequestMetrics,
+  routeDialler,
+  Server,
+  type TransitionClient,
+} from '@millrace/net'
 import type { DialNode, Dispatch } from '@millrace/net'
 import { Logins } from '@millrace/login'
 import { isAvailable, MetadataDelta } from '@millrace/metadata'
@@ -281,6 +289,10 @@ export class Shard implements ShardControl {
     }
   }
 
+  async transitionClients(): Promise<readonly TransitionClient[]> {
+    return this.#server.transitionClients()
+  }
+
   listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'>> {
     return this.#brokerRequests.send(this.#config.nodeId, 'ListOffsets', request, 0)
   }
@@ -360,6 +372,7 @@ export class Shard implements ShardControl {
       transactions: this.#coordinators.transactions,
       isDraining: () => this.#draining,
       describeConfigs: (request) => supervisor.describeConfigs(request),
+      describeSecurity: () => supervisor.describeSecurity(),
     })
   }
 

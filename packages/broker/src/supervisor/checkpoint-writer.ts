@@ -19,6 +19,7 @@ export class CheckpointWriter implements Omit<
   | 'alterPartition'
   | 'allocateProducerIds'
   | 'describeConfigs'
+  | 'describeSecurity'
   | 'lostFollowers'
   | 'writeRefused'
   | 'leaderLost'

@@ -9,7 +9,7 @@
 import { DiskError, NetError } from '@millrace/base'
 import type { Endpoint, Env, Uuid } from '@millrace/base'
 import { describeConfigs, imageRecords } from '@millrace/metadata'
-import { SECURITY_PROTOCOLS } from '@millrace/net'
+import { SECURITY_PROTOCOLS, type TransitionClient } from '@millrace/net'
 import type { MetadataImage, MetadataRecord } from '@millrace/metadata'
 import { claimPort } from '@millrace/net'
 import type { ClaimedPort } from '@millrace/net'
@@ -113,6 +113,7 @@ export class Supervisor {
       allocateProducerIds: (request) =>
         this.#controller.askOnce('AllocateProducerIds', request, ALLOCATE_PRODUCER_IDS_VERSION),
       describeConfigs: (request) => this.#describeConfigs(request),
+      describeSecurity: async () => (await options.describeSecurity?.()) ?? null,
       lostFollowers: async () => {
         if (this.#standing === 'session-over') this.#stand('replaced')
       },
@@ -146,6 +147,15 @@ export class Supervisor {
   async listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'> | null> {
     const slot = this.#slots.find(({ isServing }) => isServing)
     return slot === undefined ? null : await slot.askAside((shard) => shard.listOffsets(request))
+  }
+
+  /** The lists of the shards that answer, one after the other. */
+  async transitionClients(): Promise<TransitionClient[]> {
+    const serving = this.#slots.filter(({ isServing }) => isServing)
+    const lists = await Promise.all(
+      serving.map((slot) => slot.askAside((shard) => shard.transitionClients())),
+    )
+    return lists.flatMap((list) => list ?? [])
   }
 
   /** Metrics of the shards that answer, by shard number. */

@@ -295,6 +295,7 @@ export class ShardFixture implements AsyncDisposable {
         return Promise.reject(new Error('no partition of this fixture has followers'))
       },
       allocateProducerIds: () => Promise.reject(new Error('no producer of this fixture is idempotent')),
+      describeSecurity: async () => null,
       lostFollowers: async () => {},
       writeRefused: async () => {},
       leaderLost: async () => {},

@@ -1,5 +1,5 @@
 /**
- * Decides to which topics a redrive to the source may write. A letter's header names its source, and whoever may write the
+ * Decides to which topics a redrive to the source may write. A letter's header names its source, and any writer of the
  * dead-letter topic chooses that header. The redrive, however, writes with its caller's rights.
  *
  * The group's committed offsets show which topics it reads, because a broker takes a commit only from a client that may read

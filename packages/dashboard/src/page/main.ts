@@ -12,6 +12,7 @@ import { brokers } from './parts/brokers.ts'
 import { connect } from './parts/connect.ts'
 import { letters } from './parts/letters.ts'
 import { records } from './parts/records.ts'
+import { security } from './parts/security.ts'
 import { timeline } from './parts/timeline.ts'
 import { topics } from './parts/topics.ts'
 import { verdict } from './parts/verdict.ts'
@@ -214,6 +215,7 @@ class Page implements PageContext {
           isEmpty && connect(this, true),
           !isEmpty && topics(this),
           brokers(this),
+          security(this),
           timeline(this),
           !isEmpty && connect(this, false),
         ),

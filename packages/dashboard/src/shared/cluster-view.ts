@@ -35,6 +35,8 @@ export interface ClusterView {
   readonly problems: readonly ProblemView[]
   readonly brokers: readonly BrokerView[]
   readonly controllers: readonly ControllerView[]
+  /** Null if no broker has certificates or is in a transition, or if the user may not see that. */
+  readonly nodeSecurity: NodeSecurityView | null
   /** One for each group that has a dead-letter topic. */
   readonly deadLetters: readonly DeadLettersView[]
   /** Whether topics and groups have been looked at yet. */
@@ -48,6 +50,40 @@ export interface SecurityView {
   readonly mechanism: string | null
   /** The logged-in user; null on a dashboard without logins. */
   readonly user: string | null
+}
+
+export interface NodeSecurityView {
+  /** The 100 that expire first, in that order. */
+  readonly certificates: readonly CertificateView[]
+  /** The brokers that have `security.transition` set. */
+  readonly brokersInTransition: readonly number[]
+  /** The 100 that were seen last, the latest first. */
+  readonly transitionClients: readonly TransitionClientView[]
+  /** The brokers that did not answer, or are too old to report. */
+  readonly silentBrokers: readonly number[]
+}
+
+interface Places {
+  readonly brokers: readonly number[]
+  readonly listeners: readonly string[]
+}
+
+export interface CertificateView extends Places {
+  /** `certificate` in a broker's own chain, a trusted `authority`, or a `revocation list`. */
+  readonly kind: string
+  readonly subject: string
+  /** From this time on, the expiry is a problem. */
+  readonly renewAt: number
+  readonly expiresAt: number
+}
+
+/** A client that only `security.transition` let in. */
+export interface TransitionClientView extends Places {
+  readonly clientId: string
+  readonly address: string
+  /** `tls`, `login` or `tls+login`. */
+  readonly lacks: string
+  readonly lastSeenAt: number
 }
 
 export type TopicOperation = 'Read' | 'Write' | 'Delete' | 'DescribeConfigs' | 'AlterConfigs'

@@ -16,6 +16,7 @@ import type {
   ClusterView,
   DeadLettersView,
   EventView,
+  NodeSecurityView,
   TopicOwner,
   ReadingView,
   SecurityView,
@@ -25,6 +26,7 @@ import { readingKey } from '../shared/cluster-view.ts'
 import { brokerChanges, type Change, controllerChange, groupChanges, topicChanges } from './changes.ts'
 import { type GroupSeen, type Offsets, placeKey, type SizesSeen } from './cluster-reader.ts'
 import { topicOwners } from './group-topics.ts'
+import { nodeSecurityView, type SecurityReports } from './node-security.ts'
 import { ProblemDates } from './problem-dates.ts'
 import { type Facts, problemsOf, silentControllers } from './problems.ts'
 import { NOTHING_SKIPPED, type Reading, readingsOf, type SkippedSeen } from './readings.ts'
@@ -85,6 +87,7 @@ export class ClusterMemory {
   /** Consecutive failed polls of the groups. */
   #groupFailures: Facts['groupFailures'] = null
   #sizes: SizesSeen | null = null
+  #nodeSecurity: NodeSecurityView | null = null
   #transactions: readonly OpenTransaction[] = []
   readonly #events: EventView[] = []
   #nextEvent = 1
@@ -255,6 +258,10 @@ export class ClusterMemory {
     this.#transactions = transactions
   }
 
+  seeSecurity(reports: SecurityReports): void {
+    this.#nodeSecurity = nodeSecurityView(reports)
+  }
+
   seeSizes(sizes: SizesSeen): void {
     this.#sizes = sizes
   }
@@ -281,6 +288,7 @@ export class ClusterMemory {
       groupFailures: this.#groupFailures,
       faults: this.#sizes?.faults ?? new Map(),
       transactions: this.#transactions,
+      nodeSecurity: this.#nodeSecurity,
       isRestricted: !this.#rights.onCluster('Alter'),
     })
     const isComplete =
@@ -304,6 +312,7 @@ export class ClusterMemory {
       problems: this.#dates.date(problems, now, this.#lookingSince),
       brokers,
       controllers: this.#controllerViews(),
+      nodeSecurity: this.#nodeSecurity,
       deadLetters: this.#deadLetters,
       isComplete,
     }
@@ -360,7 +369,7 @@ export class ClusterMemory {
 
   #leftOut(): string[] {
     if (this.#rights.onCluster('Alter')) return []
-    const ofCluster = 'Controllers and sizes need the permission Describe on the cluster.'
+    const ofCluster = 'Controllers, sizes and certificates need the permission Describe on the cluster.'
     return [
       'You see only the topics and groups that you may describe.',
       ...(this.#rights.onCluster('Describe') ? [] : [ofCluster]),

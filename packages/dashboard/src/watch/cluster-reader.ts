@@ -14,6 +14,7 @@ import type {
   TopicDescription,
 } from '@millrace/client'
 import type { Consumer } from '@millrace/consumer-client'
+import type { SecurityReports } from './node-security.ts'
 import { Rights } from './rights.ts'
 
 /** A broker that does not answer must not delay the page. */
@@ -250,6 +251,28 @@ export class ClusterReader {
       if (compaction?.fault) faults.set(`${topic}-${partition} on broker ${broker}`, compaction.fault)
     }
     return { ofBrokers, ofTopics, faults }
+  }
+
+  /** Asks each broker, because each knows only its own certificates and clients. Kafka's brokers report nothing. */
+  async security(signal: AbortSignal): Promise<SecurityReports> {
+    await this.#rights.refresh()
+    if (!this.#rights.onCluster('Describe')) return new Map()
+    const { brokers } = await this.describeCluster(signal)
+    const options = { timeoutMs: TIMEOUT_MS, signal }
+    const asking = brokers
+      .filter(({ isFenced }) => !isFenced)
+      .map(async (broker) => {
+        const answer = await this.#clients.cluster.request(
+          broker,
+          'DescribeCluster',
+          { includeSecurity: true },
+          options,
+        )
+        return [broker.nodeId, answer.security] as const
+      })
+    // The page names the brokers that are left without a report.
+    const answers = await answered(asking, signal, () => {})
+    return new Map([...brokers.map(({ nodeId }) => [nodeId, null] as const), ...answers])
   }
 
   async #listOffsets(

@@ -153,6 +153,14 @@ export class ClusterWatch {
       // After a failed look, an old finding would name a transaction that may have ended.
       [4000, (signal) => this.#lookAtTransactions(signal), () => memory.seeTransactions([])],
       [10_000, (signal) => this.#lookAtSizes(signal)],
+      [
+        10_000,
+        async (signal) => {
+          const reports = await reader.security(signal)
+          memory.seeSecurity(reports)
+          return reports.size
+        },
+      ],
     ]
   }
 

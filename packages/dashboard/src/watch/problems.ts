@@ -6,10 +6,11 @@ import type {
   QuorumReplica,
   TopicDescription,
 } from '@millrace/client'
-import type { ProblemView, ReadingView, StandstillView } from '../shared/cluster-view.ts'
+import type { NodeSecurityView, ProblemView, ReadingView, StandstillView } from '../shared/cluster-view.ts'
 import { shellWord } from '../shared/shell-word.ts'
 import { nameIn } from '../shared/plain-text.ts'
 import { count, plural } from '../shared/quantities.ts'
+import { securityProblems } from './node-security.ts'
 import { transactionProblems } from './transaction-problems.ts'
 
 export interface Facts {
@@ -30,6 +31,7 @@ export interface Facts {
   /** Why replicas can't be compacted. */
   readonly faults: ReadonlyMap<string, string>
   readonly transactions: readonly OpenTransaction[]
+  readonly nodeSecurity?: NodeSecurityView | null
   /** Whether the user is no administrator, so that brokers may hide transactional ids. */
   readonly isRestricted: boolean
 }
@@ -67,6 +69,7 @@ export function problemsOf(facts: Facts): Problem[] {
           ? fallingBehind(reading, facts)
           : [standingStill(reading, reading.standstill)],
       ),
+    ...securityProblems(facts.nodeSecurity ?? null, facts.now),
   ]
   return problems.toSorted((one, other) => Number(other.level === 'bad') - Number(one.level === 'bad'))
 }

@@ -1,7 +1,7 @@
 /** DescribeCluster: cluster id, controller and brokers (KIP-700), controllers (KIP-919), fenced brokers (KIP-1073). */
 import { NO_NODE } from '@millrace/base'
 import { defineApi, type RequestBody, type ResponseBody } from '../schema/define-api.ts'
-import { array, bool, int16, int32, int8, nodeId, string, struct } from '../schema/field.ts'
+import { array, bool, int16, int32, int8, nodeId, string, struct, timestampMs } from '../schema/field.ts'
 import { onCluster } from '../schema/resource.ts'
 
 export const describeCluster = defineApi({
@@ -16,6 +16,8 @@ export const describeCluster = defineApi({
     /** 1 brokers, 2 controllers. */
     endpointType: int8({ versions: '1+', default: 1 }),
     includeFencedBrokers: bool({ versions: '2+', default: false }),
+    /** Asks a broker for `security`. Not part of Kafka's schema. */
+    includeSecurity: bool({ default: false, nativeOnly: true }),
   },
   response: {
     throttleTimeMs: int32({ default: 0 }),
@@ -37,10 +39,46 @@ export const describeCluster = defineApi({
     ),
     /** A bit for each operation; the smallest int32 if not requested. */
     clusterAuthorizedOperations: int32({ default: -0x80000000 }),
+    /** About the node that answers; null if not requested. Not part of Kafka's schema. */
+    security: struct(
+      {
+        certificates: array(
+          struct({
+            listener: string(),
+            /** `certificate` in the node's own chain, a trusted `authority`, or a `revocation list`. */
+            kind: string(),
+            /** For a revocation list, its issuer. */
+            subject: string(),
+            /** In hex; empty for a revocation list. */
+            serial: string(),
+            /** From this time on, the node warns of the expiry. */
+            renewAtMs: timestampMs(),
+            expiresAtMs: timestampMs(),
+          }),
+        ),
+        /** The listeners that `security.transition` keeps open. */
+        transitionListeners: array(string()),
+        /** The latest clients that only `security.transition` let in. `lacks` is `tls`, `login` or `tls+login`. */
+        transitionClients: array(
+          struct({
+            listener: string(),
+            clientId: string(),
+            address: string(),
+            lacks: string(),
+            lastSeenMs: timestampMs(),
+          }),
+        ),
+      },
+      { nullable: '0+', default: null, nativeOnly: true },
+    ),
   },
-  resources: (_request, { listener }) => (listener === 'controller' ? onCluster('Alter') : []),
+  resources: ({ includeSecurity }, { listener }) => {
+    if (listener === 'controller') return onCluster('Alter')
+    return includeSecurity ? onCluster('Describe') : []
+  },
   refuse: (_request, refusal) => ({ ...refusal, clusterId: '', brokers: [] }),
 })
 
 export type DescribeClusterRequest = RequestBody<typeof describeCluster>
 export type DescribeClusterResponse = ResponseBody<typeof describeCluster>
+export type NodeSecurityReport = NonNullable<DescribeClusterResponse['security']>

@@ -12,7 +12,7 @@ import {
   usersSecret,
 } from '@millrace/metadata'
 import type { MetadataQuorum } from '@millrace/metadata-log'
-import type { RequestContext } from '@millrace/net'
+import type { RequestContext, TransitionClient } from '@millrace/net'
 import { ErrorCode, type Handler, type HandlersOf, mapApisOn } from '@millrace/protocol'
 import { configTable } from '../config/server-config.ts'
 import type { NodeConfig } from '../config/node-config.ts'
@@ -84,6 +84,10 @@ export class ControllerRole {
             features: () => describeFeatures(quorum.image),
             onBrokerDisconnected: (broker) => this.active.onBrokerDisconnected(broker),
           })
+  }
+
+  transitionClients(): TransitionClient[] {
+    return this.#server?.transitionClients() ?? []
   }
 
   /** @returns where it listens; null without a listener. @throws StartupError */

@@ -27,6 +27,7 @@ import {
   type RequestContext,
   Server,
   type ServerLimits,
+  type TransitionClient,
 } from '@millrace/net'
 import {
   advertisedVersions,
@@ -85,6 +86,10 @@ export class ControllerServer {
     )
     const isNode = options.permissions?.isNode.bind(options.permissions)
     this.#server = new Server({ env, limits, logins: options.logins, isNode, dispatch })
+  }
+
+  transitionClients(): TransitionClient[] {
+    return this.#server.transitionClients()
   }
 
   /** @returns where it listens. @throws NetError */

@@ -23,7 +23,8 @@ export class NodeHttp {
   readonly #server: HttpServer
   readonly #state: NodeState = { node: null, metrics: null, bootstrap: null, isStopping: false }
   readonly #env: Env
-  readonly #watches = new DisposableStack()
+  /** Null without HTTPS. */
+  #certificates: CertificateWatch | null = null
 
   private constructor(env: Env, access: HttpAccess) {
     const state = this.#state
@@ -58,6 +59,7 @@ export class NodeHttp {
   }
 
   watch(node: NodeView): void {
+    if (this.#certificates !== null) node.security.addCertificates(this.#certificates)
     this.#state.node = node
     this.#state.metrics = new NodeMetrics(node, this.#env.log)
   }
@@ -73,7 +75,7 @@ export class NodeHttp {
 
   close(): Promise<void> {
     this.#state.metrics?.close()
-    this.#watches.dispose()
+    this.#certificates?.stop()
     return this.#server.close()
   }
 
@@ -81,10 +83,7 @@ export class NodeHttp {
     const env = this.#env
     // All HTTPS listeners have the same settings.
     const [tls] = listeners.flatMap((listener) => listener.tls ?? [])
-    if (tls !== undefined)
-      this.#watches.adopt(new CertificateWatch(env, HTTPS, loadTls(env.net, HTTPS, tls)), (watch) =>
-        watch.stop(),
-      )
+    if (tls !== undefined) this.#certificates = new CertificateWatch(env, HTTPS, loadTls(env.net, HTTPS, tls))
     for (const listener of listeners) {
       const address = formatEndpoint(await this.#server.listen(listener))
       this.addresses.push(address)

@@ -5,9 +5,9 @@
 import { type Endpoint, type Env, NO_NODE, type TimerId } from '@millrace/base'
 import { type BrokerConfig, type ControllerChannel, createBroker, type ShardMetrics } from '@millrace/broker'
 import type { MetadataQuorum } from '@millrace/metadata-log'
-import type { DialNode } from '@millrace/net'
+import type { DialNode, TransitionClient } from '@millrace/net'
 import type { SpaceWatch } from '@millrace/storage'
-import type { RequestOf, ResponseInputOf } from '@millrace/protocol'
+import type { NodeSecurityReport, RequestOf, ResponseInputOf } from '@millrace/protocol'
 import type { NodeFolder } from '../data-folder/node-folder.ts'
 import { StartupError } from '../startup/startup-error.ts'
 
@@ -20,6 +20,7 @@ export interface BrokerRoleOptions {
   readonly quorum: MetadataQuorum
   /** The controller in the same process, if there is one. */
   readonly localController: ControllerChannel | null
+  readonly describeSecurity: () => Promise<NodeSecurityReport>
   /** How long a start waits for an active controller. */
   readonly registrationTimeoutMs: number
   readonly signal: AbortSignal | undefined
@@ -43,6 +44,7 @@ export class BrokerRole {
       localController,
       directory: folder.directory,
       space: options.space,
+      describeSecurity: options.describeSecurity,
       identity: { directoryId, previousBrokerEpoch: folder.previousBrokerEpoch },
     })
     // The start may be given up before anything awaits this promise.
@@ -56,6 +58,10 @@ export class BrokerRole {
 
   listOffsets(request: RequestOf<'ListOffsets'>): Promise<ResponseInputOf<'ListOffsets'> | null> {
     return this.#broker.listOffsets(request)
+  }
+
+  transitionClients(): Promise<readonly TransitionClient[]> {
+    return this.#broker.transitionClients()
   }
 
   /** The metrics of each shard, by shard number. */

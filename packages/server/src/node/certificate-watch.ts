@@ -9,8 +9,8 @@ const HOUR_MS = 3_600_000
 const EXPIRY_NOTICE_MS = 30 * 24 * HOUR_MS
 
 export class CertificateWatch {
+  readonly listener: string
   readonly #env: Pick<Env, 'clock' | 'timers' | 'log'>
-  readonly #listener: string
   readonly #tls: NodeTls
   #last: Certificates
   /** The time at which each current warning was last logged. */
@@ -19,10 +19,15 @@ export class CertificateWatch {
 
   constructor(env: Pick<Env, 'clock' | 'timers' | 'log'>, listener: string, tls: NodeTls) {
     this.#env = env
-    this.#listener = listener
+    this.listener = listener
     this.#tls = tls
     this.#last = tls.certificates()
     this.#check()
+  }
+
+  /** The lifetimes of what is in use, as of the last check. */
+  get lifetimes(): readonly Lifetime[] {
+    return this.#last.lifetimes
   }
 
   stop(): void {
@@ -31,7 +36,7 @@ export class CertificateWatch {
 
   #check(): void {
     const { clock, timers, log } = this.#env
-    const listener = this.#listener
+    const { listener } = this
     const last = this.#last
     const now = (this.#last = this.#tls.certificates())
     if (now.fingerprint !== last.fingerprint)
@@ -54,16 +59,21 @@ export class CertificateWatch {
     const nowMs = this.#env.clock.monoMs()
     const lastMs = this.#warnedAtMs.get(warning) ?? -Infinity
     if (nowMs - lastMs < HOUR_MS) return lastMs
-    this.#env.log.warn({ listener: this.#listener }, warning)
+    this.#env.log.warn({ listener: this.listener }, warning)
     return nowMs
   }
 }
 
-/** Warns 30 days ahead, or in the last fifth of a shorter lifetime, when automatic renewals are overdue. */
-export function expiryWarning({ kind, name, fromMs, untilMs }: Lifetime, wallMs: number): string | null {
+/** 30 days before the end, or at the last fifth of a shorter lifetime, when automatic renewals are overdue. */
+export function renewalDueMs({ fromMs, untilMs }: Lifetime): number {
+  return untilMs - Math.min(EXPIRY_NOTICE_MS, (untilMs - fromMs) / 5)
+}
+
+export function expiryWarning(lifetime: Lifetime, wallMs: number): string | null {
+  const { kind, name, fromMs, untilMs } = lifetime
   const what = `the ${kind} ${kind === 'revocation list' ? 'of ' : ''}${name}`
   if (wallMs < fromMs)
     return `${what} is not valid before ${new Date(fromMs).toISOString()}: check this machine's clock`
-  if (untilMs - wallMs > Math.min(EXPIRY_NOTICE_MS, (untilMs - fromMs) / 5)) return null
+  if (wallMs < renewalDueMs(lifetime)) return null
   return `${what} ${wallMs < untilMs ? 'expires' : 'expired'} at ${new Date(untilMs).toISOString()}: renew it`
 }

@@ -21,6 +21,7 @@ import { configWarnings, openDoors, warnHourly } from './config-warnings.ts'
 import { nodeSpace } from './node-space.ts'
 import { QuorumWatch } from './quorum-watch.ts'
 import { RightsWatch } from './rights-watch.ts'
+import { SecurityReport } from './security-report.ts'
 import { StartupError } from '../startup/startup-error.ts'
 import { asStartupError } from '../startup/startup-failure.ts'
 
@@ -70,6 +71,7 @@ export interface NodeView {
   readonly dialNode: DialNode
   /** The keys set in its file, flags and environment. */
   readonly staticEntries: ReadonlyMap<string, string>
+  readonly security: SecurityReport
   /** One line that says why the node is not serving; null while it serves. */
   obstacle(): string | null
   /** The metrics of each shard, by shard number. */
@@ -98,7 +100,7 @@ export async function startNode(
   const dialNode = routeDialler(env, config.security.controllers)
   const opened = new AsyncDisposableStack()
   try {
-    startWarnings(env, loaded, certificates, opened)
+    const security = startWarnings(env, loaded, certificates, opened)
     await refuseTwin(dialNode, config)
     const folder = await openNodeFolder(env, config)
     let isOpenedByBroker = false
@@ -132,8 +134,10 @@ export async function startNode(
             quorum,
             localController: controller?.guard ?? null,
             registrationTimeoutMs: config.membership.registrationTimeoutMs,
+            describeSecurity: () => security.read(),
             signal,
           })
+    security.addRoles([controller, broker])
     // A controller is ready once it listens. It must not wait for the others, because they may be waiting for it.
     onParts?.({
       nodeId: config.nodeId,
@@ -142,6 +146,7 @@ export async function startNode(
       quorum,
       dialNode: routeDialler(env, config.security.brokers),
       staticEntries: loaded.explicit,
+      security,
       obstacle: () => space.obstacle ?? broker?.obstacle ?? null,
       shardMetrics: async () => (await broker?.metrics()) ?? new Map<number, ShardMetrics>(),
       listOffsets: async (request) => (await broker?.listOffsets(request)) ?? null,
@@ -165,16 +170,18 @@ export async function startNode(
   }
 }
 
-/** Logs the warnings about the configuration, and repeats those about certificates. */
+/** Logs the warnings about the configuration, and repeats those about certificates. @returns a report that follows them */
 function startWarnings(
   env: Env,
   loaded: LoadedConfig,
   certificates: NodeCertificates,
   opened: AsyncDisposableStack,
-): void {
+): SecurityReport {
+  const report = new SecurityReport(certificates.config)
   for (const warning of configWarnings(loaded, certificates)) env.log.warn({}, warning)
   for (const [listener, own] of certificates.tls)
-    opened.adopt(new CertificateWatch(env, listener, own), (watch) => watch.stop())
+    report.addCertificates(opened.adopt(new CertificateWatch(env, listener, own), (watch) => watch.stop()))
+  return report
 }
 
 function watchRights(

@@ -58,8 +58,17 @@ function systemAuthorities(): X509Certificate[] {
     .map((pem) => new crypto.X509Certificate(pem))
 }
 
-function lifetimeOf(kind: Lifetime['kind'], { raw, validFromDate, validToDate }: X509Certificate): Lifetime {
-  return { kind, name: subjectOf(raw), fromMs: validFromDate.getTime(), untilMs: validToDate.getTime() }
+function lifetimeOf(
+  kind: Lifetime['kind'],
+  { raw, serialNumber, validFromDate, validToDate }: X509Certificate,
+): Lifetime {
+  return {
+    kind,
+    name: subjectOf(raw),
+    serial: serialNumber,
+    fromMs: validFromDate.getTime(),
+    untilMs: validToDate.getTime(),
+  }
 }
 
 /** After an optional version and the algorithm, a list has its issuer, its time of issue and its next update. */
@@ -72,6 +81,7 @@ function listLifetime(list: Der): Lifetime {
   return {
     kind: 'revocation list',
     name,
+    serial: '',
     fromMs: body.at(issuer + 1).timeMs,
     untilMs: hasEnd ? next.timeMs : Infinity,
   }

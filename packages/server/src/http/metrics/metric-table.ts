@@ -325,10 +325,36 @@ export const processMetrics = {
   startTime: gauge('process_start_time_seconds', 'When the process started, in seconds since 1970.'),
 } as const
 
+const CERTIFICATE = ['listener', 'kind', 'subject', 'serial']
+
+export const securityMetrics = {
+  expiry: gauge(
+    'millrace_certificate_expiry_timestamp_seconds',
+    "When a certificate in use expires, in seconds since 1970. The `kind` is `certificate` for the node's own chain, `authority` for a trusted one, or `revocation list`.",
+    CERTIFICATE,
+  ),
+  renewal: gauge(
+    'millrace_certificate_renewal_due_timestamp_seconds',
+    'When the node begins to warn of that expiry: 30 days before it, or in the last fifth of a shorter lifetime.',
+    CERTIFICATE,
+  ),
+  transition: gauge(
+    'millrace_security_transition',
+    '1 for each listener that `security.transition` keeps open.',
+    LISTENER,
+  ),
+  transitionClient: gauge(
+    'millrace_security_transition_client_last_seen_timestamp_seconds',
+    'The last request of a client that only `security.transition` let in, for the 100 clients seen last. It `lacks` `tls`, `login` or `tls+login`.',
+    ['listener', 'client_id', 'address', 'lacks'],
+  ),
+} as const
+
 export const metricSections: readonly MetricSection[] = [
   { title: 'Traffic', metrics: trafficMetrics },
   { title: 'Requests', metrics: requestMetrics },
   { title: 'Logins', metrics: loginMetrics },
+  { title: 'Certificates and the move to TLS', metrics: securityMetrics },
   { title: 'Quotas', metrics: quotaMetrics },
   { title: 'Replication', metrics: replicationMetrics },
   { title: 'Logs', metrics: logMetrics },

@@ -28,6 +28,7 @@ import {
 } from './metric-table.ts'
 import { writeQuotaMetrics } from './quota-metrics.ts'
 import { RecentDurations } from './recent-durations.ts'
+import { writeSecurityMetrics } from './security-metrics.ts'
 
 const PHASES = ['total', 'local', 'remote', 'responseQueue'] as const
 /** Partitions counted before yielding to other work. */
@@ -83,6 +84,7 @@ export class NodeMetrics {
     if (isController) this.#controller(out, counts)
     const refusals = [...shards.values()].reduce((sum, shard) => sum + (shard.refusals ?? 0), 0)
     out.single(requestMetrics.refusals, refusals + this.#node.controllerRefusals())
+    writeSecurityMetrics(out, await this.#node.security.read())
     out.single(quorumMetrics.leader, quorum.leader.id)
     out.single(quorumMetrics.epoch, quorum.leader.epoch)
     out.single(quorumMetrics.applied, quorum.image.position.lastOffset)

@@ -68,6 +68,24 @@ export const alerts: readonly Alert[] = [
     lasts: '10m',
     text: 'Flushes take long, and producers with acks=all wait for them.',
   },
+  {
+    name: 'CertificateExpires',
+    expression: 'millrace_certificate_renewal_due_timestamp_seconds < time()',
+    lasts: '5m',
+    text: 'A certificate, a trusted authority or a revocation list expires soon, or has expired. Replace its file; the node needs no restart.',
+  },
+  {
+    name: 'ClientNeedsTransition',
+    expression: 'time() - millrace_security_transition_client_last_seen_timestamp_seconds < 3600',
+    lasts: '1m',
+    text: 'A client has come without TLS or without a login in the last hour. Removing security.transition would lock it out.',
+  },
+  {
+    name: 'TransitionLeftOn',
+    expression: 'millrace_security_transition == 1',
+    lasts: '1d',
+    text: 'A listener still lets everybody in, with all rights. Restart the node without security.transition once no client needs it.',
+  },
 ]
 
 export function metricsReference(): string {

@@ -6,7 +6,11 @@ import { Consumer } from '../../../../consumer-client/src/index.ts'
 import { Producer } from '../../../../producer-client/src/index.ts'
 import { startCluster } from '../../../src/cluster.ts'
 import { startEmbeddedServer } from '../../../src/index.ts'
-import { metricSections, transactionMetrics } from '../../../src/http/metrics/metric-table.ts'
+import {
+  metricSections,
+  securityMetrics,
+  transactionMetrics,
+} from '../../../src/http/metrics/metric-table.ts'
 
 /** Samples by name and labels. */
 async function scrape(address: string | null | undefined): Promise<Map<string, number>> {
@@ -84,6 +88,7 @@ test('a cluster tells who wrote and read how much, how far groups are behind, an
   )
   const { stableLag, holderAge, openAge } = transactionMetrics
   expect(declared.filter((name) => !told.includes(name))).toEqual([
+    ...Object.values(securityMetrics).map(({ name }) => name),
     stableLag.name,
     holderAge.name,
     openAge.name,

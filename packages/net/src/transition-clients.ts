@@ -1,0 +1,75 @@
+/**
+ * Remembers the clients that got in only because `security.transition` is set, and would be locked out without it.
+ *
+ * Invariant: it holds the `TRANSITION_CLIENTS_MAX` clients that were seen last, so it never forgets the newest one.
+ */
+import type { Clock } from '@millrace/base'
+import type { ApiName } from '@millrace/protocol'
+import { hasLogin, hasTls } from './listener-security.ts'
+import type { LoginPeer } from './login.ts'
+import { ANONYMOUS } from './request-context.ts'
+
+export interface TransitionClient {
+  readonly listener: string
+  readonly clientId: string
+  /** The IP address, without the port. */
+  readonly address: string
+  /** What its listener asks for, and the client does not use: `tls`, `login` or `tls+login`. */
+  readonly lacks: string
+  /** The wall time of its last request. */
+  readonly lastSeenMs: number
+}
+
+type Peer = Pick<LoginPeer, 'listener' | 'security' | 'isEncrypted' | 'principal' | 'remote'>
+
+const TRANSITION_CLIENTS_MAX = 100
+const CLIENT_ID_LENGTH_MAX = 200
+/** Clients that go on to log in send these first. */
+const BEFORE_LOGIN: ReadonlySet<ApiName> = new Set(['ApiVersions', 'SaslHandshake', 'SaslAuthenticate'])
+
+export class TransitionClients {
+  readonly #clock: Clock
+  /** The client that was seen last comes last. */
+  readonly #clients = new Map<string, TransitionClient>()
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  list(): TransitionClient[] {
+    return [...this.#clients.values()]
+  }
+
+  /** Call it for each request of a transitional connection. */
+  see(
+    { listener, security: { protocol }, isEncrypted, principal, remote }: Peer,
+    api: ApiName,
+    clientId: string | null,
+  ): void {
+    if (BEFORE_LOGIN.has(api)) return
+    const lacksTls = hasTls(protocol) && !isEncrypted
+    const lacksLogin = hasLogin(protocol) && principal === ANONYMOUS
+    const client = {
+      listener,
+      clientId: (clientId ?? '').slice(0, CLIENT_ID_LENGTH_MAX).toWellFormed(),
+      address: remote.host.replace(/^::ffff:(?=\d+\.)/, ''),
+      lacks: lacksTls && lacksLogin ? 'tls+login' : lacksTls ? 'tls' : 'login',
+      lastSeenMs: this.#clock.wallMs(),
+    }
+    const key = keyOf(client)
+    this.#clients.delete(key)
+    this.#clients.set(key, client)
+    if (this.#clients.size > TRANSITION_CLIENTS_MAX) this.#clients.delete(this.#clients.keys().next().value!)
+  }
+}
+
+/** Joins the lists of a node's threads. @returns each client once, the one that was seen last first */
+export function newestTransitionClients(all: readonly TransitionClient[]): TransitionClient[] {
+  const newestFirst = all.toSorted((one, other) => other.lastSeenMs - one.lastSeenMs)
+  const sightings = [...Map.groupBy(newestFirst, keyOf).values()]
+  return sightings.slice(0, TRANSITION_CLIENTS_MAX).map(([newest]) => newest!)
+}
+
+function keyOf({ listener, address, lacks, clientId }: TransitionClient): string {
+  return `${listener} ${address} ${lacks} ${clientId}`
+}

@@ -1,0 +1,61 @@
+import type { Clock } from '@millrace/base'
+import { expect, test } from 'vitest'
+import { newestTransitionClients, TransitionClients } from '../src/transition-clients.ts'
+
+const PEER = {
+  listener: 'OUT',
+  security: { protocol: 'SASL_SSL' },
+  isEncrypted: false,
+  principal: 'User:ANONYMOUS',
+  remote: { host: '::ffff:10.0.0.7', port: 1 },
+} as const
+
+function newClients(): TransitionClients {
+  let nowMs = 0
+  return new TransitionClients({ wallMs: () => ++nowMs } as Clock)
+}
+
+test.each([
+  [{}, 'tls+login'],
+  [{ isEncrypted: true }, 'login'],
+  [{ principal: 'User:ann' }, 'tls'],
+  [{ security: { protocol: 'SSL' } }, 'tls'],
+  [{ security: { protocol: 'SASL_PLAINTEXT' } }, 'login'],
+] as const)('a client with %o lacks %s', (more, lacks) => {
+  const clients = newClients()
+  clients.see({ ...PEER, ...more }, 'Fetch', null)
+  expect(clients.list()).toEqual([
+    { listener: 'OUT', clientId: '', address: '10.0.0.7', lacks, lastSeenMs: 1 },
+  ])
+})
+
+test('the requests of a login do not count', () => {
+  const clients = newClients()
+  for (const api of ['ApiVersions', 'SaslHandshake', 'SaslAuthenticate'] as const)
+    clients.see(PEER, api, 'app')
+  expect(clients.list()).toEqual([])
+})
+
+test('memory is bounded, and a client that keeps coming is never pushed out', () => {
+  const clients = newClients()
+  for (let count = 0; count < 1000; count++) {
+    if (count % 50 === 0) clients.see(PEER, 'Fetch', 'steady')
+    clients.see(PEER, 'Metadata', String(count).padEnd(30_000))
+  }
+  const ids = clients.list().map(({ clientId }) => clientId)
+  expect([ids.length, Math.max(...ids.map(({ length }) => length))]).toEqual([100, 200])
+  expect(ids).toContain('steady')
+})
+
+test("the threads' lists give each client once, with its latest time, and at most 100", () => {
+  const client = (clientId: string, lastSeenMs: number) => ({
+    listener: 'OUT',
+    address: 'a',
+    lacks: 'tls',
+    clientId,
+    lastSeenMs,
+  })
+  const many = Array.from({ length: 150 }, (_, at) => client(`app-${at}`, at))
+  const joined = newestTransitionClients([client('both', 500), ...many, client('both', 900)])
+  expect([joined.length, ...joined.slice(0, 2)]).toEqual([100, client('both', 900), client('app-149', 149)])
+})

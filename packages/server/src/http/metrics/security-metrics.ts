@@ -1,0 +1,21 @@
+/** Writes a node's security report as metrics. */
+import type { NodeSecurityReport } from '@millrace/protocol'
+import { type Exposition, labelText } from './exposition.ts'
+import { securityMetrics } from './metric-table.ts'
+
+export function writeSecurityMetrics(out: Exposition, report: NodeSecurityReport): void {
+  const { expiry, renewal, transition, transitionClient } = securityMetrics
+  for (const [metric, field] of [
+    [expiry, 'expiresAtMs'],
+    [renewal, 'renewAtMs'],
+  ] as const) {
+    out.begin(metric)
+    for (const { listener, kind, subject, serial, [field]: atMs } of report.certificates)
+      out.add(metric, atMs / 1000, labelText({ listener, kind, subject, serial }))
+  }
+  out.begin(transition)
+  for (const listener of report.transitionListeners) out.add(transition, 1, labelText({ listener }))
+  out.begin(transitionClient)
+  for (const { listener, clientId, address, lacks, lastSeenMs } of report.transitionClients)
+    out.add(transitionClient, lastSeenMs / 1000, labelText({ listener, client_id: clientId, address, lacks }))
+}

@@ -1,0 +1,57 @@
+/**
+ * What an operator must watch about a node's security: when its certificates expire, and which clients still need
+ * `security.transition`. The metrics and the dashboard both show this report.
+ */
+import { timestampMs } from '@millrace/base'
+import { newestTransitionClients, type TransitionClient } from '@millrace/net'
+import type { NodeSecurityReport } from '@millrace/protocol'
+import { listenersOf, type NodeConfig } from '../config/node-config.ts'
+import { type CertificateWatch, renewalDueMs } from './certificate-watch.ts'
+
+interface Role {
+  transitionClients(): readonly TransitionClient[] | Promise<readonly TransitionClient[]>
+}
+
+export class SecurityReport {
+  readonly #transitionListeners: readonly string[]
+  readonly #watches: CertificateWatch[] = []
+  readonly #roles: Role[] = []
+
+  constructor(config: NodeConfig) {
+    const open = listenersOf(config).filter(({ security }) => security?.isInTransition === true)
+    this.#transitionListeners = open.map(({ name }) => name)
+  }
+
+  addCertificates(watch: CertificateWatch): void {
+    this.#watches.push(watch)
+  }
+
+  addRoles(roles: readonly (Role | null)[]): void {
+    if (this.#transitionListeners.length > 0) this.#roles.push(...roles.filter((role) => role !== null))
+  }
+
+  async read(): Promise<NodeSecurityReport> {
+    const ofRoles = await Promise.all(this.#roles.map(async (role) => await role.transitionClients()))
+    return {
+      certificates: this.#watches.flatMap(certificatesOf),
+      transitionListeners: [...this.#transitionListeners],
+      transitionClients: newestTransitionClients(ofRoles.flat()).map((client) => ({
+        ...client,
+        lastSeenMs: timestampMs(Math.floor(client.lastSeenMs)),
+      })),
+    }
+  }
+}
+
+/** A store may hold a certificate twice, and a revocation list may never end. */
+function certificatesOf({ listener, lifetimes }: CertificateWatch): NodeSecurityReport['certificates'] {
+  const soonestFirst = lifetimes
+    .filter(({ untilMs }) => untilMs !== Infinity)
+    .toSorted((one, other) => one.untilMs - other.untilMs)
+  const copies = Map.groupBy(soonestFirst, ({ kind, serial, name }) => `${kind} ${serial} ${name}`)
+  return [...copies.values()].map(([lifetime]) => {
+    const { kind, name: subject, serial, untilMs } = lifetime!
+    const renewAtMs = timestampMs(Math.floor(renewalDueMs(lifetime!)))
+    return { listener, kind, subject, serial, renewAtMs, expiresAtMs: timestampMs(untilMs) }
+  })
+}
