@@ -1,17 +1,50 @@
 /**
- * How groups and idempotent producers share one budget: half of a shard's heap. Members of known groups may add a tenth of the heap.
- * The rest is for partitions, requests and garbage.
+ * How a shard divides its heap.
+ *
+ * Groups, transactional ids and producers share one budget. Each kind has a part of it that the others can't take, so that
+ * none can lock another out. Members of known groups may add a tenth of the heap. The rest is for partitions, requests,
+ * work in flight and garbage.
+ *
+ * Two things are dropped when another needs their room: first the producers of ended transactions, then idle transactional
+ * ids. So a kind counts only those bytes of the others that would not make way for it.
  */
-const BOTH_SHARE = 0.5
-/** Groups and producers each get at least this share of the heap, so that neither can lock the other out. */
-const SHARE_MIN = 0.1
-const SHARE_MAX = BOTH_SHARE - SHARE_MIN
+const STATE_SHARE = 0.55
+const SHARE_MIN = { groups: 0.1, producers: 0.1, transactions: 0.05 } as const
 
-/**
- * @returns the bytes that groups may use while producers use `otherBytes`. The same limit applies with the roles
- *   swapped
- */
-export function stateBytesMax(heapBytes: number, otherBytes: number): number {
-  const leftBytes = heapBytes * BOTH_SHARE - otherBytes
-  return Math.floor(Math.min(heapBytes * SHARE_MAX, Math.max(heapBytes * SHARE_MIN, leftBytes)))
+export type StateKind = keyof typeof SHARE_MIN
+export type StateBytes = Readonly<Partial<Record<StateKind, number>>>
+
+const KINDS = Object.keys(SHARE_MIN) as StateKind[]
+
+/** @returns the bytes that `kind` may use while the other kinds use `others` */
+export function stateBytesMax(heapBytes: number, kind: StateKind, others: StateBytes = {}): number {
+  if (heapBytes === Infinity) return Infinity
+  let leftBytes = heapBytes * STATE_SHARE
+  for (const other of KINDS)
+    if (other !== kind) leftBytes -= Math.max(heapBytes * SHARE_MIN[other], others[other] ?? 0)
+  return Math.round(Math.max(heapBytes * SHARE_MIN[kind], leftBytes))
+}
+
+/** The newest idle transactional ids keep this much, and so do the newest producers of ended transactions. Most are in use. */
+export function idleBytesMin(heapBytes: number): number {
+  return heapBytes * 0.01
+}
+
+/** How many transaction markers may wait for their answer. Each takes about 1 KB, at the sender and the receiver together. */
+export function markersInFlightMax(heapBytes: number): number {
+  return clamp((heapBytes * 0.02) / 1000, 1000, 20_000)
+}
+
+/** How many batches may wait for a transaction coordinator. Each takes about 2.5 KB besides its records. */
+export function verificationsMax(heapBytes: number): number {
+  return clamp((heapBytes * 0.05) / 2500, 1000, 100_000)
+}
+
+/** The memory for indexes of aborted transactions. Their entries lie outside the heap. */
+export function txnIndexBytesMax(heapBytes: number): number {
+  return Math.min(heapBytes * 0.1, 256 * 2 ** 20)
+}
+
+function clamp(count: number, min: number, max: number): number {
+  return Math.min(max, Math.max(min, Math.floor(count)))
 }

@@ -16,4 +16,7 @@ export {
   isOpen as isTransactionOpen,
   STATUS_NAMES as TRANSACTION_STATUS_NAMES,
 } from './transactions/transaction-state.ts'
-export type { StoredTransaction } from './transactions/transaction-store.ts'
+export {
+  storedBytes as storedTransactionBytes,
+  type StoredTransaction,
+} from './transactions/transaction-store.ts'

@@ -23,7 +23,10 @@ interface Entry extends PendingOffset {
   isSuperseded: boolean
 }
 
-export type ReadonlyPendingOffsets = Pick<PendingOffsets, 'at' | 'hasGroup' | 'keysOf' | 'groupsOf' | 'all'>
+export type ReadonlyPendingOffsets = Pick<
+  PendingOffsets,
+  'at' | 'hasGroup' | 'countOf' | 'keysOf' | 'groupsOf' | 'all'
+>
 
 const NONE: readonly Entry[] = []
 
@@ -44,6 +47,11 @@ export class PendingOffsets {
 
   hasGroup(groupId: string): boolean {
     return this.#byGroup.has(groupId)
+  }
+
+  /** For how many partitions the group has pending offsets. */
+  countOf(groupId: string): number {
+    return this.#byGroup.get(groupId)?.size ?? 0
   }
 
   /** The partitions for which the group has pending offsets. */

@@ -21,6 +21,19 @@ describe("when the shard's budget is used up", () => {
   })
 })
 
+it('the offsets of large groups leave the last tenth of the budget to new and small groups', () => {
+  const driver = new GroupDriver()
+  for (const groupId of ['small', 'large']) commit(driver, 1, { groupId })
+  const offsets = driver.core.store.get('large')!.offsets.get('t') as Map<number, unknown>
+  for (let partition = 1000; partition < 2000; partition++) offsets.set(partition, offsets.get(0))
+  driver.budgetFill = 0.9
+  expect(commit(driver, 2, { groupId: 'large' })).toBe(0)
+  for (const options of [{ groupId: 'large' }, { groupId: 'small', metadata: 'm'.repeat(100) }])
+    expect(commit(driver, 2, { ...options, partitionIndex: 1 })).toBe(ErrorCode.INVALID_COMMIT_OFFSET_SIZE)
+  for (const groupId of ['small', 'new']) expect(commit(driver, 2, { groupId, partitionIndex: 1 })).toBe(0)
+  expect(join(driver, { groupId: 'joining' }).response!.errorCode).toBe(ErrorCode.MEMBER_ID_REQUIRED)
+})
+
 describe('unused member ids', () => {
   it('lock out only the connection that asked for them', () => {
     const driver = new GroupDriver()

@@ -166,13 +166,16 @@ describe('TxnOffsetCommit', () => {
     const committedBytes = driver.core.bytes
     let producerId = 0
     while (producerId < 100 && txnCommit(driver, 2, { producerId }) === ErrorCode.NONE) producerId++
-    expect(driver.core.bytes).toBeGreaterThanOrEqual(12_500)
-    expect(driver.core.bytes).toBeLessThan(13_500)
-    while (driver.core.bytes >= 12_000) driver.endTransaction(--producerId, true)
-    expect(txnCommit(driver, 2, { partitionIndex: 1 })).toBe(ErrorCode.INVALID_COMMIT_OFFSET_SIZE)
-    expect(txnCommit(driver, 2)).toBe(ErrorCode.NONE)
+    // Transactions that pile up on one partition get none of the margin.
+    expect(driver.core.bytes).toBeGreaterThanOrEqual(10_000)
+    expect(driver.core.bytes).toBeLessThan(11_000)
     while (producerId > 0) driver.endTransaction(--producerId, false)
     expect(driver.core.bytes).toBe(committedBytes)
+    driver.budgetFill = 1.15
+    expect(txnCommit(driver, 2, { partitionIndex: 1 })).toBe(ErrorCode.INVALID_COMMIT_OFFSET_SIZE)
+    expect(txnCommit(driver, 2)).toBe(ErrorCode.NONE)
+    driver.budgetFill = 1.2
+    expect(txnCommit(driver, 2)).toBe(ErrorCode.INVALID_COMMIT_OFFSET_SIZE)
   })
 })
 

@@ -48,8 +48,8 @@ export interface PartitionDependencies {
   readonly waitingBytes: WaitingBytes
   readonly logger: Logger
   readonly replicas: ReplicaDependencies
-  /** Whether the shard has memory for one more producer in this partition. If so, the producer is counted. */
-  admitProducer(partition: Partition): boolean
+  /** Whether the shard has memory for one more producer in this partition. A known one has ended its transaction. */
+  admitProducer(partition: Partition, isKnown: boolean): boolean
 }
 
 export interface PartitionOptions {
@@ -101,7 +101,7 @@ export class Partition implements ReplicaEvents {
   /** Bytes written above the high watermark. They are reported to waiting fetches when the high watermark passes them. */
   readonly #unread = new WrittenBytes()
   readonly #stableReads = new StableReads(this.fetchWaits)
-  readonly #admitProducer = (): boolean => this.#dependencies.admitProducer(this)
+  readonly #admitProducer = (isKnown: boolean): boolean => this.#dependencies.admitProducer(this, isKnown)
   #hasWarnedOfSeconds = false
   readonly #observers: PartitionObserver[] = []
   #closed = false

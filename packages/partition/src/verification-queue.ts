@@ -60,7 +60,7 @@ export class VerificationQueue {
     // A batch behind a refused one must get its retriable error now. After a verification the grace may be over.
     const isBehindRefused = !needsNoWord && grace.hasRefusedRecently && isOutOfSequence(append, batch)
     if (needsNoWord || isBehindRefused) return stage(append, batch)
-    if (!shardBytes.take(batch.length)) return grace.refuse(append, RETRY_HERE, NO_ROOM)
+    if (!shardBytes.takeUnverified(batch.length)) return grace.refuse(append, RETRY_HERE, NO_ROOM)
     const verification: Verification = {
       transaction,
       guard: transactions.guard(producerId, producerEpoch),
@@ -83,15 +83,16 @@ export class VerificationQueue {
 
   #holdBehind(verification: Verification, append: Append, batch: Buffer): void {
     const { grace, shardBytes } = this.#options
-    verification.isFull ||= verification.bytes + batch.length > BYTES_MAX || !shardBytes.take(batch.length)
+    verification.isFull ||=
+      verification.bytes + batch.length > BYTES_MAX || !shardBytes.takeUnverified(batch.length)
     if (verification.isFull) return grace.refuse(append, RETRY_HERE, NO_ROOM)
     verification.waiting.push({ append, batch: ownedCopy(batch) })
     verification.bytes += batch.length
   }
 
-  #end({ transaction, bytes }: Verification): void {
+  #end({ transaction, bytes, waiting }: Verification): void {
     this.#underWay.delete(transaction.producerId)
-    this.#options.shardBytes.give(bytes)
+    this.#options.shardBytes.giveVerified(bytes, waiting.length)
   }
 
   #onAnswer(verification: Verification, failure: VerificationFailure | null): void {

@@ -7,8 +7,11 @@ const BYTES_MAX = 128 * 1024 * 1024
 export class WaitingBytes {
   readonly #bytesMax: number
   #bytes = 0
+  #verificationsLeft: number
 
-  constructor(bytesMax = BYTES_MAX) {
+  /** @param verificationsMax limits the number of batches that wait for a coordinator, because even a tiny one takes heap */
+  constructor(bytesMax = BYTES_MAX, verificationsMax = Infinity) {
+    this.#verificationsLeft = verificationsMax
     this.#bytesMax = bytesMax
   }
 
@@ -21,5 +24,17 @@ export class WaitingBytes {
 
   give(bytes: number): void {
     this.#bytes -= bytes
+  }
+
+  /** Like `take`, for one batch that waits for a verification. Call `giveVerified` later. */
+  takeUnverified(bytes: number): boolean {
+    if (this.#verificationsLeft === 0 || !this.take(bytes)) return false
+    this.#verificationsLeft--
+    return true
+  }
+
+  giveVerified(bytes: number, batches: number): void {
+    this.give(bytes)
+    this.#verificationsLeft += batches
   }
 }

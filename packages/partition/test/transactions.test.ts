@@ -135,6 +135,13 @@ describe("a transaction's first batch", () => {
     expect(shardBytes.take(400)).toBe(true)
   })
 
+  it('waits only in limited numbers, however small it is', async () => {
+    const rig = new Rig({}, IMAGE, 0, new WaitingBytes(Infinity, 2))
+    const appends = [rig.send('a', 0), rig.send('b', 1), rig.send('c', 2)]
+    await rig.answer()
+    expect(outcomes(...appends)).toEqual([NONE, NONE, NOT_ENOUGH_REPLICAS])
+  })
+
   it('is refused when the leadership moves, and a late answer appends nothing', async () => {
     const image = { ...IMAGE, replicas: [IMAGE.leader, nodeId(2)] }
     const rig = new Rig({}, image)

@@ -49,8 +49,8 @@ export const transactionMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'packages/broker/src/transactions/marker-sender.ts',
-        find: 'job.lacking.size === 0 &&',
-        replace: 'job.lacking.size <= 1 &&',
+        find: '    if (job.lacking === 0) timers',
+        replace: '    if (job.lacking > 1) job.lacking--\n    if (job.lacking === 0) timers',
       },
     ],
   },

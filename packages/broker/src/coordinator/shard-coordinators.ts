@@ -10,12 +10,15 @@ import type { MarkerResponse, StoredGroup, StoredTransaction } from '@millrace/c
 import type { Connection } from '@millrace/net'
 import type { Deadlines, Partition, TransactionMarker } from '@millrace/partition'
 import type { ShardConfig } from '../config.ts'
+import { markersInFlightMax, type StateBytes } from '../heap-shares.ts'
+import type { ProducerBudget } from '../shard/producer-budget.ts'
 import type { TransactionVerifier } from '../transactions/transaction-verifier.ts'
 import type { ProducerIds } from '../handlers/producer-ids.ts'
 import { MarkerSender, type MarkerSenderOptions } from '../transactions/marker-sender.ts'
 import type { ClusterView } from '../view/cluster-view.ts'
 import type { TopicTable } from '../view/topic-table.ts'
 import { groupKind, type Groups, markerCall } from './group-kind.ts'
+import { dropIdleIds } from './idle-ids.ts'
 import type { CoordinatorKind, CoordinatorTypes } from './runtime/coordinator-kind.ts'
 import type { CoordinatorPeers, CoordinatorSlice } from './runtime/coordinator-router.ts'
 import { CoordinatorRouter, given } from './runtime/coordinator-router.ts'
@@ -23,6 +26,7 @@ import { CoordinatorRuntime } from './runtime/coordinator-runtime.ts'
 import { CoordinatorTopic, type CoordinatorTopicDependencies } from './runtime/coordinator-topic.ts'
 import { StateBudget } from './state-budget.ts'
 import { transactionKind, type Transactions } from './transaction-kind.ts'
+import { TransactionNotices } from './transaction-notices.ts'
 
 interface ShardCoordinatorsOptions extends Pick<CoordinatorTopicDependencies, 'controller'> {
   readonly env: Pick<Env, 'clock' | 'entropy' | 'log' | 'timers'>
@@ -35,15 +39,16 @@ interface ShardCoordinatorsOptions extends Pick<CoordinatorTopicDependencies, 'c
   readonly producerIds: Pick<ProducerIds, 'take'>
   readonly sendMarkers: MarkerSenderOptions['send']
   peers(): CoordinatorPeers
-  /** Heap used by idempotent producers, which share a budget with groups. */
-  producerBytes(): number
+  /** The shard's producers, which share the heap with groups and transactional ids. */
+  readonly producers: Pick<ProducerBudget, 'usedBytes' | 'makeRoom'>
 }
 
 export class ShardCoordinators {
   readonly groups: CoordinatorRouter<Groups>
   readonly transactions: CoordinatorRouter<Transactions>
-  /** Shared by groups and transactional ids. */
   readonly groupBudget: StateBudget
+  readonly transactionBudget: StateBudget
+  readonly notices: TransactionNotices
   readonly #markers: MarkerSender
   readonly #options: ShardCoordinatorsOptions
   readonly #shardCount: number
@@ -51,20 +56,33 @@ export class ShardCoordinators {
   readonly #runtimes = new Map<string, CoordinatorRuntime<CoordinatorTypes>>()
   /** Connections that already have a close listener. */
   readonly #watched = new WeakSet<Connection>()
+  #isToMakeRoom = false
 
   constructor(options: ShardCoordinatorsOptions) {
-    const { env, config, producerBytes } = options
+    const { env, config, producers } = options
+    const heapBytes = config.shardHeapBytes ?? Infinity
     this.#options = options
     this.#shardCount = Math.max(1, config.shards)
+    this.notices = new TransactionNotices(env.clock, env.log)
+    const ofBudgets = { clock: env.clock, log: env.log, heapBytes }
     this.groupBudget = new StateBudget({
-      clock: env.clock,
-      log: env.log,
-      heapBytes: config.shardHeapBytes ?? Infinity,
-      producerBytes,
-      replicas: () => [...this.groups.runtime.coordinators(), ...this.transactions.runtime.coordinators()],
+      ...ofBudgets,
+      kind: 'groups',
+      replicas: () => this.groups.runtime.coordinators(),
+      others: () => ({ producers: producers.usedBytes, transactions: this.transactionBudget.firmBytes }),
     })
+    this.transactionBudget = new StateBudget({
+      ...ofBudgets,
+      kind: 'transactions',
+      replicas: () => this.transactions.runtime.coordinators(),
+      others: () => ({ producers: producers.usedBytes, groups: this.groupBudget.reservedBytes }),
+    })
+    const fillOf = (budget: StateBudget) => (): number => {
+      this.makeRoomSoon()
+      return budget.fill()
+    }
     const verify: TransactionVerifier['verify'] = (write) => options.verifier.verify(write)
-    this.groups = this.#serve(groupKind(config, env.entropy, () => this.groupBudget.fill(), verify))
+    this.groups = this.#serve(groupKind(config, env.entropy, fillOf(this.groupBudget), verify))
     this.#markers = new MarkerSender({
       clock: env.clock,
       timers: env.timers,
@@ -72,15 +90,38 @@ export class ShardCoordinators {
       logger: env.log,
       image: () => options.cluster.image,
       send: options.sendMarkers,
+      inFlightMax: markersInFlightMax(heapBytes),
     })
     this.transactions = this.#serve(
       transactionKind(config, {
         markers: this.#markers,
         producerIds: options.producerIds,
         groupsTopic: this.groups.topic,
-        shardFill: () => this.groupBudget.fill(),
+        notices: this.notices,
+        shardFill: fillOf(this.transactionBudget),
       }),
     )
+  }
+
+  /** The heap that groups and transactional ids reserve, with or without the idle ids. */
+  stateBytes(withIdle: boolean): StateBytes {
+    const { groupBudget: groups, transactionBudget: ids } = this
+    return { groups: groups.reservedBytes, transactions: withIdle ? ids.reservedBytes : ids.firmBytes }
+  }
+
+  /** Some state may have grown. When this turn ends, idle state is dropped if its room is needed. */
+  makeRoomSoon(): void {
+    const { env, config, deadlines, producers } = this.#options
+    const heapBytes = config.shardHeapBytes
+    if (this.#isToMakeRoom || heapBytes === undefined) return
+    this.#isToMakeRoom = true
+    env.timers.endOfTurn(() => {
+      this.#isToMakeRoom = false
+      const coordinators = this.transactions.runtime.coordinators()
+      if (dropIdleIds(this.transactionBudget, coordinators, { heapBytes, wallMs: env.clock.wallMs() }))
+        deadlines.after(0, () => this.makeRoomSoon())
+      producers.makeRoom()
+    })
   }
 
   /** The groups that this shard coordinates, as stored in the log. */
@@ -142,7 +183,14 @@ export class ShardCoordinators {
   #serve<T extends CoordinatorTypes>(kind: CoordinatorKind<T>): CoordinatorRouter<T> {
     const { env, cluster, topics, deadlines, pool, controller, peers } = this.#options
     const { clock, log: logger } = env
-    const dependencies = { clock, logger, deadlines, pool, topics: () => cluster.image.topics }
+    const dependencies = {
+      clock,
+      logger,
+      deadlines,
+      pool,
+      topics: () => cluster.image.topics,
+      onLoaded: () => this.makeRoomSoon(),
+    }
     const runtime = new CoordinatorRuntime(kind, dependencies)
     this.#runtimes.set(kind.topic.name, runtime)
     return new CoordinatorRouter({

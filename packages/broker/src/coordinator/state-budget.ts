@@ -1,29 +1,44 @@
 /**
- * The memory that all coordinators of one shard may use together.
+ * The memory that one shard's coordinators of one kind may use together.
  *
- * A failover can make the shard the leader of all its partitions, and it must then load all of their groups. So the
+ * A failover can make the shard the leader of all its partitions, and it must then load all of their state. So the
  * partitions that it leads get only a proportional part of the budget. The rest is reserved for the partitions that it
  * follows.
  */
 import type { Clock, Logger } from '@millrace/base'
-import { stateBytesMax } from '../heap-shares.ts'
+import { type StateBytes, stateBytesMax } from '../heap-shares.ts'
 
 const WARNING_PAUSE_MS = 60_000
+const WARNINGS = {
+  groups: 'new groups and offsets are refused: delete unused groups, or raise shard.heap.max.bytes',
+  transactions:
+    'new transactional ids must wait until others have been idle for a while: see `millrace transaction list`, or raise shard.heap.max.bytes',
+} as const
 
 interface Replica {
   /** Whether this shard leads the partition. */
   readonly isActive: boolean
   readonly stateBytes: number
+  /** The part of `stateBytes` that can be dropped. */
+  readonly idleBytes: number
 }
 
 export interface StateBudgetOptions {
+  readonly kind: keyof typeof WARNINGS
   readonly heapBytes: number
   readonly clock: Pick<Clock, 'monoMs'>
   readonly log: Pick<Logger, 'warn'>
-  /** The shard's replicas of `__consumer_offsets` and `__transaction_state`. */
+  /** The shard's replicas of the kind's topic. */
   readonly replicas: () => Iterable<Replica>
-  /** Heap used by idempotent producers on the same shard. */
-  readonly producerBytes: () => number
+  /** Heap that the other kinds use on the same shard, and that would not make way for this one. */
+  readonly others: () => StateBytes
+}
+
+interface StateCount {
+  readonly usedBytes: number
+  readonly idleBytes: number
+  /** The share of its replicas that the shard leads. */
+  readonly share: number
 }
 
 export class StateBudget {
@@ -34,42 +49,46 @@ export class StateBudget {
     this.#options = options
   }
 
-  /** What the groups would take if the shard led all of its replicas. */
+  /** What the state would take if the shard led all of its replicas. */
   get reservedBytes(): number {
-    const { usedBytes, share } = this.#count()
+    const { usedBytes, share } = this.count()
     return usedBytes / share
   }
 
-  use(): { readonly usedBytes: number; readonly maxBytes: number } {
-    const { heapBytes, producerBytes } = this.#options
-    const { usedBytes, share } = this.#count()
-    return { usedBytes, maxBytes: Math.floor(stateBytesMax(heapBytes, producerBytes()) * share) }
+  /** Like `reservedBytes`, without what can be dropped. */
+  get firmBytes(): number {
+    const { usedBytes, idleBytes, share } = this.count()
+    return (usedBytes - idleBytes) / share
+  }
+
+  use({ usedBytes, share } = this.count()): { readonly usedBytes: number; readonly maxBytes: number } {
+    const { heapBytes, kind, others } = this.#options
+    return { usedBytes, maxBytes: Math.floor(stateBytesMax(heapBytes, kind, others()) * share) }
   }
 
   /** @returns the used fraction of the budget. At 1 or more it logs a warning once a minute. */
   fill(): number {
-    const { clock, log, heapBytes, producerBytes } = this.#options
-    const use = this.use()
+    const { clock, log, heapBytes, kind, others } = this.#options
+    const count = this.count()
+    const use = this.use(count)
     if (use.usedBytes < use.maxBytes) return use.usedBytes / use.maxBytes
     if (clock.monoMs() - this.#warnedAtMonoMs >= WARNING_PAUSE_MS) {
       this.#warnedAtMonoMs = clock.monoMs()
-      log.warn(
-        { ...use, producerBytes: producerBytes() },
-        'new groups, offsets and transactional ids are refused: delete unused groups, lower transactional.id.expiration.ms, or raise shard.heap.max.bytes',
-      )
+      log.warn({ ...use, otherBytes: others() }, WARNINGS[kind])
     }
-    // Above 1, the result measures the extra margin that members of known groups may use. The margin is computed as if
-    // producers used no memory, so that they can't shrink it.
-    return 1 + (use.usedBytes - use.maxBytes) / (stateBytesMax(heapBytes, 0) * this.#count().share)
+    // Above 1, the result measures the extra margin that known groups and ids may use. The margin is computed as if the
+    // other kinds used no memory, so that they can't shrink it.
+    return 1 + (use.usedBytes - use.maxBytes) / (stateBytesMax(heapBytes, kind) * count.share)
   }
 
-  #count(): { readonly usedBytes: number; readonly share: number } {
-    let [usedBytes, led, all] = [0, 0, 0]
-    for (const { isActive, stateBytes } of this.#options.replicas()) {
-      usedBytes += stateBytes
-      if (isActive) led++
+  count(): StateCount {
+    let [usedBytes, idleBytes, led, all] = [0, 0, 0, 0]
+    for (const replica of this.#options.replicas()) {
+      usedBytes += replica.stateBytes
+      idleBytes += replica.idleBytes
+      if (replica.isActive) led++
       all++
     }
-    return { usedBytes, share: Math.max(1, led) / Math.max(1, all) }
+    return { usedBytes, idleBytes, share: Math.max(1, led) / Math.max(1, all) }
   }
 }

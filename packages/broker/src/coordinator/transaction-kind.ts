@@ -6,13 +6,14 @@ import type {
   TransactionResponse,
   TransactionTask,
 } from '@millrace/coordinator'
-import { TRANSACTIONS_TOPIC } from '@millrace/metadata'
+import { isInternalTopic, TRANSACTIONS_TOPIC } from '@millrace/metadata'
 import { decodeTransactionRecord, encodeTransactionRecord, type TransactionRecord } from '@millrace/protocol'
 import type { ShardConfig } from '../config.ts'
 import { NoProducerIdError, type ProducerIds } from '../handlers/producer-ids.ts'
 import type { MarkerSender } from '../transactions/marker-sender.ts'
 import type { CoordinatorKind } from './runtime/coordinator-kind.ts'
 import type { CoordinatorTopic } from './runtime/coordinator-topic.ts'
+import type { TransactionNotices } from './transaction-notices.ts'
 
 /** A transaction's partitions are one record, which must fit into one batch. */
 const BATCH_BYTES_MAX = 4 * 1024 * 1024
@@ -23,7 +24,7 @@ export interface Transactions {
   readonly call: TransactionCall
   readonly response: TransactionResponse
   readonly record: TransactionRecord
-  readonly view: Pick<TransactionCoordinator, 'transactions'>
+  readonly view: Pick<TransactionCoordinator, 'transactions' | 'idleIds'>
   readonly task: TransactionTask
   readonly outcome: TransactionOutcome
 }
@@ -32,14 +33,16 @@ export interface TransactionKindDependencies {
   readonly markers: Pick<MarkerSender, 'send'>
   readonly producerIds: Pick<ProducerIds, 'take'>
   readonly groupsTopic: Pick<CoordinatorTopic, 'name' | 'partitionOf'>
-  /** How full the budget of the shard's coordinators is, as a fraction. */
+  readonly notices: Pick<TransactionNotices, 'take'>
+  /** How full the budget of the shard's transactional ids is, as a fraction. */
   readonly shardFill: () => number
 }
 
 export function transactionKind(
   { transactions }: Pick<ShardConfig, 'transactions'>,
-  { markers, producerIds, groupsTopic, shardFill }: TransactionKindDependencies,
+  { markers, producerIds, groupsTopic, notices, shardFill }: TransactionKindDependencies,
 ): CoordinatorKind<Transactions> {
+  const internalTopics = { has: isInternalTopic, offsetsTopic: groupsTopic.name }
   return {
     noun: 'transaction',
     topic: { name: TRANSACTIONS_TOPIC, ...transactions.topic, batchBytesMax: BATCH_BYTES_MAX },
@@ -49,7 +52,8 @@ export function transactionKind(
       describe: ({ transactionalId }) => ({ transactionalId: transactionalId.slice(0, 200) }),
     },
     commitTimeoutMs: COMMIT_TIMEOUT_MS,
-    newCore: (topics) => new TransactionCoordinator({ config: transactions.coordinator, topics, shardFill }),
+    newCore: (topics) =>
+      new TransactionCoordinator({ config: transactions.coordinator, topics, internalTopics, shardFill }),
     callOf: (request, _context, connectionId) => ({
       request,
       requester: { connectionId },
@@ -61,6 +65,7 @@ export function transactionKind(
     refusal: transactionRefusal,
     commitError: coordinatorError,
     perform: (task, owner) => {
+      if (task.work === 'notify') return notices.take(task.notice)
       if (task.work === 'write-markers') {
         const { transactionalId } = task.markers
         return markers.send(task.markers, owner, () =>

@@ -17,8 +17,10 @@ import {
   replayJournalInto,
   requireClaimedRecords,
   retiredFolderPath,
+  TxnIndexCache,
 } from '@millrace/storage'
 import type {
+  EndedProducers,
   Journal,
   LogCheckpoints,
   LogConfig,
@@ -28,16 +30,18 @@ import type {
 } from '@millrace/storage'
 import type { ReplicaCheckpoint } from '@millrace/partition'
 import type { ShardConfig } from '../config.ts'
+import { txnIndexBytesMax } from '../heap-shares.ts'
 import type { PartitionCheckpoint, StartingPoint } from './shard-control.ts'
 
 export interface LogOpenerOptions {
   readonly env: Pick<Env, 'disk' | 'clock' | 'jobs' | 'log'>
   readonly config: Pick<
     ShardConfig,
-    'dataDirectory' | 'jobThreads' | 'producerIdExpirationMs' | 'followerCacheBytes'
+    'dataDirectory' | 'jobThreads' | 'producerIdExpirationMs' | 'followerCacheBytes' | 'shardHeapBytes'
   >
   readonly startingPoints: readonly StartingPoint[]
   readonly journal?: Journal | undefined
+  readonly endedProducers?: EndedProducers
   readonly saveCheckpoint: (checkpoint: PartitionCheckpoint) => Promise<void>
   /** Called when a log fails with a disk error. */
   readonly onFailed: (error: DiskError) => void
@@ -53,6 +57,7 @@ const MANY_LOGS = 100
 export class LogOpener {
   readonly #options: LogOpenerOptions
   readonly #followerPages: FollowerPages | undefined
+  readonly #txnIndexCache: TxnIndexCache
   readonly #startingPoints: Map<string, StartingPoint>
 
   constructor(options: LogOpenerOptions) {
@@ -60,6 +65,7 @@ export class LogOpener {
     const { disk, clock } = options.env
     const keptBytes = options.config.followerCacheBytes
     this.#followerPages = keptBytes < 0 ? undefined : new FollowerPages({ disk, clock, keptBytes })
+    this.#txnIndexCache = new TxnIndexCache(txnIndexBytesMax(options.config.shardHeapBytes ?? Infinity))
     this.#startingPoints = new Map(options.startingPoints.map((point) => [folderName(point), point]))
   }
 
@@ -149,6 +155,8 @@ export class LogOpener {
       checkpoints: this.#checkpointsFor(identity),
       journal: this.#options.journal,
       followerPages: this.#followerPages,
+      endedProducers: this.#options.endedProducers,
+      txnIndexCache: this.#txnIndexCache,
       producerIdExpirationMs: this.#options.config.producerIdExpirationMs,
       log: env.log,
       onFailed,

@@ -1,7 +1,7 @@
 /**
  * The memory that idempotent producers may use in all logs of one shard. Beyond this budget new producers are refused.
- * No producer is evicted to make room, because the log would then not recognize that producer's retry, and would store
- * the batch twice.
+ * Only the producers of ended transactions are dropped to make room. Without any other producer's entry, the log would
+ * not recognize a retry, and would store the batch twice.
  *
  * Followers keep the same state as their leader and count it, so a failover adds nothing. But followers can't refuse a
  * producer. So a shard must leave room for the partitions that it follows. With a replication factor of three, the
@@ -9,7 +9,8 @@
  */
 import type { Clock, Logger } from '@millrace/base'
 import type { PartitionImage } from '@millrace/metadata'
-import { stateBytesMax } from '../heap-shares.ts'
+import { EndedProducers } from '@millrace/storage'
+import { idleBytesMin, type StateBytes, stateBytesMax } from '../heap-shares.ts'
 
 /**
  * A producer's entry takes about 870 bytes once it remembers five batches. The full size is counted from the first batch
@@ -22,6 +23,8 @@ const PRODUCER_BYTES = 1000
  */
 const RECOUNT_PAUSE_MS = 100
 const WARNING_PAUSE_MS = 60_000
+/** Known producers may go on beginning transactions until the budget is exceeded by this share of the heap. */
+const KNOWN_MARGIN = 0.02
 
 interface Replica {
   readonly isLed: boolean
@@ -32,14 +35,21 @@ interface Replica {
 interface ProducerBudgetOptions {
   readonly heapBytes: number
   readonly clock: Pick<Clock, 'monoMs'>
-  readonly log: Pick<Logger, 'warn'>
+  readonly log: Pick<Logger, 'info' | 'warn'>
   /** All replicas of the shard, led or followed. */
   readonly partitions: () => Iterable<Replica>
-  /** Heap used by groups on the same shard. */
-  readonly groupBytes: () => number
+  /** Heap that groups and transactional ids use on the same shard, with or without the idle ids. */
+  readonly others: (withIdle: boolean) => StateBytes
 }
 
 export class ProducerBudget {
+  /** These entries take the room that nothing else needs. They are not part of `usedBytes`. */
+  readonly ended = new EndedProducers({
+    countMax: () => this.#endedMax(),
+    onDropped: (count) => this.#onDropped(count),
+  })
+  /** How many of `ended` were dropped since the shard started. */
+  droppedCount = 0
   readonly #options: ProducerBudgetOptions
   /** Entries in all logs of the shard. */
   #held = 0
@@ -47,6 +57,7 @@ export class ProducerBudget {
   #spread = 0
   #countedAtMonoMs = -Infinity
   #warnedAtMonoMs = -Infinity
+  #toldOfDropsAtMonoMs = -Infinity
 
   constructor(options: ProducerBudgetOptions) {
     this.#options = options
@@ -58,30 +69,64 @@ export class ProducerBudget {
   }
 
   use(): { readonly usedBytes: number; readonly maxBytes: number } {
-    const { heapBytes, groupBytes } = this.#options
-    return { usedBytes: this.usedBytes, maxBytes: stateBytesMax(heapBytes, groupBytes()) }
+    const { heapBytes, others } = this.#options
+    return { usedBytes: this.usedBytes, maxBytes: stateBytesMax(heapBytes, 'producers', others(false)) }
   }
 
-  /** @returns whether there is room for one more producer in this partition; if so, it is counted */
-  admit(partition: Replica): boolean {
+  /**
+   * @param isKnown the producer is one of `ended`, and begins its next transaction
+   * @returns whether there is room for one more producer in this partition; if so, it is counted
+   */
+  admit(partition: Replica, isKnown = false): boolean {
+    if (isKnown) return this.#hasRoomForKnown() || !this.warnIfFull()
     if (this.warnIfFull()) return false
     this.#add(partition, 1)
     return true
   }
 
+  /** Drops producers of ended transactions if other state has grown into their room. */
+  makeRoom(): void {
+    this.ended.trim()
+  }
+
   /** Warns once a minute at most. @returns whether the budget is used up */
   warnIfFull(): boolean {
-    const { clock, log, groupBytes } = this.#options
+    const { clock, log, others } = this.#options
     const use = this.use()
     if (use.usedBytes < use.maxBytes) return false
     if (clock.monoMs() - this.#warnedAtMonoMs >= WARNING_PAUSE_MS) {
       this.#warnedAtMonoMs = clock.monoMs()
       log.warn(
-        { ...use, groupBytes: groupBytes() },
+        { ...use, otherBytes: others(false) },
         'new idempotent producers are refused: raise shard.heap.max.bytes, or lower producer.id.expiration.ms',
       )
     }
     return true
+  }
+
+  #hasRoomForKnown(): boolean {
+    const { heapBytes } = this.#options
+    // Every transaction asks, so the other kinds are counted only if that can change the answer.
+    if (this.usedBytes < stateBytesMax(heapBytes, 'producers', { groups: Infinity })) return true
+    const { usedBytes, maxBytes } = this.use()
+    return usedBytes < maxBytes + heapBytes * KNOWN_MARGIN
+  }
+
+  #endedMax(): number {
+    const { heapBytes, others } = this.#options
+    const leftBytes = stateBytesMax(heapBytes, 'producers', others(true)) - this.usedBytes
+    return Math.ceil(Math.max(leftBytes, idleBytesMin(heapBytes)) / PRODUCER_BYTES)
+  }
+
+  #onDropped(count: number): void {
+    const { clock, log } = this.#options
+    this.droppedCount += count
+    if (clock.monoMs() - this.#toldOfDropsAtMonoMs < WARNING_PAUSE_MS) return
+    this.#toldOfDropsAtMonoMs = clock.monoMs()
+    log.info(
+      { droppedSoFar: this.droppedCount },
+      'partitions forget the oldest producers of ended transactions, to make room',
+    )
   }
 
   #maybeRecount(): void {

@@ -33,6 +33,10 @@ export interface ShardMetrics {
   readonly transactions: TransactionMetrics
   /** Estimated memory of the groups that are coordinated here, and the size at which new ones are refused. */
   readonly groupState?: MemoryUse
+  /** Estimated memory of the transactional ids that are coordinated here, and the size at which new ones must wait. */
+  readonly transactionState?: MemoryUse
+  /** Since the shard started. */
+  readonly transactionCounts?: Readonly<Record<'timeouts' | 'droppedIds' | 'droppedProducers', number>>
   /** Estimated memory of idempotent producers, and the size at which new ones are refused. */
   readonly producerState?: MemoryUse
   /** The thread's heap; missing if the shard has no thread of its own. */

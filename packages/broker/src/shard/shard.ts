@@ -56,6 +56,7 @@ import { LoopWatch } from './loop-watch.ts'
 import { LostLeaders } from '../view/lost-leaders.ts'
 import { MetadataWaits } from '../view/metadata-waits.ts'
 import { checkpointOf, PartitionHost } from './partition-host.ts'
+import { verificationsMax } from '../heap-shares.ts'
 import { ProducerBudget } from './producer-budget.ts'
 import { commitTable, partitionTable, type ShardMetrics } from './shard-metrics.ts'
 import { withTurnEnd } from './turn-end.ts'
@@ -279,7 +280,12 @@ export class Shard implements ShardControl {
       formerTraffic: this.#topics.formerTraffic,
       partitions: await partitionTable(this.#partitions.partitions(), timers),
       groupState: this.#coordinators.groupBudget.use(),
+      transactionState: this.#coordinators.transactionBudget.use(),
       producerState: this.#producerBudget.use(),
+      transactionCounts: {
+        ...this.#coordinators.notices.counts,
+        droppedProducers: this.#producerBudget.droppedCount,
+      },
       commits: await commitTable(this.#coordinators.storedGroups(), timers),
       transactions: transactionMetrics(
         this.#coordinators.storedTransactions(),
@@ -301,6 +307,7 @@ export class Shard implements ShardControl {
     for (const partition of this.#partitions.partitions()) partition.applyRetention()
     // Warn here too: a shard that only follows never admits a producer, so it would never log the warning.
     this.#producerBudget.warnIfFull()
+    this.#coordinators.makeRoomSoon()
   }
 
   async dirtiestLog(): Promise<DirtyLog | null> {
@@ -457,7 +464,7 @@ export class Shard implements ShardControl {
       log: this.#env.log,
       heapBytes: this.#config.shardHeapBytes ?? Infinity,
       partitions: () => this.#partitions.partitions(),
-      groupBytes: () => this.#coordinators.groupBudget.reservedBytes,
+      others: (withIdle) => this.#coordinators.stateBytes(withIdle),
     })
   }
 
@@ -474,7 +481,7 @@ export class Shard implements ShardControl {
       sendMarkers: (broker, request, timeoutMs) =>
         this.#brokerRequests.send(broker, 'WriteTxnMarkers', request, timeoutMs),
       peers: () => this.#peers,
-      producerBytes: () => this.#producerBudget.usedBytes,
+      producers: this.#producerBudget,
       verifier: this.#verifier,
     })
   }
@@ -562,6 +569,7 @@ export class Shard implements ShardControl {
         env,
         startingPoints,
         journal: this.#journal,
+        endedProducers: this.#producerBudget.ended,
         config,
         saveCheckpoint: (checkpoint) => supervisor.saveCheckpoint(checkpoint),
         onFailed: ({ path, message }) => void supervisor.logFailed({ path, message }),
@@ -570,8 +578,11 @@ export class Shard implements ShardControl {
         clock: env.clock,
         stagedWrites: this.#stagedWrites,
         validator: new BatchValidator(env.jobs, config.inlineValidationBytesMax),
-        waitingBytes: new WaitingBytes(),
-        admitProducer: (partition) => this.#producerBudget.admit(partition),
+        waitingBytes: new WaitingBytes(undefined, verificationsMax(config.shardHeapBytes ?? Infinity)),
+        admitProducer: (partition, isKnown) => {
+          if (!isKnown) this.#coordinators.makeRoomSoon()
+          return this.#producerBudget.admit(partition, isKnown)
+        },
         logger: env.log,
         replicas: this.#replicaDependencies(supervisor),
       },

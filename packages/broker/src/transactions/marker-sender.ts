@@ -4,7 +4,8 @@
  * Owns: the markers that are not yet acknowledged. Those of one turn leave in one WriteTxnMarkers request for each broker.
  * Must not know: the states of transactions.
  * Invariants: a marker is sent until its partition has committed it or is deleted, or until its coordinator has ended.
- * There is at most one job for each prepared transaction, which limits the memory.
+ * A marker that waits is only a place in its partition's queue, which the budget of transactional ids counts. At most
+ * `inFlightMax` markers are in flight, plus one for each partition, so that stuck partitions can't hold up the others.
  */
 import { NO_NODE } from '@millrace/base'
 import type { Clock, Logger, NodeId, ProducerEpoch, ProducerId, Timers } from '@millrace/base'
@@ -21,8 +22,9 @@ type Coordinator = Omit<TaskOwner<never>, 'report'>
 export interface MarkerSenderOptions {
   readonly clock: Pick<Clock, 'monoMs'>
   readonly timers: Pick<Timers, 'endOfTurn'>
-  readonly deadlines: Pick<Deadlines, 'after'>
+  readonly deadlines: Pick<Deadlines, 'after' | 'cancel'>
   readonly logger: Logger
+  readonly inFlightMax: number
   image(): Pick<MetadataImage, 'topics'>
   /** Sends the request to a broker, which may be this one. Rejects if the broker can't be reached. */
   send(broker: NodeId, request: Request, timeoutMs: number): Promise<Response>
@@ -33,24 +35,35 @@ interface Job {
   readonly markers: Markers
   readonly coordinator: Coordinator
   readonly startMonoMs: number
-  readonly lacking: Set<Target>
   readonly onWritten: () => void
+  /** How many partitions lack their marker. */
+  lacking: number
+}
+
+/** A partition that lacks markers. */
+interface Lane {
+  readonly topic: string
+  readonly partition: number
+  /** The jobs with a marker that is not in flight. */
+  waiting: Job[]
+  readonly flights: Set<Flight>
+  /** The number of markers in `flights`. */
+  inFlight: number
+  /** Failures since the last success. While there are any, the lane sends one marker at a time. */
   failures: number
   retry: Deadline | null
 }
 
-/** A partition that lacks its marker. */
-interface Target {
-  readonly job: Job
-  readonly topic: string
-  readonly partition: number
-  /** The broker that has yet to answer; NO_NODE if there is none. */
-  sentTo: NodeId
+/** The markers of one partition in one request. */
+interface Flight {
+  readonly lane: Lane
+  readonly broker: NodeId
+  readonly jobs: readonly Job[]
 }
 
 const REQUEST_TIMEOUT_MS = 4000
 /** Keeps a request far below the limit on entries that its receiver enforces. */
-const TARGETS_MAX = 2000
+const REQUEST_MARKERS_MAX = 2000
 const RETRY_MIN_MS = 10
 const RETRY_MAX_MS = 500
 /** A transaction that lacks a marker for this long is reported. The warning is repeated at most this often. */
@@ -58,139 +71,225 @@ const WARNING_MS = 30_000
 
 export class MarkerSender {
   readonly #options: MarkerSenderOptions
-  readonly #jobs = new Set<Job>()
-  /** The jobs to look at when this turn ends. */
-  #due = new Set<Job>()
+  readonly #lanes = new Map<string, Lane>()
+  /** The lanes to look at when this turn ends. */
+  #due = new Set<Lane>()
+  /** Markers in requests that have no answer yet. */
+  #inFlight = 0
   #warnedAtMonoMs = -Infinity
 
   constructor(options: MarkerSenderOptions) {
     this.#options = options
   }
 
-  /** @param onWritten runs once, in a later turn, unless the coordinator ends first */
+  /** @param onWritten runs once, after this call has returned, unless the coordinator ends first */
   send(markers: Markers, coordinator: Coordinator, onWritten: () => void): void {
-    const startMonoMs = this.#options.clock.monoMs()
-    const job: Job = {
-      markers,
-      coordinator,
-      startMonoMs,
-      lacking: new Set(),
-      onWritten,
-      failures: 0,
-      retry: null,
-    }
+    const { clock, timers } = this.#options
+    const job: Job = { markers, coordinator, startMonoMs: clock.monoMs(), onWritten, lacking: 0 }
     for (const { topic, partitionIds } of markers.partitions) {
-      for (const partition of partitionIds) job.lacking.add({ job, topic, partition, sentTo: NO_NODE })
+      for (const partition of partitionIds) {
+        const lane = this.#laneOf(topic, partition)
+        lane.waiting.push(job)
+        job.lacking++
+        this.#schedule(lane)
+      }
     }
-    this.#jobs.add(job)
-    this.#schedule(job)
+    if (job.lacking === 0) timers.endOfTurn(() => maybeFinish(job))
   }
 
-  /** A partition's new leader gets the marker at once, because the old leader may never answer. */
+  /** A partition's new leader gets the markers at once, because the old leader may never answer. */
   onTopicsChanged(): void {
-    for (const job of this.#jobs) this.#schedule(job)
+    for (const lane of this.#lanes.values()) {
+      const leader = this.#leaderOf(lane)
+      for (const flight of lane.flights) {
+        if (flight.broker !== leader && land(flight)) lane.waiting = [...flight.jobs, ...lane.waiting]
+      }
+      if (lane.retry !== null) this.#options.deadlines.cancel(lane.retry)
+      lane.retry = null
+      this.#schedule(lane)
+    }
   }
 
-  #schedule(job: Job): void {
+  #laneOf(topic: string, partition: number): Lane {
+    let lane = this.#lanes.get(nameOf({ topic, partition }))
+    if (lane === undefined) {
+      lane = { topic, partition, waiting: [], flights: new Set(), inFlight: 0, failures: 0, retry: null }
+      this.#lanes.set(nameOf(lane), lane)
+    }
+    return lane
+  }
+
+  /**
+   * @returns undefined if the topic was deleted. This broker's metadata can't be too old for that: the partition was
+   * added before the broker became the coordinator, or while it was.
+   */
+  #leaderOf({ topic, partition }: Lane): NodeId | undefined {
+    return this.#options.image().topics.byName(topic)?.partitions[partition]?.leader
+  }
+
+  #schedule(lane: Lane): void {
     if (this.#due.size === 0) this.#options.timers.endOfTurn(() => this.#sendDue())
-    this.#due.add(job)
+    this.#due.add(lane)
   }
 
   #sendDue(): void {
-    const jobs = this.#due
+    const lanes = this.#due
     this.#due = new Set()
-    const targets = [...jobs].flatMap((job) => this.#address(job))
+    const flights = [...lanes].flatMap((lane) => this.#nextFlight(lane) ?? [])
     // A response waits for its slowest partition. Retries go by partition, so that one can't hold up the others for ever.
-    const batchOf = ({ job, sentTo, topic, partition }: Target) =>
-      job.failures === 0 ? sentTo : `${topic}-${partition}`
-    for (const batch of Map.groupBy(targets, batchOf).values()) {
-      for (let start = 0; start < batch.length; start += TARGETS_MAX)
-        void this.#request(batch.slice(start, start + TARGETS_MAX))
+    const batchOf = ({ lane, broker }: Flight): NodeId | Lane => (lane.failures === 0 ? broker : lane)
+    for (const batch of Map.groupBy(flights, batchOf).values()) {
+      for (const request of requestsOf(batch)) void this.#request(request)
     }
-    for (const job of jobs) this.#maybeFinish(job)
   }
 
-  /** @returns the job's targets that must be sent now, each with its leader in `sentTo` */
-  #address(job: Job): Target[] {
-    if (job.coordinator.hasEnded()) return []
-    const { topics } = this.#options.image()
-    const targets: Target[] = []
-    for (const target of job.lacking) {
-      const leader = topics.byName(target.topic)?.partitions[target.partition]?.leader
-      // The topic was deleted. This broker's metadata can't be too old: the partition was added before it became
-      // the coordinator, or while it was.
-      if (leader === undefined) job.lacking.delete(target)
-      else if (leader === NO_NODE) this.#onFailed(target, ErrorCode.LEADER_NOT_AVAILABLE)
-      else if (leader !== target.sentTo) {
-        target.sentTo = leader
-        targets.push(target)
+  /** Takes the markers that the lane may send now. A lane that keeps some comes back with its next answer or retry. */
+  #nextFlight(lane: Lane): Flight | null {
+    // A lane that was removed in this turn may be due again.
+    if (lane.retry !== null || this.#lanes.get(nameOf(lane)) !== lane) return null
+    const broker = this.#leaderOf(lane)
+    if (broker === undefined) for (const job of lane.waiting.splice(0)) onMarked(job)
+    else if (broker === NO_NODE && lane.waiting.length > 0)
+      this.#onFailed(lane, ErrorCode.LEADER_NOT_AVAILABLE)
+    else {
+      const room = this.#roomOf(lane)
+      const jobs: Job[] = []
+      while (jobs.length < room && lane.waiting.length > 0)
+        jobs.push(...lane.waiting.splice(0, room - jobs.length).filter(isWanted))
+      if (jobs.length > 0) {
+        const flight = { lane, broker, jobs }
+        lane.flights.add(flight)
+        lane.inFlight += jobs.length
+        this.#inFlight += jobs.length
+        return flight
       }
     }
-    return targets
+    if (lane.waiting.length === 0 && lane.inFlight === 0 && lane.retry === null)
+      this.#lanes.delete(nameOf(lane))
+    return null
   }
 
-  async #request(targets: readonly Target[]): Promise<void> {
+  #roomOf({ inFlight, failures }: Lane): number {
+    const { inFlightMax } = this.#options
+    const share = failures > 0 ? 1 : Math.floor(inFlightMax / this.#lanes.size)
+    const room = Math.min(share - inFlight, inFlightMax - this.#inFlight, REQUEST_MARKERS_MAX)
+    return Math.max(room, inFlight === 0 ? 1 : 0)
+  }
+
+  async #request(flights: readonly Flight[]): Promise<void> {
     const { logger, send } = this.#options
-    const broker = targets[0]!.sentTo
-    const byJob = Map.groupBy(targets, ({ job }) => job)
-    const markers = [...byJob].map(([job, ofJob]) => markerOf(job, ofJob))
+    const { broker } = flights[0]!
     let errorCodes = new Map<string, number>()
     try {
-      errorCodes = errorCodesOf(await send(broker, { markers }, REQUEST_TIMEOUT_MS))
+      errorCodes = errorCodesOf(await send(broker, requestOf(flights), REQUEST_TIMEOUT_MS))
     } catch (error) {
       // The broker may be down. All of the request's markers are sent again.
       logger.debug({ broker, error }, 'transaction markers got no answer')
     }
-    for (const target of targets) {
-      const key = keyOf(target.job.markers.producerId, target.topic, target.partition)
-      this.#onAnswer(target, broker, errorCodes.get(key) ?? ErrorCode.NETWORK_EXCEPTION)
+    const marked = flights.flatMap((flight) => this.#onAnswer(flight, errorCodes))
+    for (const job of marked) onMarked(job)
+  }
+
+  /** @returns the jobs that are done with the flight's partition */
+  #onAnswer(flight: Flight, errorCodes: ReadonlyMap<string, number>): Job[] {
+    const { lane, jobs } = flight
+    this.#inFlight -= jobs.length
+    if (!land(flight)) return []
+    const marked: Job[] = []
+    const refused: Job[] = []
+    let refusal: number = ErrorCode.NONE
+    for (const job of jobs.filter(isWanted)) {
+      const key = keyOf(job.markers.producerId, lane.topic, lane.partition)
+      const errorCode = errorCodes.get(key) ?? ErrorCode.NETWORK_EXCEPTION
+      if (errorCode === ErrorCode.NONE) marked.push(job)
+      else if (errorCode === ErrorCode.INVALID_PRODUCER_EPOCH) {
+        // Epochs never fall, so no retry could succeed, and the transactional id would be unusable for ever.
+        this.#options.logger.warn(
+          fieldsOf(job, lane),
+          'a marker is left out, because its partition has a newer epoch of the producer',
+        )
+        marked.push(job)
+      } else {
+        refused.push(job)
+        refusal = errorCode
+      }
     }
-    for (const job of byJob.keys()) this.#maybeFinish(job)
+    // They go to the back, in case the refusal concerns only their transactions.
+    lane.waiting.push(...refused)
+    if (marked.length > 0) lane.failures = 0
+    if (refused.length > 0) this.#onFailed(lane, refusal)
+    else this.#schedule(lane)
+    return marked
   }
 
-  #onAnswer(target: Target, broker: NodeId, errorCode: number): void {
-    const { job } = target
-    if (!job.lacking.has(target) || job.coordinator.hasEnded()) return
-    if (errorCode === ErrorCode.NONE) job.lacking.delete(target)
-    else if (errorCode === ErrorCode.INVALID_PRODUCER_EPOCH) {
-      // Epochs never fall, so no retry could succeed, and the transactional id would be unusable for ever.
-      this.#options.logger.warn(
-        fieldsOf(target),
-        'a marker is left out, because its partition has a newer epoch of the producer',
-      )
-      job.lacking.delete(target)
-    } else if (target.sentTo === broker) this.#onFailed(target, errorCode)
-  }
-
-  #onFailed(target: Target, errorCode: number): void {
+  #onFailed(lane: Lane, errorCode: number): void {
     const { clock, deadlines, logger } = this.#options
-    const { job } = target
-    target.sentTo = NO_NODE
-    job.retry ??= deadlines.after(Math.min(RETRY_MIN_MS * 2 ** job.failures++, RETRY_MAX_MS), () => {
-      job.retry = null
-      this.#schedule(job)
+    lane.retry ??= deadlines.after(Math.min(RETRY_MIN_MS * 2 ** lane.failures++, RETRY_MAX_MS), () => {
+      lane.retry = null
+      // A job keeps its coordinator's state in memory.
+      if (!lane.waiting.every(isWanted)) lane.waiting = lane.waiting.filter(isWanted)
+      this.#schedule(lane)
     })
+    const job = lane.waiting[0]!
     const nowMs = clock.monoMs()
     if (nowMs - Math.max(job.startMonoMs, this.#warnedAtMonoMs) < WARNING_MS) return
     this.#warnedAtMonoMs = nowMs
     logger.warn(
-      { ...fieldsOf(target), error: errorInfo(errorCode).name, transactions: this.#jobs.size },
+      { ...fieldsOf(job, lane), error: errorInfo(errorCode).name, transactions: lane.waiting.length },
       "a transaction can't end until this partition takes its marker: check the partition's leader and in-sync replicas",
     )
   }
-
-  #maybeFinish(job: Job): void {
-    if (job.coordinator.hasEnded()) this.#jobs.delete(job)
-    else if (job.lacking.size === 0 && this.#jobs.delete(job)) job.onWritten()
-  }
 }
 
-function markerOf({ markers, coordinator }: Job, targets: readonly Target[]): Request['markers'][number] {
+function isWanted({ coordinator }: Job): boolean {
+  return !coordinator.hasEnded()
+}
+
+function onMarked(job: Job): void {
+  job.lacking--
+  maybeFinish(job)
+}
+
+function maybeFinish(job: Job): void {
+  if (job.lacking === 0 && isWanted(job)) job.onWritten()
+}
+
+/** Takes the flight out of its lane. @returns false if that has happened before, so that its answer no longer counts */
+function land(flight: Flight): boolean {
+  if (!flight.lane.flights.delete(flight)) return false
+  flight.lane.inFlight -= flight.jobs.length
+  return true
+}
+
+/** Divides the flights for one broker into requests. */
+function requestsOf(flights: readonly Flight[]): Flight[][] {
+  const requests: Flight[][] = []
+  let count = Infinity
+  for (const flight of flights) {
+    if (count + flight.jobs.length > REQUEST_MARKERS_MAX) {
+      requests.push([])
+      count = 0
+    }
+    requests.at(-1)!.push(flight)
+    count += flight.jobs.length
+  }
+  return requests
+}
+
+function requestOf(flights: readonly Flight[]): Request {
+  const lanesOf = new Map<Job, Lane[]>()
+  for (const { lane, jobs } of flights) {
+    for (const job of jobs) if (lanesOf.get(job)?.push(lane) === undefined) lanesOf.set(job, [lane])
+  }
+  return { markers: [...lanesOf].map(([job, lanes]) => markerOf(job, lanes)) }
+}
+
+function markerOf({ markers, coordinator }: Job, lanes: readonly Lane[]): Request['markers'][number] {
   return {
     producerId: markers.producerId as ProducerId,
     producerEpoch: markers.producerEpoch as ProducerEpoch,
     transactionResult: markers.isCommit,
-    topics: [...Map.groupBy(targets, ({ topic }) => topic)].map(([name, ofTopic]) => ({
+    topics: [...Map.groupBy(lanes, ({ topic }) => topic)].map(([name, ofTopic]) => ({
       name,
       partitionIndexes: ofTopic.map(({ partition }) => partition),
     })),
@@ -214,6 +313,10 @@ function keyOf(producerId: number, topic: string, partition: number): string {
   return `${producerId} ${topic} ${partition}`
 }
 
-function fieldsOf({ job, topic, partition }: Target): object {
-  return { transactionalId: job.markers.transactionalId.slice(0, 200), topic, partition }
+function nameOf({ topic, partition }: Pick<Lane, 'topic' | 'partition'>): string {
+  return `${topic}-${partition}`
+}
+
+function fieldsOf({ markers }: Job, { topic, partition }: Lane): object {
+  return { transactionalId: markers.transactionalId.slice(0, 200), topic, partition }
 }

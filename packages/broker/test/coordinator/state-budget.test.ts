@@ -2,15 +2,20 @@ import { expect, test } from 'vitest'
 import { StateBudget } from '../../src/coordinator/state-budget.ts'
 
 test('a shard keeps room for the partitions that a failover would bring, and warns once when the rest is used', () => {
-  const replicas = [true, false, false].map((isActive) => ({ isActive, stateBytes: isActive ? 400 : 0 }))
+  const replicas = [true, false, false].map((isActive) => ({
+    isActive,
+    stateBytes: isActive ? 400 : 0,
+    idleBytes: 0,
+  }))
   const warnings: string[] = []
   const log = { warn: (_fields: object, message: string) => void warnings.push(message) }
   const budget = new StateBudget({
+    kind: 'groups',
     heapBytes: 3000,
     clock: { monoMs: () => 0 },
     log,
     replicas: () => replicas,
-    producerBytes: () => 0,
+    others: () => ({}),
   })
   expect(budget.fill()).toBe(1)
   replicas.fill(replicas[0]!)
@@ -20,13 +25,14 @@ test('a shard keeps room for the partitions that a failover would bring, and war
 })
 
 test('producers leave less to new groups, but not less to the members of known ones', () => {
-  const replica = { isActive: true, stateBytes: 100 }
+  const replica = { isActive: true, stateBytes: 100, idleBytes: 0 }
   const budget = new StateBudget({
+    kind: 'groups',
     heapBytes: 1000,
     clock: { monoMs: () => 0 },
     log: { warn: () => {} },
     replicas: () => [replica],
-    producerBytes: () => 400,
+    others: () => ({ producers: 400 }),
   })
   expect(budget.use().maxBytes).toBe(100)
   expect(budget.fill()).toBe(1)

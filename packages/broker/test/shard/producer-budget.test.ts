@@ -72,7 +72,7 @@ describe('a budget of 120 producers on broker 1', () => {
       clock: { monoMs: () => 0 },
       log: silentLog,
       partitions: () => partitions,
-      groupBytes: () => groupBytes,
+      others: () => ({ groups: groupBytes }),
     })
     return Array.from({ length: 200 }).filter(() => budget.admit(partitions[0]!)).length
   }

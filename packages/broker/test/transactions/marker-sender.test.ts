@@ -14,13 +14,14 @@ interface Sent {
 }
 
 /** One topic, with these leaders for its partitions. */
-function rig(leaders: number[]) {
+function rig(leaders: number[], inFlightMax = 1000) {
   const time = new VirtualTime()
   const state = { leaders, hasEnded: false, written: [] as number[], warnings: [] as string[] }
   const sent: Sent[] = []
   const sender = new MarkerSender({
     clock: time,
     timers: time,
+    inFlightMax,
     deadlines: new Deadlines(time, time),
     logger: { ...silentLog, debug: () => {}, warn: (_fields, message) => void state.warnings.push(message) },
     image: () =>
@@ -142,4 +143,34 @@ it('a coordinator that has ended sends nothing more, and hears nothing more', as
   state.hasEnded = true
   await late!.answer(ErrorCode.NONE)
   expect([after(1000), state.written]).toEqual([[], []])
+})
+
+const markerCount = (sent: readonly Sent[]): number =>
+  sent
+    .flatMap(({ request }) => request.markers)
+    .reduce((sum, { topics }) => sum + topics[0]!.partitionIndexes.length, 0)
+
+it('many transactions that end together have a limited number of markers in flight, and end in order', async () => {
+  const { state, send, after } = rig([1, 1, 2, 2], 20)
+  const producerIds = Array.from({ length: 100 }, (_, id) => id)
+  for (const id of producerIds) send(id, [0, 1, 2, 3])
+  const counts: number[] = []
+  for (let sent = after(0); sent.length > 0; sent = after(0)) {
+    counts.push(markerCount(sent))
+    for (const each of sent) await each.answer(ErrorCode.NONE)
+  }
+  expect([counts, state.written]).toEqual([Array(20).fill(20), producerIds])
+})
+
+it('a silent leader that has all markers in flight holds up no other partition, and then gets one at a time', async () => {
+  const { state, send, after } = rig([1, 2], 20)
+  for (let id = 0; id < 100; id++) send(id, [0])
+  const silent = after(0)
+  send(100, [1])
+  await after(0)[0]!.answer(ErrorCode.NONE)
+  expect([markerCount(silent), state.written]).toEqual([20, [100]])
+  await silent[0]!.answer(null)
+  const probe = after(10)
+  await probe[0]!.answer(ErrorCode.NONE)
+  expect([markerCount(probe), markerCount(after(0))]).toEqual([1, 20])
 })

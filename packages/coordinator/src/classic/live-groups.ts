@@ -33,8 +33,10 @@ const PENDING_MEMBERS_MAX = 10_000
  * restart when the budget is used up.
  */
 const MEMBERS_FILL_MAX = 1.25
-/** The same margin for pending offsets. It lets transactions go on committing known offsets when the budget is used up. */
-const PENDING_OFFSETS_FILL_MAX = 1.25
+/** A smaller margin for pending offsets. It lets transactions go on committing known offsets when the budget is used up. */
+const PENDING_OFFSETS_FILL_MAX = 1.2
+/** The rest of the shard's budget is kept for new and small groups, so that the offsets of large ones can't lock them out. */
+const LARGE_GROUPS_FILL_MAX = 0.9
 
 type Contact = ClassicMember | PendingMember
 
@@ -69,9 +71,14 @@ export class LiveGroups {
     return this.#pending.size
   }
 
-  /** Whether there is memory for new groups and committed offsets. */
-  hasRoomForState(): boolean {
-    return this.store.bytes < this.config.stateBytesMax && this.#shardFill() < 1
+  /**
+   * Whether there is memory for new groups and committed offsets.
+   * @param isSmall is asked only when memory is short: whether the group stays small
+   */
+  hasRoomForState(isSmall = (): boolean => true): boolean {
+    if (this.store.bytes >= this.config.stateBytesMax) return false
+    const fill = this.#shardFill()
+    return fill < LARGE_GROUPS_FILL_MAX || (fill < 1 && isSmall())
   }
 
   /** Whether there is memory for pending offsets that will replace committed ones. */

@@ -9,6 +9,9 @@ import type { Turn } from '../turn.ts'
 /** The metadata of a known offset may always grow to this length, also when memory is short. */
 const SHORT_METADATA_CHARS = 64
 
+/** A group with at most this many offsets is small. */
+const SMALL_GROUP_OFFSETS = 1000
+
 export type CommitPartition = RequestOf<'TxnOffsetCommit'>['topics'][number]['partitions'][number]
 
 export function partitionError(
@@ -27,6 +30,21 @@ export function partitionError(
 export function grows(before: CommittedOffset | undefined, { committedMetadata }: CommitPartition): boolean {
   if (before === undefined) return true
   return (committedMetadata?.length ?? 0) > Math.max(before.metadata.length, SHORT_METADATA_CHARS)
+}
+
+/** Whether there is memory for the offsets of this commit that `grows` is true of. */
+export function hasRoomToGrow(
+  live: LiveGroups,
+  groupId: string,
+  topics: readonly { readonly partitions: readonly CommitPartition[] }[],
+): boolean {
+  return live.hasRoomForState(() => {
+    const asked = topics.flatMap(({ partitions }) => partitions)
+    let count = asked.length + live.store.pending.countOf(groupId)
+    for (const partitions of live.store.get(groupId)?.offsets.values() ?? []) count += partitions.size
+    const isShort = asked.every((each) => (each.committedMetadata?.length ?? 0) <= SHORT_METADATA_CHARS)
+    return isShort && count <= SMALL_GROUP_OFFSETS
+  })
 }
 
 export function committedOffsetOf(

@@ -13,7 +13,14 @@ import { placeOf } from '../pending-offsets.ts'
 import { coordinatorError, refusal } from '../refusal.ts'
 import type { CommittedOffset } from '../stored-group.ts'
 import { AT_ONCE, type Turn } from '../turn.ts'
-import { committedOffsetOf, grows, noteActivity, partitionError, withError } from './commit-rules.ts'
+import {
+  committedOffsetOf,
+  grows,
+  hasRoomToGrow,
+  noteActivity,
+  partitionError,
+  withError,
+} from './commit-rules.ts'
 import { requestedTopic } from './requested-topic.ts'
 
 const UNCHANGED_MS = 60_000
@@ -38,7 +45,7 @@ export function handleOffsetCommit(commit: Commit): void {
   }
   // One record per partition, even if the request repeats it. Every later load would have to read the duplicates.
   const records = new Map<string, CoordinatorRecord>()
-  const hasRoom = live.hasRoomForState()
+  const hasRoom = hasRoomToGrow(live, request.groupId, request.topics)
   const topics = request.topics.map((topic) => {
     const view = requestedTopic(commit.topics, topic, version)
     const isUnknownId = view === undefined && version >= 10 && topic.name === ''

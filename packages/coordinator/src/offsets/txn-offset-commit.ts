@@ -12,9 +12,12 @@ import { placeOf } from '../pending-offsets.ts'
 import { coordinatorError, refusal } from '../refusal.ts'
 import type { Turn } from '../turn.ts'
 import { committedOffsetOf, type CommitPartition, grows, noteActivity } from './commit-rules.ts'
-import { partitionError, withError } from './commit-rules.ts'
+import { hasRoomToGrow, partitionError, withError } from './commit-rules.ts'
 
 type Request = RequestOf<'TxnOffsetCommit'>
+
+/** While memory is short, a partition takes an offset only if at most this many other transactions have one pending. */
+const RIVALS_MAX = 2
 
 interface TxnCommit {
   readonly live: LiveGroups
@@ -32,7 +35,11 @@ export function handleTxnOffsetCommit(commit: TxnCommit): void {
     return turn.respond(requestId, refusal({ api: 'TxnOffsetCommit', version, body: request }, errorCode))
   }
   const records = new Map<string, CoordinatorRecord>()
-  const room = { forNew: live.hasRoomForState(), forKnown: live.hasRoomForPendingOffsets() }
+  const room = {
+    forNew: hasRoomToGrow(live, request.groupId, request.topics),
+    forKnown: live.hasRoomForPendingOffsets(),
+    forRivals: live.hasRoomForState(() => false),
+  }
   const topics = request.topics.map(({ name, partitions }) => ({
     name,
     partitions: partitions.map((partition) => ({
@@ -75,13 +82,17 @@ function commitPartition(
   topic: TopicView | undefined,
   partition: CommitPartition,
   records: Map<string, CoordinatorRecord>,
-  room: { readonly forNew: boolean; readonly forKnown: boolean },
+  room: Readonly<Record<'forNew' | 'forKnown' | 'forRivals', boolean>>,
 ): ErrorCode {
   const errorCode = partitionError(live, topic, partition)
   if (topic === undefined || errorCode !== ErrorCode.NONE) return errorCode
   const key = { group: request.groupId, topic: topic.name, partition: partition.partitionIndex }
   const before = live.store.committedOffset(key.group, key.topic, key.partition)
   if (!(grows(before, partition) ? room.forNew : room.forKnown)) return ErrorCode.INVALID_COMMIT_OFFSET_SIZE
+  if (!room.forRivals) {
+    const rivals = live.store.pending.at(key).filter(({ producerId }) => producerId !== request.producerId)
+    if (rivals.length > RIVALS_MAX) return ErrorCode.INVALID_COMMIT_OFFSET_SIZE
+  }
   const value = committedOffsetOf(partition, topic, turn.now.wallMs)
   records.set(placeOf(key), coordinatorRecord('OffsetCommit', key, value))
   return ErrorCode.NONE

@@ -1,7 +1,15 @@
 /** AddPartitionsToTxn and AddOffsetsToTxn. The first request begins the transaction, even if it names no partition. */
 import { ErrorCode, type RequestOf } from '@millrace/protocol'
 import type { TopicsView } from '../message.ts'
-import { type Decision, NO_ROOM, producerError, refused, type Situation, WAIT } from './decision.ts'
+import {
+  type Decision,
+  type InternalTopics,
+  NO_ROOM,
+  producerError,
+  refused,
+  type Situation,
+  WAIT,
+} from './decision.ts'
 import type { TransactionRequest, TransactionResponse } from './message.ts'
 import { isPrepared, ongoing, type Producer, Status, type TopicPartitions } from './transaction-state.ts'
 import type { TransactionState } from './transaction-state.ts'
@@ -13,7 +21,7 @@ type Addition = RequestOf<'AddPartitionsToTxn'>['transactions'][number]
 /** A transaction this small is never refused for lack of memory, so that known producers keep working. */
 const SMALL_BYTES = 1024
 /** Larger transactions of known producers may use this much more memory than new ids may. */
-const FILL_MAX = 1.25
+const FILL_MAX = 1.1
 
 /** The request's one transaction, in whichever fields its version has it. */
 export function additionOf({ version, body }: Request): Addition {
@@ -31,11 +39,15 @@ export function handleAddPartitions(request: Request, situation: Situation): Dec
   const addition = additionOf(request)
   const { topics } = situation
   const asked = addition.topics.map(({ name, partitions }) => ({ topic: name, partitionIds: partitions }))
-  if (!allExist(topics, asked)) {
-    const response = responseOf(request, (topic, partition) =>
-      exists(topics, topic, partition)
-        ? ErrorCode.OPERATION_NOT_ATTEMPTED
-        : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  const errorOf = (topic: string, partition: number): ErrorCode | null => {
+    if (isForbidden(situation.internalTopics, topic, request.version))
+      return ErrorCode.TOPIC_AUTHORIZATION_FAILED
+    return exists(topics, topic, partition) ? null : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+  }
+  if (asked.some(({ topic, partitionIds }) => partitionIds.some((id) => errorOf(topic, id) !== null))) {
+    const response = responseOf(
+      request,
+      (topic, partition) => errorOf(topic, partition) ?? ErrorCode.OPERATION_NOT_ATTEMPTED,
     )
     return { kind: 'answer', response }
   }
@@ -55,7 +67,7 @@ export function handleAddOffsets(
   situation: Situation,
 ): Decision {
   // The groups' topic is still being created.
-  if (!allExist(situation.topics, [offsetsPartition]))
+  if (!offsetsPartition.partitionIds.every((id) => exists(situation.topics, offsetsPartition.topic, id)))
     return refused(request, ErrorCode.COORDINATOR_NOT_AVAILABLE)
   return add(request, request.body, [offsetsPartition], situation, { errorCode: ErrorCode.NONE })
 }
@@ -77,7 +89,7 @@ function add(
   const hasGrown = addAll(partitions, asked)
   if (!hasGrown && state.transactionStatus === Status.Ongoing) return { kind: 'answer', response }
   const all = [...partitions].map(([topic, ids]) => ({ topic, partitionIds: [...ids] }))
-  if (partitionsBytes(all) > SMALL_BYTES && situation.shardFill() >= FILL_MAX)
+  if (situation.shardFill() >= FILL_MAX && partitionsBytes(all) > SMALL_BYTES)
     return refused(request, NO_ROOM)
   return { kind: 'answer', response, next: ongoing(state, all, wallMs) }
 }
@@ -118,8 +130,9 @@ function addAll(partitions: Map<string, Set<number>>, added: readonly TopicParti
   return hasGrown
 }
 
-function allExist(topics: TopicsView, asked: readonly TopicPartitions[]): boolean {
-  return asked.every(({ topic, partitionIds }) => partitionIds.every((id) => exists(topics, topic, id)))
+/** Clients can't add internal topics. From version 4 on, a group's coordinator asks for the partition of its offsets. */
+function isForbidden(internal: InternalTopics, topic: string, version: number): boolean {
+  return internal.has(topic) && (version < 4 || topic !== internal.offsetsTopic)
 }
 
 function exists(topics: TopicsView, topic: string, partition: number): boolean {

@@ -5,15 +5,23 @@ import type { TransactionRequest, TransactionResponse } from './message.ts'
 import type { TransactionCoordinatorConfig } from './transaction-config.ts'
 import { isCurrent, type Producer, type TransactionState } from './transaction-state.ts'
 
+/** The topics that only coordinators write to. */
+export interface InternalTopics {
+  has(topic: string): boolean
+  /** The one that stores the offsets of groups. */
+  readonly offsetsTopic: string
+}
+
 export interface Situation {
   /** Undefined if the transactional id is unknown. */
   readonly state: TransactionState | undefined
   readonly wallMs: number
   readonly config: TransactionCoordinatorConfig
   readonly topics: TopicsView
+  readonly internalTopics: InternalTopics
   /** Null until the handler has asked for one with `NEEDS_PRODUCER_ID`. */
   readonly newProducerId: number | null
-  /** The used fraction of the memory that the shard's coordinators share (1: full). */
+  /** The used fraction of the memory that the shard has for transactional ids (1: full). */
   shardFill(): number
 }
 

@@ -3,7 +3,7 @@ import type { Offset } from '@millrace/base'
 import type { ApiNameOn, RequestOf, ResponseInputOf, TransactionRecord } from '@millrace/protocol'
 import type { CoreEffect } from '../effect.ts'
 import type { CoreEvent } from '../event.ts'
-import type { TopicPartitions } from './transaction-state.ts'
+import type { TopicPartitions, TransactionState } from './transaction-state.ts'
 
 /** InitProducerId reaches a coordinator only if it has a transactional id. */
 export type TransactionApiName = ApiNameOn<'broker', 'transaction-coordinator'> | 'InitProducerId'
@@ -35,13 +35,31 @@ export interface Markers {
   readonly partitions: readonly TopicPartitions[]
 }
 
+/** Something that the coordinator has done by itself, and that an operator should hear of. */
+export type TransactionNotice =
+  | {
+      readonly kind: 'timed-out'
+      readonly transactionalId: string
+      /** The transaction before its abort. */
+      readonly state: TransactionState
+      readonly ageMs: number
+    }
+  | {
+      readonly kind: 'ids-dropped'
+      readonly count: number
+      /** The dropped id that had been idle for the shortest time. */
+      readonly transactionalId: string
+      readonly idleMs: number
+    }
+
 /**
  * Work outside the log. The driver starts it once the log is committed up to `committedOffset`, however long that takes.
- * It reports the end with one `TransactionOutcome`, unless the core has ended by then.
+ * It reports the end with one `TransactionOutcome`, unless the core has ended by then. A notice has no outcome.
  */
 export type TransactionTask = { readonly kind: 'task'; readonly committedOffset: Offset } & (
   | { readonly work: 'write-markers'; readonly markers: Markers }
   | { readonly work: 'take-producer-id'; readonly requestId: number }
+  | { readonly work: 'notify'; readonly notice: TransactionNotice }
 )
 
 export type TransactionOutcome =
@@ -49,6 +67,8 @@ export type TransactionOutcome =
   | { readonly kind: 'markers-written'; readonly transactionalId: string }
   /** An id that no producer has had; null if the controller gives none at the moment. */
   | { readonly kind: 'producer-id'; readonly requestId: number; readonly producerId: number | null }
+  /** No task asks for this event. The shard needs memory, so this many of the longest idle ids are deleted. */
+  | { readonly kind: 'drop-idle-ids'; readonly count: number }
 
 export type TransactionEvent = CoreEvent<TransactionCall, TransactionRecord> | TransactionOutcome
 export type TransactionEffect = CoreEffect<TransactionResponse, TransactionRecord> | TransactionTask

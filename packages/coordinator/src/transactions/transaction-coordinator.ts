@@ -8,12 +8,14 @@
  * - Markers are sent only for a committed Prepare record, so no later coordinator can decide otherwise.
  * - Complete is written only when all markers are committed. Nothing waits for its commit except answers about the same id.
  *   So the next transaction can't begin while a later coordinator might send the markers again.
+ * - Only an idle id is ever deleted. It comes back with a new producer id, so all of its earlier producers stay fenced.
  */
 import { assert, type Offset } from '@millrace/base'
 import { ErrorCode } from '@millrace/protocol'
 import type { Now } from '../event.ts'
 import type { TopicsView } from '../message.ts'
 import { coordinatorError } from '../refusal.ts'
+import type { InternalTopics } from './decision.ts'
 import { handleDescribeTransactions, handleListTransactions } from './describe-transactions.ts'
 import { handleProducerCall, type ProducerCall, transactionalIdOf } from './handle-request.ts'
 import { IdDeadlines } from './id-deadlines.ts'
@@ -28,7 +30,8 @@ import { WAIT_MAX_MS, WaitingCalls } from './waiting-calls.ts'
 export interface TransactionCoordinatorOptions {
   readonly config: TransactionCoordinatorConfig
   readonly topics: TopicsView
-  /** The used fraction of the memory that the shard's coordinators share (1: full). Omit it for no limit. */
+  readonly internalTopics: InternalTopics
+  /** The used fraction of the memory that the shard has for transactional ids (1: full). Omit it for no limit. */
   readonly shardFill?: () => number
 }
 
@@ -42,6 +45,7 @@ type EventOf<Kind extends TransactionEvent['kind']> = Extract<TransactionEvent, 
 export class TransactionCoordinator {
   readonly store = new TransactionStore()
   readonly #config: TransactionCoordinatorConfig
+  readonly #internalTopics: InternalTopics
   readonly #shardFill: () => number
   readonly #waiting = new WaitingCalls()
   /** Calls that wait for a new producer id, by request id. */
@@ -56,9 +60,10 @@ export class TransactionCoordinator {
   #appending: TransactionTurn | null = null
   #timerAtMonoMs = Infinity
 
-  constructor({ config, topics, shardFill = () => 0 }: TransactionCoordinatorOptions) {
+  constructor({ config, topics, internalTopics, shardFill = () => 0 }: TransactionCoordinatorOptions) {
     this.#config = config
     this.#topics = topics
+    this.#internalTopics = internalTopics
     this.#shardFill = shardFill
   }
 
@@ -70,6 +75,16 @@ export class TransactionCoordinator {
   /** The ids stored in the log; none until it is loaded. */
   transactions(): Iterable<StoredTransaction> {
     return this.#expiry === null ? [] : this.store.all()
+  }
+
+  /** The part of `bytes` that `drop-idle-ids` can free. */
+  get idleBytes(): number {
+    return this.store.idleBytes
+  }
+
+  /** The ids that `drop-idle-ids` would delete, in that order; none until the log is loaded. */
+  idleIds(): Iterator<StoredTransaction, undefined> {
+    return this.#expiry === null ? [].values() : this.store.idle()
   }
 
   step(now: Now, event: TransactionEvent): readonly TransactionEffect[] {
@@ -111,6 +126,8 @@ export class TransactionCoordinator {
         return this.#finish(turn, event.transactionalId)
       case 'producer-id':
         return this.#producerId(turn, event)
+      case 'drop-idle-ids':
+        return this.#dropIdleIds(turn, event.count)
     }
   }
 
@@ -149,6 +166,7 @@ export class TransactionCoordinator {
       wallMs: turn.now.wallMs,
       config: this.#config,
       topics: this.#topics,
+      internalTopics: this.#internalTopics,
       newProducerId,
       shardFill: this.#shardFill,
     })
@@ -217,9 +235,26 @@ export class TransactionCoordinator {
     const state = turn.stateOf(transactionalId)!
     // The replay of the record removes this deadline. It stays if the append is refused.
     this.#deadlines.set(transactionalId, monoMs + RETRY_MS)
-    if (!isPrepared(state)) return turn.write(transactionalId, preparedInNextEpoch(state, false, wallMs))
+    if (!isPrepared(state)) {
+      const ageMs = Math.max(state.transactionTimeoutMs, wallMs - state.transactionStartTimestampMs)
+      turn.notices.push({ kind: 'timed-out', transactionalId, state, ageMs })
+      return turn.write(transactionalId, preparedInNextEpoch(state, false, wallMs))
+    }
     turn.write(transactionalId, completed(state, wallMs))
     for (const call of this.#waiting.takeOf(transactionalId)) this.#decide(turn, call)
+  }
+
+  #dropIdleIds(turn: TransactionTurn, countMax: number): void {
+    const ids = this.idleIds()
+    let last: StoredTransaction | null = null
+    for (let next = ids.next(); !next.done && turn.records.length < countMax; next = ids.next()) {
+      last = next.value
+      turn.write(last.transactionalId, null)
+    }
+    if (last === null) return
+    const { transactionalId, state } = last
+    const idleMs = Math.max(0, turn.now.wallMs - state.transactionLastUpdateTimestampMs)
+    turn.notices.push({ kind: 'ids-dropped', count: turn.records.length, transactionalId, idleMs })
   }
 
   #timer(turn: TransactionTurn): void {
@@ -246,12 +281,14 @@ export class TransactionCoordinator {
   /* ------------------------------------------------ the results of an append */
 
   #appended(turn: TransactionTurn, endOffset: Offset): void {
-    const { records, held } = this.#appending!
+    const { records, held, notices } = this.#appending!
     records.forEach((record, i) => {
       this.store.replay((endOffset - records.length + i) as Offset, record)
       this.#follow(turn, record.transactionalId)
     })
     for (const { call, response } of held) this.#settle(turn, call, response)
+    for (const notice of notices)
+      turn.effects.push({ kind: 'task', work: 'notify', notice, committedOffset: AT_ONCE })
   }
 
   #appendFailed(turn: TransactionTurn, { errorCode, isRefused }: EventOf<'append-failed'>): void {

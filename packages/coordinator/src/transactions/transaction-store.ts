@@ -6,7 +6,7 @@
  */
 import type { Offset } from '@millrace/base'
 import type { TransactionRecord } from '@millrace/protocol'
-import type { TopicPartitions, TransactionState } from './transaction-state.ts'
+import { isOpen, type TopicPartitions, type TransactionState } from './transaction-state.ts'
 
 export interface StoredTransaction {
   readonly transactionalId: string
@@ -17,12 +17,18 @@ export interface StoredTransaction {
 
 /** Rough sizes in memory: the limits only have to stop unbounded growth. */
 const ID_BYTES = 400
+/** An unfinished transaction's deadline, and later the job that sends its markers. */
+const OPEN_BYTES = 800
 const TOPIC_BYTES = 120
-const PARTITION_BYTES = 8
+/** The partition's number, and its place in a queue while it waits for the marker. */
+const PARTITION_BYTES = 24
 
 export class TransactionStore {
   readonly #byId = new Map<string, StoredTransaction>()
+  /** The ids without an unfinished transaction, in the order of their last records. */
+  readonly #idle = new Set<StoredTransaction>()
   #bytes = 0
+  #idleBytes = 0
   #endOffset = 0 as Offset
 
   get size(): number {
@@ -32,6 +38,11 @@ export class TransactionStore {
   /** Estimated memory. */
   get bytes(): number {
     return this.#bytes
+  }
+
+  /** The part of `bytes` that the idle ids take. */
+  get idleBytes(): number {
+    return this.#idleBytes
   }
 
   /** The offset after the last record. */
@@ -48,21 +59,39 @@ export class TransactionStore {
     return this.#byId.values()
   }
 
+  /** The ids without an unfinished transaction, the longest idle first. */
+  idle(): SetIterator<StoredTransaction> {
+    return this.#idle.values()
+  }
+
   replay(offset: Offset, { transactionalId, value }: TransactionRecord): void {
     this.#endOffset = (offset + 1) as Offset
     const before = this.#byId.get(transactionalId)
-    if (before !== undefined) this.#bytes -= storedBytes(transactionalId, before.state)
+    if (before !== undefined) {
+      this.#bytes -= storedBytes(before)
+      if (this.#idle.delete(before)) this.#idleBytes -= storedBytes(before)
+    }
     if (value === null) {
       this.#byId.delete(transactionalId)
       return
     }
-    this.#byId.set(transactionalId, { transactionalId, state: value, endOffset: this.#endOffset })
-    this.#bytes += storedBytes(transactionalId, value)
+    // The map keeps its first key, so a later record's copy of the id would double the id's memory.
+    const stored = {
+      transactionalId: before?.transactionalId ?? transactionalId,
+      state: value,
+      endOffset: this.#endOffset,
+    }
+    this.#byId.set(transactionalId, stored)
+    this.#bytes += storedBytes(stored)
+    if (isOpen(value)) return
+    this.#idle.add(stored)
+    this.#idleBytes += storedBytes(stored)
   }
 }
 
-function storedBytes(transactionalId: string, { transactionPartitions }: TransactionState): number {
-  return ID_BYTES + 2 * transactionalId.length + partitionsBytes(transactionPartitions ?? [])
+export function storedBytes({ transactionalId, state }: StoredTransaction): number {
+  const idBytes = ID_BYTES + 2 * transactionalId.length
+  return idBytes + (isOpen(state) ? OPEN_BYTES : 0) + partitionsBytes(state.transactionPartitions ?? [])
 }
 
 export function partitionsBytes(partitions: readonly TopicPartitions[]): number {

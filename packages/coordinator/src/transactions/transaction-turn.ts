@@ -9,7 +9,12 @@ import type { ErrorCode, TransactionRecord } from '@millrace/protocol'
 import type { Now } from '../event.ts'
 import { transactionRefusal } from './decision.ts'
 import type { ProducerCall } from './handle-request.ts'
-import type { TransactionEffect, TransactionRequest, TransactionResponse } from './message.ts'
+import type {
+  TransactionEffect,
+  TransactionNotice,
+  TransactionRequest,
+  TransactionResponse,
+} from './message.ts'
 import type { TransactionState } from './transaction-state.ts'
 import type { TransactionStore } from './transaction-store.ts'
 
@@ -22,6 +27,8 @@ export class TransactionTurn {
   readonly records: TransactionRecord[] = []
   /** Calls that were decided on this turn's records. They are answered, or begin to wait (null), after the append. */
   readonly held: { readonly call: ProducerCall; readonly response: TransactionResponse | null }[] = []
+  /** Notices that hold only if this turn's records are appended. */
+  readonly notices: TransactionNotice[] = []
   readonly #store: TransactionStore
   readonly #written = new Map<string, TransactionState | undefined>()
 

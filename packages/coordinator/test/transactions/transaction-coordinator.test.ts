@@ -49,6 +49,23 @@ describe('bad input', () => {
     expect(driver.summary).toBe('Empty 1/0')
   })
 
+  it('adds no internal topic, except the partition of offsets that a broker asks for', () => {
+    const driver = new TransactionDriver({})
+    const { response } = driver.add(
+      FIRST,
+      { a: [0], __consumer_offsets: [0], __transaction_state: [0] },
+      { version: 3 },
+    )
+    expect(response).toMatchObject({
+      resultsByTopicV3AndBelow: [55, 29, 29].map((partitionErrorCode) => ({
+        resultsByPartition: [{ partitionErrorCode }],
+      })),
+    })
+    expect(told(driver.add(FIRST, { __transaction_state: [0] }))).toBe('TOPIC_AUTHORIZATION_FAILED')
+    expect(driver.summary).toBe('Empty 1/0')
+    expect(told(driver.add(FIRST, { __consumer_offsets: [0] }))).toBe('NONE')
+  })
+
   it('is told of fencing in the words that its version knows', () => {
     const driver = new TransactionDriver({ producerEpoch: 9 })
     const old = [
@@ -387,6 +404,38 @@ describe('with full memory', () => {
 })
 
 describe('the coordinator', () => {
+  it('reports a timeout once, when its abort is written', () => {
+    const driver = withOpenTransaction()
+    driver.appendFailure = { errorCode: ErrorCode.NOT_ENOUGH_REPLICAS, isRefused: true }
+    driver.advance(TIMEOUT_MS + 600)
+    expect(driver.notices).toEqual([])
+    driver.appendFailure = null
+    driver.advance(TIMEOUT_MS)
+    driver.writeMarkers()
+    expect(driver.notices).toMatchObject([{ kind: 'timed-out', state: FIRST, ageMs: TIMEOUT_MS + 750 }])
+  })
+
+  it('drops the longest idle ids, never an unfinished one, and lets no producer of a dropped id back in', () => {
+    const driver = withOpenTransaction()
+    const init = (transactionalId: string) => driver.init(NEW, { transactionalId })
+    const ending = init('ending')
+    driver.add(ending, { a: [0] }, { transactionalId: 'ending' })
+    driver.end(ending, true, 5, 'ending')
+    init('used again')
+    const zombie = init('oldest')
+    init('used again')
+    const ids = () => [...driver.core.transactions()].map(({ transactionalId }) => transactionalId)
+    driver.step({ kind: 'drop-idle-ids', count: 1 })
+    driver.failOver()
+    expect(ids()).toEqual(['id', 'ending', 'used again'])
+    driver.step({ kind: 'drop-idle-ids', count: 10 })
+    expect([ids(), driver.core.idleBytes]).toEqual([['id', 'ending'], 0])
+    const add = () => told(driver.add(zombie, { a: [0] }, { transactionalId: 'oldest' }))
+    expect(add()).toBe('INVALID_PRODUCER_ID_MAPPING')
+    init('oldest')
+    expect(add()).toBe('INVALID_PRODUCER_ID_MAPPING')
+  })
+
   it('answers nothing from a part of the log', () => {
     const driver = new TransactionDriver({})
     driver.load(false)

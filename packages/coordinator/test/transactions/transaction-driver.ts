@@ -9,7 +9,12 @@ import {
 } from '@millrace/protocol'
 import type { TransactionRecord } from '@millrace/protocol'
 import { expect } from 'vitest'
-import type { Markers, TransactionEffect, TransactionEvent } from '../../src/transactions/message.ts'
+import type {
+  Markers,
+  TransactionEffect,
+  TransactionEvent,
+  TransactionNotice,
+} from '../../src/transactions/message.ts'
 import { transactionCoordinatorArea } from '../../src/transactions/transaction-config.ts'
 import { TransactionCoordinator } from '../../src/transactions/transaction-coordinator.ts'
 import {
@@ -31,13 +36,18 @@ export interface Answer extends Producer {
 
 const TOPICS = {
   byName: (name: string) =>
-    ['a', 'b', '__consumer_offsets'].includes(name) ? { name, partitions: { length: 1000 } } : undefined,
+    ['a', 'b', '__consumer_offsets', '__transaction_state'].includes(name)
+      ? { name, partitions: { length: 1000 } }
+      : undefined,
 }
+
+const INTERNAL_TOPICS = { has: (name: string) => name.startsWith('__'), offsetsTopic: '__consumer_offsets' }
 
 export class TransactionDriver {
   readonly log: { offset: Offset; record: TransactionRecord }[] = []
   /** Markers that were released and are not yet written. */
   markers: Markers[] = []
+  readonly notices: TransactionNotice[] = []
   core!: TransactionCoordinator
   monoMs = 0
   wallMs = 1_700_000_000_000
@@ -92,7 +102,12 @@ export class TransactionDriver {
     this.markers = []
     this.#timerAtMonoMs = null
     const config = transactionCoordinatorArea.defaults
-    this.core = new TransactionCoordinator({ config, topics: TOPICS as never, shardFill: () => this.fill })
+    this.core = new TransactionCoordinator({
+      config,
+      topics: TOPICS as never,
+      internalTopics: INTERNAL_TOPICS,
+      shardFill: () => this.fill,
+    })
     this.step({ kind: 'loaded', records: this.log, isLast })
   }
 
@@ -202,6 +217,7 @@ export class TransactionDriver {
     )
     for (const effect of due) {
       if (effect.kind === 'respond') this.#respond(effect.requestId, effect.response)
+      else if (effect.work === 'notify') this.notices.push(effect.notice)
       else if (effect.work === 'write-markers') this.markers.push(effect.markers)
       else
         this.step({

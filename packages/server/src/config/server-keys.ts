@@ -76,7 +76,7 @@ export const shardKeys = {
     default: -1,
     min: -1,
     unit: 'bytes',
-    text: "Limit of each shard's heap, 64 MiB at least. -1: the shards share half of the container's or machine's memory, with at least 512 MiB each. Groups (with their offsets) may fill 40 % of the heap, and so may idempotent producers; together they may fill half. These shares include the state that the shard would take over in a failover. When a share is full, new groups and producers are refused. With `shards=0` Node's `--max-old-space-size` counts instead. (ours)",
+    text: "Limit of each shard's heap, 64 MiB at least. -1: the shards share half of the container's or machine's memory, with at least 512 MiB each. Groups (with their offsets) may fill 40 % of the heap, idempotent producers 40 % and transactional ids 35 %; together they may fill 55 %. These shares include the state that the shard would take over in a failover. When a share is full, the oldest idle transactional ids are dropped, and new groups and producers are refused. With `shards=0` Node's `--max-old-space-size` counts instead. (ours)",
   }),
 }
 

@@ -5,6 +5,8 @@ import type { FollowerPages } from '../flush/follower-pages.ts'
 import type { Journal } from '../journal/journal.ts'
 import type { LogConfig } from './log-config.ts'
 import type { RecoveryReport } from '../recovery/recovery.ts'
+import type { EndedProducers } from '../transaction/ended-producers.ts'
+import type { TxnIndexCache } from '../transaction/txn-index-cache.ts'
 
 export interface LogOptions {
   readonly disk: Disk
@@ -32,6 +34,10 @@ export interface LogOptions {
   readonly journal?: Journal | undefined
   /** Limits what busy followers keep in the page cache. Default: no limit. */
   readonly followerPages?: FollowerPages | undefined
+  /** Limits how many producers of ended transactions a shard's logs remember. Default: no limit. */
+  readonly endedProducers?: EndedProducers | undefined
+  /** Limits the indexes of aborted transactions that a shard's logs keep in memory. Default: a limit for this log alone. */
+  readonly txnIndexCache?: TxnIndexCache | undefined
   readonly log: Logger
   /** The disk failed and the log takes no more appends. `error.path` is in the log's folder or is the data folder. */
   readonly onFailed?: (error: DiskError) => void

@@ -108,6 +108,8 @@ export class Log {
         directory,
         flusher: this.#flusher,
         expirationMs: options.producerIdExpirationMs,
+        endedProducers: options.endedProducers,
+        txnIndexCache: options.txnIndexCache,
         isTracking: options.tracksProducers ?? true,
         droppedTombstonesEnd: () => this.#compactions.droppedTombstonesEnd,
       },
@@ -251,8 +253,9 @@ export class Log {
     return this.#producers.table.get(producerId)
   }
 
+  /** How many producers the log knows, without those that `endedProducers` may drop. */
   get producerCount(): number {
-    return this.#producers.table.size
+    return this.#producers.table.firmSize
   }
 
   /** Whether a transaction was unfinished when the log was opened, or has written to it since. */
@@ -286,9 +289,13 @@ export class Log {
   /**
    * Whether a leader may append these validated batches (KIP-98). The check takes staged batches into account. Call it
    * right before `append`.
-   * @param admit is called only for a producer that is new to this log
+   * @param admit see `ProducerTable.check`
    */
-  checkProducers(batches: Buffer, admit?: () => boolean, start?: FirstSequence): ProducerVerdict {
+  checkProducers(
+    batches: Buffer,
+    admit?: (isKnown: boolean) => boolean,
+    start?: FirstSequence,
+  ): ProducerVerdict {
     return this.#producers.table.check(batches, admit, start)
   }
 
@@ -459,6 +466,7 @@ export class Log {
   #close(done: DiskDone): void {
     assert(!this.#isClosed && !this.#appender.hasStaged, `close of log ${this.directory} in use`)
     const finish = (error: DiskError | null) => {
+      this.#producers.close()
       const closeError = diskErrorOf(() => closeSegments(this.#segments.all))
       done(error ?? closeError)
     }
@@ -494,6 +502,7 @@ export class Log {
     this.#compaction.abandon()
     this.#isClosed = true
     this.#isAbandoned = true
+    this.#producers.close()
     this.#flusher.cancel(new DiskError('ECANCELED', this.directory, 'flush removed log'))
   }
 

@@ -9,8 +9,10 @@ import { BufferPool, DiskError } from '@millrace/base'
 import type { Clock, Disk, Offset } from '@millrace/base'
 import type { RecordBatchView } from '@millrace/record'
 import type { Flusher } from '../flush/flusher.ts'
+import type { EndedProducers } from '../transaction/ended-producers.ts'
 import { LogTransactions } from '../transaction/log-transactions.ts'
 import { NO_TRANSACTIONS } from '../transaction/transaction-table.ts'
+import type { TxnIndexCache } from '../transaction/txn-index-cache.ts'
 import type { RecoveredProducers } from './producer-recovery.ts'
 import { replayProducers } from './producer-replay.ts'
 import type { ReplayedSegment } from './producer-replay.ts'
@@ -24,6 +26,8 @@ export interface LogProducersOptions {
   readonly flusher: Pick<Flusher, 'markFile' | 'forgetFile' | 'markRemoved' | 'markDirectory'>
   /** `producer.id.expiration.ms` */
   readonly expirationMs?: number | undefined
+  readonly endedProducers?: EndedProducers | undefined
+  readonly txnIndexCache?: TxnIndexCache | undefined
   /** False for logs without producers. Batches are then not inspected. */
   readonly isTracking: boolean
   /** Compaction may have dropped markers below this offset. */
@@ -70,6 +74,7 @@ export class LogProducers {
     )
     this.table = new ProducerTable(entries, {
       expirationMs: options.expirationMs ?? PRODUCER_ID_EXPIRATION_MS,
+      ended: options.endedProducers,
     })
     this.table.expire(nowMs)
     this.transactions = new LogTransactions(options, recovered.transactions, recovered.txnIndexes)
@@ -175,6 +180,12 @@ export class LogProducers {
 
   expire(): void {
     this.table.expire(this.#options.clock.monoMs())
+  }
+
+  /** Gives back the log's part of what the shard's logs share. */
+  close(): void {
+    this.table.unlistAll()
+    this.transactions.aborted.close()
   }
 
   #writeSnapshot(offset: Offset): void {

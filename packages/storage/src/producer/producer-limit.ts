@@ -14,14 +14,20 @@ const RETRY_STEP = 1024
 /**
  * Above the limit, evicts the producers that have been idle longest, as if they had expired. Producers with an open
  * transaction stay. Call it after each new entry.
+ * @returns the evicted entries
  */
-export function limitProducers(entries: Map<ProducerId, ProducerEntry>, producersMax = PRODUCERS_MAX): void {
-  if (entries.size <= producersMax || (entries.size - producersMax - 1) % RETRY_STEP !== 0) return
+export function limitProducers(
+  entries: Map<ProducerId, ProducerEntry>,
+  producersMax = PRODUCERS_MAX,
+): readonly ProducerEntry[] {
+  if (entries.size <= producersMax || (entries.size - producersMax - 1) % RETRY_STEP !== 0) return []
   const idle = [...entries.values()].filter((entry) => entry.currentTxnFirstOffset < 0)
   // A producer has no batches after a marker has raised its epoch. It goes first, because it starts at sequence 0 anyway.
   idle.sort((a, b) => lastOffsetOf(a) - lastOffsetOf(b))
   const excess = entries.size - Math.ceil(producersMax * (1 - FORGOTTEN_SHARE))
-  for (const { producerId } of idle.slice(0, excess)) entries.delete(producerId)
+  const evicted = idle.slice(0, excess)
+  for (const { producerId } of evicted) entries.delete(producerId)
+  return evicted
 }
 
 function lastOffsetOf({ batches }: ProducerEntry): number {

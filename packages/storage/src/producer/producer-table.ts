@@ -8,6 +8,7 @@
  */
 import type { Offset, ProducerId, TimestampMs } from '@millrace/base'
 import { followsSequence, RecordBatchView } from '@millrace/record'
+import type { EndedProducers, ProducerOwner } from '../transaction/ended-producers.ts'
 import { baseOffsetOf, baseSequenceOf, entryAfter, lastSequenceOf } from './producer-entry.ts'
 import type { ProducerBatchMetadata, ProducerEntry } from './producer-entry.ts'
 import { limitProducers, PRODUCERS_MAX } from './producer-limit.ts'
@@ -52,11 +53,17 @@ const NO_BYTES = Buffer.alloc(0)
 interface Undo {
   readonly producerId: ProducerId
   readonly entry: ProducerEntry | undefined
+  /** Whether `entry` was listed as ended. */
+  readonly wasEnded: boolean
+  /** The new entry, if the staged batch is a marker. */
+  readonly afterMarker: ProducerEntry | null
 }
 
 export interface ProducerTableOptions {
   readonly expirationMs: number
   readonly producersMax?: number
+  /** The shard's list of the producers that may be dropped. Default: none may. */
+  readonly ended?: EndedProducers | undefined
 }
 
 export class ProducerTable {
@@ -66,11 +73,21 @@ export class ProducerTable {
   /** The entries to restore, in reverse order, if the staged batches are not written. */
   readonly #undo: Undo[] = []
   readonly #view = new RecordBatchView(NO_BYTES)
+  readonly #ended: EndedProducers | undefined
+  /** How many of the entries are listed in `#ended`. */
+  #endedCount = 0
+  readonly #owner: ProducerOwner = {
+    drop: (producerId) => {
+      this.#entries.delete(producerId)
+      this.#endedCount--
+    },
+  }
 
   constructor(entries: readonly ProducerEntry[], options: ProducerTableOptions) {
     this.#expirationMs = options.expirationMs
     this.#producersMax = options.producersMax ?? PRODUCERS_MAX
-    this.#entries = new Map(entries.map((entry) => [entry.producerId, entry]))
+    this.#ended = options.ended
+    this.replaceAll(entries)
   }
 
   get entries(): readonly ProducerEntry[] {
@@ -85,13 +102,22 @@ export class ProducerTable {
     return this.#entries.size
   }
 
+  /** The number of entries that can't be dropped to make room. */
+  get firmSize(): number {
+    return this.#entries.size - this.#endedCount
+  }
+
   /**
    * Whether a leader may append these validated batches. Changes nothing.
    *
-   * @param admit is called only for a producer that is new to this log
+   * @param admit is called only for a producer that is new to this log, or that is known but has ended its transaction
    * @param start the sequences at which such a producer may begin
    */
-  check(batches: Buffer, admit?: () => boolean, start: FirstSequence = 'zero'): ProducerVerdict {
+  check(
+    batches: Buffer,
+    admit?: (isKnown: boolean) => boolean,
+    start: FirstSequence = 'zero',
+  ): ProducerVerdict {
     const view = this.#view
     // Kafka allows one batch per request. If there are several, each is checked against the one before it.
     let ahead: Map<ProducerId, ProducerEntry> | null = null
@@ -102,7 +128,8 @@ export class ProducerTable {
         const entry = ahead?.get(producerId) ?? this.#entries.get(producerId)
         const verdict = checkBatch(entry, view, start)
         if (verdict !== APPEND) return verdict
-        if (entry === undefined && admit?.() === false)
+        const needsRoom = entry === undefined || this.#ended?.has(entry) === true
+        if (needsRoom && admit?.(entry !== undefined) === false)
           return refuse('no-room', 'the broker has no memory for new producers (shard.heap.max.bytes)', view)
         if (view.end < batches.length) (ahead ??= new Map()).set(producerId, entryAfter(entry, view, 0))
       }
@@ -116,13 +143,17 @@ export class ProducerTable {
   stage(batch: RecordBatchView, nowMs: number): void {
     const { producerId } = batch
     const entry = this.#entries.get(producerId)
-    this.#undo.push({ producerId, entry })
-    this.#entries.set(producerId, entryAfter(entry, batch, nowMs))
-    if (entry === undefined) limitProducers(this.#entries, this.#producersMax)
+    const next = entryAfter(entry, batch, nowMs)
+    const wasEnded = entry !== undefined && this.#unlist(entry)
+    this.#undo.push({ producerId, entry, wasEnded, afterMarker: batch.isControl ? next : null })
+    this.#entries.set(producerId, next)
+    if (entry === undefined)
+      for (const evicted of limitProducers(this.#entries, this.#producersMax)) this.#unlist(evicted)
   }
 
   /** The staged batches were written to the log's file. */
   onWritten(): void {
+    for (const { afterMarker } of this.#undo) if (afterMarker !== null) this.#list(afterMarker)
     this.#undo.length = 0
   }
 
@@ -132,21 +163,47 @@ export class ProducerTable {
       if (entry === undefined) this.#entries.delete(producerId)
       else this.#entries.set(producerId, entry)
     }
+    for (const { entry, wasEnded } of this.#undo) if (wasEnded) this.#list(entry!)
     this.#undo.length = 0
   }
 
   /** Replaces all entries after a truncation. */
   replaceAll(entries: readonly ProducerEntry[]): void {
     this.#undo.length = 0
+    this.unlistAll()
     this.#entries = new Map(entries.map((entry) => [entry.producerId, entry]))
+    // A snapshot does not say whether the marker came last. It does, unless a client mixes in plain batches, and none does.
+    const ended = entries.filter((entry) => entry.coordinatorEpoch >= 0 && entry.currentTxnFirstOffset < 0)
+    for (const entry of ended.sort((a, b) => a.lastTimestamp - b.lastTimestamp)) this.#list(entry)
+  }
+
+  /** Takes all entries off the shard's list of ended producers. */
+  unlistAll(): void {
+    if (this.#endedCount > 0) for (const entry of this.#entries.values()) this.#unlist(entry)
   }
 
   /** Forgets producers that appended nothing for too long and have no open transaction. */
   expire(nowMs: number): void {
-    for (const { producerId, lastSeenMs, currentTxnFirstOffset } of this.#entries.values()) {
+    for (const entry of this.#entries.values()) {
+      const { producerId, lastSeenMs, currentTxnFirstOffset } = entry
       const isIdle = nowMs - lastSeenMs >= this.#expirationMs
       if (isIdle && currentTxnFirstOffset < 0) this.#entries.delete(producerId)
+      if (isIdle) this.#unlist(entry)
     }
+  }
+
+  /** Does nothing if the entry has been replaced since. */
+  #list(entry: ProducerEntry): void {
+    if (this.#ended === undefined || this.#entries.get(entry.producerId) !== entry) return
+    this.#endedCount++
+    this.#ended.add(entry, this.#owner)
+  }
+
+  /** @returns whether the entry was listed */
+  #unlist(entry: ProducerEntry): boolean {
+    if (this.#endedCount === 0 || !this.#ended!.remove(entry)) return false
+    this.#endedCount--
+    return true
   }
 }
 

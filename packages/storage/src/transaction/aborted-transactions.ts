@@ -12,6 +12,7 @@ import { diskErrorOf } from '../files/disk-step.ts'
 import { isOutOfSpace } from '../files/out-of-space.ts'
 import { readFile, withFile, writeFully } from '../files/transfer.ts'
 import type { Flusher } from '../flush/flusher.ts'
+import { TxnIndexCache } from './txn-index-cache.ts'
 import { type RecoveredTxnIndex, txnIndexPath } from './txn-index-recovery.ts'
 import { type AbortedTransaction, TXN_ENTRY_BYTES, TxnIndex, type TxnIndexSummary } from './txn-index.ts'
 
@@ -19,6 +20,7 @@ export interface AbortedTransactionsOptions {
   readonly disk: Disk
   readonly directory: string
   readonly flusher: Pick<Flusher, 'markFile' | 'forgetFile' | 'markDirectory'>
+  readonly txnIndexCache?: TxnIndexCache | undefined
 }
 
 /** One segment's index, which has at least one entry. At most one of `summary` and `entries` is null. */
@@ -33,21 +35,19 @@ interface Slot {
   isLeaving: boolean
 }
 
-/** Indexes up to this size stay in memory once they were read. */
-const SMALL_BYTES = 4096
-/** How many larger ones stay in memory, besides the last. */
-const LARGE_KEPT = 2
+/** The memory for the indexes of a log that shares no cache. */
+const OWN_CACHE_BYTES = 16 * 2 ** 20
 
 export class AbortedTransactions {
   readonly #options: AbortedTransactionsOptions
   /** By rising base offset. */
   #slots: Slot[]
-  /** The large indexes in memory, least recently used first. */
-  #recent: Slot[] = []
+  readonly #cache: TxnIndexCache
 
   /** Call `write` next. */
   constructor(options: AbortedTransactionsOptions, recovered: readonly RecoveredTxnIndex[]) {
     this.#options = options
+    this.#cache = options.txnIndexCache ?? new TxnIndexCache(OWN_CACHE_BYTES)
     this.#slots = recovered.map(({ summary, unwritten }) =>
       unwritten === null
         ? { ...newSlot(summary.baseOffset, null), summary, unwrittenFrom: null }
@@ -75,11 +75,7 @@ export class AbortedTransactions {
 
   /** Adds an entry to the last segment's index in memory. @throws DiskError if that index can't be read */
   add(baseOffset: Offset, aborted: AbortedTransaction): void {
-    const last = this.#slots.at(-1)
-    if (last?.baseOffset !== baseOffset) {
-      this.#slots.push(newSlot(baseOffset, new TxnIndex()))
-      if (last !== undefined && last.entries !== null) this.#onUsed(last)
-    }
+    if (this.#slots.at(-1)?.baseOffset !== baseOffset) this.#slots.push(newSlot(baseOffset, new TxnIndex()))
     const slot = this.#slots.at(-1)!
     const entries = this.#entriesOf(slot)
     slot.unwrittenFrom ??= entries.count
@@ -134,7 +130,11 @@ export class AbortedTransactions {
     const gone = this.#slotsOf(bases)
     for (const { baseOffset } of gone) flusher.forgetFile(txnIndexPath(directory, baseOffset))
     this.#slots = this.#slots.filter((slot) => !gone.includes(slot))
-    this.#recent = this.#recent.filter((slot) => !gone.includes(slot))
+    for (const slot of gone) this.#cache.remove(slot)
+  }
+
+  close(): void {
+    for (const slot of this.#slots) this.#cache.remove(slot)
   }
 
   /** Reads the indexes of these segments into memory, because a compaction is about to remove the files. @throws DiskError */
@@ -179,14 +179,7 @@ export class AbortedTransactions {
   }
 
   #onUsed(slot: Slot): void {
-    const isSmall = slot.entries!.count * TXN_ENTRY_BYTES <= SMALL_BYTES
-    if (isSmall || slot === this.#slots.at(-1) || slot === this.#recent.at(-1)) return
-    this.#recent = [...this.#recent.filter((other) => other !== slot), slot]
-    if (this.#recent.length <= LARGE_KEPT) return
-    const oldest = this.#recent.shift()!
-    if (oldest.unwrittenFrom !== null || oldest.isLeaving) return
-    summaryOf(oldest)
-    oldest.entries = null
+    this.#cache.onUsed(slot, { bytes: slot.entries!.memoryBytes, release: () => release(slot) })
   }
 
   #read({ baseOffset, summary }: Slot): TxnIndex {
@@ -208,11 +201,20 @@ export class AbortedTransactions {
     })
     slot.unwrittenFrom = null
     slot.isUnsynced = true
+    this.#onUsed(slot)
   }
 }
 
 function newSlot(baseOffset: Offset, entries: TxnIndex | null): Slot {
   return { baseOffset, summary: null, entries, unwrittenFrom: 0, isUnsynced: false, isLeaving: false }
+}
+
+/** @returns whether the index has left memory */
+function release(slot: Slot): boolean {
+  if (slot.unwrittenFrom !== null || slot.isLeaving) return false
+  summaryOf(slot)
+  slot.entries = null
+  return true
 }
 
 function summaryOf(slot: Slot): TxnIndexSummary {

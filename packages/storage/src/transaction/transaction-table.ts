@@ -40,9 +40,9 @@ export interface TransactionChange {
 
 /**
  * A replay knows no high watermark, so it would collect every transaction. Beyond this number the older half is merged into
- * one, which can only hold the last stable offset back for longer.
+ * one, which can only hold the last stable offset back for longer. The number is small, because a start replays all logs at once.
  */
-const ENDED_MAX = 10_000
+const ENDED_MAX = 256
 
 /**
  * Must agree with `entryAfter`.

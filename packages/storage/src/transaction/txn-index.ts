@@ -47,6 +47,11 @@ export class TxnIndex {
     return this.#count
   }
 
+  /** The size of the buffer, which has room to grow. */
+  get memoryBytes(): number {
+    return this.#buffer.length
+  }
+
   /** The file's content; valid until the next change. */
   get bytes(): Buffer {
     return this.#buffer.subarray(0, this.#count * TXN_ENTRY_BYTES)

@@ -34,6 +34,8 @@ export type EffectOf<T extends CoordinatorTypes> = CoreEffect<T['response'], T['
 export type Core<T extends CoordinatorTypes> = T['view'] & {
   /** Estimated memory of its state. */
   readonly bytes: number
+  /** The part of `bytes` that can be dropped to make room. */
+  readonly idleBytes?: number
   step(now: Now, event: EventOf<T>): readonly EffectOf<T>[]
 }
 
@@ -64,4 +66,6 @@ export interface CoordinatorDependencies {
   readonly logger: Logger
   readonly pool: BufferPool
   topics(): TopicsView
+  /** A core has loaded its state, which no budget could refuse. */
+  onLoaded?(): void
 }

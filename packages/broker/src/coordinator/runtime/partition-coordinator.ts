@@ -65,6 +65,10 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     return this.#core?.bytes ?? 0
   }
 
+  get idleBytes(): number {
+    return this.#core?.idleBytes ?? 0
+  }
+
   /** The core's readable state; null while this coordinator is not active. */
   get view(): T['view'] | null {
     return this.#core
@@ -111,6 +115,11 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     this.#step({ kind: 'connection-closed', connectionId })
   }
 
+  /** Gives the core an event of its own kind. Never call it while a core is handling an event. */
+  tell(event: T['outcome']): void {
+    this.#step(event)
+  }
+
   onTopicsChanged(): void {
     this.#step({ kind: 'metadata', topics: this.#dependencies.topics() })
   }
@@ -148,7 +157,9 @@ export class PartitionCoordinator<T extends CoordinatorTypes> implements Partiti
     const held = this.#afterLoad ?? []
     if (isLast) this.#afterLoad = null
     this.#step({ kind: 'loaded', ...slice, isLast })
-    if (isLast) for (const requestId of held) this.#pass(requestId)
+    if (!isLast) return
+    for (const requestId of held) this.#pass(requestId)
+    this.#dependencies.onLoaded?.()
   }
 
   #reload(): void {

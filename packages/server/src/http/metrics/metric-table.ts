@@ -235,6 +235,18 @@ export const transactionMetrics = {
     'How long each unfinished transaction that this broker coordinates has been open. Reported from 10 seconds on, for the 100 oldest of each shard.',
     ['transactionalid', 'producer'],
   ),
+  timeouts: counter(
+    'millrace_transaction_timeouts_total',
+    'Transactions that this broker has aborted because their timeout had ended. The log names each one.',
+  ),
+  droppedIds: counter(
+    'millrace_transactional_ids_dropped_total',
+    'Idle transactional ids that this broker has dropped before their expiration, to make room.',
+  ),
+  droppedProducers: counter(
+    'millrace_transaction_producers_dropped_total',
+    'Producers of ended transactions that a replica on this broker has forgotten before their expiration, to make room.',
+  ),
 } as const
 
 export const controllerMetrics = {
@@ -302,17 +314,27 @@ export const processMetrics = {
   ),
   groupStateBytesMax: gauge(
     'millrace_shard_group_state_max_bytes',
-    'The size at which the shard refuses new groups and offsets. It falls when producers take much of the heap.',
+    'The size at which the shard refuses new groups and offsets. It falls when producers or unfinished transactions take much of the heap.',
+    ['shard'],
+  ),
+  transactionStateBytes: gauge(
+    'millrace_shard_transaction_state_bytes',
+    'Estimated memory of the transactional ids that a shard coordinates, with their unfinished transactions.',
+    ['shard'],
+  ),
+  transactionStateBytesMax: gauge(
+    'millrace_shard_transaction_state_max_bytes',
+    'The size at which new transactional ids must wait. From 90 % of it on, the shard drops idle ids.',
     ['shard'],
   ),
   producerStateBytes: gauge(
     'millrace_shard_producer_state_bytes',
-    'Estimated memory for the state of idempotent producers on a shard. It includes the room that is reserved for follower replicas.',
+    'Estimated memory for the state of idempotent producers on a shard. It includes the room that is reserved for follower replicas, but not the producers of ended transactions.',
     ['shard'],
   ),
   producerStateBytesMax: gauge(
     'millrace_shard_producer_state_max_bytes',
-    'The size at which the shard refuses new producers. It falls when groups take much of the heap.',
+    'The size at which the shard refuses new producers. It falls when groups or unfinished transactions take much of the heap.',
     ['shard'],
   ),
   externalBytes: gauge(

@@ -253,6 +253,13 @@ export class NodeMetrics {
       ({ transactions }) => transactions.old,
     ))
       out.add(openAge, ageMs / 1000, labelText({ transactionalid: transactionalId, producer: producerId }))
+    for (const name of ['timeouts', 'droppedIds', 'droppedProducers'] as const) {
+      const counts = [...shards.values()].map(({ transactionCounts }) => transactionCounts?.[name] ?? 0)
+      out.single(
+        transactionMetrics[name],
+        counts.reduce((sum, count) => sum + count, 0),
+      )
+    }
   }
 
   #controller(out: Exposition, { partitions, offline, imbalance }: PartitionCounts): void {
@@ -283,6 +290,8 @@ export class NodeMetrics {
       [processMetrics.shardHeapBytesMax, 'heap', 'maxBytes'],
       [processMetrics.groupStateBytes, 'groupState', 'usedBytes'],
       [processMetrics.groupStateBytesMax, 'groupState', 'maxBytes'],
+      [processMetrics.transactionStateBytes, 'transactionState', 'usedBytes'],
+      [processMetrics.transactionStateBytesMax, 'transactionState', 'maxBytes'],
       [processMetrics.producerStateBytes, 'producerState', 'usedBytes'],
       [processMetrics.producerStateBytesMax, 'producerState', 'maxBytes'],
     ] as const) {

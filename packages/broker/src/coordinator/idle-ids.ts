@@ -1,0 +1,59 @@
+/** Makes room by dropping a shard's idle transactional ids, the longest idle first, over all of its coordinators. */
+import { type StoredTransaction, storedTransactionBytes } from '@millrace/coordinator'
+import { idleBytesMin } from '../heap-shares.ts'
+import type { StateBudget } from './state-budget.ts'
+
+interface Coordinator {
+  readonly view: { idleIds(): Iterator<StoredTransaction, undefined> } | null
+  tell(event: { readonly kind: 'drop-idle-ids'; readonly count: number }): void
+}
+
+/** Dropping begins before the budget is full, so that new ids need not wait for it. */
+const FILL_MAX = 0.9
+const FILL_AFTERWARDS = 0.85
+/**
+ * An id that was used this recently is not dropped for a new id, which waits instead. Otherwise a flood of ids would end
+ * producers between two of their transactions.
+ */
+const IDLE_MIN_MS = 10_000
+/** Above this, other state has grown into the room of the ids. That can't wait, so recent ids are dropped too. */
+const FILL_URGENT = 1.1
+/** Limits on one call, which holds up the shard and writes a record for each id. */
+const IDS_MAX = 2000
+const BYTES_MAX = 4 * 2 ** 20
+
+/** @returns whether ids were dropped; more may have to follow */
+export function dropIdleIds(
+  budget: StateBudget,
+  coordinators: Iterable<Coordinator>,
+  { heapBytes, wallMs }: { readonly heapBytes: number; readonly wallMs: number },
+): boolean {
+  const before = budget.count()
+  const { usedBytes, maxBytes } = budget.use(before)
+  if (usedBytes <= maxBytes * FILL_MAX) return false
+  const spareBytes = before.idleBytes - idleBytesMin(heapBytes) * before.share
+  let leftBytes = Math.min(usedBytes - maxBytes * FILL_AFTERWARDS, spareBytes, BYTES_MAX)
+  let urgentBytes = usedBytes - maxBytes * FILL_URGENT
+  const queues = [...coordinators].flatMap((coordinator) => {
+    const ids = coordinator.view?.idleIds()
+    return ids === undefined ? [] : [{ coordinator, ids, first: ids.next().value, count: 0 }]
+  })
+  for (let count = 0; count < IDS_MAX && leftBytes > 0; count++) {
+    const oldest = queues.reduce((a, b) => (idleSinceMs(b.first) < idleSinceMs(a.first) ? b : a))
+    if (oldest.first === undefined) break
+    // The wall clock may have jumped back since.
+    if (urgentBytes <= 0 && Math.abs(wallMs - idleSinceMs(oldest.first)) < IDLE_MIN_MS) break
+    const bytes = storedTransactionBytes(oldest.first)
+    leftBytes -= bytes
+    urgentBytes -= bytes
+    oldest.first = oldest.ids.next().value
+    oldest.count++
+  }
+  for (const { coordinator, count } of queues)
+    if (count > 0) coordinator.tell({ kind: 'drop-idle-ids', count })
+  return budget.count().usedBytes < usedBytes
+}
+
+function idleSinceMs(stored: StoredTransaction | undefined): number {
+  return stored?.state.transactionLastUpdateTimestampMs ?? Infinity
+}

@@ -1,0 +1,65 @@
+/** Logs and counts what one shard's transaction coordinators do by themselves. */
+import type { Clock, Logger } from '@millrace/base'
+import type { TransactionNotice } from '@millrace/coordinator'
+
+type NoticeOf<Kind> = Extract<TransactionNotice, { readonly kind: Kind }>
+
+const ID_CHARS_MAX = 200
+const NAMED_PARTITIONS_MAX = 20
+const WARNING_PAUSE_MS = 60_000
+
+export class TransactionNotices {
+  /** Since the shard started. */
+  readonly counts = { timeouts: 0, droppedIds: 0 }
+  readonly #clock: Pick<Clock, 'monoMs'>
+  readonly #log: Pick<Logger, 'warn'>
+  #warnedAtMonoMs = -Infinity
+
+  constructor(clock: Pick<Clock, 'monoMs'>, log: Pick<Logger, 'warn'>) {
+    this.#clock = clock
+    this.#log = log
+  }
+
+  take(notice: TransactionNotice): void {
+    if (notice.kind === 'timed-out') this.#onTimedOut(notice)
+    else this.#onDropped(notice)
+  }
+
+  #onTimedOut({ transactionalId, state, ageMs }: NoticeOf<'timed-out'>): void {
+    this.counts.timeouts++
+    const partitions: string[] = []
+    let partitionCount = 0
+    for (const { topic, partitionIds } of state.transactionPartitions ?? []) {
+      partitionCount += partitionIds.length
+      for (const id of partitionIds.slice(0, NAMED_PARTITIONS_MAX - partitions.length))
+        partitions.push(`${topic}-${id}`)
+    }
+    const { producerId, producerEpoch, transactionTimeoutMs: timeoutMs } = state
+    this.#log.warn(
+      {
+        transactionalId: transactionalId.slice(0, ID_CHARS_MAX),
+        producerId,
+        producerEpoch,
+        partitions,
+        partitionCount,
+        ageMs,
+        timeoutMs,
+      },
+      'a transaction has timed out and is aborted: its producer has died, or needs a longer transaction.timeout.ms',
+    )
+  }
+
+  #onDropped({ count, transactionalId, idleMs }: NoticeOf<'ids-dropped'>): void {
+    this.counts.droppedIds += count
+    if (this.#clock.monoMs() - this.#warnedAtMonoMs < WARNING_PAUSE_MS) return
+    this.#warnedAtMonoMs = this.#clock.monoMs()
+    this.#log.warn(
+      {
+        transactionalId: transactionalId.slice(0, ID_CHARS_MAX),
+        idleMs,
+        droppedSoFar: this.counts.droppedIds,
+      },
+      'the longest idle transactional ids are dropped to make room: raise shard.heap.max.bytes if producers still use ids that are idle this long',
+    )
+  }
+}

@@ -1,0 +1,72 @@
+/**
+ * The producers of all logs of one shard that have a marker as their last batch. A marker can't be refused, and some
+ * clients take a new producer id for each transaction. So when memory is short, the oldest of these entries are dropped,
+ * as if they had expired.
+ *
+ * That stores no batch twice, because a producer never repeats a batch of a transaction that it has ended. It also lets no
+ * fenced producer in, because the coordinator must confirm the first batch of each transaction.
+ *
+ * Invariant: no listed producer has an open transaction or a staged batch.
+ */
+import type { ProducerId } from '@millrace/base'
+
+export interface EndedProducersOptions {
+  /** How many entries there is memory for now. */
+  countMax(): number
+  onDropped(count: number): void
+}
+
+export interface ProducerOwner {
+  /** The entry is no longer listed, and its log must forget it. */
+  drop(producerId: ProducerId): void
+}
+
+interface Entry {
+  readonly producerId: ProducerId
+}
+
+/** The limit is asked for again after this many new entries. */
+const CHECK_STEP = 64
+/** A drop leaves this share of the limit, so that drops are rare. */
+const KEPT_SHARE = 0.9
+
+export class EndedProducers {
+  readonly #options: EndedProducersOptions
+  /** Oldest first. */
+  readonly #owners = new Map<Entry, ProducerOwner>()
+  #unchecked = 0
+
+  constructor(options: EndedProducersOptions) {
+    this.#options = options
+  }
+
+  has(entry: Entry): boolean {
+    return this.#owners.has(entry)
+  }
+
+  /** May drop entries of any log. */
+  add(entry: Entry, owner: ProducerOwner): void {
+    this.#owners.set(entry, owner)
+    if (++this.#unchecked >= CHECK_STEP) this.trim()
+  }
+
+  /** @returns whether the entry was listed */
+  remove(entry: Entry): boolean {
+    return this.#owners.delete(entry)
+  }
+
+  /** Drops the oldest entries if there are too many. */
+  trim(): void {
+    this.#unchecked = 0
+    const sizeBefore = this.#owners.size
+    if (sizeBefore === 0) return
+    const countMax = this.#options.countMax()
+    if (sizeBefore <= countMax) return
+    for (const [entry, owner] of this.#owners) {
+      if (this.#owners.size <= Math.ceil(countMax * KEPT_SHARE)) break
+      this.#owners.delete(entry)
+      owner.drop(entry.producerId)
+    }
+    this.#options.onDropped(sizeBefore - this.#owners.size)
+  }
+}
