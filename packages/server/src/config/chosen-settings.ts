@@ -16,7 +16,7 @@ export interface ResolvedSetting extends Setting {
 }
 
 /** A key or value of Kafka's that Millrace does not have. */
-export interface ForeignSetting extends Setting {
+interface ForeignSetting extends Setting {
   readonly rule: 'harmless' | Guard
 }
 

@@ -8,7 +8,7 @@ import { isLoopback, parseEndpoint } from './listener.ts'
 import { usesProtocol } from './listener-scopes.ts'
 import type { ServerValues } from './server-config.ts'
 
-export interface GuardContext {
+interface GuardContext {
   readonly values: ServerValues
   isSet(key: string): boolean
 }
@@ -143,7 +143,7 @@ export function kafkaValueRule(key: string, value: string): 'harmless' | Guard |
   return KAFKAS_VALUES.get(`${key}=${value.trim()}`) ?? null
 }
 
-/** @param builtIn the classes whose behaviour Millrace has */
+/** @param builtIn the classes that behave as Millrace does */
 function javaClass(risk: string, ...builtIn: string[]): Guard {
   return (value) =>
     builtIn.includes(value) ? null : `it can't run Java classes, so ${risk}, and remove the key`

@@ -21,7 +21,7 @@ const PASSWORD_OPTION = /^(?:password$|user_)/
 const REMEDY = 'Write ${env:NAME} for a variable, or ${file:PATH} for a file'
 
 /**
- * Anybody who sees the template knows such a password.
+ * Such a password can be read from the template, or guessed.
  * @param written the secret before its references were replaced
  * @returns null unless a whole password is a placeholder
  */
