@@ -177,6 +177,8 @@ export class EffectRunner {
         return this.#options.applier.onHighWatermark(effect.offset)
       case 'voter-is-alive':
         return this.#warnOfRival(effect)
+      case 'voter-refused':
+        return this.#warnOfRefusal(effect)
       case 'leadership':
         return this.#options.onLeadership(effect)
       default:
@@ -305,6 +307,17 @@ export class EffectRunner {
       { nodeId: voter.id, voterDirectoryId: voter.directoryId },
       'a running voter of the metadata quorum has the same id as this node, so this node only observes. ' +
         'Stop the process that is not meant to run, or give this one another node.id',
+    )
+  }
+
+  #warnOfRefusal({ change, endpoint, reason }: Effect<'voter-refused'>): void {
+    const address = `${endpoint.host}:${endpoint.port}`
+    this.#options.logger.error(
+      { address },
+      change === 'add-voter'
+        ? `this controller stays an observer, without a vote: ${reason ?? 'the active controller refuses it'}`
+        : `the quorum keeps the old address of this controller, because the active controller can't reach it at ${address}. ` +
+            "Unless the old address works, this controller's vote is missing in elections: check advertised.listeners, DNS, firewalls and certificates",
     )
   }
 

@@ -104,6 +104,16 @@ export type RaftEffect =
    * that voter.
    */
   | { readonly kind: 'voter-is-alive'; readonly voter: ReplicaKey }
+  /**
+   * Warn the operator that the leader keeps refusing this controller as a voter, or its new address. `reason` is the
+   * leader's, if the answer has a field for it.
+   */
+  | {
+      readonly kind: 'voter-refused'
+      readonly change: 'add-voter' | 'update-voter'
+      readonly endpoint: VoterEndpoint
+      readonly reason: string | null
+    }
   /** Role, epoch, leader or voter set changed. */
   | {
       readonly kind: 'leadership'

@@ -16,7 +16,7 @@ import type { LeadershipClaim, RaftRequest, RaftResponse } from './message.ts'
 import type { RaftConfig, RaftOptions } from './raft-options.ts'
 import { ReplicaLog } from './replica-log.ts'
 import { isSameReplica, type ReplicaKey, type VoterEndpoint } from './replica-key.ts'
-import type { VoterSet } from './voter-set.ts'
+import type { Voter, VoterSet } from './voter-set.ts'
 
 export class Replica {
   readonly self: ReplicaKey
@@ -26,6 +26,8 @@ export class Replica {
   readonly log: ReplicaLog
   /** The replica no longer stands for election. */
   isRetired = false
+  /** This process has seen itself in the leader's committed voter set. So it does not undo its removal by joining again. */
+  hasBeenVoter = false
   /** The snapshot that is being installed. No fetch or election starts until that is done. */
   installing: SnapshotId | null = null
   /** Elections in a row that were not won. */
@@ -283,17 +285,28 @@ export class Replica {
   send(id: NodeId, request: RaftRequest): number | null {
     const endpoint = this.#endpointOf(id)
     if (endpoint === null) return null
-    this.#persist()
-    this.#lastSendId += 1
-    this.#sent.set(this.#lastSendId, { id, endpoint })
-    this.#effects.push({
-      kind: 'send',
-      sendId: this.#lastSendId,
-      to: { id, endpoint },
-      request,
-      after: this.#voteOp,
-    })
-    return this.#lastSendId
+    const sendId = this.#sendTo({ id, endpoint }, request)
+    this.#sent.set(sendId, { id, endpoint })
+    return sendId
+  }
+
+  /**
+   * On the leader: finds out who answers at exactly this address. Any other replica than `voter` refuses the request
+   * with INVALID_VOTER_KEY.
+   * @returns the `sendId` of the response
+   */
+  probe({ id, directoryId, endpoint }: Voter): number {
+    assert(this.endpoint !== null, 'a leader has an address')
+    return this.#sendTo(
+      { id, endpoint },
+      {
+        kind: 'begin-quorum-epoch',
+        voter: { id, directoryId },
+        epoch: this.#epoch,
+        leaderId: this.self.id,
+        leaderEndpoint: this.endpoint,
+      },
+    )
   }
 
   respond(id: number, response: RaftResponse): void {
@@ -367,6 +380,13 @@ export class Replica {
 
   tellLeadership(role: RaftRole, epochStartOffset: Offset | null): void {
     this.#effects.push({ kind: 'leadership', role, leadership: this.claim, epochStartOffset })
+  }
+
+  #sendTo(to: Address, request: RaftRequest): number {
+    this.#persist()
+    this.#lastSendId += 1
+    this.#effects.push({ kind: 'send', sendId: this.#lastSendId, to, request, after: this.#voteOp })
+    return this.#lastSendId
   }
 
   #persist(): void {

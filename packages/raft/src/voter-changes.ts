@@ -4,12 +4,16 @@
  *
  * A change begins only when the leader has committed a record of its own epoch and the current voter set is committed.
  * Otherwise two sets without a common majority could be in force at once (the bug of the thesis's first edition).
+ *
+ * No change may cost the quorum its majority. An address enters the set only after the voter has answered there, because a
+ * voter that can't be dialled gives no vote and serves no fetch. A voter is removed only if a majority of the rest runs.
  */
-import type { Offset } from '@millrace/base'
+import type { NodeId, Offset } from '@millrace/base'
 import type {
   AddVoterRequest,
   ChangeVotersResponse,
   RaftError,
+  RaftResponse,
   RemoveVoterRequest,
   UpdateVoterRequest,
 } from './message.ts'
@@ -18,7 +22,7 @@ import type { Replica } from './replica.ts'
 import type { ReplicaProgressMap } from './replica-progress.ts'
 import type { ReplicaKey } from './replica-key.ts'
 import type { VoterLife } from './voter-life.ts'
-import type { VoterSet } from './voter-set.ts'
+import type { Voter, VoterSet } from './voter-set.ts'
 
 type ChangeRequest = AddVoterRequest | RemoveVoterRequest | UpdateVoterRequest
 
@@ -28,9 +32,15 @@ interface PendingChange {
   readonly request: ChangeRequest
   /** The offset that the new voter must reach before it is added. */
   readonly catchUpOffset: Offset
-  /** Offset of the Voters record; null while the new voter catches up. */
+  /** The `sendId` of the request that tries the voter's address; null before it is sent. */
+  probeId: number | null
+  /** Offset of the Voters record; null while the new voter catches up, or its address is tried. */
   recordOffset: Offset | null
 }
+
+/** A probe may take one request timeout to connect, and another to be answered. */
+export const PROBE_TIMEOUTS = 2
+const UNDER_WAY = 'another change of the voters is under way'
 
 export class VoterChanges {
   readonly #replica: Replica
@@ -56,22 +66,33 @@ export class VoterChanges {
   handle(id: number, request: ChangeRequest, isEpochCommitted: boolean): void {
     const error = this.#check(request, isEpochCommitted)
     if (error !== null) return this.#replica.respond(id, this.#answer(request, error[0], error[1]))
-    const { log, config } = this.#replica
-    const timeoutMs = request.kind === 'update-voter' ? config.requestTimeoutMs : request.timeoutMs
-    this.#pending = { id, request, catchUpOffset: log.logEndOffset, recordOffset: null }
-    this.#replica.arm('voter-change', timeoutMs)
+    const catchUpOffset = this.#replica.log.logEndOffset
+    this.#pending = { id, request, catchUpOffset, probeId: null, recordOffset: null }
+    this.#armTimeout(request)
     if (request.kind === 'remove-voter') this.#write(this.#replica.voters.without(request.voter.id))
-    else if (request.kind === 'update-voter') this.#write(this.#replica.voters.with(request.voter))
+    else if (request.kind === 'update-voter') this.#probe(this.#pending, request.voter)
     else this.maybeAdd()
   }
 
-  /** Adds the new voter if it has caught up. */
+  /** Tries the new voter's address once it has caught up. */
   maybeAdd(): void {
     const pending = this.#pending
-    if (pending?.request.kind !== 'add-voter' || pending.recordOffset !== null) return
+    if (pending?.request.kind !== 'add-voter' || pending.probeId !== null) return
     const progress = this.#progress.get(pending.request.voter)
     if (progress === undefined || progress.flushedEndOffset < pending.catchUpOffset) return
-    this.#write(this.#replica.voters.with(pending.request.voter))
+    this.#probe(pending, pending.request.voter)
+  }
+
+  /** Ignores all responses but the one to the pending change's probe. */
+  onResponse(sendId: number, response: RaftResponse | null): void {
+    const pending = this.#pending
+    if (pending?.probeId !== sendId || pending.request.kind === 'remove-voter') return
+    const { request } = pending
+    // The leader may have corrected its own address meanwhile.
+    if (!this.#replica.log.areVotersCommitted) return this.#end('REQUEST_TIMED_OUT', UNDER_WAY)
+    if (response?.error !== 'NONE') return this.#refuseAddress(request.voter, response !== null)
+    this.#armTimeout(request)
+    this.#write(this.#replica.voters.with(request.voter))
   }
 
   onHighWatermark(): void {
@@ -82,7 +103,11 @@ export class VoterChanges {
 
   /** If the record was already written, the change may still be committed after this timeout. */
   onTimeout(): void {
-    const isWritten = this.#pending !== null && this.#pending.recordOffset !== null
+    if (this.#pending === null) return
+    const { request, probeId, recordOffset } = this.#pending
+    const isWritten = recordOffset !== null
+    if (!isWritten && probeId !== null && request.kind !== 'remove-voter')
+      return this.#refuseAddress(request.voter, false)
     this.#end('REQUEST_TIMED_OUT', isWritten ? 'not committed yet' : 'the new voter has not caught up')
   }
 
@@ -102,7 +127,7 @@ export class VoterChanges {
     const { log, voters } = this.#replica
     const { voter } = request
     if (this.#pending !== null || !log.areVotersCommitted) {
-      return ['REQUEST_TIMED_OUT', 'another change of the voters is under way']
+      return ['REQUEST_TIMED_OUT', UNDER_WAY]
     }
     if (!isEpochCommitted) return ['REQUEST_TIMED_OUT', 'the leader has not committed a record of its epoch']
     if (request.kind === 'add-voter') {
@@ -113,7 +138,19 @@ export class VoterChanges {
     }
     if (request.kind !== 'remove-voter') return null
     if (voters.size === 1) return ['INVALID_REQUEST', 'the last voter stays']
-    return request.onlyIfSilent ? this.#checkSilent(voter) : null
+    return (request.onlyIfSilent ? this.#checkSilent(voter) : null) ?? this.#checkRest(voter.id)
+  }
+
+  #checkRest(removedId: NodeId): readonly [RaftError, string] | null {
+    const { voters, self } = this.#replica
+    const rest = voters.without(removedId)
+    const silent = rest.voters.map(({ id }) => id).filter((id) => id !== self.id && !this.#life.isAlive(id))
+    if (rest.size - silent.length >= rest.majority) return null
+    if (!this.#life.isKnown) return ['REQUEST_TIMED_OUT', 'not known yet which voters are alive']
+    return [
+      'INVALID_REQUEST',
+      `without voter ${removedId} too few voters run for a majority. First start or remove the silent voters: ${silent.join(', ')}`,
+    ]
   }
 
   #checkSilent({ id, directoryId }: ReplicaKey): readonly [RaftError, string] | null {
@@ -121,6 +158,25 @@ export class VoterChanges {
     const isSelf = id === this.#replica.self.id
     if (isSelf || this.#life.isAlive(id)) return ['INVALID_REQUEST', `${name} is alive`]
     return this.#life.isKnown ? null : ['REQUEST_TIMED_OUT', `not known yet whether ${name} is alive`]
+  }
+
+  #armTimeout(request: ChangeRequest): void {
+    const { requestTimeoutMs } = this.#replica.config
+    this.#replica.arm('voter-change', request.kind === 'update-voter' ? requestTimeoutMs : request.timeoutMs)
+  }
+
+  #probe(pending: PendingChange, voter: Voter): void {
+    pending.probeId = this.#replica.probe(voter)
+    this.#replica.arm('voter-change', this.#replica.config.requestTimeoutMs * PROBE_TIMEOUTS)
+  }
+
+  #refuseAddress({ id, endpoint }: Voter, isAnswered: boolean): void {
+    const finds = isAnswered ? 'finds another node' : 'gets no answer'
+    this.#end(
+      'INVALID_REQUEST',
+      `the active controller ${finds} at ${endpoint.host}:${endpoint.port}, the address given for controller ${id}. ` +
+        'All other nodes must be able to dial that address: check advertised.listeners, DNS, firewalls and certificates',
+    )
   }
 
   #write(voters: VoterSet): void {

@@ -7,7 +7,8 @@ import type { Replica } from './replica.ts'
  * A voter with an outdated endpoint in the voter set asks for an update (KIP-853). With `autoJoin`, a controller that
  * is not a voter asks to be added (KIP-1186). If the set still lists its id with a previous disk, it first asks to
  * remove that old voter. The leader refuses the removal if the old voter is alive, because then two processes have one
- * id. Returns null if nothing needs to change.
+ * id. A voter that was removed while it ran stays out until its next start, so that it can be stopped without harm.
+ * Returns null if nothing needs to change.
  */
 export function nextVoterRequest(
   replica: Replica,
@@ -25,5 +26,5 @@ export function nextVoterRequest(
     const voter = { id: known.id, directoryId: known.directoryId }
     return { kind: 'remove-voter', voter, timeoutMs, onlyIfSilent: true }
   }
-  return { kind: 'add-voter', voter: { ...self, endpoint }, timeoutMs }
+  return replica.hasBeenVoter ? null : { kind: 'add-voter', voter: { ...self, endpoint }, timeoutMs }
 }

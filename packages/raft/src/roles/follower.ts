@@ -9,7 +9,13 @@
 import { type NodeId, offset as toOffset, type Offset } from '@millrace/base'
 import { exponentialBackoff } from '../backoff.ts'
 import type { RaftTimer } from '../event.ts'
-import type { FetchedRecords, FetchResponse, FetchSnapshotResponse, RaftResponse } from '../message.ts'
+import type {
+  ChangeVotersResponse,
+  FetchedRecords,
+  FetchResponse,
+  FetchSnapshotResponse,
+  RaftResponse,
+} from '../message.ts'
 import type { Replica } from '../replica.ts'
 import { SnapshotDownload } from '../snapshot-download.ts'
 import { nextVoterRequest } from '../voter-request.ts'
@@ -21,13 +27,11 @@ const PATIENCE_JITTER = 0.2
 /** Pause after a successful voter change. This replica sees the new voter set only after a round of fetches. */
 const ROUND_MS = 10
 const REFUSAL_PAUSE_MS = 200
-/** Longest pause between attempts to replace a live voter with our id. That voter may stop some day. */
-const RIVAL_PAUSE_MS_MAX = 10_000
-/**
- * The backoff for replacing a live voter with our id starts as if this many attempts had failed. That makes the first
- * pause about `REFUSAL_PAUSE_MS`.
- */
-const RIVAL_PATIENCE = 4
+/** Longest pause between attempts at a voter change that the leader finds invalid. The cause may end some day. */
+const INVALID_PAUSE_MS_MAX = 10_000
+/** The backoff for such a change starts as if this many attempts had failed, so its first pause is about `REFUSAL_PAUSE_MS`. */
+const INVALID_PATIENCE = 4
+const WARNING_PAUSE_MS = 60_000
 /** Longest wait for records to be applied before the next fetch, so that a slow apply does not delay commits. */
 const APPLY_WAIT_MS_MAX = 100
 
@@ -44,14 +48,15 @@ export class Follower extends Role {
    * The leader's high watermark. This replica's high watermark follows it, but never passes the flushed end of its log.
    */
   #leaderHighWatermark: Offset
+  /** Whether the leader has named its high watermark. Until then, this replica may lack any change of the voters. */
+  #knowsHighWatermark = false
   #applyWaited = false
   #voterRequestId: number | null = null
-  /**
-   * How many times in a row the leader has answered that a live voter with another disk has our id, and the total time
-   * waited since the first such answer.
-   */
-  #rivalAnswers = 0
-  #rivalWaitedMs = 0
+  /** How many times in a row the leader has found our voter change invalid, and the time waited since the first time. */
+  #invalidAnswers = 0
+  #invalidWaitedMs = 0
+  /** The value of `#invalidWaitedMs` at the last warning. */
+  #warnedAtMs = -Infinity
 
   constructor(replica: Replica, changes: RoleChanges, isAlive: boolean) {
     super(replica, changes)
@@ -182,6 +187,7 @@ export class Follower extends Role {
         this.#append(records)
       }
       this.#onLeaderAlive()
+      this.#knowsHighWatermark = true
       if (response.highWatermark > this.#leaderHighWatermark)
         this.#leaderHighWatermark = response.highWatermark
       replica.advanceHighWatermark(this.#leaderHighWatermark)
@@ -298,6 +304,8 @@ export class Follower extends Role {
     const { replica } = this
     const { log } = replica
     const isCaughtUp = this.#hasFetched && log.isFlushed && log.highWatermark >= this.#leaderHighWatermark
+    const isSetCurrent = isCaughtUp && this.#knowsHighWatermark && log.areVotersCommitted
+    if (isSetCurrent && log.voters?.get(replica.self.id) !== undefined) replica.hasBeenVoter = replica.isVoter
     if (this.#voterRequestId !== null || replica.isArmed('voter-change') || !isCaughtUp) return
     const request = nextVoterRequest(replica)
     if (request !== null) this.#voterRequestId = replica.send(this.#leaderId, request)
@@ -305,24 +313,32 @@ export class Follower extends Role {
 
   #waitToAskForVoterChange(response: RaftResponse | null): void {
     const { replica } = this
-    // This request is refused as invalid only if the voter with our id is alive (see `VoterChanges`).
-    const rival = replica.voters.get(replica.self.id)
-    if (response?.kind === 'remove-voter' && response.error === 'INVALID_REQUEST' && rival !== undefined) {
-      // If our disk was just replaced, the leader may count our former self as alive for one fetch timeout. Warn only
-      // after that time.
-      if (this.#rivalWaitedMs >= replica.config.fetchTimeoutMs)
-        replica.tellRival({ id: rival.id, directoryId: rival.directoryId })
-      const { delayMs, jitterMs } = exponentialBackoff(
-        this.#rivalAnswers + RIVAL_PATIENCE,
-        RIVAL_PAUSE_MS_MAX,
-      )
-      this.#rivalAnswers += 1
-      this.#rivalWaitedMs += delayMs
+    if (response?.error === 'INVALID_REQUEST' && 'message' in response) {
+      // The cause may pass by itself: our listener opens a moment after the first fetch. And if our disk was just
+      // replaced, the leader may count our former self as alive for one fetch timeout. Warn only after that time.
+      if (this.#invalidWaitedMs >= replica.config.fetchTimeoutMs) this.#warnOfRefusal(response)
+      const attempts = this.#invalidAnswers + INVALID_PATIENCE
+      const { delayMs, jitterMs } = exponentialBackoff(attempts, INVALID_PAUSE_MS_MAX)
+      this.#invalidAnswers += 1
+      this.#invalidWaitedMs += delayMs
       return replica.arm('voter-change', delayMs, jitterMs)
     }
-    this.#rivalAnswers = 0
-    this.#rivalWaitedMs = 0
+    this.#invalidAnswers = 0
+    this.#invalidWaitedMs = 0
+    this.#warnedAtMs = -Infinity
     const pauseMs = response !== null && response.error === 'NONE' ? ROUND_MS : REFUSAL_PAUSE_MS
     replica.arm('voter-change', pauseMs, pauseMs)
+  }
+
+  #warnOfRefusal({ kind, message }: ChangeVotersResponse): void {
+    const { replica } = this
+    const { endpoint, voters, self } = replica
+    if (kind === 'remove-voter') {
+      const rival = voters.get(self.id)
+      if (rival !== undefined) replica.tellRival({ id: rival.id, directoryId: rival.directoryId })
+    } else if (endpoint !== null && this.#invalidWaitedMs - this.#warnedAtMs >= WARNING_PAUSE_MS) {
+      this.#warnedAtMs = this.#invalidWaitedMs
+      replica.emit({ kind: 'voter-refused', change: kind, endpoint, reason: message })
+    }
   }
 }

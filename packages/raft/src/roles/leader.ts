@@ -46,6 +46,10 @@ export class Leader extends Role {
   /** Tracks which voters are fetching. A voter that fetches already knows the leader, and needs no BeginQuorumEpoch. */
   readonly #life = new VoterLife()
   readonly #told = new Map<number, NodeId>()
+  /** The `sendId` of the probe of this leader's address in the voter set. It is sent at most once. */
+  #ownProbeId: number | null = null
+  /** Whether that probe has shown that the address no longer leads here. */
+  #hasMoved = false
   #hasLeft = false
 
   constructor(replica: Replica, changes: RoleChanges, tally: VoteTally) {
@@ -101,6 +105,11 @@ export class Leader extends Role {
   }
 
   onResponse(sendId: number, response: RaftResponse | null): void {
+    this.#changes.onResponse(sendId, response)
+    if (sendId === this.#ownProbeId) {
+      this.#hasMoved = response === null || response.error === 'INVALID_VOTER_KEY'
+      return this.#maybeCorrectEndpoint()
+    }
     const id = this.#told.get(sendId)
     if (id === undefined) return
     this.#told.delete(sendId)
@@ -166,11 +175,11 @@ export class Leader extends Role {
 
   // Log
 
-  /** The configured voters, with the directory ids from their votes and this node's actual endpoint. */
+  /** The configured voters, with the directory ids from their votes. A single voter gets its actual endpoint. */
   #resolvedVoters(): VoterSet {
     const { self, endpoint } = this.replica
     const voters = this.#tally.resolved()
-    return endpoint === null ? voters : voters.with({ ...self, endpoint })
+    return endpoint === null || voters.size > 1 ? voters : voters.with({ ...self, endpoint })
   }
 
   #appendVoters(voters: VoterSet): Offset {
@@ -204,16 +213,23 @@ export class Leader extends Role {
     if (!log.areVotersCommitted) return
     // A leader that was removed from the voter set keeps leading until the removal is committed (Raft thesis §4.2.2).
     if (!this.replica.isVoter) this.resign()
-    else this.#maybeCorrectEndpoint()
+    else {
+      this.replica.hasBeenVoter = true
+      this.#maybeCorrectEndpoint()
+    }
   }
 
-  /** Updates the voter set if it has an outdated endpoint for this leader. */
+  /**
+   * Updates the voter set if it has an outdated endpoint for this leader. A leader can't tell whether the others can dial
+   * its new address, so it keeps an old one that still works. The next leader tries the new one.
+   */
   #maybeCorrectEndpoint(): void {
     const { voters, self, endpoint, log } = this.replica
     const known = voters.get(self.id)
     if (endpoint === null || known === undefined || log.voters === null) return
-    if (isSameEndpoint(known.endpoint, endpoint)) return
-    this.#appendVoters(voters.with({ ...self, endpoint }))
+    if (isSameEndpoint(known.endpoint, endpoint) || !log.areVotersCommitted) return
+    if (voters.size === 1 || this.#hasMoved) this.#appendVoters(voters.with({ ...self, endpoint }))
+    else this.#ownProbeId ??= this.replica.probe(known)
   }
 
   // Quorum

@@ -215,6 +215,7 @@ export class Driver {
       case 'high-watermark':
         return this.#applySoon(effect.offset)
       case 'voter-is-alive':
+      case 'voter-refused':
       case 'leadership':
     }
   }

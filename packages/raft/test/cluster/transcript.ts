@@ -38,6 +38,8 @@ export function describeEffect(effect: RaftEffect): string | null {
     }
     case 'voter-is-alive':
       return `voter ${effect.voter.directoryId} is alive`
+    case 'voter-refused':
+      return `${effect.change} is refused`
     case 'arm':
     case 'disarm':
     case 'send':

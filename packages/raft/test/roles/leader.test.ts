@@ -227,6 +227,7 @@ describe('changes of voters', () => {
     const asked = leader()
     asked.flushAll()
     asked.request(fetchOf(2, 2, 4, 2))
+    asked.request(fetchOf(3, 2, 4, 2))
     const request = { kind: 'remove-voter', voter: key(2), timeoutMs: 9, onlyIfSilent: false } as const
     asked.step({ kind: 'request', id: 1, request })
     expect(asked.one('append').entry).toMatchObject({ kind: 'voters' })
@@ -252,13 +253,89 @@ describe('changes of voters', () => {
     expect(single.one('respond').response).toMatchObject({ error: 'VOTER_NOT_FOUND' })
   })
 
-  it('correct the address of a voter (KIP-853, UpdateRaftVoter)', () => {
+  it('never leave the silent voters with half of the votes', () => {
     const single = leader()
     single.flushAll()
+    for (let tick = 0; tick < 2; tick++) single.step({ kind: 'timer', timer: 'begin-quorum-epoch' })
     single.request(fetchOf(2, 2, 4, 2))
-    const voter = { ...key(3), endpoint: { host: 'elsewhere', port: 1 } }
-    single.step({ kind: 'request', id: 1, request: { kind: 'update-voter', epoch: 2, voter } })
-    expect(single.node.voters.get(nodeId(3))?.endpoint.host).toBe('elsewhere')
+    for (const id of [1, 2]) {
+      const request = { kind: 'remove-voter', voter: key(id), timeoutMs: 9, onlyIfSilent: false } as const
+      single.step({ kind: 'request', id, request })
+      expect(single.one('respond').response).toMatchObject({
+        error: 'INVALID_REQUEST',
+        message: expect.stringContaining('the silent voters: 3') as string,
+      })
+    }
+    expect(single.node.voters.size).toBe(3)
+  })
+
+  describe.for([
+    ['add-voter', 4],
+    ['update-voter', 3],
+  ] as const)('%s (KIP-853)', ([kind, id]) => {
+    const voter = { ...key(id), endpoint: { host: 'elsewhere', port: 1 } }
+    const claim = { kind: 'begin-quorum-epoch', epoch: 2, leaderId: nodeId(1), leaderEndpoint: null } as const
+
+    function probing(): { single: SingleNode; sendId: number } {
+      const single = leader()
+      single.flushAll()
+      single.request(fetchOf(2, 2, 4, 2))
+      single.request(fetchOf(id, 2, 4, 2))
+      single.step({ kind: 'request', id: 77, request: { kind, epoch: 2, voter, timeoutMs: 9 } })
+      const { to, sendId } = single.one('send')
+      expect(to).toEqual({ id, endpoint: voter.endpoint })
+      expect(single.all('append')).toEqual([])
+      return { single, sendId }
+    }
+
+    it('writes the address once the voter has answered there', () => {
+      const { single, sendId } = probing()
+      single.step({ kind: 'response', sendId, response: { ...claim, error: 'NONE' } })
+      expect(single.node.voters.get(voter.id)).toEqual(voter)
+    })
+
+    it.for([
+      ['gets no answer', (sendId: number) => ({ kind: 'response', sendId, response: null })],
+      ['gets no answer', () => ({ kind: 'timer', timer: 'voter-change' })],
+      [
+        'finds another node',
+        (sendId: number) => ({
+          kind: 'response',
+          sendId,
+          response: { ...claim, error: 'INVALID_VOTER_KEY' },
+        }),
+      ],
+    ] as const)('is refused if the leader %s there', ([reason, event]) => {
+      const { single, sendId } = probing()
+      single.step(event(sendId))
+      expect(single.one('respond').response).toMatchObject({
+        error: 'INVALID_REQUEST',
+        message: expect.stringContaining(`${reason} at elsewhere:1`) as string,
+      })
+      expect(single.node.voters.voters).toEqual(votersOf(1, 2, 3).voters)
+    })
+  })
+
+  it.for([
+    ['keep the old address of a leader while it works', 'INVALID_REQUEST', 'before'],
+    ['replace the old address of a leader when another node has it', 'INVALID_VOTER_KEY', 'node-1'],
+  ] as const)('%s', ([, error, host]) => {
+    const voters = votersOf(2, 3).with({ ...key(1), endpoint: { host: 'before', port: 1 } })
+    const single = new SingleNode({
+      log: {
+        logStartOffset: offset(3),
+        logEndOffset: offset(3),
+        epochs: [],
+        snapshot: { endOffset: offset(3), epoch: 1 },
+        voterSets: [{ offset: offset(2), voters }],
+      },
+    })
+    single.lead()
+    single.flushAll()
+    single.request(fetchOf(2, 2, 4, 2))
+    const response = { kind: 'begin-quorum-epoch', error, ...single.node.leadership } as const
+    single.step({ kind: 'response', sendId: single.one('send').sendId, response })
+    expect(single.node.voters.get(nodeId(1))?.endpoint.host).toBe(host)
   })
 })
 
